@@ -2,11 +2,13 @@
 
 use std::time::Duration;
 
-use reqwest::{Client, Method, RequestBuilder, Response, StatusCode, redirect};
+use reqwest::{Method, RequestBuilder, Response, StatusCode};
 
 use crate::ask_health::reachable;
 use crate::config::{Config, TokenPlace};
+use crate::http_client::{HttpClient, base_url};
 use crate::status_codes::root_cause;
+use crate::tls::trust::CommandTls;
 
 /// Longest time without any byte of an answer.
 const LIMIT: Duration = Duration::from_secs(25);
@@ -14,7 +16,7 @@ const LIMIT: Duration = Duration::from_secs(25);
 /// Asks one node.
 #[derive(Clone, Debug)]
 pub struct OperatorClient {
-    client: Client,
+    client: HttpClient,
     /// Begin of all addresses, such as `http://127.0.0.1:8848`.
     base: String,
     token: Option<String>,
@@ -47,22 +49,24 @@ impl OperatorClient {
             TokenPlace::File(path) => std::fs::read_to_string(path).ok(),
             _ => None,
         };
-        let base = format!("http://{}", reachable(config.address(config.port)));
-        OperatorClient::at(base, token.map(|token| token.trim().to_owned()))
+        let base = base_url(
+            config.tls.scheme(),
+            &reachable(config.address(config.port)).to_string(),
+        );
+        OperatorClient::at(
+            base,
+            token.map(|token| token.trim().to_owned()),
+            &config.tls.commands,
+        )
     }
 
     /// For a server whose addresses begin with `base`.
     ///
     /// # Errors
     /// The reason why no request can be made.
-    pub fn at(base: String, token: Option<String>) -> Result<Self, String> {
-        let client = Client::builder()
-            .no_proxy()
-            .redirect(redirect::Policy::none())
-            .connect_timeout(LIMIT)
-            .read_timeout(LIMIT);
+    pub fn at(base: String, token: Option<String>, tls: &CommandTls) -> Result<Self, String> {
         Ok(OperatorClient {
-            client: client.build().map_err(|error| root_cause(&error).to_string())?,
+            client: HttpClient::new(tls, LIMIT).map_err(|error| root_cause(&error).to_string())?,
             base,
             token,
         })
@@ -70,7 +74,7 @@ impl OperatorClient {
 
     /// Begins a request.
     pub fn request(&self, method: Method, path: &str) -> RequestBuilder {
-        let request = self.client.request(method, format!("{}{path}", self.base));
+        let request = self.client.request(method, &format!("{}{path}", self.base));
         match &self.token {
             Some(token) => request.bearer_auth(token),
             None => request,
@@ -82,8 +86,8 @@ impl OperatorClient {
     /// # Errors
     /// [`Refusal`] when the node does not answer, or answers an error.
     pub async fn send(&self, request: RequestBuilder) -> Result<Response, Refusal> {
-        let answer = request.send().await.map_err(|error| Refusal {
-            text: format!("{} does not answer: {}", self.base, root_cause(&error)),
+        let answer = self.client.send(request).await.map_err(|error| Refusal {
+            text: format!("{} does not answer: {error}", self.base),
             is_passing: false,
             status: None,
         })?;

@@ -3,10 +3,12 @@
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::time::Duration;
 
-use reqwest::redirect;
+use reqwest::Method;
 
 use crate::config::Config;
-use crate::status_codes::root_cause;
+use crate::config::tls::Files;
+use crate::http_client::HttpClient;
+use crate::tls::trust::CommandTls;
 
 /// Longest time to wait for the answer.
 const LIMIT: Duration = Duration::from_secs(3);
@@ -18,18 +20,21 @@ const LIMIT: Duration = Duration::from_secs(3);
 pub async fn ask(config: &Config) -> Result<(), String> {
     let address = reachable(config.address(config.port));
     let url = format!(
-        "http://{address}{}/v2/console/health/readiness",
+        "{}://{address}{}/v2/console/health/readiness",
+        config.tls.scheme(),
         config.context_path
     );
-    let client = reqwest::Client::builder()
-        .no_proxy()
-        .redirect(redirect::Policy::none())
-        .timeout(LIMIT)
-        .build();
-    let answer = async { client?.get(url).send().await };
-    let answer = answer
-        .await
-        .map_err(|error| format!("{address} does not answer: {}", root_cause(&error)))?;
+    // The question has no secret, and a node is healthy also while its files are being replaced.
+    let tls = CommandTls {
+        files: match config.tls.requires_client_certificates {
+            true => config.tls.commands.files.clone(),
+            false => Files::default(),
+        },
+        trusts_any_server: true,
+    };
+    let client = HttpClient::new(&tls, LIMIT).map_err(|error| error.to_string())?;
+    let answer = client.send(client.request(Method::GET, &url)).await;
+    let answer = answer.map_err(|error| format!("{address} does not answer: {error}"))?;
     match answer.status().is_success() {
         true => Ok(()),
         false => Err(format!(

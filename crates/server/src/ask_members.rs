@@ -2,14 +2,16 @@
 
 use std::time::Duration;
 
+use bytes::Bytes;
 use futures_util::future::join_all;
-use http::HeaderValue;
-use reqwest::{Client, Method, redirect};
+use reqwest::{Method, RequestBuilder};
 use serde::de::DeserializeOwned;
 
+use crate::http_client::{HttpClient, base_url};
 use crate::peer::Peers;
 use crate::peer::signed_requests::PROOF;
 use crate::status_codes::root_cause;
+use crate::tls::trust::CommandTls;
 
 /// A request to a node.
 #[derive(Clone, Debug)]
@@ -25,7 +27,10 @@ pub struct Question<'a> {
 /// Sends requests to nodes. Clones are cheap.
 #[derive(Clone)]
 pub struct Asker {
-    client: Client,
+    client: HttpClient,
+    /// Scheme for addresses that have none.
+    scheme: &'static str,
+    limit: Duration,
     /// Proves that requests come from a member. `None` for a process that is no member.
     member: Option<Peers>,
 }
@@ -35,13 +40,11 @@ impl Asker {
     ///
     /// # Errors
     /// The HTTP client cannot be created.
-    pub fn new(limit: Duration) -> Result<Self, reqwest::Error> {
-        let client = Client::builder()
-            .no_proxy()
-            .redirect(redirect::Policy::none())
-            .timeout(limit);
+    pub fn new(scheme: &'static str, tls: &CommandTls, limit: Duration) -> Result<Self, reqwest::Error> {
         Ok(Asker {
-            client: client.build()?,
+            client: HttpClient::new(tls, limit)?,
+            scheme,
+            limit,
             member: None,
         })
     }
@@ -60,22 +63,30 @@ impl Asker {
         address: &str,
         question: &Question<'_>,
     ) -> Result<T, String> {
-        let Question { method, path, params } = question;
-        let answer = async {
-            let url = format!("http://{address}{path}");
-            let mut request = self.client.request(method.clone(), url).query(params).build()?;
-            if let Some(member) = &self.member {
-                let url = request.url();
-                let sent = format!("{method} {}?{}", url.path(), url.query().unwrap_or_default());
-                if let Ok(proof) = HeaderValue::from_str(&member.sign_request(address, &sent)) {
-                    request.headers_mut().insert(PROOF, proof);
-                }
-            }
-            let answer = self.client.execute(request).await?;
-            answer.error_for_status()?.bytes().await
-        };
-        let body = answer.await.map_err(|error| root_cause(&error).to_string())?;
+        let body = tokio::time::timeout(self.limit, self.body(address, question)).await;
+        let body = body.map_err(|_| "operation timed out")??;
         serde_json::from_slice(&body).map_err(|error| format!("not an answer of a node: {error}"))
+    }
+
+    async fn body(&self, address: &str, question: &Question<'_>) -> Result<Bytes, String> {
+        let Question { method, path, params } = question;
+        let reason = |error: reqwest::Error| root_cause(&error).to_string();
+        let url = base_url(self.scheme, address) + path;
+        let (client, request) = self
+            .client
+            .request(method.clone(), &url)
+            .query(params)
+            .build_split();
+        let request = request.map_err(reason)?;
+        let asked = format!("{path}?{}", request.url().query().unwrap_or_default());
+        let request = RequestBuilder::from_parts(client, request);
+        let request = match &self.member {
+            Some(member) if member.asks_over_peer_port() => return member.ask(address, method, &asked).await,
+            Some(member) => request.header(PROOF, member.sign_request(address, &format!("{method} {asked}"))),
+            None => request,
+        };
+        let answer = self.client.send(request).await?.error_for_status();
+        answer.map_err(reason)?.bytes().await.map_err(reason)
     }
 
     /// Sends a request to several nodes at the same time. The answers have the order of `addresses`.

@@ -13,6 +13,9 @@ use smol_str::{SmolStr, format_smolstr};
 use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 
+use crate::tls::CertifiedUser;
+use crate::tls::handshake::Protection;
+
 /// Longest time that a unary request waits for the first message of the stream on its connection.
 ///
 /// Clients send the set-up and the first request without a pause, and different tasks handle the two.
@@ -24,6 +27,7 @@ pub struct Transport {
     text_id: SmolStr,
     remote: SocketAddr,
     local: SocketAddr,
+    protection: Protection,
     stage: Mutex<Stage>,
     changed: Notify,
     close: CancellationToken,
@@ -89,6 +93,7 @@ impl Transport {
             text_id: format_smolstr!("{}_{}_{}", accepted.0, ip, remote.port()),
             remote: SocketAddr::new(ip, remote.port()),
             local,
+            protection: Protection::ClearText,
             stage: Mutex::new(Stage::Fresh),
             changed: Notify::new(),
             close: CancellationToken::new(),
@@ -103,6 +108,24 @@ impl Transport {
     /// Address of the client.
     pub fn remote(&self) -> SocketAddr {
         self.remote
+    }
+
+    /// The same connection with this protection.
+    pub fn protected_by(self, protection: Protection) -> Self {
+        Transport { protection, ..self }
+    }
+
+    /// True when the connection has TLS.
+    pub fn has_tls(&self) -> bool {
+        self.protection != Protection::ClearText
+    }
+
+    /// The user that the verified certificate of the client names.
+    pub fn certified_user(&self) -> Option<&CertifiedUser> {
+        match &self.protection {
+            Protection::Tls(user) => user.as_ref(),
+            Protection::ClearText => None,
+        }
     }
 
     /// Address of this node.

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use axum::body::Body;
+use http::header::ORIGIN;
 use http::{Request, Response, Uri, Version};
 use rollcall_core::Limit;
 use rollcall_node::NodeError;
@@ -75,8 +76,8 @@ impl ClientApp {
 
 impl App for ClientApp {
     fn call(&self, transport: &Arc<Transport>, mut request: Request<RequestBody>) -> Answering {
-        // gRPC needs HTTP/2. Browsers speak HTTP/1 here, so that no page can act as a gRPC client.
-        let is_http2 = request.version() == Version::HTTP_2;
+        // gRPC needs HTTP/2. Browsers speak it over TLS, but name the origin of a page. No page may act as a gRPC client.
+        let is_http2 = request.version() == Version::HTTP_2 && !request.headers().contains_key(ORIGIN);
         match request.uri().path() {
             UNARY_PATH if is_http2 => {
                 request.extensions_mut().insert(transport.clone());

@@ -21,6 +21,7 @@ pub mod follow_store;
 pub mod grpc;
 pub mod grpc_or_http;
 pub mod http;
+pub mod http_client;
 pub mod json;
 pub mod listen;
 pub mod log;
@@ -44,6 +45,7 @@ pub mod sockets;
 mod spec_tests;
 pub mod status_codes;
 pub mod task_wait;
+pub mod tls;
 pub mod udp;
 
 /// Generated code of `proto/nacos_grpc_service.proto`.

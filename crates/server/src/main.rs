@@ -4,6 +4,7 @@ use std::io::Write;
 use std::process::ExitCode;
 use std::time::Duration;
 
+use rollcall_server::ask_members::Asker;
 use rollcall_server::backup::command;
 use rollcall_server::compare_members::{self, Verdict};
 use rollcall_server::config::cli::Job;
@@ -11,6 +12,7 @@ use rollcall_server::config::{Config, cli, effective};
 use rollcall_server::configurations::command as configurations;
 use rollcall_server::log::{self, Log};
 use rollcall_server::process;
+use rollcall_server::tls::trust::CommandTls;
 use rollcall_server::{ask_health, ask_store};
 
 /// Gives memory back to the system some seconds after it was freed, whatever the sizes of its pieces were. With the
@@ -33,7 +35,9 @@ fn main() -> ExitCode {
         Ok(Job::Restore { file, merges, flags }) => (flags, Some(Question::Restore(file, merges))),
         Ok(Job::Configurations { command, flags }) => (flags, Some(Question::Configurations(command))),
         Ok(Job::Settings(flags)) => return settings(&flags),
-        Ok(Job::Verify { nodes, patience }) => return verify(&nodes, Duration::from_secs(patience)),
+        Ok(Job::Verify { nodes, patience, tls }) => {
+            return verify(&nodes, Duration::from_secs(patience), &tls);
+        }
         Err(error) => {
             let _ = error.print();
             return if error.use_stderr() {
@@ -145,8 +149,9 @@ fn on_one_thread<T>(job: impl Future<Output = T>) -> std::io::Result<T> {
 
 /// Compares nodes and prints the result. Exit code 0: all nodes have the same data; 1: the data differ; 2: not all
 /// nodes could be compared.
-fn verify(nodes: &[String], patience: Duration) -> ExitCode {
-    let found = match on_one_thread(compare_members::compare(nodes, patience)) {
+fn verify(nodes: &[String], patience: Duration, tls: &CommandTls) -> ExitCode {
+    let asker = |limit| Asker::new("http", tls, limit);
+    let found = match on_one_thread(compare_members::compare(nodes, patience, asker)) {
         Ok(found) => found,
         Err(error) => {
             complain(&error.to_string());

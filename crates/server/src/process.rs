@@ -38,8 +38,10 @@ use crate::persistent::probes::Prober;
 use crate::replicated_store::{ReplicatedStore, StoreStartError};
 use crate::service_manager;
 use crate::shutdown::{self, Signals};
-use crate::sockets::{self, Dialer, Listener, Tcp};
+use crate::sockets::{self, Dialer, Listener, Tcp, n_open_files, raise_file_limit};
 use crate::task_wait;
+use crate::tls::Tls;
+use crate::tls::files::TlsError;
 use crate::udp::{self, Udp};
 
 /// Longest time between two ticks.
@@ -78,6 +80,9 @@ pub enum StartError {
     /// There is no usable token of operators.
     #[error(transparent)]
     Token(#[from] TokenError),
+    /// A certificate, a key or an authority cannot be used.
+    #[error(transparent)]
+    Tls(#[from] TlsError),
     /// The connections to other members cannot start.
     #[error("cannot start the peer side")]
     Peers(#[source] PeerError),
@@ -247,6 +252,8 @@ impl Process {
         let exec = executor(config, members, &clock, store, kept);
         let (stop, peers_stop) = (CancellationToken::new(), CancellationToken::new());
         let tasks = TaskTracker::new();
+        let tls = Tls::start(&config.tls, &clock, &peers_stop)?;
+        tls.add_metrics(exec.sources());
         if let Some(udp) = sockets.udp {
             exec.set_udp(Udp::start(udp, exec.clone(), stop.clone()));
         }
@@ -256,7 +263,7 @@ impl Process {
                 exec.node().clone(),
                 exec.clone(),
                 network,
-                peer_config(config),
+                PeerConfig::of(config, tls.members),
                 peers_stop.clone(),
             )
             .await?;
@@ -264,6 +271,9 @@ impl Process {
         peer::add_metrics(exec.peers().cloned(), exec.sources());
         let ticking = tokio::spawn(tick(exec.clone()));
         let app = client_app(config, &exec, log_levels);
+        if let Some(peers) = exec.peers() {
+            peers.answer_questions_with(app.http().clone());
+        }
         let in_flight = InFlight::new(Some(exec.node().memory.clone()), clock.clone());
         in_flight.add_metrics(exec.sources());
         let mut port = Port::new(app, clock, stop.clone());
@@ -272,11 +282,13 @@ impl Process {
         port.newcomers.add_metrics(exec.sources());
         tasks.spawn(in_flight.clone().watch(stop.clone()));
         port.in_flight = in_flight;
+        port.tls = tls.main;
         if let Some(console) = sockets.console {
             let port = port.with_app(port.app.http().for_consoles());
             tasks.spawn(listen::serve(console, port, tasks.clone()));
         }
         tasks.spawn(listen::serve(sockets.main, port.clone(), tasks.clone()));
+        port.tls = tls.grpc;
         tasks.spawn(listen::serve(sockets.grpc, port, tasks.clone()));
         info!(
             address = %config.node.self_address,
@@ -431,6 +443,7 @@ fn client_app(config: &Config, exec: &Executor, log_levels: LogLevels) -> Client
             metadata_limit: config.node.metadata_limit,
             cluster_name: config.node.cluster_name.clone(),
             main_port: config.port,
+            tls: config.tls.clone(),
             log_levels: Arc::new(log_levels),
             trusted_proxies: config.trusted_proxies.clone(),
             browser_rules: BrowserRules {
@@ -454,16 +467,6 @@ fn host(address: &str) -> &str {
     host.trim_start_matches('[').trim_end_matches(']')
 }
 
-fn peer_config(config: &Config) -> PeerConfig {
-    let mut peers = PeerConfig::new(config.cluster_secret.clone());
-    peers.only_listed_members = config.only_listed_members;
-    peers.port_offset = config.peer_port.wrapping_sub(config.port);
-    peers.addresses = config.peer_addresses.clone();
-    peers.probe_timeout = Duration::from_millis(config.node.probe_timeout.0);
-    peers.probe_misses = config.node.probe_misses;
-    peers
-}
-
 /// The files of this node in the data directory.
 fn file_names<'a>(config: &Config, dir: &'a Path) -> FileNames<'a> {
     FileNames::new(dir, config.address(config.port))
@@ -482,20 +485,6 @@ fn warn_of_strange_data(config: &Config, members: &[SmolStr]) {
              them, stop the node, move {own} away if it exists, and rename this path to {own}",
             own = own.display()
         );
-    }
-}
-
-/// Number of files that the process may open.
-fn n_open_files() -> usize {
-    let limits = rlimit::getrlimit(rlimit::Resource::NOFILE);
-    limits.map_or(usize::MAX, |(now, _)| usize::try_from(now).unwrap_or(usize::MAX))
-}
-
-/// Raises the limit of open files. The usual limit of 1,024 is too low, because each client has a connection.
-fn raise_file_limit() {
-    match rlimit::increase_nofile_limit(u64::MAX) {
-        Ok(limit) => info!(limit, "limit of open files"),
-        Err(error) => warn!(%error, "cannot raise the limit of open files"),
     }
 }
 

@@ -9,6 +9,7 @@ use std::time::Duration;
 use socket2::{SockRef, TcpKeepalive};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream, lookup_host};
+use tracing::{info, warn};
 
 /// Keepalive for clients: the time without data before the first probe of the kernel, and the time between two probes.
 const CLIENT_KEEPALIVE: (Duration, Duration) = (Duration::from_secs(30), Duration::from_secs(10));
@@ -124,4 +125,18 @@ impl Dialer for Tcp {
 fn keep_alive(stream: &TcpStream, (idle, interval): (Duration, Duration)) {
     let keepalive = TcpKeepalive::new().with_time(idle).with_interval(interval);
     let _ = SockRef::from(stream).set_tcp_keepalive(&keepalive);
+}
+
+/// Number of files that the process may open.
+pub fn n_open_files() -> usize {
+    let limits = rlimit::getrlimit(rlimit::Resource::NOFILE);
+    limits.map_or(usize::MAX, |(now, _)| usize::try_from(now).unwrap_or(usize::MAX))
+}
+
+/// Raises the limit of open files. The usual limit of 1,024 is too low, because each client has a connection.
+pub fn raise_file_limit() {
+    match rlimit::increase_nofile_limit(u64::MAX) {
+        Ok(limit) => info!(limit, "limit of open files"),
+        Err(error) => warn!(%error, "cannot raise the limit of open files"),
+    }
 }

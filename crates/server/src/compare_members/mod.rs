@@ -79,11 +79,15 @@ pub struct Difference {
 }
 
 /// Compares the nodes at these addresses (`host:port` of the main port). Ends when they agree, or soon after
-/// `patience`.
-pub async fn compare(addresses: &[String], patience: Duration) -> Comparison {
+/// `patience`. `asker` gets the time limit for each answer.
+pub async fn compare(
+    addresses: &[String],
+    patience: Duration,
+    asker: impl FnOnce(Duration) -> Result<Asker, reqwest::Error>,
+) -> Comparison {
     let until = Instant::now() + patience;
     let limit = (patience / 2).clamp(ANSWER_LIMITS.0, ANSWER_LIMITS.1);
-    let asker = match Asker::new(limit) {
+    let asker = match asker(limit) {
         Ok(asker) => asker,
         Err(error) => return Comparison::of(Round::without(addresses, &error)),
     };

@@ -4,6 +4,10 @@ use super::digests::{Digests, Origin};
 use super::round::{differing, differing_names, differing_places};
 use super::*;
 
+fn asker(limit: Duration) -> Result<Asker, reqwest::Error> {
+    Asker::new("http", &Default::default(), limit)
+}
+
 fn origins(digests: &[(u64, u64)]) -> Vec<Origin> {
     let origin = |&(id, digest): &(u64, u64)| Origin {
         id: Hex(id),
@@ -135,7 +139,7 @@ async fn a_node_that_does_not_answer_is_named_and_agrees_with_nobody() {
     let Ok(closed) = closed else {
         panic!("no port");
     };
-    let found = compare(&[closed.to_string()], Duration::ZERO).await;
+    let found = compare(&[closed.to_string()], Duration::ZERO, asker).await;
     assert!(found.nodes[0].error.is_some(), "{found:?}");
     assert!(
         !found.agree && found.reason.ends_with(&closed.to_string()),
@@ -150,7 +154,7 @@ async fn nodes_that_take_connections_and_say_nothing_cost_one_wait_together() {
         .collect();
     let addresses = { hung.iter() }.map(|hung| hung.local_addr().unwrap().to_string());
     let begun = Instant::now();
-    let found = compare(&addresses.collect::<Vec<_>>(), PATIENCE).await;
+    let found = compare(&addresses.collect::<Vec<_>>(), PATIENCE, asker).await;
     assert_eq!(found.verdict, Verdict::Unknown, "{found:?}");
     assert!(found.nodes.iter().all(|node| node.error.is_some()), "{found:?}");
     let waited = begun.elapsed();

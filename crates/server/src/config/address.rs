@@ -75,3 +75,14 @@ pub fn join(host: &str, port: u16) -> SmolStr {
         format_smolstr!("{host}:{port}")
     }
 }
+
+/// Reads the address of a node for a command: `host:port`, after `https://` for TLS.
+///
+/// # Errors
+/// As [`address`].
+pub fn node_address(text: &str) -> Result<String, String> {
+    match text.strip_prefix("https://") {
+        Some(rest) => Ok(format!("https://{}", address(rest, None)?)),
+        None => address(text, None).map(String::from),
+    }
+}

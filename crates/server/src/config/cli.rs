@@ -5,9 +5,11 @@ use std::collections::BTreeSet;
 use clap::error::ErrorKind;
 use clap::{Arg, ArgAction, ArgMatches, Command};
 
-use super::address::address;
+use super::address::node_address;
 use super::keys::{KEYS, Setting};
+use super::tls::{File, Files};
 use crate::configurations::command::{self as configurations, arguments};
+use crate::tls::trust::CommandTls;
 
 /// The settings on the command line.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -67,6 +69,8 @@ pub enum Job {
         nodes: Vec<String>,
         /// Time for which a difference must last to count, in seconds.
         patience: u64,
+        /// TLS for addresses with `https://`.
+        tls: CommandTls,
     },
 }
 
@@ -171,10 +175,10 @@ fn with_settings(command: Command) -> Command {
 fn verify() -> Command {
     let nodes = Arg::new("nodes")
         .value_name("host:port")
-        .help("main ports of the nodes, separated by commas or blanks")
+        .help("main ports of the nodes, separated by commas or blanks, each after https:// for TLS")
         .required(true)
         .num_args(1..)
-        .value_parser(|text: &str| address(text, None).map(String::from))
+        .value_parser(node_address)
         .value_delimiter(',');
     let patience = Arg::new("patience")
         .long("patience")
@@ -189,6 +193,33 @@ fn verify() -> Command {
         )
         .arg(nodes)
         .arg(patience)
+        .arg(pem("tls_authority", "authorities of the nodes, beside those of this machine"))
+        .arg(pem("tls_certificate", "certificate for nodes that ask for one").requires("tls_key"))
+        .arg(pem("tls_key", "private key of that certificate").requires("tls_certificate"))
+}
+
+fn pem(key: &'static str, help: &'static str) -> Arg {
+    Arg::new(key)
+        .long(key.replace('_', "-"))
+        .value_name("path")
+        .help(help)
+}
+
+fn command_tls(matches: &ArgMatches) -> CommandTls {
+    let file = |key| {
+        matches
+            .get_one::<String>(key)
+            .cloned()
+            .map(|path| File { key, path })
+    };
+    CommandTls {
+        files: Files {
+            certificate: file("tls_certificate"),
+            key: file("tls_key"),
+            authority: file("tls_authority"),
+        },
+        trusts_any_server: false,
+    }
 }
 
 /// Reads the command line. The first argument is the program name.
@@ -207,6 +238,7 @@ pub fn parse(arguments: impl IntoIterator<Item = std::ffi::OsString>) -> Result<
         return Ok(Job::Verify {
             nodes,
             patience: matches.get_one("patience").copied().unwrap_or_default(),
+            tls: command_tls(matches),
         });
     }
     if let Some(("config", matches)) = matches.subcommand()
@@ -295,6 +327,7 @@ mod tests {
         let job = |nodes: &[&str], patience| Job::Verify {
             nodes: nodes.iter().map(|&node| node.to_owned()).collect(),
             patience,
+            tls: CommandTls::default(),
         };
         let read = |arguments: &[&str]| read(arguments).ok();
         assert_eq!(

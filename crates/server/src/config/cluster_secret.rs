@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::net::IpAddr;
 
 use super::keys::Draft;
-use super::{ConfigError, cluster_conf};
+use super::{ConfigError, cluster_conf, tls};
 
 /// Least number of characters.
 const LENGTH: usize = 16;
@@ -26,9 +26,15 @@ pub fn read(draft: &Draft, bind: IpAddr, is_cluster: bool) -> Result<(String, bo
             let source = draft.source("cluster_secret_file");
             return Err(ConfigError::new("cluster_secret_file", source, rule));
         }
-        (_, Some(path)) => ("cluster_secret_file", from_file(draft, path)?),
+        (_, Some(path)) => (
+            "cluster_secret_file",
+            from_file(draft, "cluster_secret_file", path)?,
+        ),
         (secret, None) => ("cluster_secret", secret.clone().unwrap_or_default()),
     };
+    if secret.is_empty() && tls::certifies_members(draft) {
+        return Ok((secret, false));
+    }
     // Without a secret, every process on this machine could pretend to be a member, and members need no token.
     if is_cluster && secret.is_empty() && draft.operator_token_file.is_some() {
         let rule = "needs a cluster_secret when there are, or may be, other members";
@@ -52,8 +58,37 @@ pub fn read(draft: &Draft, bind: IpAddr, is_cluster: bool) -> Result<(String, bo
     Err(ConfigError::new(key, draft.source(key), rule))
 }
 
-fn from_file(draft: &Draft, path: &str) -> Result<String, ConfigError> {
-    let error = |rule| ConfigError::new("cluster_secret_file", draft.source("cluster_secret_file"), rule);
+/// Reads the secret that is accepted beside `first`.
+///
+/// # Errors
+/// There is no first secret, the second one can be guessed, or its file cannot be read.
+pub fn read_second(draft: &Draft, bind: IpAddr, first: &str) -> Result<Option<String>, ConfigError> {
+    let (as_text, in_file) = ("second_cluster_secret", "second_cluster_secret_file");
+    let error = |key: &str, rule: &str| Err(ConfigError::new(key, draft.source(key), rule));
+    let text = draft
+        .second_cluster_secret
+        .clone()
+        .filter(|text| !text.is_empty());
+    let (key, secret) = match (text, &draft.second_cluster_secret_file) {
+        (None, None) => return Ok(None),
+        (Some(secret), None) => (as_text, secret),
+        (None, Some(path)) => (in_file, from_file(draft, in_file, path)?),
+        (Some(_), Some(_)) => {
+            return error(
+                in_file,
+                "is given beside second_cluster_secret, want only one of the two",
+            );
+        }
+    };
+    match weakness(&secret) {
+        _ if first.is_empty() => error(key, "needs a cluster_secret"),
+        Some(weakness) if !bind.is_loopback() => error(key, &weakness),
+        _ => Ok(Some(secret)),
+    }
+}
+
+fn from_file(draft: &Draft, key: &str, path: &str) -> Result<String, ConfigError> {
+    let error = |rule| ConfigError::new(key, draft.source(key), rule);
     let text = cluster_conf::read(path).map_err(error)?;
     match text.trim() {
         "" => Err(error(format!("the file {path} has no text"))),
@@ -113,6 +148,26 @@ mod tests {
             ("advertise", "127.0.0.1:8848"),
             ("cluster_secret", secret),
         ]
+    }
+
+    #[test]
+    fn the_second_secret_must_be_as_good_as_the_first() {
+        let with = |second| [&exposed(SECRET)[..], &[("second_cluster_secret", second)]].concat();
+        assert!(error(&with("a")).starts_with("second_cluster_secret (test): can be guessed"));
+        assert_eq!(load(&with("")).unwrap().second_cluster_secret, None);
+    }
+
+    #[test]
+    fn certificates_replace_the_secret_only_where_nobody_gets_in_without_one() {
+        let files = [
+            ("peer_certificate", "a"),
+            ("peer_key", "b"),
+            ("peer_authority", "c"),
+        ];
+        let with = |files, mode| error(&[&exposed("")[..], files, &[("peer_tls", mode)]].concat());
+        assert_eq!(with(&files[..], "required"), "");
+        assert!(with(&files[..], "used").contains("is required"));
+        assert!(with(&files[..2], "required").contains("is required"));
     }
 
     #[test]

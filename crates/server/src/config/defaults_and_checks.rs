@@ -15,6 +15,7 @@ use super::cluster_conf::{self, Entry};
 use super::cluster_secret;
 use super::keys::Draft;
 use super::member_rules::MemberRules;
+use super::tls::TlsSettings;
 use super::values::duration;
 use super::{Config, ConfigError, Console, LogFormat, MemberSource, TokenPlace, nacos};
 use crate::configurations::Rules;
@@ -77,7 +78,9 @@ pub fn config(draft: Draft) -> Result<Config, ConfigError> {
         peer_addresses,
         member_source: source,
         member_rules: rules,
+        second_cluster_secret: cluster_secret::read_second(&draft, bind, &cluster_secret)?,
         cluster_secret,
+        tls: TlsSettings::read(&draft)?,
         only_listed_members,
         trusted_proxies: draft.trusted_proxies.clone().unwrap_or_default(),
         health_check_networks: draft.health_check_networks.clone(),

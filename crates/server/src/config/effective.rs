@@ -25,8 +25,8 @@ pub fn list(
         let source = draft.source(key.name);
         let given = draft.given(key.name).map(|given| given.text.trim().to_owned());
         let _ = match given.or_else(|| derived(key.name, &config)) {
-            Some(_) if key.name == "cluster_secret" => {
-                writeln!(list, "# cluster_secret is set  # {source}")
+            Some(_) if key.name.ends_with("cluster_secret") => {
+                writeln!(list, "# {} is set  # {source}", key.name)
             }
             Some(text) => writeln!(list, "{} = {}  # {source}", key.name, toml::Value::String(text)),
             None if key.default.starts_with(|c: char| c.is_ascii_digit()) || key.default.starts_with('/') => {

@@ -27,7 +27,7 @@ fn parse(text: &str, path: &str) -> Result<Vec<Setting>, ConfigError> {
             text,
             source_name: source_name.clone(),
         }),
-        Err(_) if key == "cluster_secret" => Err(ConfigError::new(key, &source_name, "want a text")),
+        Err(_) if key.ends_with("cluster_secret") => Err(ConfigError::new(key, &source_name, "want a text")),
         Err(rule) => Err(ConfigError::new(key, &source_name, rule)),
     };
     table.into_iter().map(setting).collect()

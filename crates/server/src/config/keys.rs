@@ -10,7 +10,7 @@ use rollcall_distro::COPY_LIFE;
 
 use super::network::Network;
 use super::values::{duration, is_one_machine, list, log_filter, memory, number, positive_time, size, time};
-use super::{ConfigError, LogFormat};
+use super::{ConfigError, LogFormat, tls};
 use crate::configurations::syntax::Modes;
 use crate::log_times::time_zone;
 use crate::memory_use::MemoryLimit;
@@ -99,6 +99,20 @@ draft! {
     cluster_name: String,
     mapper: Arc<dyn Mapper>,
     cluster_secret: String,
+    second_cluster_secret: String,
+    second_cluster_secret_file: String,
+    tls: tls::Mode,
+    grpc_tls: tls::Mode,
+    tls_certificate: String,
+    tls_key: String,
+    tls_min_version: bool,
+    tls_client_authority: String,
+    tls_client_certificates: bool,
+    tls_authority: String,
+    peer_tls: tls::PeerMode,
+    peer_certificate: String,
+    peer_key: String,
+    peer_authority: String,
     trust_listed_members: bool,
     cluster_secret_file: String,
     operator_token_file: String,
@@ -286,6 +300,24 @@ keys! {
         "file with the secret of the cluster, instead of `cluster_secret`. Other users of the machine see flags, but not \
          the file",
         |text: &str| Ok::<_, String>(text.to_owned());
+    second_cluster_secret, "text", "none",
+        "secret that is accepted too, while the members change to another one", |text: &str| Ok::<_, String>(text.to_owned());
+    second_cluster_secret_file, "path", "none", "file with that secret", tls::path;
+    tls, "off, optional or required", "required with a certificate, else off",
+        "TLS on the ports for clients and consoles. `optional` takes TLS and clear text on each port", tls::mode;
+    grpc_tls, "off, optional or required", "as tls", "TLS on the gRPC port", tls::mode;
+    tls_certificate, "path", "none", "PEM file with the certificate for clients, and its chain", tls::path;
+    tls_key, "path", "none", "PEM file with the private key of `tls_certificate`", tls::path;
+    tls_min_version, "1.2 or 1.3", "1.2", "oldest version of TLS for clients", tls::is_version_13;
+    tls_client_authority, "path", "none", "PEM file with the authorities that sign certificates of clients", tls::path;
+    tls_client_certificates, "optional or required", "required",
+        "whether each client with TLS must show a certificate, if there is a `tls_client_authority`", tls::is_required;
+    tls_authority, "path", "none", "PEM file with further authorities that commands trust", tls::path;
+    peer_tls, "off, accepted, used or required", "required with a certificate, else off",
+        "TLS between members, which needs no certificate. A running cluster changes by one step at a time", tls::peer_mode;
+    peer_certificate, "path", "none", "PEM file with the certificate for other members, and its chain", tls::path;
+    peer_key, "path", "none", "PEM file with the private key of `peer_certificate`", tls::path;
+    peer_authority, "path", "none", "PEM file with the authorities that sign certificates of members", tls::path;
     trust_listed_members, "true or false", "false",
         "without `cluster_secret`, accept the members of the list at private addresses, and nobody else",
         truth;

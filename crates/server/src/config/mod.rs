@@ -16,6 +16,7 @@ pub mod keys;
 pub mod member_rules;
 pub mod nacos;
 pub mod network;
+pub mod tls;
 pub mod values;
 
 use std::collections::{BTreeMap, HashMap};
@@ -57,6 +58,10 @@ pub struct Config {
     pub member_rules: MemberRules,
     /// Secret that all members share; empty for none.
     pub cluster_secret: String,
+    /// Secret that is accepted too, while the members change to another one.
+    pub second_cluster_secret: Option<String>,
+    /// TLS of all ports.
+    pub tls: tls::TlsSettings,
     /// True when, for lack of a secret, only listed members at private addresses may use the peer port.
     pub only_listed_members: bool,
     /// Where the token of operators is.

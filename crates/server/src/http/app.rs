@@ -13,6 +13,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit};
 use crate::ask_members::{Asker, Question};
 use crate::blocking_work::on_another_thread;
 use crate::config::network::Network;
+use crate::config::tls::TlsSettings;
 use crate::executor::Executor;
 use crate::http::browsers::BrowserRules;
 use crate::http::name_and_metadata_checks::Checked;
@@ -82,6 +83,8 @@ pub struct HttpSettings {
     pub cluster_name: String,
     /// Main port, for tools that ask for it.
     pub main_port: u16,
+    /// TLS of the ports.
+    pub tls: TlsSettings,
     /// Levels of the log.
     pub log_levels: Arc<LogLevels>,
     /// Proxies that may name the address of a client.
@@ -163,15 +166,21 @@ impl HttpApp {
         }
     }
 
+    /// Creates an asker for the members, this node included, that waits at most `limit` for each answer.
+    ///
+    /// # Errors
+    /// As [`Asker::new`].
+    pub fn asker(&self, limit: Duration) -> Result<Asker, reqwest::Error> {
+        let tls = &self.shared.settings.tls;
+        Ok(Asker::new(tls.scheme(), &tls.commands, limit)?.as_member(self.exec().peers().cloned()))
+    }
+
     /// Asks all other serving members on their main ports. Leaves out members that do not answer in time.
     pub async fn ask_others<T: DeserializeOwned>(&self, question: &Question<'_>) -> Vec<T> {
         let members = self.exec().node().reports.members(self.exec().now()).into_iter();
         let others = members.filter(|member| member.ready && !member.is_self);
         let others: Vec<_> = others.map(|member| member.address).collect();
-        let Some(asker) = self.shared.asker.get_or_init(|| {
-            let asker = Asker::new(ASK_LIMIT).ok()?;
-            Some(asker.as_member(self.exec().peers().cloned()))
-        }) else {
+        let Some(asker) = self.shared.asker.get_or_init(|| self.asker(ASK_LIMIT).ok()) else {
             return Vec::new();
         };
         let answers = asker.ask_all(&others, question).await;

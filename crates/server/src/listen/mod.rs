@@ -49,7 +49,8 @@ use self::sockets_per_address::Sockets;
 use self::unread_answers::Unread;
 use crate::client_connection::Transport;
 use crate::clock::Clock;
-use crate::sockets::{Accepted, Listener};
+use crate::sockets::{Accepted, Dialed, Listener};
+use crate::tls::handshake::{PortTls, Protection};
 
 /// Pause after a failed accept. The usual cause is that there are no free file descriptors.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
@@ -114,6 +115,8 @@ pub struct Port<A> {
     pub newcomers: Newcomers,
     /// Budget for the bytes in flight.
     pub in_flight: InFlight,
+    /// TLS of the port, if it has TLS.
+    pub tls: Option<PortTls>,
 }
 
 impl<A: App> Port<A> {
@@ -127,6 +130,7 @@ impl<A: App> Port<A> {
             header_limit: HEADER_LIMIT,
             sockets: Sockets::default(),
             newcomers: Newcomers::new(NEWCOMERS),
+            tls: None,
         }
     }
 
@@ -140,6 +144,7 @@ impl<A: App> Port<A> {
             sockets: self.sockets.clone(),
             newcomers: self.newcomers.clone(),
             in_flight: self.in_flight.clone(),
+            tls: self.tls.clone(),
         }
     }
 }
@@ -183,9 +188,25 @@ where
     S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
     A: App,
 {
+    let (stream, lost_place): (Dialed, _) = (Box::new(stream), place.lost());
+    let opened = match &port.tls {
+        None => Some((stream, Protection::ClearText)),
+        Some(tls) => tokio::select! {
+            opened = tls.open(stream, remote, port.header_limit) => opened,
+            () = lost_place.notified() => None,
+            () = port.stop.cancelled() => None,
+        },
+    };
+    if let Some((stream, protection)) = opened {
+        let transport = Transport::new(remote, local, port.clock.now().wall).protected_by(protection);
+        requests(stream, Arc::new(transport), place, port).await;
+    }
+}
+
+/// Answers the requests of a connection until it ends.
+async fn requests<A: App>(stream: Dialed, transport: Arc<Transport>, place: Place, port: Port<A>) {
     let Port {
         app,
-        clock,
         stop,
         header_limit,
         in_flight,
@@ -193,7 +214,6 @@ where
         ..
     } = port;
     let held = in_flight.connection();
-    let transport = Arc::new(Transport::new(remote, local, clock.now().wall));
     let guard = EndGuard {
         app: app.clone(),
         transport: transport.clone(),

@@ -19,7 +19,10 @@
 //! sides of a link compute and never send, and its seal has a number that is used once. So a recorded request is of no
 //! use at another member, and not later.
 //!
-//! The data of members are not encrypted, so the peer port must be in a network that only members use.
+//! While the members change to another secret, each has two. A member makes all MACs with the first secret, and accepts
+//! those of both.
+//!
+//! Without `peer_tls` the data are not encrypted, so the peer port must be in a network that only members use.
 
 use hmac::{Hmac, KeyInit, Mac};
 use rollcall_core::{MemberId, Millis};
@@ -27,12 +30,17 @@ use rollcall_distro::codec::{self, CodecError};
 use rollcall_distro::message::{Challenge, LinkRefusal, Proof, Seal, Sealed, Verdict, Welcome, check_clocks};
 use sha2::{Digest, Sha256};
 
+use crate::tls::members::SharedSecret;
+
 /// Random bytes that are used once.
 pub(crate) type Nonce = [u8; 32];
 
 /// The cluster secret as a key for MACs. Has no `Debug`, so that no log shows the secret.
 #[derive(Clone)]
-pub(crate) struct Secret(Hmac<Sha256>);
+pub(crate) struct Secret {
+    first: Hmac<Sha256>,
+    second: Option<Hmac<Sha256>>,
+}
 
 /// Context texts of MACs. A MAC with one context is never valid for another.
 const DIALER: &[u8] = b"rollcall distro v1 link dialer";
@@ -47,38 +55,69 @@ const STORE: &[u8] = b"rollcall distro v1 store";
 impl Secret {
     /// Makes the key from a text, which may be empty.
     pub(crate) fn new(text: &str) -> Result<Self, hmac::digest::InvalidLength> {
-        Ok(Secret(Hmac::new_from_slice(text.as_bytes())?))
+        Ok(Secret::of(Hmac::new_from_slice(text.as_bytes())?))
     }
 
-    /// The key of the session that a handshake begins.
-    pub(crate) fn session(&self, transcript: &Transcript<'_>) -> Secret {
+    /// The same key, which also accepts MACs of the secret `text`.
+    pub(crate) fn with_second(self, text: Option<&str>) -> Result<Self, hmac::digest::InvalidLength> {
+        let second = text
+            .map(|text| Hmac::new_from_slice(text.as_bytes()))
+            .transpose()?;
+        Ok(Secret { second, ..self })
+    }
+
+    /// Makes the key from bytes that nobody can guess.
+    pub(crate) fn of_bytes(bytes: [u8; 32]) -> Self {
         let mut key = [0; 64]; // HMAC fills up a shorter key with zeros.
-        let derived = self.sign(SESSION, &transcript.parts());
-        key.iter_mut()
-            .zip(derived)
-            .for_each(|(byte, derived)| *byte = derived);
-        Secret(<Hmac<Sha256> as KeyInit>::new(&key.into()))
+        key.iter_mut().zip(bytes).for_each(|(byte, given)| *byte = given);
+        Secret::of(<Hmac<Sha256> as KeyInit>::new(&key.into()))
     }
 
-    /// A MAC over the context and all parts. Each part has its length before it, so that the borders between parts are
-    /// clear.
-    fn over(&self, context: &[u8], parts: &[&[u8]]) -> Hmac<Sha256> {
-        let mut mac = self.0.clone();
-        for part in std::iter::once(&context).chain(parts) {
-            mac.update(&(part.len() as u64).to_le_bytes());
-            mac.update(part);
-        }
-        mac
+    fn of(first: Hmac<Sha256>) -> Self {
+        Secret { first, second: None }
+    }
+
+    /// Dialer: the key of the session that a handshake begins.
+    pub(crate) fn session(&self, transcript: &Transcript<'_>) -> Secret {
+        Secret::of_bytes(self.sign(SESSION, &transcript.parts()))
+    }
+
+    /// Acceptor: the key of the same session. It comes from the secret with which the dialer has made its valid `proof`.
+    pub(crate) fn accepted_session(&self, transcript: &Transcript<'_>, proof: &Proof) -> Secret {
+        let second = self.second.clone().map(Secret::of);
+        let used = second.filter(|second| second.verify(DIALER, &transcript.parts(), &proof.mac));
+        used.as_ref().unwrap_or(self).session(transcript)
     }
 
     fn sign(&self, context: &[u8], parts: &[&[u8]]) -> [u8; 32] {
-        self.over(context, parts).finalize().into_bytes().into()
+        over(&self.first, context, parts).finalize().into_bytes().into()
     }
 
     /// Compares in constant time.
     fn verify(&self, context: &[u8], parts: &[&[u8]], mac: &[u8; 32]) -> bool {
-        self.over(context, parts).verify_slice(mac).is_ok()
+        let mut keys = std::iter::once(&self.first).chain(&self.second);
+        keys.any(|key| over(key, context, parts).verify_slice(mac).is_ok())
     }
+}
+
+impl SharedSecret for Secret {
+    fn prove(&self, context: &[u8], connection: &[u8]) -> [u8; 32] {
+        self.sign(context, &[connection])
+    }
+
+    fn is_proven(&self, context: &[u8], connection: &[u8], mac: &[u8; 32]) -> bool {
+        self.verify(context, &[connection], mac)
+    }
+}
+
+/// A MAC over the context and all parts. Each part has its length before it, so that the borders between parts are clear.
+fn over(key: &Hmac<Sha256>, context: &[u8], parts: &[&[u8]]) -> Hmac<Sha256> {
+    let mut mac = key.clone();
+    for part in std::iter::once(&context).chain(parts) {
+        mac.update(&(part.len() as u64).to_le_bytes());
+        mac.update(part);
+    }
+    mac
 }
 
 /// Reason why a dialer refuses the answer of an acceptor.
@@ -231,19 +270,20 @@ pub(crate) fn seal(
         digest: Sha256::digest(body).into(),
         mac: [0; 32],
     };
-    seal.mac = over_seal(key, sent, &seal).finalize().into_bytes().into();
+    seal.mac = with_parts(&seal, |parts| key.sign(sent.context(), parts));
     seal
 }
 
 /// Receiver of a request: returns true when a member has made the seal. Does not compare the names and the number in it.
 pub(crate) fn check_seal(key: &Secret, sent: Sent, seal: &Seal) -> bool {
-    over_seal(key, sent, seal).verify_slice(&seal.mac).is_ok()
+    with_parts(seal, |parts| key.verify(sent.context(), parts, &seal.mac))
 }
 
-fn over_seal(key: &Secret, sent: Sent, seal: &Seal) -> Hmac<Sha256> {
+/// Calls `work` with all that the MAC of a seal covers.
+fn with_parts<T>(seal: &Seal, work: impl FnOnce(&[&[u8]]) -> T) -> T {
     let numbers = [seal.from, seal.to, seal.number].map(u64::to_le_bytes);
     let [from, to, number] = &numbers;
-    key.over(sent.context(), &[from, to, number, &seal.digest])
+    work(&[from, to, number, &seal.digest])
 }
 
 /// Receiver of a request: returns true when the body is the one that the sender has sealed.

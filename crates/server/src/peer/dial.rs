@@ -31,6 +31,9 @@ pub(super) enum DialError {
     /// Every address of the member refused the connection, so no process listens there.
     #[error("connection refused")]
     Refused,
+    /// A process answers, but it has no TLS, or one end does not take the other for a member.
+    #[error("TLS failed (peer_tls): {0}")]
+    Tls(io::Error),
     /// Another error of the network.
     #[error("{0}")]
     Io(#[from] io::Error),
@@ -46,6 +49,7 @@ pub(super) async fn connect(network: &dyn Dialer, target: &str) -> Result<Dialed
     for address in network.look_up(target).await? {
         match network.connect(address).await {
             Ok(stream) => return Ok(stream),
+            Err(error) if error.kind() == io::ErrorKind::InvalidData => return Err(DialError::Tls(error)),
             Err(error) => {
                 is_refused &= error.kind() == io::ErrorKind::ConnectionRefused;
                 failure = Some(error);

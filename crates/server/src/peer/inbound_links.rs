@@ -229,9 +229,12 @@ async fn admit(
         }
         drop(links);
         if let Ok((_, member, _)) = &decision {
-            shared
-                .sessions
-                .add(*member, shared.secret.session(&proven.transcript()));
+            shared.sessions.add(
+                *member,
+                shared
+                    .secret
+                    .accepted_session(&proven.transcript(), &proven.proof),
+            );
         }
         decision
     });

@@ -11,6 +11,7 @@
 //! | `cluster_secret.rs`, `sessions.rs`, `seal_header.rs`, `random.rs` | proofs of the cluster secret, for links and for single requests |
 //! | `handshake_places.rs`, `unproven_body.rs` | limits for senders that have proven nothing yet |
 //! | `signed_requests.rs` | proofs for requests to the main port of another member |
+//! | `questions.rs` | the same requests over the peer port |
 //! | `repeated_failures.rs`, `metrics.rs` | failures that were logged already, and metrics |
 //!
 //! This module does not know the meaning of frames. The node decides which members are alive and what to send, and
@@ -27,6 +28,7 @@ mod metrics;
 mod outbound_links;
 mod own_address;
 mod probe;
+mod questions;
 mod random;
 mod repeated_failures;
 mod seal_header;
@@ -59,10 +61,14 @@ use self::listed_members_only::ListedMembersOnly;
 use self::metrics::PeerCounts;
 pub use self::metrics::add_metrics;
 pub use self::own_address::AddressTaken;
+use self::questions::Questions;
 use self::repeated_failures::News;
 use self::sessions::{OwnSession, Sessions};
+use crate::config::Config;
+use crate::config::tls::{PeerMode, TlsSettings};
 use crate::executor::Executor;
 use crate::sockets::{Dialer, Listener};
+use crate::tls::members::MemberTls;
 
 /// Generated code of `proto/distro.proto`.
 #[allow(
@@ -96,6 +102,12 @@ const FORWARDS_AT_ONCE: usize = 256;
 pub struct PeerConfig {
     /// Secret that all members share. An empty secret proves nothing.
     pub secret: String,
+    /// Secret that is accepted too.
+    pub second_secret: Option<String>,
+    /// TLS between members, if they have it.
+    pub tls: Option<MemberTls>,
+    /// Where TLS is used and required.
+    pub tls_settings: TlsSettings,
     /// True when only members of the list at private addresses may use the peer port, because there is no secret.
     pub only_listed_members: bool,
     /// Distance from the main port of a member to its peer port, modulo 2^16, so that the peer port may also be lower.
@@ -115,10 +127,28 @@ pub struct PeerConfig {
 }
 
 impl PeerConfig {
+    /// The settings of a process.
+    pub fn of(config: &Config, tls: Option<MemberTls>) -> Self {
+        PeerConfig {
+            second_secret: config.second_cluster_secret.clone(),
+            tls,
+            tls_settings: config.tls.clone(),
+            only_listed_members: config.only_listed_members,
+            port_offset: config.peer_port.wrapping_sub(config.port),
+            addresses: config.peer_addresses.clone(),
+            probe_timeout: Duration::from_millis(config.node.probe_timeout.0),
+            probe_misses: config.node.probe_misses,
+            ..PeerConfig::new(config.cluster_secret.clone())
+        }
+    }
+
     /// Default settings with this secret.
     pub fn new(secret: String) -> Self {
         PeerConfig {
             secret,
+            second_secret: None,
+            tls: None,
+            tls_settings: TlsSettings::default(),
             only_listed_members: false,
             port_offset: PEER_PORT_OFFSET,
             addresses: HashMap::new(),
@@ -156,6 +186,9 @@ struct Shared {
     node: Arc<Node>,
     executor: Executor,
     secret: Secret,
+    /// True when the peer port refuses all requests in clear text.
+    requires_tls: bool,
+    questions: Questions,
     limits: Limits,
     /// This member, with the address at which others reach it.
     own: Peer,
@@ -241,6 +274,15 @@ impl Peers {
         shutdown: CancellationToken,
     ) -> Result<Peers, PeerError> {
         random::bytes()?; // Fail now rather than at the first handshake.
+        let secret = Secret::new(&config.secret)
+            .and_then(|secret| secret.with_second(config.second_secret.as_deref()))
+            .map_err(|_| PeerError::Secret)?;
+        let (questions, mode) = (Questions::new(&config, &secret)?, config.tls_settings.peer);
+        let (tls, encrypted) = config
+            .tls
+            .map(|tls| tls.ends(Arc::new(secret.clone()), network.clone()))
+            .unzip();
+        let network = encrypted.filter(|_| mode >= PeerMode::Used).unwrap_or(network);
         let routes = Routes {
             port_offset: config.port_offset,
             addresses: config.addresses,
@@ -252,7 +294,9 @@ impl Peers {
             taken: SetOnce::new(),
             node,
             executor,
-            secret: Secret::new(&config.secret).map_err(|_| PeerError::Secret)?,
+            secret,
+            requires_tls: mode == PeerMode::Required,
+            questions,
             limits: Limits {
                 probe: config.probe_timeout,
                 misses: config.probe_misses.max(1),
@@ -274,7 +318,7 @@ impl Peers {
         let guard = config
             .only_listed_members
             .then(|| ListedMembersOnly::start(&shared));
-        tokio::spawn(serve::run(shared.clone(), listener, guard));
+        tokio::spawn(serve::run(shared.clone(), listener, guard, tls));
         own_address::first_look(&shared).await?;
         tokio::spawn(own_address::watch(shared.clone()));
         for (member, address) in shared.node.peers.all() {

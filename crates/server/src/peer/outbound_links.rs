@@ -21,6 +21,7 @@ use tracing::{debug, info, warn};
 use super::cluster_secret::{self, HandshakeError, Transcript};
 use super::dial::{self, DialError};
 use super::pb::Envelope;
+use super::serve::ONLY_TLS;
 use super::sessions::OwnSession;
 use super::{Peer, STALL, STREAM_DEPTH, Shared, random};
 
@@ -64,6 +65,16 @@ enum Failure {
     Reply(LinkError),
     #[error("no random bytes: {0}")]
     Random(#[from] io::Error),
+}
+
+impl Failure {
+    /// True when the member runs, and its settings of TLS do not fit those of this node.
+    fn is_about_tls(&self) -> bool {
+        match self {
+            Failure::Broken(status) => status.message() == ONLY_TLS,
+            failure => matches!(failure, Failure::Dial(DialError::Tls(_))),
+        }
+    }
 }
 
 impl From<Failure> for End {
@@ -272,6 +283,14 @@ fn report(shared: &Shared, peer: &Peer, failure: &Failure) {
                 warn!(member = %peer.address, %refusal, "link refused, will be tried again");
             }
             shared.with_node(|node, turn| node.peers.link_refused(peer.member, refusal, turn));
+        }
+        _ if failure.is_about_tls() => {
+            shared.metrics.handshakes_failed.add();
+            if is_new {
+                warn!(member = %peer.address, refusal = %text, "link refused, will be tried again");
+            }
+            // Like a node with a wrong secret, this one must not serve empty lists beside the cluster.
+            shared.with_node(|node, turn| node.peers.link_refused(peer.member, &LinkRefusal::Secret, turn));
         }
         Failure::Handshake(error) => {
             shared.metrics.handshakes_failed.add();

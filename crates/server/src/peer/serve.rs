@@ -22,20 +22,29 @@ use super::pb::Envelope;
 use super::pb::distro_server::{Distro, DistroServer};
 use super::unproven_body::{Gate, UnprovenBody};
 use super::{
-    MESSAGE_LIMIT, PROBE_LIMIT, STREAM_DEPTH, Shared, forward_transport, inbound_links, probe, store_messages,
+    MESSAGE_LIMIT, PROBE_LIMIT, STREAM_DEPTH, Shared, forward_transport, inbound_links, probe, questions,
+    store_messages,
 };
 use crate::client_connection::Transport;
 use crate::listen::bytes_in_flight::RequestBody;
 use crate::listen::{self, Answering, App, Port, Unserved};
 use crate::sockets::Listener;
+use crate::tls::handshake::PortTls;
 
 /// Path of links.
 const LINK: &str = "/rollcall.distro.v1.Distro/Link";
+/// The refusal of clear text. Dialers know the refusal by this text.
+pub(super) const ONLY_TLS: &str = "this member takes only TLS (peer_tls)";
 /// Path of probes.
 const PROBE: &str = "/rollcall.distro.v1.Distro/Probe";
 
 /// Serves the peer port until shutdown. `guard` decides who may use the port, when there is no cluster secret.
-pub(super) async fn run(shared: Arc<Shared>, listener: impl Listener, guard: Option<Arc<ListedMembersOnly>>) {
+pub(super) async fn run(
+    shared: Arc<Shared>,
+    listener: impl Listener,
+    guard: Option<Arc<ListedMembersOnly>>,
+    tls: Option<PortTls>,
+) {
     info!(address = ?listener.local_addr().ok(), "peer port is open");
     let clock = shared.executor.clock().clone();
     let stop = shared.shutdown.clone();
@@ -44,7 +53,10 @@ pub(super) async fn run(shared: Arc<Shared>, listener: impl Listener, guard: Opt
         shared,
         guard,
     };
-    let port = Port::new(app, clock, stop);
+    let port = Port {
+        tls,
+        ..Port::new(app, clock, stop)
+    };
     listen::serve(listener, port, TaskTracker::new()).await;
 }
 
@@ -73,9 +85,37 @@ struct PeerPort {
     guard: Option<Arc<ListedMembersOnly>>,
 }
 
+impl PeerPort {
+    /// Runs `answering`, unless the guard refuses the sender.
+    fn guarded(
+        &self,
+        remote: SocketAddr,
+        answering: impl Future<Output = http::Response<Body>> + Send + 'static,
+    ) -> Answering {
+        let guard = self.guard.clone();
+        Box::pin(async move {
+            if let Some(guard) = guard
+                && !guard.admits(remote.ip()).await
+            {
+                let text = "only members of the list at private addresses may use this port\n";
+                return (StatusCode::FORBIDDEN, text).into_response();
+            }
+            answering.await
+        })
+    }
+}
+
 impl App for PeerPort {
     fn call(&self, transport: &Arc<Transport>, request: http::Request<RequestBody>) -> Answering {
         let remote = transport.remote();
+        if self.shared.requires_tls && !transport.has_tls() {
+            self.shared.metrics.handshakes_refused.add();
+            let refusal = match request.uri().path() {
+                LINK | PROBE => Status::permission_denied(ONLY_TLS).into_http::<Body>(),
+                _ => (StatusCode::FORBIDDEN, ONLY_TLS).into_response(),
+            };
+            return Box::pin(async move { refusal });
+        }
         let mut request = request.map(RequestBody::lasting);
         request.extensions_mut().insert(Remote(remote));
         let request = match request.uri().path() {
@@ -93,16 +133,16 @@ impl App for PeerPort {
             }
             // These check the seal before they read the body.
             forward_transport::PATH | store_messages::PATH => request.map(Body::new),
+            path if path.starts_with(questions::PATHS) => {
+                let (shared, transport) = (self.shared.clone(), transport.clone());
+                return self.guarded(remote, async move {
+                    questions::answer(&shared, &transport, request).await
+                });
+            }
             _ => return Box::pin(async { StatusCode::NOT_FOUND.into_response() }),
         };
-        let (router, guard) = (self.router.clone(), self.guard.clone());
-        Box::pin(async move {
-            if let Some(guard) = guard
-                && !guard.admits(remote.ip()).await
-            {
-                let text = "only members of the list at private addresses may use this port\n";
-                return (StatusCode::FORBIDDEN, text).into_response();
-            }
+        let router = self.router.clone();
+        self.guarded(remote, async move {
             let answer = router.oneshot(request).await;
             answer.unwrap_or_else(|never| match never {})
         })

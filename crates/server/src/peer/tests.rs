@@ -655,3 +655,17 @@ fn a_peer_address_is_reckoned_from_the_main_port() {
     assert_eq!(peer_address("host-1:70000", 1001), None);
     assert_eq!(peer_address("host-1:64535", 1001), None);
 }
+
+#[tokio::test]
+async fn the_main_port_believes_no_proof_with_an_empty_secret_where_the_peer_port_is_guarded() {
+    let (a, _b) = cluster(["", ""]).await;
+    let (shared, request) = (&a.peers.0, "POST /rollcall/evenOut?");
+    let config = PeerConfig {
+        only_listed_members: true,
+        ..PeerConfig::new(String::new())
+    };
+    let guarded = Questions::new(&config, &shared.secret).unwrap();
+    let forged = a.peers.sign_request(A, request);
+    assert!(shared.is_signed(&shared.secret, &forged, request));
+    assert!(!shared.is_signed(&guarded.believed, &forged, request));
+}

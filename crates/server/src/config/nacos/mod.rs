@@ -8,11 +8,13 @@
 //! |---|---|
 //! | `table.rs` | each setting of Nacos, and its effect here |
 //! | `properties.rs` | the form of `application.properties` |
+//! | `tls.rs` | the settings of TLS |
 //! | `own_address.rs` | finds this node in the list of members |
 
 pub mod own_address;
 pub mod properties;
 pub mod table;
+mod tls;
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -115,6 +117,7 @@ pub fn read(
         taken_over.take(given)?;
     }
     taken_over.take_members(home, &given, machine)?;
+    tls::take(&mut taken_over, home, &given, variables);
     taken_over.notes.extend(without_effect(&given));
     taken_over.take_old_data(&home.join("data"));
     Ok(taken_over)
@@ -246,7 +249,7 @@ fn all(home: &Path, variables: &BTreeMap<String, String>) -> Result<Vec<Given>, 
     let mut found = Vec::new();
     let mut add = |row: Option<&'static Row>, name: &str, text: &str, file: Option<&str>| {
         // Kubernetes sets variables such as `NACOS_SERVER_PORT=tcp://10.0.0.1:8848` for a service `nacos-server`.
-        let is_from_orchestrator = text.contains("://") && file.is_none();
+        let is_from_orchestrator = text.contains("://") && !text.starts_with("file:") && file.is_none();
         if let Some(row) = row.filter(|_| !text.trim().is_empty() && !is_from_orchestrator) {
             found.push(Given {
                 row,
@@ -287,7 +290,10 @@ fn all(home: &Path, variables: &BTreeMap<String, String>) -> Result<Vec<Given>, 
 fn strongest(all: Vec<Given>, notes: &mut Vec<String>) -> Result<Vec<Given>, ConfigError> {
     let mut kept: Vec<Given> = Vec::new();
     for given in all {
-        let is_one_thing = !matches!(given.row.effect, Effect::Nothing(_) | Effect::Database);
+        let is_one_thing = !matches!(
+            given.row.effect,
+            Effect::Nothing(_) | Effect::Database | Effect::Tls
+        );
         let other = kept.iter_mut().find(|kept| {
             is_one_thing && kept.row.effect == given.row.effect && std::ptr::eq(kept.row, given.row)
         });

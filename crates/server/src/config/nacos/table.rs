@@ -19,6 +19,8 @@ pub enum Effect {
     Pods(PodPart),
     /// The database of a Nacos server, which may have configurations.
     Database,
+    /// Is about TLS. `tls.rs` reads these settings together.
+    Tls,
     /// Time zone of the log.
     TimeZone,
     /// Has no effect, for this reason.
@@ -89,6 +91,8 @@ pub static ROWS: &[Row] = &[
     row(&["nacos.console.port"], &["NACOS_CONSOLE_PORT"], Effect::Sets("console_port")),
     row(&["nacos.console.contextPath"], &["NACOS_CONSOLE_CONTEXTPATH"], Effect::Sets("console_context_path")),
     row(&["nacos.console.ui.enabled"], &["NACOS_CONSOLE_UI_ENABLED"], Effect::Nothing("there are no console pages yet")),
+    row(&["nacos.remote.server.rpc.tls.*", "nacos.remote.peer.rpc.tls.*", "server.ssl.*"],
+        &["NACOS_REMOTE_SERVER_RPC_TLS_*", "NACOS_REMOTE_PEER_RPC_TLS_*", "SERVER_SSL_*"], Effect::Tls),
     row(&[], &["TZ", "TIME_ZONE"], Effect::TimeZone),
 
     row(&["nacos.core.auth.enabled"], &["NACOS_AUTH_ENABLE"], Effect::RefusesTrue(NO_LOGIN)),

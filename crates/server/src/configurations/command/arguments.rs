@@ -4,7 +4,7 @@ use clap::{Arg, ArgAction, ArgMatches, Command as Program};
 
 use super::server::Name;
 use super::{Command, Job, Source};
-use crate::config::address::address;
+use crate::config::address::node_address;
 
 /// Describes the command. `with_settings` adds the flags that name the node on this machine.
 pub fn describe(with_settings: impl Fn(Program) -> Program) -> Program {
@@ -126,9 +126,9 @@ fn node() -> Arg {
     option(
         "node",
         "host:port",
-        "main port of another node than the one on this machine",
+        "main port of another node than the one on this machine, after https:// for TLS",
     )
-    .value_parser(|text: &str| address(text, None).map(String::from))
+    .value_parser(node_address)
 }
 
 /// Reads the arguments. Returns also the matches with the settings of the node.

@@ -27,6 +27,7 @@ use super::syntax;
 use crate::ask_as_operator::OperatorClient;
 use crate::config::Config;
 use crate::http::timestamp::timestamp;
+use crate::http_client::base_url;
 use crate::new_file::NewFile;
 
 /// Name of the file for standard input and output.
@@ -91,7 +92,7 @@ pub enum Job {
 /// The reason why it is not done.
 pub async fn run(config: &Config, command: &Command) -> Result<Vec<u8>, String> {
     let client = match &command.node {
-        Some(address) => OperatorClient::at(format!("http://{address}"), None)?,
+        Some(address) => OperatorClient::at(base_url("http", address), None, &config.tls.commands)?,
         None => OperatorClient::new(config)?,
     };
     let (server, name) = (Server::new(client, &config.context_path), &command.name);
@@ -117,7 +118,7 @@ pub async fn run(config: &Config, command: &Command) -> Result<Vec<u8>, String> 
             String::new()
         }
         Job::Import { file, policy } => import(&server, &name.namespace, file, policy).await?,
-        Job::TakeOver(source) => take_over::run(&server, source).await?,
+        Job::TakeOver(source) => take_over::run(&server, source, &config.tls.commands).await?,
         Job::Export(file) => export(&server, &name.namespace, file).await?,
         Job::Complete => {
             complete(&server).await?;

@@ -14,6 +14,7 @@ use serde_json::Value;
 
 use super::server::{Configuration, Name, Namespace, Server};
 use crate::ask_as_operator::OperatorClient;
+use crate::tls::trust::CommandTls;
 
 /// The author of all texts that are taken over. A text with this author can be replaced by a newer one from there.
 const AUTHOR: &str = "rollcall-import";
@@ -63,8 +64,8 @@ impl Found {
 ///
 /// # Errors
 /// The reason. Some configurations may be taken over then, and the command can be repeated.
-pub async fn run(here: &Server, source: &Source) -> Result<String, String> {
-    let there = connect(source).await?;
+pub async fn run(here: &Server, source: &Source, tls: &CommandTls) -> Result<String, String> {
+    let there = connect(source, tls).await?;
     let known = here.namespaces().await?;
     let known: BTreeSet<&str> = known
         .iter()
@@ -102,11 +103,11 @@ pub async fn run(here: &Server, source: &Source) -> Result<String, String> {
     Ok(report)
 }
 
-async fn connect(source: &Source) -> Result<Server, String> {
+async fn connect(source: &Source, tls: &CommandTls) -> Result<Server, String> {
     let url = source.url.trim_end_matches('/');
-    let rest = url
-        .strip_prefix("http://")
-        .filter(|rest| !rest.is_empty())
+    let (scheme, rest) = url
+        .split_once("://")
+        .filter(|(scheme, rest)| ["http", "https"].contains(scheme) && !rest.is_empty())
         .ok_or_else(|| {
             format!("{url:?} is no address of a Nacos server, want one such as http://10.0.0.1:8848/nacos")
         })?;
@@ -114,14 +115,14 @@ async fn connect(source: &Source) -> Result<Server, String> {
         Some((host, path)) => (host, format!("/{path}")),
         None => (rest, "/nacos".to_owned()),
     };
-    let base = format!("http://{host}");
-    let client = OperatorClient::at(base.clone(), None)?;
+    let base = format!("{scheme}://{host}");
+    let client = OperatorClient::at(base.clone(), None, tls)?;
     let Some((user, file)) = &source.login else {
         return Server::of_any_version(client, &path).await;
     };
     let password = std::fs::read_to_string(file).map_err(|error| format!("cannot read {file}: {error}"))?;
     let token = log_in(&Server::new(client, &path), user, password.trim_end()).await?;
-    Server::of_any_version(OperatorClient::at(base, Some(token))?, &path).await
+    Server::of_any_version(OperatorClient::at(base, Some(token), tls)?, &path).await
 }
 
 async fn log_in(server: &Server, user: &str, password: &str) -> Result<String, String> {

@@ -72,6 +72,6 @@ pub async fn agreement(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFai
     let _permit = app.may_compare()?;
     let members = app.exec().node().reports.members(app.exec().now()).into_iter();
     let members: Vec<String> = members.map(|member| member.address.into()).collect();
-    let found = compare_members::compare(&members, compare_members::PATIENCE).await;
+    let found = compare_members::compare(&members, compare_members::PATIENCE, |limit| app.asker(limit)).await;
     Ok(Reply::bare(&found))
 }

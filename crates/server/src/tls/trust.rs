@@ -1,0 +1,198 @@
+//! Decides which certificates of the other end are accepted. The other end must always prove that it has the key.
+
+use std::sync::Arc;
+
+use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
+use rustls::client::{verify_server_cert_signed_by_trust_anchor, verify_server_name};
+use rustls::crypto::{verify_tls12_signature, verify_tls13_signature};
+use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
+use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
+use rustls::server::{ParsedCertificate, WebPkiClientVerifier};
+use rustls::sign::{CertifiedKey, SingleCertAndKey};
+use rustls::{
+    ClientConfig, DigitallySignedStruct, DistinguishedName, Error, RootCertStore, SignatureScheme,
+    SupportedProtocolVersion,
+};
+
+use super::PROVIDER;
+use super::files::{Contents, TlsError};
+use crate::config::tls::Files;
+
+/// The methods that check the signature of a handshake. Both traits of verifiers have them.
+macro_rules! signature_checks {
+    () => {
+        fn verify_tls12_signature(
+            &self,
+            message: &[u8],
+            shown: &CertificateDer<'_>,
+            signed: &DigitallySignedStruct,
+        ) -> Result<HandshakeSignatureValid, Error> {
+            verify_tls12_signature(
+                message,
+                shown,
+                signed,
+                &PROVIDER.signature_verification_algorithms,
+            )
+        }
+
+        fn verify_tls13_signature(
+            &self,
+            message: &[u8],
+            shown: &CertificateDer<'_>,
+            signed: &DigitallySignedStruct,
+        ) -> Result<HandshakeSignatureValid, Error> {
+            verify_tls13_signature(
+                message,
+                shown,
+                signed,
+                &PROVIDER.signature_verification_algorithms,
+            )
+        }
+
+        fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
+            PROVIDER
+                .signature_verification_algorithms
+                .supported_schemes()
+        }
+    };
+}
+
+/// The accepted servers.
+#[derive(Debug)]
+pub(super) enum Servers {
+    /// Any server. The caller sends nothing secret, or checks the server after the handshake.
+    Any,
+    /// A server with a certificate of these authorities, for any name.
+    Signed(RootCertStore),
+    /// A server with a certificate of these authorities for its name, or with just this certificate.
+    Named(RootCertStore, Option<CertificateDer<'static>>),
+}
+
+impl Servers {
+    /// Settings for connections to these servers. Shows `identity` to a server that asks for a certificate.
+    pub(super) fn config(
+        self,
+        identity: Option<Arc<CertifiedKey>>,
+        versions: &[&'static SupportedProtocolVersion],
+    ) -> Result<ClientConfig, TlsError> {
+        let builder = ClientConfig::builder_with_provider(PROVIDER.clone())
+            .with_protocol_versions(versions)
+            .map_err(TlsError::library)?
+            .dangerous()
+            .with_custom_certificate_verifier(Arc::new(self));
+        Ok(match identity {
+            Some(identity) => builder.with_client_cert_resolver(Arc::new(SingleCertAndKey::from(identity))),
+            None => builder.with_no_client_auth(),
+        })
+    }
+}
+
+impl ServerCertVerifier for Servers {
+    fn verify_server_cert(
+        &self,
+        shown: &CertificateDer<'_>,
+        chain: &[CertificateDer<'_>],
+        name: &ServerName<'_>,
+        _: &[u8],
+        now: UnixTime,
+    ) -> Result<ServerCertVerified, Error> {
+        let parsed = ParsedCertificate::try_from(shown)?;
+        let algorithms = PROVIDER.signature_verification_algorithms.all;
+        let signed_by =
+            |roots| verify_server_cert_signed_by_trust_anchor(&parsed, roots, chain, now, algorithms);
+        match self {
+            Servers::Any => {}
+            Servers::Signed(roots) => signed_by(roots)?,
+            Servers::Named(_, Some(known)) if known == shown => {}
+            Servers::Named(roots, _) => {
+                signed_by(roots)?;
+                verify_server_name(&parsed, name)?;
+            }
+        }
+        Ok(ServerCertVerified::assertion())
+    }
+
+    signature_checks!();
+}
+
+/// The accepted callers.
+#[derive(Debug)]
+pub(super) struct Callers {
+    signed: Arc<dyn ClientCertVerifier>,
+    own: Option<CertificateDer<'static>>,
+    is_required: bool,
+}
+
+impl Callers {
+    /// Accepts certificates of `roots`, and the certificate `own`, which the commands beside a node show.
+    pub(super) fn of(
+        roots: RootCertStore,
+        own: Option<CertificateDer<'static>>,
+        is_required: bool,
+    ) -> Result<Arc<dyn ClientCertVerifier>, TlsError> {
+        let signed = WebPkiClientVerifier::builder_with_provider(roots.into(), PROVIDER.clone());
+        let signed = signed.build().map_err(TlsError::library)?;
+        Ok(Arc::new(Callers {
+            signed,
+            own,
+            is_required,
+        }))
+    }
+}
+
+impl ClientCertVerifier for Callers {
+    fn client_auth_mandatory(&self) -> bool {
+        self.is_required
+    }
+
+    fn root_hint_subjects(&self) -> &[DistinguishedName] {
+        self.signed.root_hint_subjects()
+    }
+
+    fn verify_client_cert(
+        &self,
+        shown: &CertificateDer<'_>,
+        chain: &[CertificateDer<'_>],
+        now: UnixTime,
+    ) -> Result<ClientCertVerified, Error> {
+        match &self.own {
+            Some(own) if own == shown => Ok(ClientCertVerified::assertion()),
+            _ => self.signed.verify_client_cert(shown, chain, now),
+        }
+    }
+
+    signature_checks!();
+}
+
+/// TLS of a command of `rollcall`.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct CommandTls {
+    /// The own certificate, and authorities beside those of this machine. A server with the own certificate is the node
+    /// beside the command, and is trusted under any name.
+    pub files: Files,
+    /// True to accept any server. Only for requests without secrets.
+    pub trusts_any_server: bool,
+}
+
+impl CommandTls {
+    /// Reads the files.
+    ///
+    /// # Errors
+    /// A file cannot be used.
+    pub fn config(&self) -> Result<ClientConfig, TlsError> {
+        let contents = Contents::read(&self.files)?;
+        let identity = contents.identity()?;
+        if self.trusts_any_server {
+            return Servers::Any.config(identity, rustls::DEFAULT_VERSIONS);
+        }
+        let mut roots = match &contents.authority {
+            Some(authority) => authority.authorities()?,
+            None => RootCertStore::empty(),
+        };
+        roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
+        let own = identity
+            .as_ref()
+            .and_then(|identity| identity.cert.first().cloned());
+        Servers::Named(roots, own).config(identity, rustls::DEFAULT_VERSIONS)
+    }
+}
