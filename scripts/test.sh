@@ -121,7 +121,7 @@ run_hostile-full() { with_binary run_tests 'cluster-tests/hostile' --ignored --n
 # The long tests mostly wait, so they run at the same time. Those that measure run alone.
 run_soak() {
   with_binary run_tests 'cluster-tests/soak' --ignored --nocapture --test-threads 6
-  with_binary run_tests 'cluster-tests/(many_clients|overload|persistent_load|configuration_load)' --ignored --nocapture --test-threads 1
+  with_binary run_tests 'cluster-tests/(many_clients|overload|persistent_load|configuration_load|tls)' --ignored --nocapture --test-threads 1
 }
 
 # Only tests that are ignored by default. Prints the number of seeds.

@@ -22,6 +22,7 @@
 //! | [`cluster`], [`shared_cluster`] | a set of nodes; a cluster that all tests of a program share |
 //! | [`node`], [`binary`] | one node as a child process; the path of its program |
 //! | [`ports`], [`reaper`] | addresses of a cluster; clean-up after a test process has ended |
+//! | [`authority`], [`tls_cluster`] | certificates of a private authority; a cluster with TLS |
 //! | [`faulty_disk`] | a disk that can hang or be full |
 //! | [`link_proxy`] | a proxy between two members that can cut, pause and refuse connections |
 //! | [`connection`], [`client`], [`sdk`] | gRPC: a connection, a client on it, a client that reconnects as SDKs do |
@@ -38,6 +39,7 @@
 
 pub mod address_server;
 pub mod attack;
+pub mod authority;
 pub mod beating_instance;
 pub mod binary;
 pub mod client;
@@ -57,6 +59,7 @@ pub mod reaper;
 pub mod sdk;
 pub mod shared_cluster;
 pub mod times;
+pub mod tls_cluster;
 pub mod udp;
 pub mod wait;
 
