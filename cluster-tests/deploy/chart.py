@@ -28,6 +28,12 @@ PATIENCE = 90
 VALUES = {
     "the defaults": {},
     "a single node without a volume": {"replicaCount": 1, "persistence": {"enabled": False}},
+    "TLS": {"tls": {"secret": "a"}, "serviceMonitor": {"enabled": True}},
+    "certificates for all, and two secrets": {
+        "tls": {"secret": "a", "clientAuthoritySecret": "b", "peerSecret": "c"},
+        "existingSecret": "own",
+        "clusterSecretKeys": ["new", "old"],
+    },
     "everything set": {
         "replicaCount": 5,
         "image": {"repository": "registry.example.test/rollcall", "tag": "1.2.3"},

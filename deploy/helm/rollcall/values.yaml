@@ -21,6 +21,18 @@ settings: {}
 # chart makes a secret at the first installation and keeps it. Tools that only render the chart, such as Argo CD, would
 # make another secret each time: create one yourself for them.
 existingSecret: ""
+# Keys of `existingSecret`. To change the cluster secret, add the new one under another key, and upgrade three times: with
+# [old, new], [new, old] and [new].
+clusterSecretKeys: [cluster-secret]
+
+# Names of secrets with certificates (docs/tls.md). The modes are settings: `tls`, `tls_client_certificates`, `peer_tls`.
+tls:
+  # `tls.crt` and `tls.key` of the ports for clients.
+  secret: ""
+  # `ca.crt` with the authority that signs certificates of clients.
+  clientAuthoritySecret: ""
+  # `tls.crt`, `tls.key` and `ca.crt` of the members. TLS between members also works without certificates.
+  peerSecret: ""
 
 # The volume of each node, for settings of operators and a copy of all instances.
 persistence:
@@ -52,6 +64,8 @@ networkPolicy:
 serviceMonitor:
   enabled: false
   interval: 15s
+  # How Prometheus checks nodes with TLS, as a `TLSConfig` of the operator.
+  tlsConfig: {}
   labels: {}
 
 # By default the nodes run on different machines and in different zones, if possible.

@@ -30,15 +30,38 @@ app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 {{ .Values.settings.context_path | default "/nacos" | trimSuffix "/" }}
 {{- end }}
 
+{{/* What the main port wants of its callers: nothing, `tls`, or also a `certificate`. */}}
+{{- define "rollcall.wants" -}}
+{{- if and .Values.tls.secret (eq (.Values.settings.tls | default "required") "required") }}
+{{- if and .Values.tls.clientAuthoritySecret (eq (.Values.settings.tls_client_certificates | default "required") "required") -}}
+certificate
+{{- else -}}
+tls
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{/* The settings file of the nodes. */}}
 {{- define "rollcall.settings" -}}
 {{- $own := dict
   "member_file" "/etc/rollcall/members"
-  "cluster_secret_file" "/etc/rollcall/cluster-secret"
+  "cluster_secret_file" (print "/etc/rollcall/" (first .Values.clusterSecretKeys))
   "operator_token_file" "/etc/rollcall/operator-token"
   "data_dir" "/home/nacos/data/rollcall"
 }}
-{{- range list "port" "grpc_port" "peer_port" "advertise" "members" "address_server" "member_dns" "cluster_secret" }}
+{{- range rest .Values.clusterSecretKeys }}
+{{- $_ := set $own "second_cluster_secret_file" (print "/etc/rollcall/" .) }}
+{{- end }}
+{{- if .Values.tls.secret }}
+{{- $_ := merge $own (dict "tls_certificate" "/etc/rollcall/tls.crt" "tls_key" "/etc/rollcall/tls.key") }}
+{{- end }}
+{{- if .Values.tls.clientAuthoritySecret }}
+{{- $_ := set $own "tls_client_authority" "/etc/rollcall/client-ca.crt" }}
+{{- end }}
+{{- if .Values.tls.peerSecret }}
+{{- $_ := merge $own (dict "peer_certificate" "/etc/rollcall/peer.crt" "peer_key" "/etc/rollcall/peer.key" "peer_authority" "/etc/rollcall/peer-ca.crt") }}
+{{- end }}
+{{- range list "port" "grpc_port" "peer_port" "advertise" "members" "address_server" "member_dns" "cluster_secret" "second_cluster_secret" }}
 {{- if hasKey $.Values.settings . }}{{ fail (printf "settings.%s: the chart sets this itself, remove the key" .) }}{{ end }}
 {{- end }}
 {{- range $key, $value := $own }}

@@ -18,4 +18,9 @@ spec:
     - port: http
       path: {{ include "rollcall.path" . }}/actuator/prometheus
       interval: {{ .Values.serviceMonitor.interval }}
+      {{- if or (include "rollcall.wants" .) .Values.serviceMonitor.tlsConfig }}
+      scheme: https
+      tlsConfig:
+        {{- toYaml .Values.serviceMonitor.tlsConfig | nindent 8 }}
+      {{- end }}
 {{- end }}

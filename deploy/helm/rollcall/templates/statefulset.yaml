@@ -81,13 +81,23 @@ spec:
             - { name: http, containerPort: 8848 }
             - { name: grpc, containerPort: 9848 }
             - { name: peer, containerPort: 9849 }
+          {{- $wants := include "rollcall.wants" . }}
           readinessProbe:
-            httpGet: { port: http, path: {{ include "rollcall.path" . }}/v2/console/health/readiness }
+            {{- if eq $wants "certificate" }}
+            # Probes over HTTP cannot show a certificate.
+            exec: { command: [/usr/bin/rollcall, health] }
+            {{- else }}
+            httpGet: { port: http, path: {{ include "rollcall.path" . }}/v2/console/health/readiness{{ if $wants }}, scheme: HTTPS{{ end }} }
+            {{- end }}
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 2
           livenessProbe:
-            httpGet: { port: http, path: {{ include "rollcall.path" . }}/v2/console/health/liveness }
+            {{- if eq $wants "certificate" }}
+            tcpSocket: { port: http }
+            {{- else }}
+            httpGet: { port: http, path: {{ include "rollcall.path" . }}/v2/console/health/liveness{{ if $wants }}, scheme: HTTPS{{ end }} }
+            {{- end }}
             initialDelaySeconds: 10
             periodSeconds: 10
             timeoutSeconds: 5
@@ -116,8 +126,31 @@ spec:
               - secret:
                   name: {{ include "rollcall.secret" . }}
                   items:
-                    - { key: cluster-secret, path: cluster-secret }
+                    {{- range .Values.clusterSecretKeys }}
+                    - { key: {{ . }}, path: {{ . }} }
+                    {{- end }}
                     - { key: operator-token, path: operator-token }
+              {{- with .Values.tls.secret }}
+              - secret:
+                  name: {{ . }}
+                  items:
+                    - { key: tls.crt, path: tls.crt }
+                    - { key: tls.key, path: tls.key }
+              {{- end }}
+              {{- with .Values.tls.clientAuthoritySecret }}
+              - secret:
+                  name: {{ . }}
+                  items:
+                    - { key: ca.crt, path: client-ca.crt }
+              {{- end }}
+              {{- with .Values.tls.peerSecret }}
+              - secret:
+                  name: {{ . }}
+                  items:
+                    - { key: tls.crt, path: peer.crt }
+                    - { key: tls.key, path: peer.key }
+                    - { key: ca.crt, path: peer-ca.crt }
+              {{- end }}
         {{- if not .Values.persistence.enabled }}
         - name: data
           emptyDir: {}
