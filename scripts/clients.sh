@@ -5,7 +5,7 @@
 source "$(dirname "$0")/lib.sh"
 
 clients=$PWD/cluster-tests/clients
-default=(rust python-grpc python-http python-2 formats)
+default=(rust python-grpc python-http python-2 formats rust-tls)
 other=(go node java-1 java-2 java-3)
 
 # node_modules NAME FOLDER: installs the exact versions of the lock file in the folder, and prints the new folder.
@@ -64,6 +64,17 @@ client() {
     java-1) maven "$1" http.Java1 ;;
     java-2) maven "$1" grpc.Java2 ;;
     java-3) maven "$1" fuzzy.Java3 ;;
+    rust-tls)
+      # The client links OpenSSL when it has TLS.
+      pkg-config --exists openssl 2>/dev/null || install_packages pkg-config libssl-dev >&2
+      CARGO_TARGET_DIR=$target/clients cargo build --quiet --locked --manifest-path "$clients/rust/Cargo.toml" \
+        --features tls --bin tls >&2
+      echo "$1=$target/clients/debug/tls"
+      ;;
+    python-grpc-tls) client python-grpc | sed 's/=/-tls=/; s/grpc_client.py$/grpc_tls.py/' ;;
+    go-tls) client go | sed 's/=/-tls=/' ;;
+    node-tls) client node | sed 's/=/-tls=/; s/main.js$/tls.js/' ;;
+    java-[123]-tls) maven "${1%-tls}" driver.Tls | sed 's/=/-tls=/' ;;
     *) die "unknown client $1, there are: ${default[*]} ${other[*]}" ;;
   esac
 }

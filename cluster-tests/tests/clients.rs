@@ -5,6 +5,9 @@
 //! `scripts/clients.sh` builds and installs the programs. If a client cannot be installed, its test fails.
 //! `scripts/test.sh --clients` runs the clients of the other languages.
 
+#[path = "clients/tls.rs"]
+mod tls;
+
 use std::collections::BTreeSet;
 use std::io::{BufRead, BufReader, Write};
 use std::path::Path;

@@ -25,6 +25,9 @@ func main() {
 		hold(arguments[2:])
 		return
 	}
+	if os.Getenv("TLS_AUTHORITY") != "" {
+		os.Exit(runOverTLS())
+	}
 	os.Exit(runAll(append(scenarios, configurationScenarios...)))
 }
 
