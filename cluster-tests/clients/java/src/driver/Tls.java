@@ -47,7 +47,8 @@ public final class Tls {
     }
 
     private static void config(String server) throws Exception {
-        ConfigService client = NacosFactory.createConfigService(server);
+        // The client 1.x ignores `tls.enable` when it builds addresses for configurations.
+        ConfigService client = NacosFactory.createConfigService("https://" + server);
         if (!client.publishConfig(NAME, GROUP, "text") || !"text".equals(client.getConfig(NAME, GROUP, 10_000))) {
             throw new IllegalStateException("the text is not published");
         }
