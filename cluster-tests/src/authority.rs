@@ -27,6 +27,11 @@ pub struct Identity {
     pub key: String,
 }
 
+/// A key with P-256. The default of the library is P-384, which is too slow for probes of a debug build.
+fn new_key() -> Result<KeyPair> {
+    Ok(KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?)
+}
+
 impl Authority {
     /// Creates an authority.
     ///
@@ -40,7 +45,7 @@ impl Authority {
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign];
         let authority = Authority {
-            issuer: CertifiedIssuer::self_signed(params, KeyPair::generate()?)?,
+            issuer: CertifiedIssuer::self_signed(params, new_key()?)?,
             dir: tempfile::tempdir()?,
         };
         std::fs::write(authority.file(), authority.issuer.pem())?;
@@ -80,7 +85,7 @@ impl Authority {
         params.distinguished_name.push(DnType::CommonName, name);
         params.not_after = rcgen::date_time_ymd(year, 1, 1);
         params.use_authority_key_identifier_extension = true;
-        let (key, identity) = (KeyPair::generate()?, self.identity(name));
+        let (key, identity) = (new_key()?, self.identity(name));
         std::fs::write(&identity.certificate, params.signed_by(&key, &self.issuer)?.pem())?;
         std::fs::write(&identity.key, key.serialize_pem())?;
         Ok(identity)

@@ -15,6 +15,7 @@ use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 
+use rcgen::{CertificateParams, KeyPair, PKCS_ECDSA_P256_SHA256};
 use rustls::client::danger::ServerCertVerifier;
 use rustls::pki_types::{PrivatePkcs8KeyDer, UnixTime};
 use rustls::server::WebPkiClientVerifier;
@@ -101,10 +102,13 @@ fn own_authorities(settings: &TlsSettings, authority: &Pem) -> Result<RootCertSt
 }
 
 fn made_up_identity() -> Result<Arc<CertifiedKey>, TlsError> {
-    let made =
-        rcgen::generate_simple_self_signed(["member.rollcall".to_owned()]).map_err(TlsError::library)?;
-    let key = PrivatePkcs8KeyDer::from(made.signing_key.serialize_der());
-    let identity = CertifiedKey::from_der(vec![made.cert.der().clone()], key.into(), &PROVIDER);
+    // The default of the library is P-384, which makes each handshake many times slower.
+    let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).map_err(TlsError::library)?;
+    let made = CertificateParams::default()
+        .self_signed(&key)
+        .map_err(TlsError::library)?;
+    let key = PrivatePkcs8KeyDer::from(key.serialize_der());
+    let identity = CertifiedKey::from_der(vec![made.der().clone()], key.into(), &PROVIDER);
     identity.map(Arc::new).map_err(TlsError::library)
 }
 
