@@ -303,9 +303,9 @@ keys! {
     second_cluster_secret, "text", "none",
         "secret that is accepted too, while the members change to another one", |text: &str| Ok::<_, String>(text.to_owned());
     second_cluster_secret_file, "path", "none", "file with that secret", tls::path;
-    tls, "off, optional or required", "required with a certificate, else off",
+    tls, "off, optional or required", "off; required with a certificate",
         "TLS on the ports for clients and consoles. `optional` takes TLS and clear text on each port", tls::mode;
-    grpc_tls, "off, optional or required", "as tls", "TLS on the gRPC port", tls::mode;
+    grpc_tls, "off, optional or required", "off; as tls with a certificate", "TLS on the gRPC port", tls::mode;
     tls_certificate, "path", "none", "PEM file with the certificate for clients, and its chain", tls::path;
     tls_key, "path", "none", "PEM file with the private key of `tls_certificate`", tls::path;
     tls_min_version, "1.2 or 1.3", "1.2", "oldest version of TLS for clients", tls::is_version_13;
@@ -313,7 +313,7 @@ keys! {
     tls_client_certificates, "optional or required", "required",
         "whether each client with TLS must show a certificate, if there is a `tls_client_authority`", tls::is_required;
     tls_authority, "path", "none", "PEM file with further authorities that commands trust", tls::path;
-    peer_tls, "off, accepted, used or required", "required with a certificate, else off",
+    peer_tls, "off, accepted, used or required", "off; required with a certificate",
         "TLS between members, which needs no certificate. A running cluster changes by one step at a time", tls::peer_mode;
     peer_certificate, "path", "none", "PEM file with the certificate for other members, and its chain", tls::path;
     peer_key, "path", "none", "PEM file with the private key of `peer_certificate`", tls::path;
