@@ -54,7 +54,7 @@ async fn works_together(cluster: &Cluster) -> Result<()> {
     let instance = Instance::at("10.0.0.1", 1);
     for http in cluster.running().map(Node::http) {
         let service = eventually("a write is forwarded", SOON, || async {
-            let (before, service) = (forwards(cluster).await?, Service::new(&unique("forwarded")));
+            let (before, service) = (forwards(cluster).await?, Service::new(unique("forwarded")));
             http.register(&service, &instance).await?.ok()?;
             ensure!(forwards(cluster).await? > before);
             Ok(service)
