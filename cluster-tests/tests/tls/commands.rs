@@ -80,7 +80,11 @@ async fn nodes_that_want_certificates_are_compared_by_the_command_and_by_each_ot
         .output()?;
     ensure!(output.status.success(), "{output:?}");
     let http = Caller::new(&tls.authority, Some(&own))?.http(tls.node(0)).await?;
-    let found = http.get_json("/rollcall/agreement").await?;
-    ensure!(found["agree"] == true, "{found}");
+    eventually("the members agree", SOON, || async {
+        let found = http.get_json("/rollcall/agreement").await?;
+        ensure!(found["agree"] == true, "{found}");
+        Ok(())
+    })
+    .await;
     Ok(())
 }

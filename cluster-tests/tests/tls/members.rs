@@ -67,8 +67,12 @@ async fn works_together(cluster: &Cluster) -> Result<()> {
                 .with_status(200)
         })
         .await;
-        let found = http.get_json("/rollcall/agreement").await?;
-        ensure!(found["agree"] == true, "{found}");
+        eventually("the members agree", SOON, || async {
+            let found = http.get_json("/rollcall/agreement").await?;
+            ensure!(found["agree"] == true, "{found}");
+            Ok(())
+        })
+        .await;
     }
     Ok(())
 }
