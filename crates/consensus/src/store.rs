@@ -48,6 +48,7 @@ pub struct Settings {
     /// The members that the settings name.
     pub listed: Listed,
     /// Growth of the log after which a snapshot is written and old entries go, in bytes. Default [`LOG_GROWTH`].
+    /// Texts move to a file of their own when they have an eighth of this size.
     pub log_growth: u64,
     /// A random number of the operating system. The number of the node, and all others, come from it.
     pub seed: u64,
@@ -109,7 +110,7 @@ impl Store {
             let made = DirBuilder::new().recursive(true).mode(0o700).create(&dir);
             made.map_err(|error| OpenError::io(&dir, error))?;
             // The state comes first, because its lock keeps other processes away.
-            let state = RaftState::open(&dir, kept.clone())?;
+            let state = RaftState::open(&dir, settings.log_growth / 8, kept.clone())?;
             let identity = Identity::open(&dir, new_id)?;
             let log = RaftLog::open(&dir.join("log"), kept)?;
             if log.is_pristine() && state.feed().applied() > 0 {
@@ -148,6 +149,8 @@ impl Store {
         tasks.spawn(founding::run(group.clone(), random.fork()));
         tasks.spawn(membership::run(group.clone()));
         tasks.spawn(compaction::run(group.clone(), settings.log_growth));
+        tasks.spawn(group.state.clone().move_texts());
+        tasks.spawn(group.state.clone().check_texts());
         let tasks = Mutex::new(tasks);
         let set = self.0.running.set(Some(Running {
             group,
@@ -159,7 +162,7 @@ impl Store {
     }
 
     /// Does `command` at all nodes. Answers when this node has applied it and all readers of [`Store::changes`] have
-    /// taken it in. Waits for 2.5 s at most.
+    /// taken it in. Waits for 2.5 s at most, unless a write of megabytes makes progress.
     ///
     /// # Errors
     /// [`StoreError`]. After [`StoreError::NoLeader`] the write may still take effect, but only once.

@@ -2,7 +2,7 @@
 //! no record in them is needed.
 
 use std::fs::{File, OpenOptions};
-use std::io;
+use std::io::{self, Read};
 use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -47,14 +47,15 @@ impl Files {
         std::fs::create_dir_all(dir).map_err(|error| OpenError::io(dir, error))?;
         let mut numbers = numbers(dir).map_err(|error| OpenError::io(dir, error))?;
         numbers.sort_unstable();
-        let mut files = Vec::new();
+        // All files share one buffer, because new memory costs more than the reading.
+        let (mut files, mut bytes) = (Vec::new(), Vec::new());
         for (at, number) in numbers.iter().enumerate() {
             let path = path(dir, *number);
             if at > 0 && numbers.get(at - 1) != Some(&(number - 1)) {
                 return Err(OpenError::damaged(&path, "the file before it is missing"));
             }
             let is_last = at + 1 == numbers.len();
-            files.push(read_file(&path, *number, is_last, &mut visit)?);
+            files.push(read_file(&path, *number, is_last, &mut bytes, &mut visit)?);
         }
         let dir = dir.to_owned();
         Ok(Files { dir, files })
@@ -168,11 +169,14 @@ fn read_file(
     path: &Path,
     number: u64,
     is_last: bool,
+    bytes: &mut Vec<u8>,
     visit: &mut impl FnMut(Place, &[u8]) -> Result<(), String>,
 ) -> Result<LogFile, OpenError> {
-    let bytes = std::fs::read(path).map_err(|error| OpenError::io(path, error))?;
     let file = OpenOptions::new().read(true).write(true).open(path);
     let file = file.map_err(|error| OpenError::io(path, error))?;
+    bytes.clear();
+    let read = (&file).read_to_end(bytes);
+    read.map_err(|error| OpenError::io(path, error))?;
     let mut offset = 0;
     while let Some((body, length)) = frames::read(bytes.get(offset..).unwrap_or_default(), offset as u64) {
         let place = Place {

@@ -1,38 +1,53 @@
 //! The rows in the file, within a transaction or a view.
 
 use std::ops::{Bound, ControlFlow};
+use std::sync::Arc;
 
-use redb::{ReadOnlyTable, ReadTransaction, ReadableTable, Table, TableDefinition, TableError};
+use redb::{ReadTransaction, ReadableTable, Table, TableError, WriteTransaction};
 
+use super::texts::{self, SUMS, TextFile, Texts, is_text};
+use super::{ROWS, RowTable};
 use crate::parts::{Change, TOLD};
 use crate::tables::{ReadRows, RowChange, Rows, RowsError, Visit};
 
-/// All rows of all tables.
-pub(super) const ROWS: TableDefinition<'_, &[u8], &[u8]> = TableDefinition::new("rows");
-
-/// Calls `visit` with the rows of a view, from the key after `after` on, until it breaks.
-pub(super) fn rows_after(
-    view: &ReadTransaction,
-    after: Option<&[u8]>,
-    visit: Visit<'_>,
-) -> Result<(), RowsError> {
-    let ViewRows(Some(table)) = ViewRows::of(view)? else {
-        return Ok(());
-    };
-    let start = match after {
-        Some(after) => Bound::Excluded(after),
-        None => Bound::Unbounded,
-    };
-    visit_range(&table, (start, Bound::Unbounded), visit).map(drop)
+/// A view of both files.
+pub(super) struct Moment {
+    pub(super) state: ReadTransaction,
+    pub(super) texts: Texts,
 }
 
-/// As [`rows_after`], but only with the rows that readers learn. All other rows are skipped without reading them.
+/// Calls `visit` with all rows of a view until it breaks. Texts that have moved come last.
+pub(super) fn all_rows(view: &Moment, visit: Visit<'_>) -> Result<(), RowsError> {
+    let Some(table) = ViewRows::of(view)?.rows else {
+        return Ok(());
+    };
+    match visit_range(&table, (Bound::Unbounded, Bound::Unbounded), visit)? {
+        ControlFlow::Continue(()) => moved_texts_after(view, &[], visit),
+        ControlFlow::Break(()) => Ok(()),
+    }
+}
+
+/// Calls `visit` with the texts that have moved, from the key after `after` on, until it breaks.
+pub(super) fn moved_texts_after(view: &Moment, after: &[u8], visit: Visit<'_>) -> Result<(), RowsError> {
+    let Some(sums) = texts::sums(&view.state)? else {
+        return Ok(());
+    };
+    for row in sums.range::<&[u8]>((Bound::Excluded(after), Bound::Unbounded))? {
+        let (key, sum) = row?;
+        if visit(key.value(), &view.texts.get(key.value(), sum.value())?).is_break() {
+            break;
+        }
+    }
+    Ok(())
+}
+
+/// The same with the rows that readers learn. All other rows are skipped without reading them.
 pub(super) fn told_rows_after(
-    view: &ReadTransaction,
+    view: &Moment,
     after: Option<&[u8]>,
     visit: Visit<'_>,
 ) -> Result<(), RowsError> {
-    let ViewRows(Some(table)) = ViewRows::of(view)? else {
+    let Some(table) = ViewRows::of(view)?.rows else {
         return Ok(());
     };
     for told in TOLD {
@@ -51,48 +66,83 @@ pub(super) fn told_rows_after(
 }
 
 /// The rows in a transaction.
-pub(super) struct DiskRows<'a>(pub(super) Table<'a, &'static [u8], &'static [u8]>);
+pub(super) struct DiskRows<'a> {
+    transaction: &'a WriteTransaction,
+    rows: Table<'a, &'static [u8], &'static [u8]>,
+    texts: &'a Arc<TextFile>,
+}
+
+impl<'a> DiskRows<'a> {
+    pub(super) fn of(transaction: &'a WriteTransaction, texts: &'a Arc<TextFile>) -> Result<Self, RowsError> {
+        let rows = transaction.open_table(ROWS)?;
+        Ok(DiskRows {
+            transaction,
+            rows,
+            texts,
+        })
+    }
+}
 
 impl ReadRows for DiskRows<'_> {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, RowsError> {
-        get(&self.0, key)
+        if is_text(key)
+            && let Some(sum) = self.transaction.open_table(SUMS)?.get(key)?
+        {
+            return self.texts.view().get(key, sum.value()).map(Some);
+        }
+        get(&self.rows, key)
     }
 
     fn scan(&self, prefix: &[u8], visit: Visit<'_>) -> Result<(), RowsError> {
-        scan(&self.0, prefix, visit)
+        scan(&self.rows, prefix, visit)
     }
 }
 
 impl Rows for DiskRows<'_> {
     fn set(&mut self, key: &[u8], value: Option<&[u8]>) -> Result<(), RowsError> {
+        if is_text(key) {
+            texts::forget(self.transaction, key)?;
+        }
         match value {
-            Some(value) => drop(self.0.insert(key, value)?),
-            None => drop(self.0.remove(key)?),
+            Some(value) => drop(self.rows.insert(key, value)?),
+            None => drop(self.rows.remove(key)?),
         }
         Ok(())
     }
 }
 
-/// The rows of a view. `None`: there are none yet.
-pub(super) struct ViewRows(Option<ReadOnlyTable<&'static [u8], &'static [u8]>>);
+/// The rows of a view.
+pub(super) struct ViewRows<'a> {
+    view: &'a Moment,
+    /// `None`: there are none yet.
+    rows: Option<RowTable>,
+}
 
-impl ViewRows {
-    pub(super) fn of(view: &ReadTransaction) -> Result<ViewRows, RowsError> {
-        match view.open_table(ROWS) {
-            Ok(table) => Ok(ViewRows(Some(table))),
-            Err(TableError::TableDoesNotExist(_)) => Ok(ViewRows(None)),
-            Err(error) => Err(error.into()),
-        }
+impl<'a> ViewRows<'a> {
+    pub(super) fn of(view: &'a Moment) -> Result<Self, RowsError> {
+        let rows = match view.state.open_table(ROWS) {
+            Err(TableError::TableDoesNotExist(_)) => None,
+            rows => Some(rows?),
+        };
+        Ok(ViewRows { view, rows })
     }
 }
 
-impl ReadRows for ViewRows {
+impl ReadRows for ViewRows<'_> {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, RowsError> {
-        self.0.as_ref().map_or(Ok(None), |rows| get(rows, key))
+        if is_text(key)
+            && let Some(sums) = texts::sums(&self.view.state)?
+            && let Some(sum) = sums.get(key)?
+        {
+            return self.view.texts.get(key, sum.value()).map(Some);
+        }
+        self.rows.as_ref().map_or(Ok(None), |rows| get(rows, key))
     }
 
     fn scan(&self, prefix: &[u8], visit: Visit<'_>) -> Result<(), RowsError> {
-        self.0.as_ref().map_or(Ok(()), |rows| scan(rows, prefix, visit))
+        self.rows
+            .as_ref()
+            .map_or(Ok(()), |rows| scan(rows, prefix, visit))
     }
 }
 
@@ -108,6 +158,9 @@ fn scan(
     prefix: &[u8],
     visit: Visit<'_>,
 ) -> Result<(), RowsError> {
+    if is_text(prefix) {
+        return Err("texts can only be read by their keys".into());
+    }
     let mut visit_prefix = |key: &[u8], value: &[u8]| match key.starts_with(prefix) {
         true => visit(key, value),
         false => ControlFlow::Break(()),

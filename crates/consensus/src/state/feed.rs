@@ -8,11 +8,11 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use redb::ReadTransaction;
 use tokio::sync::watch;
 
-use super::database::{self, Database, WriteError};
-use super::disk_rows;
+use super::database::{self, Database};
+use super::disk_rows::{self, Moment};
+use super::redb_file::WriteError;
 use crate::changes::Update;
 use crate::parts::Change;
 use crate::tables::{ReadRows, RowsError};
@@ -144,7 +144,7 @@ enum Step {
 
 /// All rows of one moment.
 pub(super) struct View {
-    rows: ReadTransaction,
+    rows: Moment,
     applied: u64,
 }
 
@@ -265,7 +265,7 @@ impl Drop for Reader {
 
 pub(super) fn view(database: &Database) -> Result<View, WriteError> {
     let rows = database.view()?;
-    let (applied, _) = database::reached(&rows).map_err(WriteError::Final)?;
+    let (applied, _) = database::reached(&rows.state).map_err(WriteError::Final)?;
     Ok(View {
         rows,
         applied: applied.map_or(0, |last| last.index + 1),

@@ -6,6 +6,8 @@
 //! | `once.rs`, `parcels.rs` | writes that come twice, and writes that come in pieces. Pure |
 //! | `database.rs` | the file with the rows |
 //! | `disk_rows.rs` | the rows in this file |
+//! | `texts.rs` | a second file, for the texts of a large store |
+//! | `redb_file.rs` | what both files do after an error of the disk |
 //! | `snapshot_file.rs` | all rows in one file, for members that are far behind |
 //! | `feed.rs` | the changes for readers within the node |
 //! | `contents.rs` | all rows of one moment, for a backup |
@@ -19,12 +21,18 @@ mod machine;
 mod once;
 mod parcels;
 mod raft_state;
+mod redb_file;
 mod snapshot_file;
+mod texts;
 
 pub use self::contents::Contents;
 pub(crate) use self::feed::Reader;
 pub(crate) use self::raft_state::RaftState;
 use crate::tables::Table;
+
+/// All rows of all tables, in both files.
+const ROWS: redb::TableDefinition<'_, &[u8], &[u8]> = redb::TableDefinition::new("rows");
+type RowTable = redb::ReadOnlyTable<&'static [u8], &'static [u8]>;
 
 /// Tables of the store itself. Parts have numbers below 200.
 const COUNTS: Table = Table(240);

@@ -4,6 +4,7 @@
 
 use std::fs::File;
 use std::io;
+use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,8 +15,10 @@ use parking_lot::Mutex;
 use tracing::{error, info, warn};
 
 use super::contents::Contents;
-use super::database::{self, Database, Reached, WriteError};
+use super::database::{self, Database, Reached};
+use super::disk_rows;
 use super::feed::{Feed, Reader};
+use super::redb_file::WriteError;
 use super::snapshot_file::{self, SnapshotRows};
 use crate::damage::OpenError;
 use crate::raft_types::{
@@ -31,6 +34,11 @@ const RETRY_SNAPSHOT: Duration = Duration::from_secs(10);
 /// Subjects of the [`Trouble`] of this file.
 const STATE: &str = "state";
 const SNAPSHOT: &str = "snapshot";
+const TEXTS: &str = "texts";
+/// Pause between two looks for texts that can move.
+const LOOK: Duration = Duration::from_millis(500);
+/// Size of the texts that are checked at a time, in bytes, and the pause after them.
+const CHECK: (usize, Duration) = (1 << 20, Duration::from_millis(10));
 
 /// The state of this node. Clones are cheap.
 #[derive(Clone, Debug)]
@@ -47,10 +55,10 @@ struct Shared {
 }
 
 impl RaftState {
-    /// Opens the state in `dir`, or begins one.
-    pub(crate) fn open(dir: &Path, trouble: Trouble) -> Result<RaftState, OpenError> {
+    /// Opens the state in `dir`, or begins one. Texts move to their own file when they have `batch` bytes.
+    pub(crate) fn open(dir: &Path, batch: u64, trouble: Trouble) -> Result<RaftState, OpenError> {
         let path = dir.join("state.redb");
-        let database = Arc::new(Database::open(&path)?);
+        let database = Arc::new(Database::open(&path, batch, trouble.clone())?);
         let reached = database
             .reached()
             .map_err(|error| OpenError::damaged(&path, error))?;
@@ -101,6 +109,41 @@ impl RaftState {
     /// Size of the last snapshot, in bytes.
     pub(crate) fn snapshot_size(&self) -> u64 {
         std::fs::metadata(self.0.snapshot_path()).map_or(0, |file| file.len())
+    }
+
+    /// Moves texts to their own file as long as the store runs.
+    pub(crate) async fn move_texts(self) {
+        let mut has_work = false;
+        loop {
+            while !has_work {
+                tokio::time::sleep(LOOK).await;
+                has_work = self.0.database.take_growth();
+            }
+            let moved = self.blocking(|shared| shared.database.move_texts()).await;
+            match moved.unwrap_or_else(|panic| Err(panic.into())) {
+                Ok(has_moved) => {
+                    self.0.trouble.clear(TEXTS);
+                    has_work = has_moved;
+                }
+                Err(error) => {
+                    let what = "cannot write texts.redb, so the next start may take longer";
+                    if self.0.trouble.set(TEXTS, format!("{what}: {error}")) {
+                        warn!(%error, "{what}");
+                    }
+                    tokio::time::sleep(RETRY_SNAPSHOT).await;
+                }
+            }
+        }
+    }
+
+    /// Reads each text in that file once, so that operators hear of damage before a client needs the text.
+    pub(crate) async fn check_texts(self) {
+        let mut next = Some(Vec::new());
+        while let Some(after) = next {
+            tokio::time::sleep(CHECK.1).await;
+            let checked = self.blocking(move |shared| shared.check_texts(&after)).await;
+            next = checked.ok().and_then(Result::ok).flatten(); // A read that finds damage reports it.
+        }
     }
 
     /// Closes the files.
@@ -177,6 +220,20 @@ impl RaftState {
 }
 
 impl Shared {
+    /// Reads some texts after a key. Returns the key of the last one.
+    fn check_texts(&self, after: &[u8]) -> Result<Option<Vec<u8>>, RowsError> {
+        let (mut last, mut size) = (None, 0);
+        disk_rows::moved_texts_after(&self.database.view()?, after, &mut |key, text| {
+            last = Some(key.to_vec());
+            size += key.len() + text.len();
+            match size < CHECK.0 {
+                true => ControlFlow::Continue(()),
+                false => ControlFlow::Break(()),
+            }
+        })?;
+        Ok(last)
+    }
+
     fn snapshot_path(&self) -> PathBuf {
         self.dir.join("snapshot")
     }
@@ -203,10 +260,10 @@ impl Shared {
     }
 
     fn build_snapshot(&self) -> Result<(File, SnapshotMeta), RowsError> {
-        // Afterwards, the log drops the entries that the snapshot has.
-        self.database.sync()?;
         let view = self.database.view()?;
-        let (last_log_id, last_membership) = database::reached(&view)?;
+        // The state on disk must have all that the snapshot has, because the log drops these entries afterwards.
+        self.database.sync()?;
+        let (last_log_id, last_membership) = database::reached(&view.state)?;
         let meta = SnapshotMeta {
             snapshot_id: last_log_id.map_or_else(|| "empty".into(), |last| last.to_string()),
             last_log_id,

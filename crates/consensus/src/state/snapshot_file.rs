@@ -14,10 +14,9 @@ use std::ops::ControlFlow;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 
-use redb::ReadTransaction;
 use xxhash_rust::xxh3::Xxh3;
 
-use super::disk_rows;
+use super::disk_rows::{self, Moment};
 use crate::raft_types::SnapshotMeta;
 use crate::tables::RowsError;
 
@@ -90,14 +89,14 @@ fn write_row(out: &mut Summed<BufWriter<File>>, key: &[u8], value: &[u8]) -> io:
 }
 
 /// Writes all rows of `view` to `path`.
-pub(super) fn write(path: &Path, meta: &SnapshotMeta, view: &ReadTransaction) -> Result<(), RowsError> {
+pub(super) fn write(path: &Path, meta: &SnapshotMeta, view: &Moment) -> Result<(), RowsError> {
     let mut out = Summed::new(BufWriter::new(create(path)?));
     let head = postcard::to_stdvec(meta)?;
     out.write(MAGIC)?;
     out.write_length(head.len())?;
     out.write(&head)?;
     let mut written = Ok(());
-    disk_rows::rows_after(view, None, &mut |key, value| {
+    disk_rows::all_rows(view, &mut |key, value| {
         written = write_row(&mut out, key, value);
         if written.is_ok() {
             ControlFlow::Continue(())

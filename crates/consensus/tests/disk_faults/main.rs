@@ -7,6 +7,8 @@
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 mod disk;
+#[path = "../publication/mod.rs"]
+mod publication;
 mod recording;
 mod store;
 

@@ -5,11 +5,13 @@ use std::fs::File;
 use std::io::Write;
 use std::path::Path;
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures_util::future::join_all;
 use rollcall_consensus::parts::instances::{Command as Instances, Key};
 use rollcall_consensus::{Change, Command, Listed, OpenError, Sending, Settings, Store, Transport, Update};
 
+use crate::publication::{publication, texts};
 use crate::recording::ACKNOWLEDGED;
 
 /// The directory of the store, in the directory of the process.
@@ -24,6 +26,9 @@ const FILLER: u32 = u32::MAX;
 const FILLER_SIZE: usize = 300_000;
 /// Number of the write that shows that a store still takes writes.
 const LATER: u32 = u32::MAX - 1;
+/// Number of configurations, and the size of each, in bytes.
+const N_TEXTS: u32 = 16;
+const TEXT_SIZE: usize = 30_000;
 
 struct Alone;
 
@@ -74,7 +79,10 @@ async fn put(store: &Store, number: u32) {
         port: 80,
     };
     let value = value(number);
-    let command = Command::Instances(Instances::Put { key, value });
+    write(store, Command::Instances(Instances::Put { key, value })).await;
+}
+
+async fn write(store: &Store, command: Command) {
     while let Err(error) = store.write(command.clone()).await {
         assert!(error.is_retryable(), "{error}");
     }
@@ -86,6 +94,10 @@ pub(crate) async fn write_all(dir: &Path) {
     let acknowledged = &File::create(dir.join(ACKNOWLEDGED)).unwrap();
     let store = &store;
     for first in (0..N_WRITES).step_by(AT_ONCE as usize) {
+        // Texts move to their own file, and those that are replaced leave it.
+        let name = (first / AT_ONCE % N_TEXTS).to_string();
+        write(store, publication(&name, vec![first as u8; TEXT_SIZE])).await;
+        tokio::time::advance(Duration::from_millis(100)).await;
         let writes = (first..first + AT_ONCE).map(|number| async move {
             put(store, number).await;
             let mut file = acknowledged;
@@ -95,6 +107,7 @@ pub(crate) async fn write_all(dir: &Path) {
         put(store, FILLER).await;
     }
     store.stop().await;
+    assert!(dir.join(DIR).join("texts.redb").exists());
 }
 
 /// All instances, by the number in their names.
@@ -145,6 +158,15 @@ pub(crate) fn check(dir: &Path, acknowledged: &[u32]) -> Result<(), String> {
             }
             for (number, found) in rows {
                 assert!(found == value(number), "write {number} has changed");
+            }
+            let texts = texts(&store).await;
+            for number in acknowledged
+                .iter()
+                .filter(|number| number.is_multiple_of(AT_ONCE))
+            {
+                let text = texts[&(number / AT_ONCE % N_TEXTS).to_string()].as_ref().unwrap();
+                assert!(u32::from(text[0]) >= *number, "text {number} is lost");
+                assert!(*text == vec![text[0]; TEXT_SIZE], "text {number} has changed");
             }
             put(&store, LATER).await;
             store.stop().await;

@@ -1,0 +1,240 @@
+//! One redb file that outlasts errors of the disk.
+//!
+//! redb panics on some damage, so every call goes through [`RedbFile::work`]. After an error of the disk redb refuses all
+//! work until the file is opened again. After a failed sync the system takes data for stored that the disk does not have, so
+//! the whole file is written again first.
+
+use std::fs::OpenOptions;
+use std::os::unix::fs::FileExt;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use parking_lot::RwLock;
+use redb::{CommitError, Durability, StorageError, TableError, TransactionError, WriteTransaction};
+
+use crate::damage::OpenError;
+use crate::tables::RowsError;
+
+/// Reason why a change is not on disk.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum WriteError {
+    /// The disk is full or does not work. The same change may succeed later.
+    #[error("{0}")]
+    Disk(RowsError),
+    /// The file is damaged, or an entry cannot be understood. This never gets better.
+    #[error("{0}")]
+    Final(RowsError),
+}
+
+/// The error of the file within an error of redb.
+fn storage_error(error: &RowsError) -> Option<&StorageError> {
+    let storage = error.downcast_ref::<StorageError>();
+    let storage = storage.or_else(|| match error.downcast_ref()? {
+        CommitError::Storage(error) => Some(error),
+        _ => None,
+    });
+    let storage = storage.or_else(|| match error.downcast_ref()? {
+        TableError::Storage(error) => Some(error),
+        _ => None,
+    });
+    storage.or_else(|| match error.downcast_ref()? {
+        TransactionError::Storage(error) => Some(error),
+        _ => None,
+    })
+}
+
+/// Says whether an error may go away.
+fn sort(error: RowsError) -> WriteError {
+    let is_disk = storage_error(&error).is_some_and(|error| match error {
+        StorageError::Io(error) => !is_damage(error),
+        StorageError::PreviousIo | StorageError::DatabaseClosed | StorageError::Backend(_) => true,
+        _ => false,
+    });
+    let is_file = error.downcast_ref().is_some_and(|error| !is_damage(error));
+    match is_disk || is_file || error.is::<Reopened>() {
+        true => WriteError::Disk(error),
+        false => WriteError::Final(error),
+    }
+}
+
+/// The file could not be opened again after an error.
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
+pub(super) struct Reopened(pub(super) String);
+
+/// The open file.
+#[derive(Debug)]
+pub(super) struct RedbFile {
+    path: PathBuf,
+    /// Memory for pages of the file, in bytes.
+    cache: usize,
+    /// `None` after an error, until the file is open again.
+    open: RwLock<Option<redb::Database>>,
+    /// True when the disk may lack data that were written before an error.
+    is_doubtful: AtomicBool,
+    is_closed: AtomicBool,
+}
+
+impl RedbFile {
+    /// Opens the file, or makes it. With `is_checked`, reads all of it: redb compares no checksum later.
+    pub(super) fn open(path: &Path, cache: usize, is_checked: bool) -> Result<RedbFile, OpenError> {
+        let open = without_panic(|| create(path, cache, is_checked));
+        let open = open.unwrap_or_else(|panic| Err(OpenError::damaged(path, panic)))?;
+        Ok(RedbFile {
+            path: path.to_owned(),
+            cache,
+            open: RwLock::new(Some(open)),
+            is_doubtful: AtomicBool::new(false),
+            is_closed: AtomicBool::new(false),
+        })
+    }
+
+    /// Runs `work` on the open file. Closes the file after an error, and opens it again for the next call.
+    /// Then `restore` first writes what the file has lost.
+    pub(super) fn work<T>(
+        &self,
+        restore: impl FnOnce(&redb::Database) -> Result<(), RowsError>,
+        work: impl FnOnce(&redb::Database) -> Result<T, RowsError>,
+    ) -> Result<T, WriteError> {
+        if self.is_closed.load(Ordering::Relaxed) {
+            return Err(WriteError::Final("the store is closed".into()));
+        }
+        if self.open.read().is_none() {
+            let mut open = self.open.write();
+            // Another call may have been faster.
+            if open.is_none() {
+                let again = self.reopen(restore).map_err(|error| error.to_string());
+                *open = Some(again.map_err(|error| WriteError::Disk(Reopened(error).into()))?);
+            }
+        }
+        let open = self.open.read();
+        let result = match open.as_ref() {
+            Some(open) => without_panic(|| work(open)).unwrap_or_else(|panic| Err(panic.into())),
+            None => Err(Reopened("another call has just failed".into()).into()),
+        };
+        drop(open);
+        result.map_err(|error| {
+            let error = sort(error);
+            if let WriteError::Disk(error) = &error
+                && !error.is::<Reopened>()
+            {
+                self.is_doubtful.fetch_or(!is_full(error), Ordering::Relaxed);
+                self.give_up();
+            }
+            error
+        })
+    }
+
+    fn reopen(
+        &self,
+        restore: impl FnOnce(&redb::Database) -> Result<(), RowsError>,
+    ) -> Result<redb::Database, RowsError> {
+        if self.is_doubtful.load(Ordering::Relaxed) {
+            write_again(&self.path)?;
+            self.is_doubtful.store(false, Ordering::Relaxed);
+        }
+        let open = without_panic(|| builder(self.cache).open(&self.path))??;
+        without_panic(|| restore(&open))??;
+        Ok(open)
+    }
+
+    /// Closes the file until the next call. Waits for calls that are under way.
+    pub(super) fn give_up(&self) {
+        let open = self.open.write().take();
+        let _ = without_panic(|| drop(open));
+    }
+
+    /// Closes the file for ever.
+    pub(super) fn close(&self) {
+        self.is_closed.store(true, Ordering::Relaxed);
+        self.give_up();
+    }
+}
+
+/// Begins a transaction. With `is_synced`, the disk has its result after the commit, and an opening after a crash is quick.
+pub(super) fn begin(open: &redb::Database, is_synced: bool) -> Result<WriteTransaction, RowsError> {
+    let mut transaction = open.begin_write()?;
+    match is_synced {
+        true => transaction.set_quick_repair(true),
+        false => transaction.set_durability(Durability::None)?,
+    }
+    Ok(transaction)
+}
+
+fn create(path: &Path, cache: usize, is_checked: bool) -> Result<redb::Database, OpenError> {
+    let open = match path.exists() {
+        true => builder(cache).set_check_integrity_on_open(is_checked).open(path),
+        false => create_whole(path, cache),
+    };
+    open.map_err(|error| match error {
+        redb::DatabaseError::DatabaseAlreadyOpen => OpenError::Locked {
+            path: path.to_owned(),
+        },
+        redb::DatabaseError::Storage(StorageError::Io(error)) if !is_damage(&error) => {
+            OpenError::io(path, error)
+        }
+        error => OpenError::damaged(path, error),
+    })
+}
+
+fn builder(cache: usize) -> redb::Builder {
+    let mut builder = redb::Database::builder();
+    builder.set_cache_size(cache);
+    builder
+}
+
+/// Makes the file under another name first, so that a crash leaves no half file.
+fn create_whole(path: &Path, cache: usize) -> Result<redb::Database, redb::DatabaseError> {
+    let unfinished = path.with_extension("new");
+    let _ = std::fs::remove_file(&unfinished);
+    let database = builder(cache).create(&unfinished)?;
+    let rename = || {
+        std::fs::rename(&unfinished, path)?;
+        match path.parent() {
+            Some(dir) => std::fs::File::open(dir)?.sync_all(),
+            None => Ok(()),
+        }
+    };
+    rename().map_err(|error| redb::DatabaseError::Storage(StorageError::Io(error)))?;
+    Ok(database)
+}
+
+/// Writes all bytes of a file again, as the system sees them, and waits until the disk has them.
+fn write_again(path: &Path) -> std::io::Result<()> {
+    let file = OpenOptions::new().read(true).write(true).open(path)?;
+    let (mut piece, mut offset) = (vec![0; 1 << 20], 0);
+    loop {
+        let length = file.read_at(&mut piece, offset)?;
+        match piece.get(..length) {
+            Some(read) if length > 0 => file.write_all_at(read, offset)?,
+            _ => return file.sync_all(),
+        }
+        offset += length as u64;
+    }
+}
+
+/// True when the disk has no room. A full disk refuses a write at once, so nothing that was written is in doubt.
+fn is_full(error: &RowsError) -> bool {
+    use std::io::ErrorKind::{QuotaExceeded, StorageFull};
+    let is_full = |error: &std::io::Error| matches!(error.kind(), StorageFull | QuotaExceeded);
+    match storage_error(error) {
+        Some(StorageError::Io(error)) => is_full(error),
+        _ => error.downcast_ref().is_some_and(is_full),
+    }
+}
+
+fn is_damage(error: &std::io::Error) -> bool {
+    use std::io::ErrorKind::{InvalidData, UnexpectedEof};
+    matches!(error.kind(), InvalidData | UnexpectedEof)
+}
+
+/// Runs `work`. If `work` panics, returns the text of the panic.
+pub(super) fn without_panic<T>(work: impl FnOnce() -> T) -> Result<T, String> {
+    // A panic can only leave a broken file, and the file is closed after a panic.
+    catch_unwind(AssertUnwindSafe(work)).map_err(|panic| {
+        let text = panic.downcast_ref::<String>().map(String::as_str);
+        let text = text.or_else(|| panic.downcast_ref::<&str>().copied());
+        format!("redb panicked: {}", text.unwrap_or("no text"))
+    })
+}
