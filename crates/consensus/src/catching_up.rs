@@ -33,6 +33,12 @@ impl CatchingUp {
     /// # Errors
     /// [`StoreError::NoLeader`].
     pub(crate) async fn run(&self, group: &Arc<Group>) -> Result<(), StoreError> {
+        let result = timeout(LIMIT, self.share(group)).await;
+        result.unwrap_or_else(|_| Err(group.no_leader()))
+    }
+
+    /// Takes the result of an attempt that has begun after this call, or makes one.
+    async fn share(&self, group: &Arc<Group>) -> Result<(), StoreError> {
         let called = Instant::now();
         let mut last = self.last.lock().await;
         if let Some((began, result)) = &*last

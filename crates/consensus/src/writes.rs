@@ -132,10 +132,11 @@ impl Writes {
                 });
             }
             size if size > ENTRY_MAX - ROOM => self.write_large(write, deadline).await?,
-            _ => self
-                .enqueue(write, deadline)?
-                .await
-                .map_err(|_| self.0.group.no_leader())?,
+            // An attempt may last beyond the deadline.
+            _ => match timeout_at(deadline, self.enqueue(write, deadline)?).await {
+                Ok(Ok(done)) => done,
+                _ => return Err(self.0.group.no_leader()),
+            },
         };
         let taken = timeout_at(deadline, self.0.group.state.feed().taken(n_entries)).await;
         taken.map_err(|_| self.0.group.no_leader())?;
@@ -164,11 +165,14 @@ impl Writes {
         while Instant::now() < deadline {
             let parcel = self.new_id();
             let pieces = pieces(&write, parcel);
-            for some in pieces.chunks(PIECES) {
+            for (some, n_stored) in pieces.chunks(PIECES).zip(0..) {
                 let kept = some
                     .iter()
                     .map(|piece| propose(&self.0.group, Proposal::Piece(piece.clone())));
-                let kept: Result<Vec<_>, _> = join_all(kept).await.into_iter().collect();
+                // A write that makes progress gets more time. Otherwise a slow disk would never take a large one.
+                let kept = timeout_at(deadline + ATTEMPT * n_stored, join_all(kept)).await;
+                let kept = kept.map_err(|_| self.0.group.no_leader())?;
+                let kept: Result<Vec<_>, _> = kept.into_iter().collect();
                 let Ok(kept) = kept else {
                     sleep(PAUSE).await;
                     break;
