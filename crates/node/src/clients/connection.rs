@@ -35,6 +35,8 @@ pub(crate) struct Connection {
     pub(crate) id: ConnectionId,
     pub(crate) client: ClientId,
     pub(crate) info: ConnectionInfo,
+    /// True when the client may have been told of a configuration for which it has not asked since.
+    pub(crate) may_have_unread: AtomicBool,
     opened: Millis,
     state: Mutex<State>,
     last_active: AtomicU64,
@@ -67,6 +69,7 @@ impl Connection {
             id,
             client,
             info,
+            may_have_unread: AtomicBool::new(false),
             opened: now,
             state: Mutex::new(State {
                 subscriptions: BTreeMap::new(),

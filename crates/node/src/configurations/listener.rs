@@ -102,6 +102,11 @@ impl Listener {
         }
     }
 
+    /// True when the client has been told of a configuration for which it has not asked.
+    pub(super) fn has_unread(&self) -> bool {
+        !self.unread.is_empty() || self.told.values().any(|told| !told.is_read)
+    }
+
     /// The configurations of which the client has been told, but for which it has not asked. Name them in an answer now.
     pub(super) fn take_unread(&mut self) -> Vec<(ConfigurationKey, Heard)> {
         let told = self.told.iter_mut().filter(|(_, told)| !told.is_read);

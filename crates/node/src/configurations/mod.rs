@@ -9,6 +9,7 @@ mod listener;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use parking_lot::Mutex;
 use rollcall_core::{ConfigurationKey, Count, Limit, Metrics, Millis, Now};
@@ -189,11 +190,20 @@ impl Configurations {
         state.with(id, |listener| keys.iter().for_each(|key| listener.forget(key)));
     }
 
-    /// Notes that a client asks for a configuration over its connection.
+    /// Notes that a client asks for a configuration over its connection. Only a client that was told of a change waits for the
+    /// lock of all listeners.
     pub fn read(&self, id: ConnectionId, key: &ConfigurationKey) {
-        if let Some(listener) = self.state.lock().connections.get_mut(&id) {
+        let connection = self.connections.get(id);
+        let Some(connection) = connection.filter(|found| found.may_have_unread.load(Ordering::Relaxed))
+        else {
+            return;
+        };
+        let mut state = self.state.lock();
+        let has_unread = state.connections.get_mut(&id).is_some_and(|listener| {
             listener.read(key);
-        }
+            listener.has_unread()
+        });
+        connection.may_have_unread.store(has_unread, Ordering::Relaxed);
     }
 
     /// Forgets a connection that has ended.
@@ -333,6 +343,9 @@ impl Configurations {
         let Some(request_id) = self.connections.expect(id, awaited) else {
             return; // The connection ends, and is forgotten in a moment.
         };
+        if let Some(connection) = self.connections.get(id) {
+            connection.may_have_unread.store(true, Ordering::Relaxed);
+        }
         listener.sent(&message, request_id, turn.now.mono);
         self.sent.add();
         if message.is_repeated() {
