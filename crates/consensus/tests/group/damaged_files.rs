@@ -1,6 +1,6 @@
 //! What a node does with files that a crash or a bad disk has changed.
 
-use std::fs::{OpenOptions, read_dir};
+use std::fs::OpenOptions;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -17,7 +17,7 @@ impl Transport for Alone {
     }
 }
 
-async fn open(cluster: &Cluster) -> Result<Store, OpenError> {
+pub(crate) async fn open(cluster: &Cluster) -> Result<Store, OpenError> {
     let settings = Settings {
         dir: cluster.dir(0),
         address: "node0:1".into(),
@@ -41,8 +41,7 @@ async fn stopped() -> Cluster {
 }
 
 fn log(cluster: &Cluster) -> PathBuf {
-    let mut files = read_dir(cluster.dir(0).join("log")).unwrap();
-    files.next().unwrap().unwrap().path()
+    cluster.dir(0).join("log/0000000000000001.log")
 }
 
 fn flip(path: &Path, at: u64) {

@@ -4,8 +4,12 @@
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 mod damaged_files;
-mod faults;
 mod founding_and_growth;
 mod linearizable;
 mod net;
+#[path = "../publication/mod.rs"]
+mod publication;
+mod simulation;
+mod snapshots;
+mod texts;
 mod writes;

@@ -17,11 +17,20 @@ use tokio::time::{Instant, sleep};
 /// Longest time for anything that should happen.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// Nodes by address, and the pairs that cannot reach each other.
+/// Changes a message on its way, or answers it in place of its receiver.
+pub(crate) type Forger = fn(&mut Bytes) -> Option<Bytes>;
+
+/// Nodes by address, and what happens to their messages.
 #[derive(Default)]
 pub(crate) struct Net {
     nodes: Mutex<BTreeMap<String, Store>>,
+    /// Senders and receivers between which all messages are lost.
     cut: Mutex<BTreeSet<(String, String)>>,
+    /// Decides the fate of each message. `None`: all arrive at once.
+    pub(crate) random: Mutex<Option<fastrand::Rng>>,
+    /// Of 100 messages, so many are lost, so many are late, and so many come twice.
+    pub(crate) unlucky: Mutex<u8>,
+    pub(crate) forger: Mutex<Option<Forger>>,
 }
 
 /// The network as one node sees it.
@@ -32,19 +41,21 @@ struct Wire {
 
 impl Transport for Wire {
     fn send(&self, address: &str, message: Bytes) -> Sending {
-        let (net, own, to) = (self.net.clone(), self.own.clone(), address.to_owned());
+        let ask = || {
+            self.net
+                .clone()
+                .ask(self.own.clone(), address.to_owned(), message.clone())
+        };
+        if self.net.is_unlucky() {
+            tokio::spawn(ask());
+        }
+        // A question goes on when the one who asks has given up.
+        let asked = tokio::spawn(ask());
         Box::pin(async move {
-            if net.is_cut(&own, &to) {
-                return std::future::pending().await;
+            match asked.await.map_err(|error| error.to_string())? {
+                Some(answer) => answer,
+                None => std::future::pending().await,
             }
-            let target = net.nodes.lock().get(&to).cloned();
-            let target = target.ok_or("connection refused")?;
-            // A node goes on with a question when the one who asks has given up.
-            let answer = tokio::spawn(async move { target.receive(&message).await }).await;
-            if net.is_cut(&own, &to) {
-                return std::future::pending().await;
-            }
-            answer.map_err(|error| error.to_string())
         })
     }
 }
@@ -55,9 +66,44 @@ impl Net {
         self.nodes.lock().values().cloned().collect()
     }
 
-    fn is_cut(&self, one: &str, other: &str) -> bool {
-        let cut = self.cut.lock();
-        cut.contains(&(one.into(), other.into())) || cut.contains(&(other.into(), one.into()))
+    /// Carries a question and its answer. `None`: one of them is lost.
+    async fn ask(
+        self: Arc<Self>,
+        from: String,
+        to: String,
+        mut message: Bytes,
+    ) -> Option<Result<Bytes, String>> {
+        let forged = self.forger.lock().and_then(|forge| forge(&mut message));
+        self.travel(&from, &to).await?;
+        let target = self.nodes.lock().get(&to).cloned();
+        let answer = match (forged, target) {
+            (Some(forged), _) => Ok(forged),
+            (None, Some(target)) => Ok(target.receive(&message).await),
+            (None, None) => Err("connection refused".into()),
+        };
+        self.travel(&to, &from).await?;
+        Some(answer)
+    }
+
+    async fn travel(&self, from: &str, to: &str) -> Option<()> {
+        let longest = if self.is_unlucky() { 3_000 } else { 10 };
+        let delay = self.random.lock().as_mut().map(|random| random.u64(1..longest));
+        if let Some(delay) = delay {
+            sleep(Duration::from_millis(delay)).await;
+        }
+        let is_cut = self.cut.lock().contains(&(from.into(), to.into()));
+        (!is_cut && !self.is_unlucky()).then_some(())
+    }
+
+    fn is_unlucky(&self) -> bool {
+        let drawn = self.random.lock().as_mut().map(|random| random.u8(..100));
+        drawn.is_some_and(|drawn| drawn < *self.unlucky.lock())
+    }
+
+    /// Lets all messages arrive.
+    pub(crate) fn heal(&self) {
+        self.cut.lock().clear();
+        *self.unlucky.lock() = 0;
     }
 }
 
@@ -81,19 +127,24 @@ impl Cluster {
 
     /// The same with other random numbers.
     pub(crate) async fn seeded(n_nodes: usize, seed: u64) -> Cluster {
-        let addresses: Vec<String> = (0..n_nodes).map(|node| format!("node{node}:1")).collect();
-        let mut cluster = Cluster {
-            net: Arc::default(),
-            dir: tempfile::tempdir().unwrap(),
-            listed: addresses.clone(),
-            log_growth: rollcall_consensus::LOG_GROWTH,
-            random: Mutex::new(fastrand::Rng::with_seed(seed)),
-            addresses,
-        };
+        let mut cluster = Cluster::stopped(n_nodes, seed, tempfile::tempdir().unwrap());
         for node in 0..n_nodes {
             cluster.run(node).await;
         }
         cluster
+    }
+
+    /// Nodes that do not run yet, with their files in `dir`.
+    pub(crate) fn stopped(n_nodes: usize, seed: u64, dir: TempDir) -> Cluster {
+        let addresses: Vec<String> = (0..n_nodes).map(|node| format!("node{node}:1")).collect();
+        Cluster {
+            net: Arc::default(),
+            dir,
+            listed: addresses.clone(),
+            log_growth: rollcall_consensus::LOG_GROWTH,
+            random: Mutex::new(fastrand::Rng::with_seed(seed)),
+            addresses,
+        }
     }
 
     fn seed(&self) -> u64 {
@@ -160,16 +211,19 @@ impl Cluster {
 
     /// Cuts a node off from all others, or connects it again.
     pub(crate) fn cut(&self, node: usize, is_cut: bool) {
-        let own = &self.addresses[node];
-        let mut cut = self.net.cut.lock();
-        for other in self.addresses.iter().filter(|other| *other != own) {
-            let pair = (own.clone(), other.clone());
-            if is_cut {
-                cut.insert(pair)
-            } else {
-                cut.remove(&pair)
-            };
+        for other in 0..self.addresses.len() {
+            self.cut_one_way(node, other, is_cut);
+            self.cut_one_way(other, node, is_cut);
         }
+    }
+
+    /// The same for the messages of one node to another.
+    pub(crate) fn cut_one_way(&self, from: usize, to: usize, is_cut: bool) {
+        let pair = (self.addresses[from].clone(), self.addresses[to].clone());
+        match is_cut {
+            true => self.net.cut.lock().insert(pair),
+            false => self.net.cut.lock().remove(&pair),
+        };
     }
 
     pub(crate) fn is_up(&self, node: usize) -> bool {
@@ -290,6 +344,18 @@ pub(crate) async fn read_versions(store: &Store) -> BTreeMap<String, Versioned> 
                     };
                 }
             }
+        }
+    }
+}
+
+/// Copies a directory.
+pub(crate) fn copy(from: &std::path::Path, to: &std::path::Path) {
+    std::fs::create_dir_all(to).unwrap();
+    for entry in std::fs::read_dir(from).unwrap() {
+        let entry = entry.unwrap();
+        match entry.path().is_dir() {
+            true => copy(&entry.path(), &to.join(entry.file_name())),
+            false => drop(std::fs::copy(entry.path(), to.join(entry.file_name())).unwrap()),
         }
     }
 }
