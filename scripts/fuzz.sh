@@ -9,7 +9,11 @@ source "$(dirname "$0")/lib.sh"
 seconds=${1:-60}
 shift || true
 entries=("$@")
-[ ${#entries[@]} -gt 0 ] || entries=(payload_bytes request_json http_request peer_message)
+[ ${#entries[@]} -gt 0 ] || entries=(payload_bytes request_json http_request peer_message udp_ack member_list
+  zip_file multipart_form backup_file configuration_text store_bytes)
+
+# Builds with the same versions as the program.
+cp Cargo.lock fuzz/Cargo.lock
 
 # libFuzzer needs the coverage of branches and comparisons to choose inputs.
 export RUSTFLAGS="-Cpasses=sancov-module -Cllvm-args=-sanitizer-coverage-level=4 \
@@ -17,7 +21,7 @@ export RUSTFLAGS="-Cpasses=sancov-module -Cllvm-args=-sanitizer-coverage-level=4
 -Cllvm-args=-sanitizer-coverage-trace-compares --cfg fuzzing"
 host=$(rustc -vV | sed -n 's/^host: //p')
 # With --target the flags do not apply to build scripts.
-CARGO_TARGET_DIR=$target/fuzz cargo build --release --locked --target "$host" --manifest-path fuzz/Cargo.toml
+CARGO_TARGET_DIR=$target/fuzz cargo build --release --target "$host" --manifest-path fuzz/Cargo.toml
 program=$target/fuzz/$host/release/rollcall-libfuzzer
 
 for entry in "${entries[@]}"; do

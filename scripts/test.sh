@@ -7,11 +7,11 @@
 #   scripts/test.sh --ecosystem    also ecosystem: applications of Spring Cloud Alibaba and Dubbo
 #   scripts/test.sh --chaos        also chaos-full: nodes under a larger load and cut networks; needs root
 #   scripts/test.sh --hostile      also hostile-full: all attacks at once for five minutes, beside 2,000 honest clients
-#   scripts/test.sh --soak         also soak: tests of several minutes, about a quarter of an hour
+#   scripts/test.sh --soak         also soak: tests of several minutes, about half an hour
 #   scripts/test.sh --chart        also chart: the Helm chart, with helm built from its source; needs root
 #   scripts/test.sh --release      also release: builds a release, and tests its program as a package; needs root
 #   scripts/test.sh --image        also image: builds the image from a clone, with cargo in a container; needs root
-#   scripts/test.sh --sim          also sim: 20,000 seeds of the simulation, half an hour or more
+#   scripts/test.sh --sim          also sim: many seeds of the simulations and a million inputs for each decoder, an hour
 #   scripts/test.sh --only NAME    one layer (repeatable)
 #
 # The script installs everything that it needs besides Rust (python3-venv, Python packages; a JDK and Maven for
@@ -122,10 +122,15 @@ run_hostile-full() { with_binary run_tests 'cluster-tests/hostile' --ignored --n
 run_soak() {
   with_binary run_tests 'cluster-tests/soak' --ignored --nocapture --test-threads 6
   with_binary run_tests 'cluster-tests/(many_clients|overload|persistent_load|configuration_load|tls)' --ignored --nocapture --test-threads 1
+  # Twenty rounds of all crashes instead of two, and ten times the power cuts.
+  STORE_FAULTS=120 STORE_CUTS=400 run_tests 'crates/consensus/(processes|disk_faults)'
 }
 
-# Only tests that are ignored by default. Prints the number of seeds.
-run_sim() { run_tests 'crates/node/simulation' --ignored --nocapture; }
+# Many more seeds and inputs than by default. Prints their numbers.
+run_sim() {
+  run_tests 'crates/node/simulation|crates/consensus/group' --ignored --nocapture
+  ROLLCALL_FUZZ_RUNS=1000000 run_tests 'crates/fuzz/mutate' --nocapture
+}
 
 run_golden() { with_binary run_tests 'cluster-tests/golden' --nocapture; }
 

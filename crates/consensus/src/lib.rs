@@ -12,6 +12,7 @@
 //! To add a kind of data, add a file to `parts` and a line to each list of `parts/mod.rs`.
 
 mod answers;
+mod any_bytes;
 mod as_bytes;
 mod catching_up;
 mod changes;
@@ -39,6 +40,7 @@ pub mod tables;
 mod trouble;
 mod writes;
 
+pub use self::any_bytes::read_any_bytes;
 pub use self::changes::{Changes, Update};
 pub use self::damage::OpenError;
 pub use self::error::StoreError;

@@ -4,6 +4,8 @@
 //! still serve afterwards. `tests/mutate.rs` calls the entries with a seeded mutator, and `fuzz/` in the root of the
 //! project with libFuzzer.
 
+mod files;
+
 use std::net::SocketAddr;
 use std::sync::{Arc, OnceLock};
 
@@ -44,6 +46,11 @@ pub const ENTRIES: &[(&str, Entry, &[&[u8]])] = &[
     ("peer_message", peer_message, PEER_MESSAGES),
     ("udp_ack", udp_ack, UDP_ACKS),
     ("member_list", member_list, MEMBER_LISTS),
+    ("zip_file", files::zip_file, files::ZIP_FILES),
+    ("multipart_form", files::multipart_form, files::FORMS),
+    ("backup_file", files::backup_file, files::BACKUPS),
+    ("configuration_text", files::configuration_text, files::TEXTS),
+    ("store_bytes", files::store_bytes, files::STORE_BYTES),
 ];
 
 /// Types of unary requests. The first byte of an input of [`request_json`] selects one.
@@ -58,6 +65,12 @@ const TYPES: &[&str] = &[
     "ServerCheckRequest",
     "ConnectionSetupRequest",
     "NoSuchRequest",
+    "ConfigQueryRequest",
+    "ConfigPublishRequest",
+    "ConfigRemoveRequest",
+    "ConfigBatchListenRequest",
+    "ConfigFuzzyWatchRequest",
+    "NamingFuzzyWatchRequest",
 ];
 
 const PAYLOADS: &[&[u8]] = &[b"\x12\x17\x1a\x10ServerCheckRequest\x42\x05\x12\x03127\x1a\x04\x12\x02{}"];
@@ -69,6 +82,12 @@ const REQUESTS: &[&[u8]] = &[
     br#"3{"namespace":"","serviceName":"g@@s","cluster":"","healthyOnly":true,"udpPort":0}"#,
     br#"4{"pageNo":1,"pageSize":10,"groupName":"g","selector":null}"#,
     br#"8{"clientVersion":"Nacos-Java-Client:v2.5.1","labels":{"source":"sdk","module":"naming"},"abilityTable":{"x":true}}"#,
+    br#":{"dataId":"a","group":"g","tenant":"","tag":"t"}"#,
+    br#";{"dataId":"a","group":"g","content":"{}","casMd5":"0","additionMap":{"type":"json","betaIps":"10.0.0.1"}}"#,
+    br#"<{"dataId":"a","group":"g","tenant":"n"}"#,
+    br#"={"listen":true,"configListenContexts":[{"dataId":"a","group":"g","tenant":"","md5":"f97c5d29941bfb1b2fdab0874906ab82"}]}"#,
+    br#">{"groupKeyPattern":"public>>g*>>*a","watchType":"WATCH","receivedGroupKeys":["a+g+public"],"initializing":true}"#,
+    br#"?{"groupKeyPattern":"public>>g*>>*s","watchType":"WATCH","receivedGroupKeys":["public@@g@@s"],"initializing":true}"#,
 ];
 
 const UDP_ACKS: &[&[u8]] = &[
@@ -88,6 +107,9 @@ const HTTP_REQUESTS: &[&[u8]] = &[
     b"PUT /nacos/v1/ns/instance\napplication/x-www-form-urlencoded\nserviceName=a&ip=10.0.0.1&port=80&weight=2&enabled=false",
     b"DELETE /nacos/v1/ns/instance?serviceName=a&ip=10.0.0.1&port=80\n\n",
     b"GET /nacos/v1/ns/service/list?pageNo=1&pageSize=10\n\n",
+    b"POST /nacos/v1/cs/configs\napplication/x-www-form-urlencoded\ndataId=a&group=g&content=b%3Dc&type=properties&config_tags=d,e",
+    b"POST /nacos/v1/cs/configs/listener\napplication/x-www-form-urlencoded\nListening-Configs=a%02g%02f97c5d29941bfb1b2fdab0874906ab82%02n%01",
+    b"GET /nacos/v1/cs/configs?search=blur&dataId=a*&group=&pageNo=1&pageSize=10\n\n",
     b"GET /rollcall/rows?serviceName=a\n\n",
 ];
 

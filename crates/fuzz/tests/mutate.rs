@@ -6,7 +6,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use rollcall_fuzz::{ENTRIES, n_kept, n_rows};
 
-const DEFAULT_RUNS: u64 = 300_000;
+const DEFAULT_RUNS: u64 = 50_000;
 
 /// Texts that have a meaning for some decoder.
 const TOKENS: &[&[u8]] = &[

@@ -69,6 +69,11 @@ fn write(files: &mut Files, index: (Vote, Option<Position>), record: &[u8]) -> i
     files.append(record)
 }
 
+/// True when the bytes are a record.
+pub(crate) fn is_record(body: &[u8]) -> bool {
+    postcard::from_bytes::<Record>(body).is_ok()
+}
+
 fn position(entry: &Entry) -> Position {
     *entry.get_log_id()
 }

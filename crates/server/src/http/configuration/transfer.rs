@@ -3,7 +3,7 @@
 //! A zip file has each text as `group/dataId`. `.metadata.yml` has the attributes; older files have `.meta.yml` with the
 //! applications only, or neither of the two.
 
-mod zip_in;
+pub mod zip_in;
 mod zip_out;
 
 use axum::body::Body;

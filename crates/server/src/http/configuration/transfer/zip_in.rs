@@ -20,7 +20,7 @@ const FILES: usize = 10_000;
 const ALL: usize = 10;
 
 /// A configuration in the file.
-pub(super) struct Item {
+pub struct Item {
     pub(super) group: String,
     pub(super) data_id: String,
     pub(super) text: String,
@@ -28,7 +28,7 @@ pub(super) struct Item {
 }
 
 /// A name for which the other part is missing.
-pub(super) enum Unknown {
+pub enum Unknown {
     /// The metadata do not have this text.
     NotInMetadata(String),
     /// The file does not have the text of this entry in the metadata.
@@ -49,7 +49,8 @@ impl fmt::Display for Unknown {
 
 /// Reason why a file cannot be read.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum Fault {
+#[allow(missing_docs, reason = "the messages describe the cases")]
+pub enum Fault {
     #[error("the file is no zip file")]
     NoZip,
     #[error("the metadata in the file are wrong")]
@@ -82,7 +83,10 @@ struct Entry {
 }
 
 /// The configurations in `file`, and names without a counterpart. No text may be larger than `limit`.
-pub(super) fn read(file: &Bytes, limit: usize) -> Result<(Vec<Item>, Vec<Unknown>), Fault> {
+///
+/// # Errors
+/// [`Fault`].
+pub fn read(file: &Bytes, limit: usize) -> Result<(Vec<Item>, Vec<Unknown>), Fault> {
     let mut archive = ZipArchive::new(Cursor::new(file)).map_err(|_| Fault::NoZip)?;
     if archive.len() > FILES {
         return Err(Fault::TooMany);
