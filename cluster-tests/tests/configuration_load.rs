@@ -161,6 +161,15 @@ async fn a_hundred_thousand_configurations_need_little_memory() -> Result<()> {
     ensure!(http.metric("rollcall_configurations").await? >= N as f64);
     let grown = (node.resident_memory()? - empty.min(node.resident_memory()?)) >> 20;
     println!("memory for {N} configurations of 10 KB after a start, above an empty node: {grown} MiB");
+    let client = node.client().await?;
+    for n in (0..N).step_by(97) {
+        let query = json!({"dataId": format!("config-{n}"), "group": "g", "tenant": ""});
+        let answer = client.send("ConfigQueryRequest", &query).await?.accepted()?;
+        ensure!(
+            answer.body["content"] == format!("{n:<10000}"),
+            "text {n} has changed"
+        );
+    }
     Ok(())
 }
 

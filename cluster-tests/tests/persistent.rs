@@ -4,9 +4,10 @@ use std::time::{Duration, Instant as Clock};
 
 use anyhow::{Result, ensure};
 use cluster_tests::cluster::SOON;
-use cluster_tests::{Cluster, Http, Instance, Reply, Service, SharedCluster, eventually};
+use cluster_tests::{Cluster, Http, Instance, LinkState, Reply, Service, SharedCluster, eventually};
 use reqwest::Method;
 use serde_json::json;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpListener;
 
 static CLUSTER: SharedCluster = SharedCluster::of(3);
@@ -222,5 +223,86 @@ async fn without_a_majority_only_changes_of_persistent_instances_fail() -> Resul
     cluster.node(1).start();
     register(&http, &stored, &Instance::at("10.40.2.1", 2)).await;
     ensure!(http.list(&stored).await?.hosts.len() == 2);
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn both_kinds_from_two_sides_of_a_cut_stay_and_the_younger_one_gets_no_more() -> Result<()> {
+    let cluster = Cluster::builder(3).proxied().start().await;
+    let (service, at) = (Service::unique("mixed"), |port| Instance::at("10.40.3.1", port));
+    let (http, client) = (cluster.node(0).http(), cluster.node(2).client().await?);
+    for node in cluster.nodes() {
+        register(&node.http(), &Service::unique("first"), &at(1)).await;
+    }
+    eventually("all members vote", JUDGED, || async {
+        let state = http.get_json("/rollcall/store").await?;
+        ensure!((0..3).all(|n| state["members"][n]["votes"] == true), "{state}");
+        Ok(())
+    })
+    .await;
+    cluster.links().set_around(2, LinkState::Paused);
+    register(&http, &service, &at(1)).await;
+    client.register(&service, &at(2)).await?;
+    cluster.links().heal();
+    cluster
+        .eventually_listed(&service, &["10.40.3.1:1", "10.40.3.1:2"])
+        .await;
+    for node in cluster.nodes() {
+        ensure!(node.http().metric("rollcall_mixed_service").await? == 1.0);
+        node.http()
+            .register(&service, &at(3))
+            .await?
+            .refused(400, "is persistent service")?;
+    }
+    register(&cluster.node(2).http(), &service, &at(4)).await;
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn health_follows_the_status_that_an_instance_answers() -> Result<()> {
+    let cluster = CLUSTER.get().await;
+    let (service, http) = (Service::unique("status"), cluster.node(0).http());
+    let listener = TcpListener::bind("127.0.0.1:0").await?;
+    register(
+        &http,
+        &service,
+        &Instance::at("127.0.0.1", listener.local_addr()?.port()),
+    )
+    .await;
+    let mut params = service.to_params();
+    for (name, value) in [
+        ("clusterName", "DEFAULT"),
+        ("checkPort", "80"),
+        ("useInstancePort4Check", "true"),
+        ("healthChecker", r#"{"type":"HTTP","path":"/up"}"#),
+    ] {
+        params.push((name.into(), value.into()));
+    }
+    http.query(Method::PUT, "/nacos/v1/ns/cluster", &params)
+        .await?
+        .ok()?;
+    for status in [404, 200] {
+        let answer = format!("HTTP/1.1 {status} x\r\ncontent-length: 0\r\nconnection: close\r\n\r\n");
+        let serve = async {
+            while let Ok((mut socket, _)) = listener.accept().await {
+                let _ = socket.read(&mut [0; 1_024]).await;
+                let _ = socket.write_all(answer.as_bytes()).await;
+            }
+        };
+        let judged = eventually("all nodes know its health", JUDGED, || async {
+            for node in cluster.nodes() {
+                let list = node.http().list(&service).await?;
+                ensure!(
+                    list.hosts.len() == 1 && list.hosts[0].healthy == (status == 200),
+                    "{list:?}"
+                );
+            }
+            Ok(())
+        });
+        tokio::select! {
+            () = serve => anyhow::bail!("the instance takes no connections"),
+            () = judged => {}
+        }
+    }
     Ok(())
 }

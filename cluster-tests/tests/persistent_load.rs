@@ -7,8 +7,8 @@ use std::net::SocketAddr;
 use std::sync::atomic::{AtomicU16, Ordering};
 use std::time::{Duration, Instant as Clock};
 
-use anyhow::{Result, ensure};
-use cluster_tests::{Cluster, Http, Instance, Service, eventually};
+use anyhow::{Context, Result, ensure};
+use cluster_tests::{Cluster, Http, Instance, LinkState, Service, Times, eventually};
 use futures_util::future::try_join_all;
 use reqwest::Method;
 use tokio::net::TcpListener;
@@ -26,16 +26,28 @@ async fn register(http: &Http, service: &Service, instance: &Instance) -> Result
         .ok()
 }
 
-/// Time of one write that is on the disk.
-fn sync_time(dir: &std::path::Path) -> Result<Duration> {
-    const N: u32 = 200;
-    let mut file = File::create(dir.join("sync-time"))?;
-    let began = Clock::now();
-    for _ in 0..N {
+/// Registers 300 instances one after the other, through all nodes. Syncs a file of its own in turn, so that both meet the same
+/// load of the machine.
+async fn one_writer(cluster: &Cluster) -> Result<()> {
+    let mut file = File::create(cluster.node(0).dir().join("sync-time"))?;
+    let (service, mut writes, mut syncs) = (Service::unique("one"), Times::default(), Times::default());
+    let nodes: Vec<Http> = cluster.nodes().iter().map(|node| node.http()).collect();
+    for (port, http) in (1..=300).zip(nodes.iter().cycle()) {
+        let (began, instance) = (Clock::now(), Instance::at("10.41.0.1", port));
+        eventually("the store takes a write", PATIENCE, || {
+            register(http, &service, &instance)
+        })
+        .await;
+        writes.note(began.elapsed());
+        let began = Clock::now();
         file.write_all(&[7; 512])?;
         file.sync_data()?;
+        syncs.note(began.elapsed());
     }
-    Ok(began.elapsed() / N)
+    let [write, sync] = [writes, syncs].map(|times| times.quantile(0.5).unwrap_or_default());
+    let ratio = write.div_duration_f64(sync);
+    println!("one writer: median {write:?}, {ratio:.1} times that of a sync ({sync:?})");
+    Ok(())
 }
 
 /// `n_writers` register instances through all nodes, until there are `n_instances` more. Returns the number of writes in
@@ -71,12 +83,7 @@ async fn many_writes(n_rounds: usize, n_instances: u16) -> Result<()> {
         .await
     })
     .await;
-    let sync = sync_time(cluster.node(0).dir())?;
-    let one = rate(&cluster, "one", 1, 300).await?;
-    println!(
-        "one writer: {one:.0} writes a second, {:.1} times the time of a sync each ({sync:?})",
-        1.0 / one / sync.as_secs_f64()
-    );
+    one_writer(&cluster).await?;
     for round in 0..n_rounds {
         let many = rate(&cluster, &format!("many{round}"), 256, n_instances).await?;
         println!("256 writers: {many:.0} writes a second");
@@ -152,5 +159,98 @@ async fn one_node_checks_5000_instances() -> Result<()> {
         "5,000 checked instances: {:.1} % of a core, at most {most} open files",
         share * 100.0
     );
+    cluster.check()
+}
+
+/// Waits until all three members vote and answer. Returns the number of the leader.
+async fn leader(cluster: &Cluster) -> usize {
+    eventually("the store is whole", PATIENCE, || async {
+        let mut leaders = Vec::new();
+        for node in cluster.nodes() {
+            let state = node.http().get_json("/rollcall/store").await?;
+            let members = state["members"].as_array().context("no members")?;
+            let are_well = members
+                .iter()
+                .all(|member| member["votes"] == true && member["answers"] == true);
+            ensure!(members.len() == 3 && are_well, "{state}");
+            register(
+                &node.http(),
+                &Service::unique("whole"),
+                &Instance::at("10.41.0.1", 1),
+            )
+            .await?;
+            leaders.push(state["role"] == "leader");
+        }
+        ensure!(leaders.iter().filter(|leads| **leads).count() == 1, "{leaders:?}");
+        leaders.iter().position(|leads| *leads).context("no leader")
+    })
+    .await
+}
+
+/// Writes for three seconds or more. Returns the longest time without an acknowledged write, from `began` on.
+async fn longest_pause(http: &Http, began: Clock) -> Duration {
+    let (service, instance) = (Service::unique("pause"), Instance::at("10.41.0.1", 1));
+    let (mut last, mut longest) = (began, Duration::ZERO);
+    while began.elapsed() < Duration::from_secs(3) {
+        eventually("the store takes a write", PATIENCE, || {
+            register(http, &service, &instance)
+        })
+        .await;
+        longest = longest.max(std::mem::replace(&mut last, Clock::now()).elapsed());
+    }
+    longest
+}
+
+/// Measures the time without writes, for a client at a member that does not lead.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "run by scripts/test.sh --soak"]
+async fn writes_go_on_after_each_fault() -> Result<()> {
+    let cluster = Cluster::builder(3).proxied().start().await;
+    for fault in [
+        "kill another",
+        "kill",
+        "stop",
+        "freeze",
+        "cut",
+        "wipe",
+        "restart two",
+        "restart all",
+    ] {
+        let mut pauses = Vec::new();
+        for _ in 0..3 {
+            let at = leader(&cluster).await;
+            let [leader, other, asked] = [0, 1, 2].map(|n| cluster.node((at + n) % 3));
+            let began = Clock::now();
+            match fault {
+                "kill another" => other.kill(),
+                "kill" => leader.kill(),
+                "stop" => leader.terminate(),
+                "freeze" => leader.freeze(),
+                "cut" => cluster.links().set_around(at, LinkState::Paused),
+                "wipe" => {
+                    leader.kill();
+                    std::fs::remove_dir_all(leader.dir().join("data"))?;
+                    leader.start();
+                }
+                _ => {
+                    let nodes = &[leader, other, asked][..if fault == "restart two" { 2 } else { 3 }];
+                    nodes.iter().for_each(|node| node.kill());
+                    nodes.iter().for_each(|node| node.start());
+                }
+            }
+            pauses.push(longest_pause(&asked.http(), began).await);
+            match fault {
+                "kill another" => other.start(),
+                "kill" => leader.start(),
+                "stop" => {
+                    leader.wait_exit(PATIENCE).await;
+                    leader.start();
+                }
+                "freeze" => leader.thaw(),
+                _ => cluster.links().heal(),
+            }
+        }
+        println!("{fault}: no writes for {pauses:.2?}");
+    }
     cluster.check()
 }

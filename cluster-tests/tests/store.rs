@@ -199,10 +199,7 @@ async fn a_damaged_log_stops_the_start_and_the_error_says_what_to_do() -> Result
         .filter(|path| path.join("log").is_dir())
         .last()
         .context("no folder")?;
-    let file = fs::read_dir(folder.join("log"))?
-        .next()
-        .context("no file")??
-        .path();
+    let file = folder.join("log/0000000000000001.log");
     let mut bytes = fs::read(&file)?;
     bytes[20] ^= 1;
     fs::write(&file, &bytes)?;
