@@ -214,8 +214,10 @@ impl RaftNetwork<Types> for Peer {
         rpc: InstallSnapshotRequest<Types>,
         option: RPCOption,
     ) -> Result<InstallSnapshotResponse<NodeId>, RpcError<openraft::error::InstallSnapshotError>> {
-        // With the last piece the receiver takes in the whole snapshot.
-        let limit = if rpc.done { option.hard_ttl() } else { PIECE_LIMIT };
+        // With the last piece the receiver takes in the whole snapshot, and gets a second for each MiB. If the piece is lost,
+        // the receiver hears nothing of the leader for this time.
+        let n_mib = if rpc.done { rpc.offset >> 20 } else { 0 };
+        let limit = option.hard_ttl().min(PIECE_LIMIT + Duration::from_secs(n_mib));
         match self.ask(Question::Snapshot(rpc), limit).await? {
             Answer::Snapshot(vote) => Ok(InstallSnapshotResponse { vote }),
             answer => Err(strange(&answer)),

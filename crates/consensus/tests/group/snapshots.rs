@@ -45,3 +45,36 @@ async fn a_member_that_lacks_old_entries_gets_a_snapshot() {
         );
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_snapshot_replaces_texts_that_have_moved() {
+    let mut cluster = Cluster::stopped(3, 1, tempfile::tempdir().unwrap());
+    cluster.log_growth = 40_000;
+    for node in 0..3 {
+        cluster.run(node).await;
+    }
+    cluster.settled(&[0, 1, 2]).await;
+    let leader = cluster.leader().unwrap();
+    let (store, behind) = (cluster.store(leader), (leader + 1) % 3);
+    for name in ["stays", "changes"] {
+        store.write(publication(name, vec![1; 6_000])).await.unwrap();
+    }
+    let has = |node, file| cluster.dir(node).join(file).exists();
+    cluster.until(|| has(behind, "texts.redb")).await;
+    cluster.cut(behind, true);
+    store.write(publication("changes", vec![2; 6_000])).await.unwrap();
+    for _ in 0..220 {
+        put(&store, "a", &[0; 200]).await;
+    }
+    cluster.until(|| has(leader, "snapshot")).await;
+    let file = || std::fs::read(cluster.dir(behind).join("texts.redb")).unwrap();
+    let before = file();
+    cluster.cut(behind, false);
+    cluster
+        .until(|| has(behind, "snapshot") && file() != before)
+        .await;
+    cluster.kill(behind).await;
+    cluster.run(behind).await;
+    let texts = texts(&cluster.store(behind)).await;
+    assert!(texts["stays"] == Ok(vec![1; 6_000]) && texts["changes"] == Ok(vec![2; 6_000]));
+}

@@ -12,9 +12,9 @@ use super::invariants::{Broken, CONTESTED, Rows, Seen};
 use crate::net::key;
 use crate::publication::publication;
 
-/// The text of a configuration. About one in a hundred travels in pieces.
+/// The text of a configuration. A few travel in pieces.
 pub(super) fn text_of(name: &str) -> Vec<u8> {
-    let size = if name.ends_with("00") { 270_000 } else { 500 };
+    let size = if name.ends_with("100") { 270_000 } else { 300 };
     name.repeat(size / name.len()).into_bytes()
 }
 

@@ -29,11 +29,13 @@ pub(super) enum Fault {
     SomeWaysCut,
     /// Messages are lost, late, or come twice.
     BadNetwork,
+    /// The leader is cut off until the others have more new entries than their logs keep.
+    LongAbsence,
     LostDisk,
     LostDiskOfLeader,
 }
 
-pub(super) const FAULTS: [Fault; 10] = [
+pub(super) const FAULTS: [Fault; 11] = [
     Fault::StopLeader,
     Fault::StopMajority,
     Fault::StopAll,
@@ -42,6 +44,7 @@ pub(super) const FAULTS: [Fault; 10] = [
     Fault::DeafLeader,
     Fault::SomeWaysCut,
     Fault::BadNetwork,
+    Fault::LongAbsence,
     Fault::LostDisk,
     Fault::LostDiskOfLeader,
 ];
@@ -118,8 +121,11 @@ impl World {
 
     /// Lets a fault last for a while. One in three goes on during the next one.
     pub(super) async fn suffer(&mut self, fault: Fault) {
-        if matches!(fault, Fault::LostDisk | Fault::LostDiskOfLeader) {
-            // No store outlasts the loss of most disks.
+        if matches!(
+            fault,
+            Fault::LostDisk | Fault::LostDiskOfLeader | Fault::LongAbsence
+        ) {
+            // These need a majority of the others.
             self.heal().await;
             self.all_vote().await;
         }
@@ -168,6 +174,13 @@ impl World {
             if is_cut {
                 self.cluster.cut_one_way(*from, *to, true);
             }
+        }
+        if matches!(fault, Fault::LongAbsence) {
+            self.cluster.cut(nodes[0], true);
+            let applied = |node| self.cluster.status(node).applied;
+            self.cluster
+                .until(|| applied(nodes[1]) > applied(nodes[0]) + 300)
+                .await;
         }
         if matches!(fault, Fault::BadNetwork) {
             *self.cluster.net.unlucky.lock() = 10;
