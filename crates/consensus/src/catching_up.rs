@@ -82,7 +82,11 @@ async fn committed(group: &Arc<Group>) -> Result<u64, String> {
 /// The number of committed entries, if this node leads and a majority follows it.
 pub(crate) async fn committed_here(group: &Group) -> Result<u64, String> {
     match timeout(ATTEMPT, group.raft.get_read_log_id()).await {
-        Ok(Ok((position, _))) => Ok(position.next_index()),
+        Ok(Ok((position, _))) => {
+            // A leader that starts again goes on to lead. After a power cut it may not know which entries it has committed.
+            let n_doubtful = group.n_at_start.min(group.log.last().next_index());
+            Ok(position.next_index().max(n_doubtful))
+        }
         Ok(Err(error)) => Err(error.to_string()),
         Err(_) => Err("no majority has answered in time".into()),
     }

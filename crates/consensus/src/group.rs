@@ -50,6 +50,8 @@ pub(crate) struct Group {
     pub(crate) identity: Arc<Identity>,
     pub(crate) raft: Raft,
     pub(crate) log: RaftLog,
+    /// Number of entries in the log when this process began.
+    pub(crate) n_at_start: u64,
     pub(crate) state: RaftState,
     pub(crate) peers: Peers,
     pub(crate) listed: Arc<watch::Sender<Listed>>,
@@ -95,6 +97,7 @@ impl Group {
             address,
             identity,
             raft,
+            n_at_start: log.last().map_or(0, |last| last.index + 1),
             log,
             state,
             peers,
