@@ -7,7 +7,7 @@ use crate::group::{Group, LEASE};
 use crate::messages::{Answer, Envelope, Question};
 use crate::raft_types::Position;
 use crate::writes::Writes;
-use crate::{founding, membership};
+use crate::{founding, membership, newer_users};
 
 /// The answer to a question.
 pub(crate) async fn answer(group: &Group, writes: &Writes, envelope: Envelope) -> Answer {
@@ -81,11 +81,15 @@ async fn answer_in_group(group: &Group, writes: &Writes, question: Question) -> 
             Err(reason) => refused(reason),
         },
         Question::Remove(_) => Answer::NotLeader,
+        Question::Users { known, skip } => newer_users::answer(group, known, skip).await,
     }
 }
 
 /// Checks that the sender belongs to the same group. A node that has never been in one joins the group that calls it.
 async fn admit(group: &Group, envelope: &Envelope) -> Result<(), String> {
+    if envelope.group.is_none() && matches!(envelope.question, Question::Users { .. }) {
+        return Ok(()); // A member with an empty disk cannot join without a leader.
+    }
     let is_leader = matches!(envelope.question, Question::Append(_) | Question::Snapshot(_));
     if !is_leader && !matches!(envelope.question, Question::Vote(_)) {
         let is_same = envelope.group.is_some() && envelope.group == group.identity.group();

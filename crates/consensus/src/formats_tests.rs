@@ -13,7 +13,7 @@ use crate::identity::GroupId;
 use crate::log::sample_records;
 use crate::messages::{Answer, Envelope, Hello, Question, encode};
 use crate::parts::instances::{Command as Instances, Key, Outcome as Done, Versioned};
-use crate::parts::{Command, Outcome, configurations};
+use crate::parts::{Command, Outcome, configurations, users};
 use crate::raft_types::{
     Entry, Membership, Piece, Position, Proposal, SnapshotMeta, StoredMembership, Vote, Write as OneWrite,
     WriteId,
@@ -249,6 +249,72 @@ fn configuration_rows() -> Vec<(Vec<u8>, Vec<u8>)> {
     rows.into_iter().collect()
 }
 
+/// Commands about users with their outcomes, the rows that they leave, and the question for these rows.
+fn forms_of_users() -> Vec<(&'static str, Vec<u8>)> {
+    use users::Command::{Add, Edit, FirstAdministrator, Remove, Restore, RotateKey};
+    let secret = || users::Secret("h".into());
+    let user = users::User {
+        name: "u".into(),
+        roles: [users::ADMINISTRATOR.into()].into(),
+        created: 1,
+        ..users::User::default()
+    };
+    let grant = users::Grant {
+        role: "r".into(),
+        resource: "*".into(),
+        action: "w".into(),
+    };
+    let machine = users::Machine {
+        name: "m".into(),
+        hash: secret(),
+        roles: ["r".into()].into(),
+        networks: vec!["::1".into()],
+        created: 2,
+        expires: Some(3),
+    };
+    let edits = vec![
+        users::Edit::Password(secret()),
+        users::Edit::Lock(false),
+        users::Edit::RevokeTokens {
+            time: 4,
+            spared: Some(5),
+        },
+        users::Edit::AddRole("r".into()),
+        users::Edit::RemoveRole("s".into()),
+    ];
+    let commands = [
+        FirstAdministrator(user.clone()),
+        FirstAdministrator(user),
+        Edit("u".into(), edits),
+        Add(users::Row::Grant(grant, 0)),
+        Restore(users::Row::Machine(machine)),
+        RotateKey(secret()),
+        Remove(users::Key::User("u".into())),
+        Remove(users::Key::User("v".into())),
+    ];
+    let (mut rows, mut forms) = (MemoryRows::new(), Vec::new());
+    for (version, command) in (1..).zip(commands.map(Command::Users)) {
+        forms.push(("command", postcard::to_stdvec(&command).unwrap()));
+        let outcome = command.apply(&mut Tables::new(&mut rows, version));
+        forms.push(("outcome", postcard::to_stdvec(&outcome).unwrap()));
+    }
+    forms.extend(
+        rows.into_iter()
+            .map(|(key, value)| ("row", [key, value].concat())),
+    );
+    forms.push((
+        "question",
+        encode(&Question::Users { known: 1, skip: 2 }).unwrap().into(),
+    ));
+    forms.push((
+        "answer",
+        encode(&Answer::Users(3, vec![users::Row::Version(3)]))
+            .unwrap()
+            .into(),
+    ));
+    forms
+}
+
 /// All forms, each with its bytes.
 fn forms() -> String {
     let mut out = String::new();
@@ -306,6 +372,9 @@ fn forms() -> String {
     }
     add("question", &encode(&Question::Committed).unwrap());
     add("answer", &encode(&Answer::Committed(300)).unwrap());
+    for (name, bytes) in forms_of_users() {
+        add(name, &bytes);
+    }
     out
 }
 

@@ -29,6 +29,7 @@ mod identity;
 mod log;
 mod membership;
 mod messages;
+mod newer_users;
 pub mod parts;
 mod peers;
 mod raft_types;

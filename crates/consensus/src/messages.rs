@@ -8,7 +8,7 @@ use openraft::raft::{
 use serde::{Deserialize, Serialize};
 
 use crate::identity::GroupId;
-use crate::parts::Outcome;
+use crate::parts::{Outcome, users};
 use crate::raft_types::{NodeId, Piece, Position, Types, Vote, Write};
 
 /// Version of the messages. The first byte of each one.
@@ -49,6 +49,8 @@ pub(crate) enum Question {
     Remove(NodeId),
     /// How many entries are committed?
     Committed,
+    /// Which rows about users follow the first `skip`, if your version is above `known`?
+    Users { known: u64, skip: u64 },
 }
 
 /// The answer to a question.
@@ -69,6 +71,8 @@ pub(crate) enum Answer {
     Refused(String),
     /// The number of committed entries.
     Committed(u64),
+    /// The version of the rows about users, and some of the rows.
+    Users(u64, Vec<users::Row>),
 }
 
 /// What a member says about itself.

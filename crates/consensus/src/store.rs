@@ -22,7 +22,7 @@ use crate::group::{Group, Listed, raft_config};
 use crate::identity::Identity;
 use crate::log::RaftLog;
 use crate::messages::{Answer, Question, decode, encode};
-use crate::parts::{Command, Outcome};
+use crate::parts::{Command, Outcome, users};
 use crate::peers::{Peers, Transport};
 use crate::raft_types::{NodeId, Raft};
 use crate::state::{Contents, RaftState, Reader};
@@ -30,7 +30,7 @@ use crate::status::{self, Status};
 use crate::tables::{ReadRows, RowsError};
 use crate::trouble::Trouble;
 use crate::writes::Writes;
-use crate::{answers, compaction, elections, founding, membership};
+use crate::{answers, compaction, elections, founding, membership, newer_users};
 
 /// Longest time for the leader to remove a member.
 const REMOVE_LIMIT: Duration = Duration::from_secs(20);
@@ -247,6 +247,11 @@ impl Store {
         let group = &running.group;
         let others_have = || group.peers.seen().values().any(|seen| !seen.hello.is_new);
         !group.log.is_pristine() || !group.has_asked.load(Ordering::Relaxed) || others_have()
+    }
+
+    /// All rows about users of another member, if one has a newer version than `known`. Needs no leader.
+    pub async fn newer_users(&self, known: u64) -> Option<Vec<users::Row>> {
+        newer_users::fetch(&self.running()?.group, known).await
     }
 
     /// The state of the store, for operators.

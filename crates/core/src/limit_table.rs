@@ -109,6 +109,10 @@ limits! {
         "configurations of all namespaces";
     GrayReleases: constant "gray_releases", 16, "releases",
         "gray releases of one configuration";
+    Accounts: constant "accounts", 50_000, "rows",
+        "users, permissions and machine tokens together";
+    Roles: constant "roles", 64, "names",
+        "roles of one user or machine token, and networks of one machine token";
     Namespaces: setting "namespace_limit", 10_000, "namespaces",
         "namespaces with a service, and as many that were created. Removed ones count for some days";
     ClusterSettings: setting "cluster_settings_limit", 100_000, "clusters",

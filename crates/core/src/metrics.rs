@@ -125,6 +125,17 @@ impl Metrics {
         self.families.extend(families);
     }
 
+    /// Removes all metrics that have this label.
+    pub fn remove_labelled(&mut self, label: &str) {
+        self.families.retain(|family| {
+            !family
+                .samples
+                .iter()
+                .flat_map(|sample| &sample.labels)
+                .any(|(name, _)| *name == label)
+        });
+    }
+
     /// The metrics, in the order in which they were added.
     pub fn families(&self) -> &[Family] {
         &self.families

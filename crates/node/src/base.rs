@@ -7,6 +7,7 @@ use rollcall_core::{Limits, MemberId, Registry};
 use rollcall_distro::{DistroConfig, Engine};
 
 use crate::config::NodeConfig;
+use crate::rights::Rights;
 
 /// The settings of a node, its registry, and its side of the replication.
 pub(crate) struct Base {
@@ -14,6 +15,7 @@ pub(crate) struct Base {
     pub(crate) limits: Arc<Limits>,
     pub(crate) registry: Arc<Registry>,
     pub(crate) engine: Engine,
+    pub(crate) rights: Rights,
 }
 
 impl Base {
@@ -51,6 +53,7 @@ impl Base {
         Arc::new(Base {
             engine: Engine::new(distro, registry.clone(), boot, now),
             registry,
+            rights: Rights::new(&config),
             limits: Arc::new(Limits::with(&config.limits)),
             config,
         })

@@ -1,5 +1,13 @@
 //! Description of a request, for the decision whether to serve it. Every request of every protocol becomes a call.
 
+use std::fmt;
+
+use rollcall_core::model::configuration_key::namespace_of;
+use rollcall_core::model::service_key::GROUP_SEPARATOR;
+use rollcall_core::{ConfigurationKey, ServiceKey};
+
+use crate::rights::identity::{ANONYMOUS, Identity};
+
 /// Kind of action that a caller asks for.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Verb {
@@ -11,9 +19,11 @@ pub enum Verb {
     Read,
     /// Ask to be told about changes of the data.
     Subscribe,
+    /// Ask not to be told any more.
+    Unsubscribe,
     /// Register or change something.
     Write,
-    /// Deregister, unsubscribe or delete something.
+    /// Deregister or delete something.
     Remove,
     /// Change how this node or its cluster behaves.
     Operate,
@@ -27,6 +37,7 @@ impl Verb {
             Verb::Renew => "renew",
             Verb::Read => "read",
             Verb::Subscribe => "subscribe",
+            Verb::Unsubscribe => "unsubscribe",
             Verb::Write => "write",
             Verb::Remove => "remove",
             Verb::Operate => "operate",
@@ -56,10 +67,87 @@ pub enum Subject<'a> {
         /// Data id.
         data_id: &'a str,
     },
-    /// All services of a namespace, or the namespace itself.
+    /// Services of a namespace, or of all. The handler leaves out those that the caller may not reach.
+    Services(Option<&'a str>),
+    /// The same for configurations.
+    Configurations(Option<&'a str>),
+    /// A namespace itself.
     Namespace(&'a str),
+    /// The list of namespaces. The handler leaves out those in which the caller may do nothing.
+    Namespaces,
     /// This node, or its cluster as a whole.
     Cluster,
+    /// Users with their rights and tokens, the audit log, and backups.
+    Users,
+    /// The password of this user.
+    Password(&'a str),
+    /// The first administrator.
+    FirstAdministrator,
+    /// Something that everybody may know, such as whether the node lives.
+    Public,
+}
+
+impl Subject<'_> {
+    /// True for subjects that are protected also while clients need no login.
+    pub fn is_for_administrators(&self) -> bool {
+        matches!(
+            self,
+            Subject::Users | Subject::Password(_) | Subject::FirstAdministrator
+        )
+    }
+}
+
+/// Writes services and configurations as the resources of permissions name them.
+impl fmt::Display for Subject<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match *self {
+            Subject::Service {
+                namespace,
+                group,
+                name,
+            } => {
+                let (group, name) = name.split_once(GROUP_SEPARATOR).unwrap_or((group, name));
+                let key = ServiceKey::new(namespace, group, name);
+                write!(f, "{}:{}:naming/{name}", key.namespace(), key.group())
+            }
+            Subject::Configuration {
+                namespace,
+                group,
+                data_id,
+            } => write!(f, "{}:{group}:config/{data_id}", namespace_of(namespace)),
+            Subject::Services(namespace) => write!(f, "{}:*:naming/*", namespace.unwrap_or("*")),
+            Subject::Configurations(namespace) => {
+                write!(f, "{}:*:config/*", namespace.map_or("*", namespace_of))
+            }
+            Subject::Namespace(id) => write!(f, "namespace {id}"),
+            Subject::Namespaces => f.write_str("namespaces"),
+            Subject::Cluster => f.write_str("cluster"),
+            Subject::Users => f.write_str("users"),
+            Subject::Password(user) => write!(f, "password of {user}"),
+            Subject::FirstAdministrator => f.write_str("first administrator"),
+            Subject::Public => f.write_str("public"),
+        }
+    }
+}
+
+impl<'a> From<&'a ServiceKey> for Subject<'a> {
+    fn from(key: &'a ServiceKey) -> Self {
+        Subject::Service {
+            namespace: key.namespace(),
+            group: key.group(),
+            name: key.name(),
+        }
+    }
+}
+
+impl<'a> From<&'a ConfigurationKey> for Subject<'a> {
+    fn from(key: &'a ConfigurationKey) -> Self {
+        Subject::Configuration {
+            namespace: key.namespace(),
+            group: key.group(),
+            data_id: key.data_id(),
+        }
+    }
 }
 
 /// Sender of the call.
@@ -71,19 +159,6 @@ pub enum Who {
     Connection,
     /// The sender of an HTTP request.
     Request,
-}
-
-/// What the sender of a call shows to prove that it may operate the cluster. Only [`Verb::Operate`] needs a proof.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub enum Proof<'a> {
-    /// Nothing.
-    #[default]
-    None,
-    /// A text that may be the token of operators.
-    Token(&'a str),
-    /// The call comes from another member, and that member has checked its operator. The server has checked that the
-    /// sender knows the cluster secret.
-    Member,
 }
 
 /// Part of the API that received a call.
@@ -112,8 +187,10 @@ pub struct Call<'a> {
     pub subjects: &'a [Subject<'a>],
     /// Part of the API.
     pub surface: Surface<'a>,
-    /// Proof that the sender may operate the cluster.
-    pub proof: Proof<'a>,
+    /// Who the sender has proven to be.
+    pub identity: &'a Identity,
+    /// True when a setting asks for a login on this path, even if clients need none.
+    pub needs_login: bool,
 }
 
 impl Call<'_> {
@@ -124,7 +201,8 @@ impl Call<'_> {
             verb,
             subjects: &[],
             surface: Surface::Clients,
-            proof: Proof::None,
+            identity: &ANONYMOUS,
+            needs_login: false,
         }
     }
 }

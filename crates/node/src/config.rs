@@ -9,6 +9,18 @@ use smol_str::SmolStr;
 
 use crate::operators::access::OperatorAccess;
 
+/// Whether clients must log in.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub enum Login {
+    /// No.
+    #[default]
+    Off,
+    /// No, but the node counts and logs the calls that [`Login::On`] would refuse.
+    Warn,
+    /// Yes.
+    On,
+}
+
 /// Settings of a node.
 #[derive(Clone, Debug)]
 pub struct NodeConfig {
@@ -93,6 +105,8 @@ pub struct NodeConfig {
     pub limits: Vec<(Limit, usize)>,
     /// Who may operate the cluster. Default everybody, for a node that only its own machine reaches.
     pub operators: OperatorAccess,
+    /// Whether clients must log in. Default off.
+    pub login: Login,
     /// Name of the cluster. The node refuses members with another name. Default `rollcall`.
     pub cluster_name: String,
     /// Rule that selects the owner of a service. The node refuses members with another rule. Default `modulo`.
@@ -149,6 +163,7 @@ impl NodeConfig {
             metadata_limit: rollcall_core::limits::MAX_METADATA,
             limits: Vec::new(),
             operators: OperatorAccess::Open,
+            login: Login::Off,
             cluster_name: "rollcall".to_owned(),
             mapper: Arc::new(ModuloMapper),
             answer_budget: 64 << 20,

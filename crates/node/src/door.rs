@@ -1,23 +1,23 @@
 //! Decides whether the node may serve a call now.
 //!
 //! Every request of every protocol becomes a [`Call`] first. [`Door::admit`] checks each call once, before anything
-//! else happens. It refuses calls because of the state of the node, the switches of operators, or too much work. A
+//! else happens. It refuses calls because of rights, the state of the node, switches, or too much work. A
 //! write is checked once more when a forward has failed, because the state may have changed. The handler of the call
 //! checks names, lengths and ranges.
 
 use std::sync::Arc;
 
-use rollcall_core::{Count, Metrics, Now};
+use rollcall_core::Now;
 use rollcall_distro::Stage;
 
 use crate::base::Base;
 use crate::call::{Call, Surface, Verb, Who};
 use crate::error::NodeError;
 use crate::memory::Memory;
-use crate::operators::access::OperatorAccess;
 use crate::operators::status::ServerStatus;
 use crate::operators::switches::{Heeded, Switches};
 use crate::overload::Overload;
+use crate::rights::Admitted;
 
 /// Admits calls, or refuses them.
 pub struct Door {
@@ -25,8 +25,6 @@ pub struct Door {
     switches: Arc<Switches>,
     overload: Arc<Overload>,
     memory: Arc<Memory>,
-    /// Calls refused because their sender may not operate the cluster.
-    not_operators: Count,
 }
 
 impl Door {
@@ -41,42 +39,28 @@ impl Door {
             switches: switches.clone(),
             overload: overload.clone(),
             memory: memory.clone(),
-            not_operators: Count::default(),
         }
     }
 
     /// Lets a call pass, or returns the reason why not. Call this once for each call, before any work for it.
     ///
     /// # Errors
-    /// [`NodeError::NoOperator`] when the sender may not operate the cluster; [`NodeError::NotReady`],
+    /// [`NodeError::Denied`] or [`NodeError::NoOperator`] when the sender has no right; [`NodeError::NotReady`],
     /// [`NodeError::Leaving`] or [`NodeError::Unlisted`] when the node does not serve such calls in its present state;
     /// [`NodeError::Overridden`] or [`NodeError::Limited`] when operators have switched them off;
     /// [`NodeError::Overloaded`] while the process is too far behind; [`NodeError::Full`] while a member has too little
     /// memory.
-    pub fn admit(&self, call: &Call<'_>, now: Now) -> Result<(), NodeError> {
-        if call.verb == Verb::Operate && !self.base.config.operators.allows(call.proof) {
-            self.not_operators.add();
-            return Err(NodeError::NoOperator);
-        }
-        check_stage(call, self.base.engine.stage(now))?;
+    pub fn admit(&self, call: &Call<'_>, now: Now) -> Result<Admitted, NodeError> {
+        let admitted = self.base.rights.check(call, now)?;
+        let stage = match self.base.rights.is_waiting() {
+            true => Stage::Starting,
+            false => self.base.engine.stage(now),
+        };
+        check_stage(call, stage)?;
         check_switches(call, &self.switches.heeded())?;
         self.overload.check(call, now)?;
-        self.memory.check(call)
-    }
-
-    /// Adds the metrics of the door.
-    pub(crate) fn metrics(&self, out: &mut Metrics) {
-        let needs_token = self.base.config.operators != OperatorAccess::Open;
-        out.gauge(
-            "rollcall_operator_token_needed",
-            "1 when operators need a token, 0 when everybody who reaches this node may operate the cluster",
-            usize::from(needs_token),
-        );
-        out.counter(
-            "rollcall_operator_calls_refused",
-            "Calls refused because the token of operators was missing or wrong",
-            &self.not_operators,
-        );
+        self.memory.check(call)?;
+        Ok(admitted)
     }
 }
 
@@ -156,7 +140,6 @@ mod tests {
     use rollcall_core::Millis;
 
     use super::*;
-    use crate::call::Proof;
 
     const VERBS: [Verb; 6] = [
         Verb::Connect,
@@ -169,11 +152,8 @@ mod tests {
 
     fn call(who: Who, verb: Verb, surface: Surface<'_>) -> Call<'_> {
         Call {
-            who,
-            verb,
-            subjects: &[],
             surface,
-            proof: Proof::None,
+            ..Call::without_subject(who, verb)
         }
     }
 

@@ -5,6 +5,7 @@ use rollcall_core::registry::{Kind, Refusal};
 use rollcall_core::{AboveLimit, ServiceKey, Violation};
 
 use crate::operators::status::ServerStatus;
+use crate::rights::identity::Denial;
 
 /// A refused request.
 #[derive(Clone, PartialEq, Debug, thiserror::Error)]
@@ -103,12 +104,15 @@ pub enum NodeError {
         "server is FULL now, a member has reached its memory_limit (its log says which), please try again later!"
     )]
     Full,
-    /// The call changes how the cluster behaves, and its sender has not shown the token of operators.
+    /// Clients need no login, but this call is one of operators, and its sender is none.
     #[error(
-        "this call needs the token of operators, in the file operator.token of data_dir (operator_token_file); send \
-         it as 'Authorization: Bearer <token>'"
+        "this call needs the token of an administrator, or the token of operators, in the file operator.token of \
+         data_dir (operator_token_file); send it as 'Authorization: Bearer <token>'"
     )]
-    NoOperator,
+    NoOperator(Denial),
+    /// The sender has not logged in, or has no right for this call.
+    #[error("{0}")]
+    Denied(#[from] Denial),
     /// A value is above a limit of the table.
     #[error("{0}")]
     AboveLimit(#[from] AboveLimit),
@@ -154,6 +158,14 @@ fn other(kind: Kind) -> Kind {
 }
 
 impl NodeError {
+    /// The reason, if the sender is refused because of who the sender is.
+    pub fn denial(&self) -> Option<Denial> {
+        match self {
+            NodeError::NoOperator(denial) | NodeError::Denied(denial) => Some(*denial),
+            _ => None,
+        }
+    }
+
     pub(crate) fn service_not_found(service: &ServiceKey) -> Self {
         NodeError::ServiceNotFound {
             namespace: service.namespace().to_owned(),

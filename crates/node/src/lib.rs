@@ -29,13 +29,14 @@ pub mod persistent;
 pub mod pushes;
 pub mod reports;
 pub mod request;
+pub mod rights;
 mod room;
 mod turn;
 pub mod writes;
 
 pub use action::{Accepted, Action, Actions, ForwardId, MovingReport, Push, Silenced, Ticket, UdpPush};
-pub use call::{Call, Proof, Subject, Surface, Verb, Who};
-pub use config::NodeConfig;
+pub use call::{Call, Subject, Surface, Verb, Who};
+pub use config::{Login, NodeConfig};
 pub use configurations::{AskedClient, Heard, ListenerStatus, Md5};
 pub use error::NodeError;
 pub use lists::ServiceAnswer;

@@ -8,6 +8,7 @@ use crate::base::Base;
 use crate::error::NodeError;
 use crate::operators::switches::Switches;
 use crate::request::ServiceNames;
+use crate::rights::Scope;
 
 /// The list of a service, with the times for the message to the client.
 #[derive(Clone, Debug)]
@@ -45,7 +46,7 @@ impl Lists {
         }
     }
 
-    /// A page of the service names of a group, sorted.
+    /// A page of the service names of a group that `scope` shows, sorted.
     ///
     /// # Errors
     /// [`NodeError::Page`] for a negative page size.
@@ -55,13 +56,16 @@ impl Lists {
         group: &str,
         page_no: i64,
         page_size: i64,
+        scope: &Scope,
     ) -> Result<ServiceNames, NodeError> {
         if page_size < 0 {
             return Err(NodeError::Page(page_size));
         }
         let start = page_no.saturating_sub(1).saturating_mul(page_size).max(0) as usize;
         let catalog = self.base.registry.catalog();
-        let (count, names) = catalog.page(namespace, group, start, page_size as usize);
+        let (count, names) = catalog.page(namespace, group, (start, page_size as usize), |key| {
+            scope.shows(key)
+        });
         Ok(ServiceNames { count, names })
     }
 

@@ -110,7 +110,9 @@ impl Memory {
         match call.verb {
             Verb::Connect if call.surface != Surface::Process => self.refuse_if(self.is_short()),
             Verb::Subscribe | Verb::Write => self.check_growth(),
-            Verb::Connect | Verb::Renew | Verb::Read | Verb::Remove | Verb::Operate => Ok(()),
+            Verb::Connect | Verb::Renew | Verb::Read | Verb::Unsubscribe | Verb::Remove | Verb::Operate => {
+                Ok(())
+            }
         }
     }
 
@@ -162,7 +164,7 @@ impl Room for Memory {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::call::{Proof, Who};
+    use crate::call::Who;
     use crate::config::NodeConfig;
 
     const VERBS: [Verb; 7] = [
@@ -185,11 +187,8 @@ mod tests {
     fn refused(memory: &Memory, surface: Surface<'_>) -> Vec<&'static str> {
         let is_refused = |verb: &Verb| {
             let call = Call {
-                who: Who::Request,
-                verb: *verb,
-                subjects: &[],
                 surface,
-                proof: Proof::None,
+                ..Call::without_subject(Who::Request, *verb)
             };
             memory.check(&call).is_err()
         };

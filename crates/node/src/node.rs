@@ -12,13 +12,13 @@ use rollcall_distro::{Effect, Report};
 
 use crate::action::{Action, Actions};
 use crate::base::Base;
-use crate::call::{Call, Proof, Subject, Surface, Verb, Who};
+use crate::call::{Call, Verb, Who};
 use crate::cleaning_schedule::Cleaning;
 use crate::clients::Clients;
 use crate::clients::connection::Awaited;
 use crate::clients::connections::Connections;
 use crate::clients::departures::Departures;
-use crate::config::NodeConfig;
+use crate::config::{Login, NodeConfig};
 use crate::configurations::Configurations;
 use crate::door::Door;
 use crate::ephemeral_copy::Copies;
@@ -39,6 +39,7 @@ use crate::pushes::Pushes;
 use crate::pushes::acknowledgements::Outcome;
 use crate::reports::Reports;
 use crate::request::{ConnectionId, ConnectionInfo};
+use crate::rights::{Accounts, Denial, Identity, Rights};
 use crate::room::Room;
 use crate::turn::Turn;
 use crate::writes::Writes;
@@ -244,13 +245,7 @@ impl Node {
         info: ConnectionInfo,
         turn: &mut Turn<'_>,
     ) -> Result<ConnectionId, NodeError> {
-        let call = Call {
-            who: Who::Newcomer,
-            verb: Verb::Connect,
-            subjects: &[Subject::Cluster],
-            surface: Surface::Clients,
-            proof: Proof::None,
-        };
+        let call = Call::without_subject(Who::Newcomer, Verb::Connect);
         self.door.admit(&call, turn.now)?;
         let id = self.clients.open(info, turn)?;
         self.health.watch(id, turn.now);
@@ -316,6 +311,44 @@ impl Node {
         self.base.engine.start_leaving(turn);
     }
 
+    /// The advertised address of this node.
+    pub fn address(&self) -> &str {
+        &self.base.config.self_address
+    }
+
+    /// Who may do what.
+    pub fn rights(&self) -> &Rights {
+        &self.base.rights
+    }
+
+    /// Takes the present accounts. Closes the connections of users who are locked or removed, so their instances go too.
+    pub fn set_accounts(&self, accounts: Arc<Accounts>, turn: &mut Turn<'_>) {
+        let rights = &self.base.rights;
+        rights.set(accounts);
+        turn.wake();
+        if rights.login() != Login::On {
+            return;
+        }
+        for connection in self.connections.all() {
+            if rights.scope_with_login(&connection.identity(), turn.now).err() == Some(Denial::NoAccount) {
+                let connection = connection.id;
+                turn.close(connection);
+                turn.ask(Action::Close { connection });
+            }
+        }
+    }
+
+    /// Notes who has sent an admitted request over a connection. The rights of this caller decide about its pushes.
+    pub fn identify(&self, id: ConnectionId, identity: &Identity) {
+        let former = self
+            .connections
+            .get(id)
+            .and_then(|connection| connection.identify(identity));
+        if former.is_some() && (self.watches.has(id) || self.configuration_watches.has(id)) {
+            self.base.rights.note_change();
+        }
+    }
+
     /// The registry, for reading.
     pub fn registry(&self) -> &Registry {
         &self.base.registry
@@ -323,7 +356,7 @@ impl Node {
 
     /// True when the node serves reads, writes and connections of clients.
     pub fn is_ready(&self) -> bool {
-        self.base.engine.is_ready()
+        self.base.engine.is_ready() && !self.base.rights.is_waiting()
     }
 
     /// Monotonic time of the last tick.
@@ -355,7 +388,7 @@ impl Node {
         self.base.engine.metrics(&mut out, now);
         self.base.registry.metrics(&mut out);
         self.base.limits.metrics(&mut out);
-        self.door.metrics(&mut out);
+        self.base.rights.metrics(&mut out);
         out
     }
 }

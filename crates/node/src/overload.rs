@@ -62,7 +62,7 @@ impl Overload {
         let patience = match call.verb {
             Verb::Connect => NEWCOMERS_AFTER,
             Verb::Read | Verb::Subscribe | Verb::Write => WORK_AFTER,
-            Verb::Renew | Verb::Remove | Verb::Operate => return Ok(()),
+            Verb::Renew | Verb::Unsubscribe | Verb::Remove | Verb::Operate => return Ok(()),
         };
         if now.mono.since(Millis(since)) < patience {
             return Ok(());
@@ -94,7 +94,7 @@ impl Room for Overload {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::call::{Proof, Who};
+    use crate::call::Who;
 
     const VERBS: [Verb; 6] = [
         Verb::Connect,
@@ -107,11 +107,8 @@ mod tests {
 
     fn call(verb: Verb, surface: Surface<'_>) -> Call<'_> {
         Call {
-            who: Who::Request,
-            verb,
-            subjects: &[],
             surface,
-            proof: Proof::None,
+            ..Call::without_subject(Who::Request, verb)
         }
     }
 

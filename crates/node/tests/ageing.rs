@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use rollcall_core::registry::{Override, OverrideEdit};
 use rollcall_core::{Instance, Millis, Now, ServiceKey};
 use rollcall_node::request::RowTarget;
+use rollcall_node::rights::Scope;
 use rollcall_node::{
     Action, Actions, ConnectionId, ConnectionInfo, Family, HttpWrite, Node, NodeConfig, Ticket, Value,
     WriteDone,
@@ -266,7 +267,10 @@ fn kf_096_services_that_emptied_leave_the_catalogue() {
     });
     assert_eq!(alone.node.registry().catalog().len(), 1_000);
     alone.pass(180 * SECOND);
-    let page = alone.node.lists.service_names("public", "DEFAULT_GROUP", 1, 10);
+    let page = alone
+        .node
+        .lists
+        .service_names("public", "DEFAULT_GROUP", 1, 10, &Scope::Everything);
     assert_eq!(page.unwrap().count, 0);
     assert_eq!(alone.node.registry().catalog().len(), 0);
 }

@@ -211,7 +211,7 @@ fn a_node_that_nobody_lists_reads_and_sends_its_clients_away() {
     });
     assert_eq!(answer_in(&actions), Some(Err(NodeError::Unlisted)));
     let write = Call::without_subject(Who::Connection, Verb::Write);
-    let registered = node.door.admit(&write, clock(4));
+    let registered = node.door.admit(&write, clock(4)).map(drop);
     assert_eq!(registered, Err(NodeError::Unlisted));
     let opened = node.run(clock(4), &mut Actions::default(), |turn| {
         node.open_connection(ConnectionInfo::default(), turn)

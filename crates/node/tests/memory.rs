@@ -46,7 +46,7 @@ fn talk(members: &[Node; 2], now: u64) {
 
 fn admitted(node: &Node, verb: Verb, now: u64) -> Result<(), NodeError> {
     let call = Call::without_subject(Who::Connection, verb);
-    node.door.admit(&call, clock(now))
+    node.door.admit(&call, clock(now)).map(drop)
 }
 
 #[test]

@@ -5,7 +5,7 @@ use std::time::Duration;
 use reqwest::{Method, RequestBuilder, Response, StatusCode};
 
 use crate::ask_health::reachable;
-use crate::config::{Config, TokenPlace};
+use crate::config::{Config, TOKEN_FILE, TokenPlace};
 use crate::http_client::{HttpClient, base_url};
 use crate::status_codes::root_cause;
 use crate::tls::trust::CommandTls;
@@ -45,10 +45,12 @@ impl OperatorClient {
     /// # Errors
     /// The reason why no request can be made.
     pub fn new(config: &Config) -> Result<Self, String> {
-        let token = match &config.operator_token {
-            TokenPlace::File(path) => std::fs::read_to_string(path).ok(),
-            _ => None,
+        // The node may ask for a login because of a flag that this command has not got.
+        let file = match &config.operator_token {
+            TokenPlace::File(path) => Some(path.clone()),
+            _ => config.data_dir.as_ref().map(|dir| dir.join(TOKEN_FILE)),
         };
+        let token = file.and_then(|path| std::fs::read_to_string(path).ok());
         let base = base_url(
             config.tls.scheme(),
             &reachable(config.address(config.port)).to_string(),
@@ -58,6 +60,18 @@ impl OperatorClient {
             token.map(|token| token.trim().to_owned()),
             &config.tls.commands,
         )
+    }
+
+    /// For the node at `address`, or else the one on this machine. Sends a token to `address` only if a setting
+    /// names its file, because a wrong address must not get the token of this machine.
+    ///
+    /// # Errors
+    /// The reason why no request can be made.
+    pub fn to(config: &Config, address: Option<&str>) -> Result<Self, String> {
+        let own = OperatorClient::new(config)?;
+        let base = address.map_or(own.base, |address| base_url("http", address));
+        let token = own.token.filter(|_| address.is_none() || config.names_token_file);
+        Ok(OperatorClient { base, token, ..own })
     }
 
     /// For a server whose addresses begin with `base`.
@@ -96,10 +110,18 @@ impl OperatorClient {
             return Ok(answer);
         }
         let text = answer.text().await.unwrap_or_default();
+        let page: serde_json::Value = serde_json::from_str(&text).unwrap_or_default();
+        let denial = page["message"]
+            .as_str()
+            .filter(|_| status == StatusCode::FORBIDDEN);
         Err(Refusal {
-            text: match text.trim() {
-                "" => format!("{} answers {status}", self.base),
-                text => text.to_owned(),
+            text: match (text.trim(), denial) {
+                ("", _) => format!("{} answers {status}", self.base),
+                (_, Some(denial)) if self.token.is_some() => {
+                    format!("{} refuses the token: {denial}", self.base)
+                }
+                (_, Some(_)) => format!("{} asks for a login, and this command has no token", self.base),
+                (text, None) => text.to_owned(),
             },
             is_passing: status == StatusCode::SERVICE_UNAVAILABLE,
             status: Some(status),

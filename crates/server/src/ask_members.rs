@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::future::join_all;
-use reqwest::{Method, RequestBuilder};
+use reqwest::{Method, RequestBuilder, StatusCode};
 use serde::de::DeserializeOwned;
 
 use crate::http_client::{HttpClient, base_url};
@@ -33,6 +33,8 @@ pub struct Asker {
     limit: Duration,
     /// Proves that requests come from a member. `None` for a process that is no member.
     member: Option<Peers>,
+    /// The token of a process that is no member.
+    token: Option<String>,
 }
 
 impl Asker {
@@ -46,12 +48,18 @@ impl Asker {
             scheme,
             limit,
             member: None,
+            token: None,
         })
     }
 
     /// The same asker, which proves that its requests come from a member.
     pub fn as_member(self, member: Option<Peers>) -> Self {
         Asker { member, ..self }
+    }
+
+    /// The same asker, which shows this token.
+    pub fn with_token(self, token: Option<String>) -> Self {
+        Asker { token, ..self }
     }
 
     /// Sends a request to the node at `address` (`host:port`).
@@ -83,10 +91,18 @@ impl Asker {
         let request = match &self.member {
             Some(member) if member.asks_over_peer_port() => return member.ask(address, method, &asked).await,
             Some(member) => request.header(PROOF, member.sign_request(address, &format!("{method} {asked}"))),
-            None => request,
+            None => self.token.iter().fold(request, RequestBuilder::bearer_auth),
         };
-        let answer = self.client.send(request).await?.error_for_status();
-        answer.map_err(reason)?.bytes().await.map_err(reason)
+        let answer = self.client.send(request).await?;
+        if answer.status() == StatusCode::FORBIDDEN && self.member.is_none() {
+            return Err("needs a token with ROLE_VIEWER or more (--operator-token-file)".into());
+        }
+        answer
+            .error_for_status()
+            .map_err(reason)?
+            .bytes()
+            .await
+            .map_err(reason)
     }
 
     /// Sends a request to several nodes at the same time. The answers have the order of `addresses`.

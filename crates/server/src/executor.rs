@@ -15,6 +15,7 @@ use rollcall_node::{Node, Turn};
 use tokio::sync::{Notify, oneshot};
 use tracing::{debug, warn};
 
+use crate::audit::{Audit, AuditPlace};
 use crate::client_questions::ClientQuestions;
 use crate::client_streams::{ClientStreams, Delivery};
 use crate::clock::Clock;
@@ -27,6 +28,7 @@ use crate::node_reports;
 use crate::peer::Peers;
 use crate::persistent::probes::Prober;
 use crate::udp::Udp;
+use crate::users::{UserSettings, Users};
 
 /// The answer to a write: its result, and for a forwarded write the position of its change in the log.
 pub type Answer = (Result<WriteDone, NodeError>, Option<Accepted>);
@@ -52,6 +54,8 @@ struct Shell {
     configurations: Arc<Configurations>,
     polls: DashMap<Ticket, oneshot::Sender<ConfigurationKey>, foldhash::fast::RandomState>,
     questions: Arc<ClientQuestions>,
+    users: Users,
+    audit: Audit,
 }
 
 /// What an executor keeps on disk. The default is nothing.
@@ -63,6 +67,10 @@ pub struct Stores {
     pub replicated: Option<rollcall_consensus::Store>,
     /// Rules for the configurations in the replicated store.
     pub configurations: Rules,
+    /// Settings for the users in the replicated store.
+    pub users: UserSettings,
+    /// The audit log.
+    pub audit: AuditPlace,
 }
 
 impl Executor {
@@ -80,6 +88,8 @@ impl Executor {
         node.configuration_watches
             .set_names(configurations.table().clone());
         Executor(Arc::new(Shell {
+            users: Users::new(stores.users, clock.clone(), &sources),
+            audit: Audit::start(stores.audit, node.address().to_owned(), clock.clone(), &sources),
             node,
             clock,
             streams,
@@ -145,6 +155,16 @@ impl Executor {
     /// The configurations of applications.
     pub fn configurations(&self) -> &Configurations {
         &self.0.configurations
+    }
+
+    /// The users.
+    pub fn users(&self) -> &Users {
+        &self.0.users
+    }
+
+    /// The audit log.
+    pub fn audit(&self) -> &Audit {
+        &self.0.audit
     }
 
     /// Questions to clients.

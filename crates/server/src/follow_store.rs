@@ -1,4 +1,4 @@
-//! Tells this process what the replicated store holds: persistent instances go to the node, configurations to their table.
+//! Tells this process what the replicated store holds: persistent instances, configurations and users.
 //!
 //! The store answers a write only after this file has passed the change on. So the next read of a client shows the write.
 
@@ -9,40 +9,46 @@ use tokio::time::{Instant, sleep};
 use tracing::warn;
 
 use crate::executor::Executor;
-use crate::persistent;
+use crate::{persistent, users};
 
 /// Longest time for which a starting node waits for a leader of the store. Without one nobody knows what is missing, so
 /// the node serves what it has.
-const LEADER: Duration = Duration::from_secs(3);
+pub const LEADER: Duration = Duration::from_secs(3);
 /// Time between two looks at the leader.
-const RETRY: Duration = Duration::from_millis(50);
+pub const RETRY: Duration = Duration::from_millis(50);
 
 /// Passes on all changes of the store, beginning with everything that the store holds. Ends with the store.
 pub async fn follow(exec: Executor, mut changes: Changes) {
     let mut is_caught_up = false;
     while let Some(update) = changes.next().await {
-        if update == Update::Complete && !std::mem::replace(&mut is_caught_up, true) {
-            tokio::spawn(catch_up(exec.clone()));
-        }
+        let is_first = update == Update::Complete && !std::mem::replace(&mut is_caught_up, true);
         let configurations = exec.configurations();
         exec.with_node(|node, turn| match update {
             Update::Anew => {
                 node.persistent.begin_anew();
                 configurations.begin_anew();
+                exec.users().begin_anew();
             }
             Update::Changes(changes) => {
                 for change in changes {
                     match change {
                         Change::Instance(change) => persistent::tell(node, change, turn),
                         Change::Configuration(change) => configurations.take(change, node, turn),
+                        Change::Users(change) => exec.users().take(*change),
                     }
                 }
             }
             Update::Complete => {
                 node.persistent.complete(turn);
                 configurations.complete(node, turn);
+                exec.users().complete();
             }
         });
+        users::follow::publish(&exec);
+        if is_first {
+            tokio::spawn(catch_up(exec.clone()));
+            tokio::spawn(users::follow::keep_up(exec.clone()));
+        }
     }
 }
 

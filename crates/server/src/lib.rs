@@ -5,6 +5,7 @@ pub mod ask_as_operator;
 pub mod ask_health;
 pub mod ask_members;
 pub mod ask_store;
+pub mod audit;
 pub mod backup;
 pub mod blocking_work;
 pub mod client_connection;
@@ -37,16 +38,19 @@ pub mod peer;
 pub mod persistent;
 pub mod process;
 pub mod replicated_store;
+pub mod sender;
 pub mod service_info;
 pub mod service_manager;
 pub mod shutdown;
 pub mod sockets;
 #[cfg(test)]
 mod spec_tests;
+pub mod start_error;
 pub mod status_codes;
 pub mod task_wait;
 pub mod tls;
 pub mod udp;
+pub mod users;
 
 /// Generated code of `proto/nacos_grpc_service.proto`.
 #[allow(

@@ -13,6 +13,7 @@ use rollcall_server::configurations::command as configurations;
 use rollcall_server::log::{self, Log};
 use rollcall_server::process;
 use rollcall_server::tls::trust::CommandTls;
+use rollcall_server::users::command as users;
 use rollcall_server::{ask_health, ask_store};
 
 /// Gives memory back to the system some seconds after it was freed, whatever the sizes of its pieces were. With the
@@ -31,12 +32,22 @@ fn main() -> ExitCode {
         Ok(Job::Health(flags)) => (flags, Some(Question::Health)),
         Ok(Job::Store(flags)) => (flags, Some(Question::Store)),
         Ok(Job::RemoveFromStore { id, flags }) => (flags, Some(Question::RemoveFromStore(id))),
-        Ok(Job::Backup { file, flags }) => (flags, Some(Question::Backup(file))),
+        Ok(Job::Backup {
+            file,
+            with_hashes,
+            flags,
+        }) => (flags, Some(Question::Backup(file, with_hashes))),
+        Ok(Job::Users { command, flags }) => (flags, Some(Question::Users(command))),
         Ok(Job::Restore { file, merges, flags }) => (flags, Some(Question::Restore(file, merges))),
         Ok(Job::Configurations { command, flags }) => (flags, Some(Question::Configurations(command))),
         Ok(Job::Settings(flags)) => return settings(&flags),
-        Ok(Job::Verify { nodes, patience, tls }) => {
-            return verify(&nodes, Duration::from_secs(patience), &tls);
+        Ok(Job::Verify {
+            nodes,
+            patience,
+            tls,
+            token,
+        }) => {
+            return verify(&nodes, Duration::from_secs(patience), &tls, token);
         }
         Err(error) => {
             let _ = error.print();
@@ -108,8 +119,10 @@ enum Question {
     RemoveFromStore(String),
     /// Reads or changes configurations.
     Configurations(Box<configurations::Command>),
-    /// Saves its data in this file.
-    Backup(String),
+    /// Saves its data in this file. True: with the hashes of passwords.
+    Backup(String, bool),
+    /// Reads or changes users.
+    Users(Box<users::Command>),
     /// Brings back the data in this file. True: also into a cluster that has data.
     Restore(String, bool),
 }
@@ -122,7 +135,8 @@ fn ask(config: &Config, question: Question) -> ExitCode {
             Question::Health => ask_health::ask(config).await.map(|()| String::new()),
             Question::Store => ask_store::status(config).await,
             Question::RemoveFromStore(id) => ask_store::remove(config, &id).await.map(|()| String::new()),
-            Question::Backup(file) => command::save(config, &file).await,
+            Question::Backup(file, with_hashes) => command::save(config, &file, with_hashes).await,
+            Question::Users(command) => users::run(config, &command).await,
             Question::Restore(file, merges) => command::restore(config, &file, merges).await,
         }
         .map(String::into_bytes)
@@ -149,8 +163,8 @@ fn on_one_thread<T>(job: impl Future<Output = T>) -> std::io::Result<T> {
 
 /// Compares nodes and prints the result. Exit code 0: all nodes have the same data; 1: the data differ; 2: not all
 /// nodes could be compared.
-fn verify(nodes: &[String], patience: Duration, tls: &CommandTls) -> ExitCode {
-    let asker = |limit| Asker::new("http", tls, limit);
+fn verify(nodes: &[String], patience: Duration, tls: &CommandTls, token: Option<String>) -> ExitCode {
+    let asker = |limit| Ok(Asker::new("http", tls, limit)?.with_token(token));
     let found = match on_one_thread(compare_members::compare(nodes, patience, asker)) {
         Ok(found) => found,
         Err(error) => {

@@ -17,11 +17,11 @@ use tokio_util::task::TaskTracker;
 use tracing::{info, warn};
 
 use crate::clock::Clock;
-use crate::config::{Config, ConfigError, TokenPlace};
+use crate::config::{Config, TokenPlace};
 use crate::disk::ephemeral_copy::EphemeralCopy;
 use crate::disk::file_names::{FileNames, StrangeData};
-use crate::disk::operator_data::{Store, StoreError};
-use crate::disk::operator_token::{self, TokenError};
+use crate::disk::operator_data::Store;
+use crate::disk::operator_token;
 use crate::executor::{Executor, Stores};
 use crate::follow_store;
 use crate::grpc_or_http::{ClientApp, ClientLimits};
@@ -33,15 +33,15 @@ use crate::listen::{self, Port, sockets_per_address};
 use crate::log::Log;
 use crate::log_levels::LogLevels;
 use crate::member_discovery::{DiscoveryCounts, MemberList};
-use crate::peer::{self, AddressTaken, PeerConfig, PeerError, Peers};
+use crate::peer::{self, AddressTaken, PeerConfig, Peers};
 use crate::persistent::probes::Prober;
-use crate::replicated_store::{ReplicatedStore, StoreStartError};
+use crate::replicated_store::ReplicatedStore;
 use crate::service_manager;
 use crate::shutdown::{self, Signals};
 use crate::sockets::{self, Dialer, Listener, Tcp, n_open_files, raise_file_limit};
+use crate::start_error::StartError;
 use crate::task_wait;
 use crate::tls::Tls;
-use crate::tls::files::TlsError;
 use crate::udp::{self, Udp};
 
 /// Longest time between two ticks.
@@ -50,55 +50,6 @@ const TICK_MAX: Duration = Duration::from_secs(1);
 const STOP_GRACE: Duration = Duration::from_secs(2);
 /// Longest time to write the last copy of ephemeral instances.
 const LAST_COPY: Duration = Duration::from_secs(5);
-
-/// Reason why the process cannot start or go on. The texts do not contain the source, because `main` prints it after
-/// them.
-#[derive(Debug, thiserror::Error)]
-pub enum StartError {
-    /// A port cannot be bound.
-    #[error("cannot bind {address}, {role}: {error}")]
-    Bind {
-        /// The address.
-        address: SocketAddr,
-        /// Purpose of the port, and its key in the settings.
-        role: &'static str,
-        /// The cause.
-        error: io::Error,
-    },
-    /// The process cannot listen for signals.
-    #[error("cannot listen for signals: {0}")]
-    Signals(io::Error),
-    /// The address server or the DNS name has no usable member list.
-    #[error(transparent)]
-    Members(#[from] ConfigError),
-    /// The store of operator data cannot be opened.
-    #[error(transparent)]
-    Store(#[from] StoreError),
-    /// The replicated store cannot be opened. The process may find this out a moment after its start.
-    #[error(transparent)]
-    Replicated(#[from] StoreStartError),
-    /// There is no usable token of operators.
-    #[error(transparent)]
-    Token(#[from] TokenError),
-    /// A certificate, a key or an authority cannot be used.
-    #[error(transparent)]
-    Tls(#[from] TlsError),
-    /// The connections to other members cannot start.
-    #[error("cannot start the peer side")]
-    Peers(#[source] PeerError),
-    /// Another process answers at the advertised address. The process may find this out at any time.
-    #[error(transparent)]
-    Taken(#[from] AddressTaken),
-}
-
-impl From<PeerError> for StartError {
-    fn from(error: PeerError) -> Self {
-        match error {
-            PeerError::Taken(taken) => StartError::Taken(taken),
-            error => StartError::Peers(error),
-        }
-    }
-}
 
 /// Runs the process until a signal asks it to end.
 ///
@@ -169,7 +120,7 @@ async fn end(process: Process, replicated: ReplicatedStore, drain_time: Option<D
         );
     }
     process.stop().await;
-    replicated.stop().await;
+    tokio::join!(replicated.stop(), exec.audit().flush());
     if drain_time.is_some() {
         write_last_copy(exec.clone()).await;
     }
@@ -391,6 +342,8 @@ fn executor(
             .is_some()
             .then(rollcall_consensus::Store::unopened),
         configurations: config.configurations.clone(),
+        users: config.users.clone(),
+        audit: config.audit.clone(),
     };
     let exec = Executor::new(node.clone(), clock.clone(), stores);
     if !kept.is_empty() {
@@ -485,46 +438,5 @@ fn warn_of_strange_data(config: &Config, members: &[SmolStr]) {
              them, stop the node, move {own} away if it exists, and rename this path to {own}",
             own = own.display()
         );
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use std::path::PathBuf;
-
-    use super::*;
-
-    #[test]
-    fn a_reason_for_not_starting_is_printed_once() {
-        let path = PathBuf::from("data/operator-a_1.redb");
-        let io = || io::Error::other("broken");
-        let address = SocketAddr::from(([127, 0, 0, 1], 1));
-        let role = "the main port (port)";
-        for (error, text) in [
-            (
-                StartError::Store(StoreError::Locked { path }),
-                "data/operator-a_1.redb is in use by another process (data_dir)",
-            ),
-            (
-                StartError::Peers(PeerError::Random(io())),
-                "cannot start the peer side: no random bytes: broken",
-            ),
-            (
-                StartError::Peers(PeerError::Address("a".into())),
-                "cannot start the peer side: member a has no usable port, want host:port",
-            ),
-            (StartError::Signals(io()), "cannot listen for signals: broken"),
-            (
-                StartError::Bind {
-                    address,
-                    role,
-                    error: io(),
-                },
-                "cannot bind 127.0.0.1:1, the main port (port): broken",
-            ),
-        ] {
-            // Format the error like `main`.
-            assert_eq!(format!("{:#}", anyhow::Error::from(error)), text);
-        }
     }
 }

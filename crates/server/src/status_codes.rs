@@ -1,5 +1,8 @@
 //! The answers for each error of the node: HTTP status and text, gRPC codes and message.
 
+mod codes;
+mod of_users;
+
 use std::fmt;
 
 use http::StatusCode;
@@ -8,7 +11,10 @@ use rollcall_core::limits::InstanceFault;
 use rollcall_core::{AboveLimit, Limit, Violation};
 use rollcall_node::MemberState;
 use rollcall_node::error::NodeError;
+use rollcall_node::rights::Denial;
 
+pub use self::codes::Code;
+pub use self::of_users::{NO_USER_IN_V3, status_of, text_in_v3};
 use crate::configurations::Refusal;
 use crate::http::api::MissingText;
 
@@ -25,59 +31,8 @@ pub struct HttpFailure {
     pub code: Code,
     /// The limit that the request was above, if its refusal is not counted yet.
     pub uncounted: Option<Limit>,
-}
-
-/// A code in the result of v2 and v3, with its text.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Code {
-    /// The number.
-    pub number: u32,
-    /// The text.
-    pub message: &'static str,
-}
-
-/// All codes in answers.
-impl Code {
-    /// A parameter is missing.
-    pub const MISSING: Code = Code::new(10000, "parameter missing");
-    /// The caller may not do this.
-    pub const DENIED: Code = Code::new(10001, "access denied");
-    /// A parameter is illegal.
-    pub const INVALID: Code = Code::new(20002, "parameter validate error");
-    /// The requested object does not exist.
-    pub const NOT_FOUND: Code = Code::new(20004, "resource not found");
-    /// The object has changed meanwhile.
-    pub const CONFLICT: Code = Code::new(20005, "resource conflict");
-    /// The weight is out of range.
-    pub const WEIGHT: Code = Code::new(21001, "weight error");
-    /// The metadata cannot be read.
-    pub const METADATA: Code = Code::new(21002, "instance metadata error");
-    /// The instance of a beat is not known.
-    pub const NO_INSTANCE: Code = Code::new(21003, "instance not found");
-    /// The instance is illegal.
-    pub const INSTANCE: Code = Code::new(21004, "instance error");
-    /// The selector is illegal.
-    pub const SELECTOR: Code = Code::new(21006, "selector error");
-    /// The service exists already.
-    pub const SERVICE_EXISTS: Code = Code::new(21007, "service already exist");
-    /// The service cannot be removed, because it is not empty.
-    pub const SERVICE_NOT_EMPTY: Code = Code::new(21009, "service delete failure");
-    /// There is no such service.
-    pub const NO_SERVICE: Code = Code::new(21008, "service not exist");
-    /// The namespace is illegal.
-    pub const NAMESPACE: Code = Code::new(22000, "illegal namespace");
-    /// The namespace exists already.
-    pub const NAMESPACE_EXISTS: Code = Code::new(22002, "namespace already exist");
-    /// The namespace does not exist.
-    pub const NO_NAMESPACE: Code = Code::new(22001, "namespace not exist");
-    /// There is no such state.
-    pub const STATE: Code = Code::new(23000, "illegal state");
-    /// All other failures.
-    pub const SERVER: Code = Code::new(30000, "server error");
-
-    pub(crate) const fn new(number: u32, message: &'static str) -> Self {
-        Code { number, message }
-    }
+    /// The reason, if the sender has no right.
+    pub denial: Option<Denial>,
 }
 
 /// The form of the body of an HTTP failure.
@@ -92,6 +47,8 @@ pub enum HttpForm {
     Caused,
     /// Text without a content type. In v2 and v3, a result object with the text as data.
     State,
+    /// Plain text in every version.
+    Plain,
     /// Text without a content type in every version.
     Bare,
     /// A JSON object with time, status, message and path.
@@ -111,6 +68,8 @@ pub struct GrpcFailure {
     pub message: String,
     /// The limit that the request was above, if its refusal is not counted yet.
     pub uncounted: Option<Limit>,
+    /// The reason, if the sender has no right.
+    pub denial: Option<Denial>,
 }
 
 /// The error code by which clients learn that a configuration does not exist. For all other requests, this code means that
@@ -136,6 +95,7 @@ impl HttpFailure {
             form,
             code: Code::SERVER,
             uncounted: None,
+            denial: None,
         }
     }
 
@@ -184,6 +144,13 @@ impl HttpFailure {
         Self::text(StatusCode::BAD_REQUEST, text).with(Code::MISSING)
     }
 
+    /// A required parameter is absent, in the form of logins and of consoles of v1.
+    pub fn not_present(name: &str) -> Self {
+        Self::caused(format!(
+            "Required request parameter &#39;{name}&#39; for method parameter type String is not present"
+        ))
+    }
+
     /// The node does not serve this request in its present state. Nacos 2.5.1 also has no blank before `now`.
     fn not_serving(state: impl fmt::Display) -> Self {
         let text = format!("server is {state}now, please try again later!");
@@ -218,6 +185,7 @@ impl GrpcFailure {
             error_code,
             message: clipped(message.into()),
             uncounted: None,
+            denial: None,
         }
     }
 
@@ -335,7 +303,11 @@ impl From<&NodeError> for HttpFailure {
             NodeError::OverLimit(_) | NodeError::Outdated { .. } => {
                 Self::text(StatusCode::SERVICE_UNAVAILABLE, text)
             }
-            NodeError::NoOperator => Self::text(StatusCode::FORBIDDEN, text).with(Code::DENIED),
+            NodeError::Denied(denial) => HttpFailure {
+                denial: Some(*denial),
+                ..Self::page(status_of(*denial), text)
+            },
+            NodeError::NoOperator(_) => Self::text(StatusCode::FORBIDDEN, text).with(Code::DENIED),
             NodeError::NotStored(_) => Self::caused(text),
             NodeError::UnknownConnection | NodeError::NotNaming(_) => {
                 Self::text(StatusCode::INTERNAL_SERVER_ERROR, text)
@@ -435,7 +407,11 @@ impl From<&NodeError> for GrpcFailure {
             NodeError::Overloaded => Self::error(500, 300, "Server is busy,please try another one."),
             NodeError::Full => Self::error(500, 300, text),
             NodeError::OverLimit(_) | NodeError::Outdated { .. } => Self::error(503, 503, text),
-            NodeError::NoOperator => Self::error(403, 403, text),
+            NodeError::Denied(denial) => GrpcFailure {
+                denial: Some(*denial),
+                ..Self::error(500, 403, text).typed()
+            },
+            NodeError::NoOperator(_) => Self::error(403, 403, text),
             // `Limited` happens only over HTTP.
             NodeError::NotStored(_) | NodeError::Page(_) | NodeError::Limited(_) => {
                 Self::error(500, 500, text)

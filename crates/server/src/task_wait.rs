@@ -95,7 +95,7 @@ impl Fullness {
 
 #[cfg(test)]
 mod tests {
-    use rollcall_node::{Call, Node, NodeConfig, NodeError, Proof, Surface, Verb, Who};
+    use rollcall_node::{Call, Node, NodeConfig, NodeError, Verb, Who};
 
     use super::*;
     use crate::clock::Clock;
@@ -103,16 +103,10 @@ mod tests {
 
     /// Asks the node to admit a new connection.
     fn admit(exec: &Executor) -> Result<(), NodeError> {
-        let newcomer = Call {
-            who: Who::Newcomer,
-            verb: Verb::Connect,
-            subjects: &[],
-            surface: Surface::Clients,
-            proof: Proof::None,
-        };
+        let newcomer = Call::without_subject(Who::Newcomer, Verb::Connect);
         exec.with_node(|node, turn| {
             node.tick(turn);
-            node.door.admit(&newcomer, turn.now)
+            node.door.admit(&newcomer, turn.now).map(drop)
         })
     }
 

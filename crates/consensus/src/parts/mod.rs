@@ -6,6 +6,7 @@
 
 pub mod configurations;
 pub mod instances;
+pub mod users;
 
 use serde::{Deserialize, Serialize};
 
@@ -18,9 +19,10 @@ pub(crate) const CONFIGURATION_STATE: Table = Table(3);
 pub(crate) const CONFIGURATION_TEXTS: Table = Table(4);
 pub(crate) const CONFIGURATION_HISTORY: Table = Table(5);
 pub(crate) const CONFIGURATION_HISTORY_OF: Table = Table(6);
+pub(crate) const USERS: Table = Table(7);
 
 /// The tables whose changed rows readers learn, in order. The others are read only when somebody asks for a row.
-pub(crate) const TOLD: [Table; 3] = [INSTANCES, CONFIGURATIONS, CONFIGURATION_STATE];
+pub(crate) const TOLD: [Table; 4] = [INSTANCES, CONFIGURATIONS, CONFIGURATION_STATE, USERS];
 
 /// A change that a client wants.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -29,6 +31,8 @@ pub enum Command {
     Instances(instances::Command),
     /// Changes a configuration.
     Configurations(configurations::Command),
+    /// Changes a user, a permission or a token.
+    Users(users::Command),
 }
 
 /// What a command has done. Conditions that do not hold are outcomes, too.
@@ -38,6 +42,8 @@ pub enum Outcome {
     Instances(instances::Outcome),
     /// Of a configuration.
     Configurations(configurations::Outcome),
+    /// Of a user, a permission or a token.
+    Users(users::Outcome),
 }
 
 /// A row that has changed, for readers of the store.
@@ -47,6 +53,8 @@ pub enum Change {
     Instance(instances::Change),
     /// A configuration.
     Configuration(configurations::Change),
+    /// A user, a permission or a token.
+    Users(Box<users::Change>),
 }
 
 impl Command {
@@ -55,6 +63,7 @@ impl Command {
         match self {
             Command::Instances(command) => Outcome::Instances(command.apply(tables)),
             Command::Configurations(command) => Outcome::Configurations(command.apply(tables)),
+            Command::Users(command) => Outcome::Users(command.apply(tables)),
         }
     }
 }
@@ -67,6 +76,7 @@ impl Change {
             CONFIGURATIONS | CONFIGURATION_STATE => {
                 configurations::Change::read(row).map(Change::Configuration)
             }
+            USERS => users::Change::read(row).map(Box::new).map(Change::Users),
             _ => None,
         }
     }

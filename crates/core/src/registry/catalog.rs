@@ -127,7 +127,13 @@ impl Catalog {
     }
 
     /// The number of services in a group of a namespace, and the names from `start` on, at most `limit` of them.
-    pub fn page(&self, namespace: &str, group: &str, start: usize, limit: usize) -> (usize, Vec<SmolStr>) {
+    pub fn page(
+        &self,
+        namespace: &str,
+        group: &str,
+        (start, limit): (usize, usize),
+        is_shown: impl Fn(&ServiceKey) -> bool,
+    ) -> (usize, Vec<SmolStr>) {
         let prefix = format!("{namespace}##{group}{GROUP_SEPARATOR}");
         let services = &self.listed.read().services;
         let mut count = 0;
@@ -136,7 +142,7 @@ impl Catalog {
             if !service.as_str().starts_with(&prefix) {
                 break;
             }
-            if service.namespace() == namespace && service.group() == group {
+            if service.namespace() == namespace && service.group() == group && is_shown(service) {
                 if count >= start && names.len() < limit {
                     names.push(SmolStr::new(service.name()));
                 }
@@ -159,14 +165,19 @@ mod tests {
             catalog.set(&ServiceKey::new("", "G", &format!("s{n:02}")), true);
         }
         let sizes: Vec<_> = (0..4)
-            .map(|p| catalog.page("public", "DEFAULT_GROUP", p * 10, 10).1.len())
+            .map(|p| {
+                catalog
+                    .page("public", "DEFAULT_GROUP", (p * 10, 10), |_| true)
+                    .1
+                    .len()
+            })
             .collect();
         assert_eq!(sizes, [10, 10, 5, 0]);
         assert_eq!(
-            catalog.page("public", "G", 0, 2),
+            catalog.page("public", "G", (0, 2), |_| true),
             (25, vec!["s00".into(), "s01".into()])
         );
-        assert_eq!(catalog.page("dev", "G", 0, 2), (0, vec![]));
+        assert_eq!(catalog.page("dev", "G", (0, 2), |_| true), (0, vec![]));
     }
 
     #[test]

@@ -15,6 +15,7 @@ use smol_str::SmolStr;
 use crate::error::NodeError;
 use crate::pattern_watches::watched::Kind;
 use crate::request::{ConnectionId, ConnectionInfo};
+use crate::rights::Identity;
 
 /// A message that a client has to answer.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -45,6 +46,7 @@ pub(crate) struct Connection {
     /// The number of silent connections of the node.
     n_silent: Arc<AtomicUsize>,
     asked_to_move: Mutex<Option<Millis>>,
+    identity: Mutex<Identity>,
 }
 
 #[derive(Debug)]
@@ -81,7 +83,19 @@ impl Connection {
             is_silent: AtomicBool::new(false),
             n_silent,
             asked_to_move: Mutex::new(None),
+            identity: Mutex::default(),
         }
+    }
+
+    /// Who has sent the last request that needed a right.
+    pub(crate) fn identity(&self) -> Identity {
+        self.identity.lock().clone()
+    }
+
+    /// Notes who has sent a request. Returns the former identity if it was another one.
+    pub(crate) fn identify(&self, identity: &Identity) -> Option<Identity> {
+        let mut known = self.identity.lock();
+        (*known != *identity).then(|| std::mem::replace(&mut *known, identity.clone()))
     }
 
     /// Notes that the client lives.

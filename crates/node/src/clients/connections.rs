@@ -10,9 +10,10 @@ use rollcall_core::{Count, Metrics, Now, ServiceKey};
 
 use crate::clients::connection::{Awaited, Connection};
 use crate::clients::connection_limits::Places;
-use crate::config::NodeConfig;
+use crate::config::{Login, NodeConfig};
 use crate::error::NodeError;
 use crate::request::{ConnectionId, ConnectionInfo};
+use crate::rights::{Rights, Scope};
 
 /// The connections of a node.
 #[derive(Debug)]
@@ -58,6 +59,16 @@ impl Connections {
 
     pub(crate) fn get(&self, id: ConnectionId) -> Option<Arc<Connection>> {
         self.table.get(&id).map(|entry| entry.value().clone())
+    }
+
+    /// What the client of a connection may be told now.
+    pub(crate) fn scope(&self, id: ConnectionId, rights: &Rights, now: Now) -> Scope {
+        if rights.login() != Login::On {
+            return Scope::Everything; // Saves the search for the connection at each push.
+        }
+        self.get(id).map_or(Scope::Nothing, |connection| {
+            rights.scope(&connection.identity(), now)
+        })
     }
 
     /// All connections, by id.

@@ -239,6 +239,8 @@ impl Configurations {
                     let key = key.clone();
                     turn.ask(Action::ConfigurationChanged { ticket, key });
                 }
+                Who::Connection(id)
+                    if !self.connections.scope(id, &self.base.rights, turn.now).shows(key) => {}
                 Who::Connection(id) => {
                     state.with(id, |listener| {
                         listener.changed(key);

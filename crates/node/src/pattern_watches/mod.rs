@@ -28,6 +28,7 @@ pub use crate::pattern_watches::told::FuzzyMessage;
 use crate::pattern_watches::told::{Sent, Watch};
 pub use crate::pattern_watches::watched::{Kind, Names, Nothing, Watched};
 use crate::request::ConnectionId;
+use crate::rights::Scope;
 use crate::room::Room;
 use crate::turn::Turn;
 
@@ -174,7 +175,8 @@ impl<K: Watched> Watches<K> {
         let limits = &self.base.limits;
         limits.check(Limit::PatternBytes, pattern.len())?;
         let read = Pattern::read(pattern).ok_or_else(|| NodeError::BadPattern(pattern.to_owned()))?;
-        let (_, is_over) = self.matches(&read);
+        let scope = self.connections.scope(id, &self.base.rights, turn.now);
+        let (_, is_over) = self.matches(&read, &scope);
         let key = (id, SmolStr::new(pattern));
         let mut state = self.state.lock();
         let is_new = !state.watches.contains_key(&key);
@@ -212,6 +214,11 @@ impl<K: Watched> Watches<K> {
         Ok(())
     }
 
+    /// True when a connection has a watch.
+    pub(crate) fn has(&self, id: ConnectionId) -> bool {
+        self.state.lock().of(id).next().is_some()
+    }
+
     /// Ends all watches of a connection.
     pub(crate) fn forget(&self, id: ConnectionId) {
         let mut state = self.state.lock();
@@ -221,9 +228,9 @@ impl<K: Watched> Watches<K> {
         }
     }
 
-    /// If names have come or gone, schedules a check of every watch a little later.
+    /// If names have come or gone, or rights have changed, schedules a check of every watch a little later.
     pub fn names_changed(&self, turn: &mut Turn<'_>) {
-        let version = self.names().version();
+        let version = self.names().version().wrapping_add(self.base.rights.version());
         if self.seen.swap(version, Ordering::AcqRel) == version {
             return;
         }
@@ -241,10 +248,10 @@ impl<K: Watched> Watches<K> {
         }
     }
 
-    fn matches(&self, pattern: &Pattern) -> Matches<K> {
-        let found = self
-            .names()
-            .matching(MAX_MATCHES + 1, &|key| pattern.matches(key.parts()));
+    fn matches(&self, pattern: &Pattern, scope: &Scope) -> Matches<K> {
+        let found = self.names().matching(MAX_MATCHES + 1, &|key| {
+            pattern.matches(key.parts()) && scope.shows(key.subject())
+        });
         let is_over = found.len() > MAX_MATCHES;
         (found.into_iter().take(MAX_MATCHES).collect(), is_over)
     }
@@ -255,7 +262,7 @@ impl<K: Watched> Watches<K> {
         &self,
         state: &mut State<K>,
         key: &Key,
-        known: &mut BTreeMap<SmolStr, Matches<K>>,
+        known: &mut Vec<(SmolStr, Scope, Matches<K>)>,
         turn: &mut Turn<'_>,
     ) {
         let now = turn.now.mono;
@@ -273,9 +280,16 @@ impl<K: Watched> Watches<K> {
             let at = now + watch.pause();
             return state.look_at(key, at);
         }
-        let (there, is_over) = known
-            .entry(key.1.clone())
-            .or_insert_with(|| self.matches(&pattern));
+        let scope = self.connections.scope(key.0, &self.base.rights, turn.now);
+        let at = known
+            .iter()
+            .position(|(text, of, _)| *text == key.1 && of.is_same(&scope));
+        let at = at.unwrap_or_else(|| {
+            let matches = self.matches(&pattern, &scope);
+            known.push((key.1.clone(), scope, matches));
+            known.len() - 1
+        });
+        let (there, is_over) = &known[at].2;
         let Some((message, changes)) = watch.next(&key.1, there, *is_over) else {
             return;
         };
@@ -328,7 +342,7 @@ impl<K: Watched> Room for Watches<K> {
         }
         self.names_changed(turn);
         let mut state = self.state.lock();
-        let mut matches = BTreeMap::new();
+        let mut matches = Vec::new();
         while matches.len() < PATTERNS_AT_A_TIME
             && let Some(key) = state.pop_due(turn.now.mono)
         {

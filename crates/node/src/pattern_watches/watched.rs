@@ -5,6 +5,7 @@ use std::fmt::Debug;
 use rollcall_core::{ConfigurationKey, Registry, ServiceKey};
 
 use crate::action::Action;
+use crate::call::Subject;
 use crate::pattern_watches::told::FuzzyMessage;
 use crate::request::ConnectionId;
 
@@ -29,6 +30,9 @@ pub trait Watched: Clone + Ord + Debug + Send + 'static {
     /// Namespace, group and name.
     fn parts(&self) -> [&str; 3];
 
+    /// The key as the subject of a permission.
+    fn subject(&self) -> Subject<'_>;
+
     /// The action that sends a message.
     fn action(connection: ConnectionId, request_id: u64, message: Box<FuzzyMessage<Self>>) -> Action;
 }
@@ -44,6 +48,10 @@ impl Watched for ServiceKey {
 
     fn parts(&self) -> [&str; 3] {
         [self.namespace(), self.group(), self.name()]
+    }
+
+    fn subject(&self) -> Subject<'_> {
+        self.into()
     }
 
     fn action(connection: ConnectionId, request_id: u64, message: Box<FuzzyMessage<Self>>) -> Action {
@@ -68,6 +76,10 @@ impl Watched for ConfigurationKey {
 
     fn parts(&self) -> [&str; 3] {
         [self.namespace(), self.group(), self.data_id()]
+    }
+
+    fn subject(&self) -> Subject<'_> {
+        self.into()
     }
 
     fn action(connection: ConnectionId, request_id: u64, message: Box<FuzzyMessage<Self>>) -> Action {

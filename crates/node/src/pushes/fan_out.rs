@@ -13,6 +13,8 @@ use crate::turn::Turn;
 
 /// Largest number of pushes in one tick, so that a service with thousands of subscribers does not block the node.
 const PUSHES_AT_A_TIME: usize = 512;
+/// Time after which the node checks again whether a subscriber without the right has got it back.
+pub(super) const RIGHT_AGAIN: Millis = Millis(1_000);
 /// Approximate size of one instance in a list, in bytes.
 const BYTES_PER_HOST: u64 = 350;
 
@@ -109,6 +111,14 @@ impl Pushes {
                 continue;
             }
             let (connection, clusters) = (subscriber.connection, &subscriber.clusters);
+            if !self
+                .connections
+                .scope(connection, &self.base.rights, turn.now)
+                .shows(list.service)
+            {
+                round.retry(now + RIGHT_AGAIN);
+                continue;
+            }
             let awaited = Awaited::Push(list.service.clone(), clusters.clone());
             let Some(request_id) = self.connections.expect(connection, awaited) else {
                 continue;

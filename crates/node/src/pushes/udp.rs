@@ -10,7 +10,7 @@ use rollcall_core::{Limit, Millis, Now, ServiceKey};
 use smol_str::SmolStr;
 
 use crate::action::{Action, UdpPush};
-use crate::pushes::fan_out::{CurrentList, Round};
+use crate::pushes::fan_out::{CurrentList, RIGHT_AGAIN, Round};
 use crate::pushes::latencies::PushWay;
 use crate::pushes::merging::{Cut, Topic, TopicGuard};
 use crate::pushes::subscribe::FIRST_PUSH_AFTER;
@@ -48,10 +48,14 @@ impl Pushes {
             return;
         }
         let Poll {
-            service, clusters, ..
+            service,
+            clusters,
+            identity,
+            ..
         } = poll;
         let mut topic = self.topics.get_or_new(service);
         if let Some(subscriber) = topic.udp.get_mut(target) {
+            subscriber.identity = identity;
             if subscriber.clusters != clusters {
                 subscriber.clusters = clusters;
                 if let Some(unacked) = subscriber.unacked.take() {
@@ -62,6 +66,7 @@ impl Pushes {
         }
         let subscriber = UdpSubscriber {
             clusters,
+            identity,
             progress: Progress::new(true),
             unacked: None,
         };
@@ -96,6 +101,15 @@ impl Pushes {
             if round.room == 0 {
                 cut.udp_at = Some(target.clone());
                 return false;
+            }
+            if !self
+                .base
+                .rights
+                .scope(&subscriber.identity, turn.now)
+                .shows(list.service)
+            {
+                round.retry(now + RIGHT_AGAIN);
+                continue;
             }
             if !self.may_send(target, now) {
                 round.retry(Rates::next(now));

@@ -12,6 +12,7 @@ use crate::action::UdpPush;
 use crate::config::NodeConfig;
 use crate::pushes::subscriber_progress::Progress;
 use crate::request::UdpTarget;
+use crate::rights::Identity;
 
 /// Shortest time between the last poll of a service and the end of its subscription. Nacos takes 30 to 35 s.
 pub(super) const LIFE: Millis = Millis(30_000);
@@ -24,6 +25,7 @@ const LOOK_EVERY: Millis = Millis(1_000);
 #[derive(Debug)]
 pub(super) struct UdpSubscriber {
     pub(super) clusters: ClusterFilter,
+    pub(super) identity: Identity,
     pub(super) progress: Progress,
     pub(super) unacked: Option<Unacked>,
 }
@@ -47,6 +49,8 @@ pub struct Poll<'a> {
     pub clusters: ClusterFilter,
     /// Name and version of the client.
     pub agent: SmolStr,
+    /// Who polls.
+    pub identity: Identity,
 }
 
 /// Counters of pushes over UDP.

@@ -704,4 +704,5 @@ fn target(at: usize) -> RowTarget {
 pub(super) fn can_read(node: &Node, now: Now) -> Result<(), NodeError> {
     node.door
         .admit(&Call::without_subject(Who::Connection, Verb::Read), now)
+        .map(drop)
 }

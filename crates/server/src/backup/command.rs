@@ -30,9 +30,17 @@ const OUTPUT: &str = "-";
 ///
 /// # Errors
 /// The reason why there is no backup. An existing file is then as it was.
-pub async fn save(config: &Config, file: &str) -> Result<String, String> {
+pub async fn save(config: &Config, file: &str, with_hashes: bool) -> Result<String, String> {
     let client = OperatorClient::new(config)?;
-    let ask = async || client.send(client.request(Method::GET, PATH)).await;
+    let ask = async || {
+        client
+            .send(
+                client
+                    .request(Method::GET, PATH)
+                    .query(&[("withHashes", with_hashes)]),
+            )
+            .await
+    };
     if file == OUTPUT {
         let answer = patiently(ask).await?;
         return copy(answer, &mut std::io::stdout(), "standard output")
@@ -100,9 +108,14 @@ fn check(file: &mut File) -> std::io::Result<Result<u64, String>> {
     }
 }
 
-/// Refuses a cluster that has persistent data or operator data.
+/// Refuses a cluster that has persistent data or operator data. Users do not count: a new cluster has its administrator.
 async fn refuse_data(client: &OperatorClient) -> Result<(), String> {
-    let mut answer = patiently(async || client.send(client.request(Method::GET, PATH)).await).await?;
+    let mut answer = patiently(async || {
+        client
+            .send(client.request(Method::GET, PATH).query(&[("withUsers", false)]))
+            .await
+    })
+    .await?;
     let mut begin = Vec::new();
     while begin.iter().filter(|byte| **byte == b'\n').count() < 2 {
         match answer.chunk().await {

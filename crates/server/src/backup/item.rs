@@ -11,6 +11,7 @@ use smol_str::SmolStr;
 
 use crate::backup::configuration_item::ConfigurationItem;
 use crate::configurations::draft::Draft;
+use crate::users::item::UserItem;
 
 /// What a line says: an object with one field, which is named like the variant.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
@@ -36,6 +37,8 @@ pub enum Item {
     ServiceGuard(ServiceGuardItem),
     /// A switch.
     Switch(SwitchItem),
+    /// A user, a permission or a machine token.
+    Access(UserItem),
 }
 
 /// An item in the form of the registry.
@@ -49,6 +52,8 @@ pub enum Known {
     Override(ServiceKey, RowKey, Override),
     /// Any other setting.
     Record(RecordKey, Record),
+    /// A user, a permission or a machine token.
+    Access(UserItem),
 }
 
 impl Item {
@@ -89,7 +94,8 @@ impl Item {
         }
     }
 
-    fn of_record(key: RecordKey, record: Record) -> Option<Item> {
+    /// A setting of operators.
+    pub fn of_record(key: RecordKey, record: Record) -> Option<Item> {
         Some(match (key, record) {
             (RecordKey::Namespace(id), Record::Namespace(settings)) => Item::Namespace(NamespaceItem {
                 id,
@@ -157,6 +163,7 @@ impl Item {
             Item::Instance(item) => return Ok(item.known()?),
             Item::Configuration(item) => return Ok(Known::Configuration(Box::new((*item).into()))),
             Item::Override(item) => return Ok(item.known()?),
+            Item::Access(item) => return Ok(Known::Access(item)),
             Item::Namespace(item) => item.record()?,
             Item::Service(item) => item.record(limits)?,
             Item::Cluster(item) => item.record(limits)?,

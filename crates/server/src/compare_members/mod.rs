@@ -116,6 +116,19 @@ pub async fn compare(
 }
 
 impl Comparison {
+    /// The result for a node that can have no other members. Such a node needs no request, and so no credentials.
+    pub fn of_single_node(address: String, ready: bool) -> Self {
+        Comparison::of(Round {
+            nodes: vec![NodeAnswer {
+                address,
+                ready,
+                error: None,
+            }],
+            found: Found::new(),
+            is_unclear: false,
+        })
+    }
+
     fn of(round: Round) -> Self {
         let nodes = round.nodes;
         let differences: Vec<_> = round.found.into_values().take(MAX_LISTED).collect();

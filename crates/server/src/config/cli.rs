@@ -6,10 +6,12 @@ use clap::error::ErrorKind;
 use clap::{Arg, ArgAction, ArgMatches, Command};
 
 use super::address::node_address;
+use super::cluster_conf;
 use super::keys::{KEYS, Setting};
 use super::tls::{File, Files};
 use crate::configurations::command::{self as configurations, arguments};
 use crate::tls::trust::CommandTls;
+use crate::users::command as users;
 
 /// The settings on the command line.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -44,6 +46,8 @@ pub enum Job {
     Backup {
         /// Path of the file; `-` for standard output.
         file: String,
+        /// True to save the hashes of passwords and machine tokens too.
+        with_hashes: bool,
         /// The settings of the node that is asked.
         flags: Flags,
     },
@@ -63,6 +67,13 @@ pub enum Job {
         /// The settings of the node that is asked.
         flags: Flags,
     },
+    /// Read or change users and their rights, or read the audit log.
+    Users {
+        /// What to do.
+        command: Box<users::Command>,
+        /// The settings of the node that is asked.
+        flags: Flags,
+    },
     /// Compare the nodes at these addresses.
     Verify {
         /// Addresses of their main ports, `host:port`.
@@ -71,6 +82,8 @@ pub enum Job {
         patience: u64,
         /// TLS for addresses with `https://`.
         tls: CommandTls,
+        /// A token that all these nodes accept.
+        token: Option<String>,
     },
 }
 
@@ -95,6 +108,7 @@ pub fn command() -> Command {
         .subcommand(restore())
         .subcommand(verify())
         .subcommand(arguments::describe(with_settings))
+        .subcommands(users::describe(with_settings))
 }
 
 fn backup() -> Command {
@@ -102,7 +116,13 @@ fn backup() -> Command {
         "Saves persistent data and all settings of operators in a file, while the cluster runs. Asks the node on this \
          machine with these settings. Exit code: 0 for a whole backup, 1 for none, 64 for wrong settings",
     );
-    with_settings(backup).arg(file("the backup, - for standard output"))
+    let hashes = Arg::new("with_hashes")
+        .long("with-hashes")
+        .help("also save hashes of passwords and machine tokens. Else restored users need new passwords")
+        .action(ArgAction::SetTrue);
+    with_settings(backup)
+        .arg(hashes)
+        .arg(file("the backup, - for standard output"))
 }
 
 fn restore() -> Command {
@@ -186,6 +206,11 @@ fn verify() -> Command {
         .help("how long a difference must last before it counts")
         .value_parser(clap::value_parser!(u64).range(0..=3600))
         .default_value("10");
+    let token = path_flag(
+        "operator_token_file",
+        "file with a token that may read everything, for nodes that ask for a login",
+    )
+    .value_parser(|path: &str| cluster_conf::read(path).map(|text| text.trim().to_owned()));
     Command::new("verify")
         .about(
             "Compares the data of nodes. Exit code: 0 for equal, 1 for different, 2 when a node did not answer, \
@@ -193,12 +218,13 @@ fn verify() -> Command {
         )
         .arg(nodes)
         .arg(patience)
-        .arg(pem("tls_authority", "authorities of the nodes, beside those of this machine"))
-        .arg(pem("tls_certificate", "certificate for nodes that ask for one").requires("tls_key"))
-        .arg(pem("tls_key", "private key of that certificate").requires("tls_certificate"))
+        .arg(token)
+        .arg(path_flag("tls_authority", "authorities of the nodes, beside those of this machine"))
+        .arg(path_flag("tls_certificate", "certificate for nodes that ask for one").requires("tls_key"))
+        .arg(path_flag("tls_key", "private key of that certificate").requires("tls_certificate"))
 }
 
-fn pem(key: &'static str, help: &'static str) -> Arg {
+fn path_flag(key: &'static str, help: &'static str) -> Arg {
     Arg::new(key)
         .long(key.replace('_', "-"))
         .value_name("path")
@@ -239,12 +265,19 @@ pub fn parse(arguments: impl IntoIterator<Item = std::ffi::OsString>) -> Result<
             nodes,
             patience: matches.get_one("patience").copied().unwrap_or_default(),
             tls: command_tls(matches),
+            token: matches.get_one("operator_token_file").cloned(),
         });
     }
     if let Some(("config", matches)) = matches.subcommand()
         && let Some((command, matches)) = arguments::read(matches)
     {
         return Ok(Job::Configurations {
+            command: Box::new(command),
+            flags: flags(matches),
+        });
+    }
+    if let Some((command, matches)) = users::read(&matches) {
+        return Ok(Job::Users {
             command: Box::new(command),
             flags: flags(matches),
         });
@@ -261,6 +294,7 @@ pub fn parse(arguments: impl IntoIterator<Item = std::ffi::OsString>) -> Result<
     let file = |matches: &ArgMatches| matches.get_one::<String>("file").cloned().unwrap_or_default();
     Ok(match matches.subcommand() {
         Some(("backup", matches)) => Job::Backup {
+            with_hashes: matches.get_flag("with_hashes"),
             file: file(matches),
             flags: flags(matches),
         },
@@ -328,6 +362,7 @@ mod tests {
             nodes: nodes.iter().map(|&node| node.to_owned()).collect(),
             patience,
             tls: CommandTls::default(),
+            token: None,
         };
         let read = |arguments: &[&str]| read(arguments).ok();
         assert_eq!(
@@ -368,7 +403,7 @@ mod tests {
     #[test]
     fn a_backup_names_its_file_and_the_settings_of_the_node() {
         assert!(
-            matches!(read(&["backup", "-", "--port", "1"]), Ok(Job::Backup { file, flags }) if file == "-" && flags.settings.len() == 1)
+            matches!(read(&["backup", "-", "--port", "1"]), Ok(Job::Backup { file, flags, .. }) if file == "-" && flags.settings.len() == 1)
         );
         for (arguments, expected) in [
             (&["restore", "f"][..], false),

@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 
-use super::keys::Draft;
+use super::draft::Draft;
 use super::{ConfigError, cluster_conf, tls};
 
 /// Least number of characters.

@@ -13,11 +13,11 @@ use smol_str::SmolStr;
 use super::address::{address, join};
 use super::cluster_conf::{self, Entry};
 use super::cluster_secret;
-use super::keys::Draft;
+use super::draft::Draft;
 use super::member_rules::MemberRules;
 use super::tls::TlsSettings;
 use super::values::duration;
-use super::{Config, ConfigError, Console, LogFormat, MemberSource, TokenPlace, nacos};
+use super::{Config, ConfigError, Console, LogFormat, MemberSource, auth, nacos};
 use crate::configurations::Rules;
 use crate::memory_use::MemoryLimit;
 
@@ -29,8 +29,6 @@ const PEER_OFFSET: u16 = 1001;
 const MESSAGE_LIMIT: usize = 10 << 20;
 /// Default for the shortest time between two copies of ephemeral instances.
 const COPY_PERIOD: Millis = Millis::secs(1);
-/// Name of the file in `data_dir` with the token of operators.
-const TOKEN_FILE: &str = "operator.token";
 /// Main port that SDKs and tools try first.
 pub(super) const DEFAULT_PORT: u16 = 8848;
 
@@ -68,6 +66,7 @@ pub fn config(draft: Draft) -> Result<Config, ConfigError> {
     let node = node(&draft, &rules.advertise, &members)?;
     let known = (source == MemberSource::Fixed).then_some(members.as_slice());
     let peer_addresses = peer_addresses(&draft, known)?;
+    let (bound, dir) = (SocketAddr::new(bind, port), data_dir.as_deref());
     Ok(Config {
         bind,
         port,
@@ -85,12 +84,10 @@ pub fn config(draft: Draft) -> Result<Config, ConfigError> {
         trusted_proxies: draft.trusted_proxies.clone().unwrap_or_default(),
         health_check_networks: draft.health_check_networks.clone(),
         allowed_origins: draft.allowed_origins.clone().unwrap_or_default(),
-        operator_token: match (&draft.operator_token_file, &data_dir) {
-            (Some(file), _) => TokenPlace::File(file.into()),
-            (None, _) if bind.is_loopback() => TokenPlace::NotNeeded,
-            (None, Some(dir)) => TokenPlace::File(dir.join(TOKEN_FILE)),
-            (None, None) => TokenPlace::Nowhere,
-        },
+        names_token_file: draft.operator_token_file.is_some(),
+        operator_token: auth::operator_token(&draft, bound, dir),
+        users: auth::users(&draft, bound, dir)?,
+        audit: auth::audit(&draft, bound, dir),
         context_path: draft.context_path.clone().unwrap_or_else(|| "/nacos".into()),
         data_dir,
         log_level: draft.log_level.clone().unwrap_or_else(|| "info".into()),
@@ -175,6 +172,7 @@ fn node(draft: &Draft, advertise: &str, members: &[SmolStr]) -> Result<NodeConfi
         (Limit::Metadata, node.metadata_limit),
         (Limit::Message, draft.message_limit.unwrap_or(MESSAGE_LIMIT)),
     ]);
+    node.login = draft.auth.unwrap_or_default();
     node.push_delay = draft.push_delay;
     node.busy_after = draft.busy_after.unwrap_or(Millis(200));
     let has_disk = draft.data_dir.as_deref() != Some("none");

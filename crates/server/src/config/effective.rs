@@ -4,6 +4,7 @@ use std::fmt::Write;
 
 use super::cli::Flags;
 use super::keys::KEYS;
+use super::keys::is_secret;
 use super::{Config, ConfigError, defaults_and_checks};
 
 /// Lists all settings in the form of a settings file. Comments name the sources. Defaults that are no value, such as
@@ -25,7 +26,7 @@ pub fn list(
         let source = draft.source(key.name);
         let given = draft.given(key.name).map(|given| given.text.trim().to_owned());
         let _ = match given.or_else(|| derived(key.name, &config)) {
-            Some(_) if key.name.ends_with("cluster_secret") => {
+            Some(_) if is_secret(key.name) => {
                 writeln!(list, "# {} is set  # {source}", key.name)
             }
             Some(text) => writeln!(list, "{} = {}  # {source}", key.name, toml::Value::String(text)),

@@ -4,6 +4,7 @@ use toml::{Table, Value};
 
 use super::ConfigError;
 use super::keys::Setting;
+use super::keys::is_secret;
 
 /// Reads the file at `path`.
 ///
@@ -27,7 +28,7 @@ fn parse(text: &str, path: &str) -> Result<Vec<Setting>, ConfigError> {
             text,
             source_name: source_name.clone(),
         }),
-        Err(_) if key.ends_with("cluster_secret") => Err(ConfigError::new(key, &source_name, "want a text")),
+        Err(_) if is_secret(&key) => Err(ConfigError::new(key, &source_name, "want a text")),
         Err(rule) => Err(ConfigError::new(key, &source_name, rule)),
     };
     table.into_iter().map(setting).collect()
@@ -63,7 +64,7 @@ fn text_in_list(value: &Value) -> Result<&str, String> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::keys::Draft;
+    use super::super::draft::Draft;
     use super::*;
 
     #[test]

@@ -1,19 +1,16 @@
 //! All keys of the settings: name, unit, default, description, and the function that reads the text.
 
 use std::net::IpAddr;
-use std::sync::Arc;
 
-use jiff::tz::TimeZone;
-use rollcall_core::member_ranking::Mapper;
 use rollcall_core::{Limit, Millis};
 use rollcall_distro::COPY_LIFE;
 
+use super::draft::Draft;
 use super::network::Network;
 use super::values::{duration, is_one_machine, list, log_filter, memory, number, positive_time, size, time};
-use super::{ConfigError, LogFormat, tls};
+use super::{LogFormat, auth, tls};
 use crate::configurations::syntax::Modes;
 use crate::log_times::time_zone;
-use crate::memory_use::MemoryLimit;
 use crate::peer::FORWARD_TIMEOUT;
 
 /// Start of the names of all environment variables.
@@ -44,7 +41,7 @@ pub struct Key {
     pub default: &'static str,
     /// Description.
     pub help: &'static str,
-    set: fn(&mut Draft, &str) -> Result<(), String>,
+    pub(super) set: fn(&mut Draft, &str) -> Result<(), String>,
 }
 
 impl Key {
@@ -64,140 +61,15 @@ impl Key {
     }
 }
 
-macro_rules! draft {
-    ($($field:ident: $kind:ty,)*) => {
-        /// The given values, before they are checked against each other. `None` for a key that was not given.
-        #[derive(Clone, Debug, Default)]
-        #[allow(missing_docs)] // Each is described by its key.
-        pub struct Draft {
-            $(pub $field: Option<$kind>,)*
-            /// `cluster_secret` comes from the settings of a Nacos server.
-            pub has_nacos_secret: bool,
-            /// Values of the table of limits.
-            pub limits: Vec<(Limit, usize)>,
-            /// The text and the source of each given key.
-            pub given: Vec<Setting>,
-        }
-    };
-}
-
-draft! {
-    bind: IpAddr,
-    port: u16,
-    grpc_port: u16,
-    peer_port: u16,
-    udp_port: u16,
-    console_port: u16,
-    console_context_path: String,
-    advertise: String,
-    members: Vec<String>,
-    member_file: String,
-    address_server: String,
-    address_server_interval: Millis,
-    member_dns: String,
-    peer_addresses: Vec<String>,
-    cluster_name: String,
-    mapper: Arc<dyn Mapper>,
-    cluster_secret: String,
-    second_cluster_secret: String,
-    second_cluster_secret_file: String,
-    tls: tls::Mode,
-    grpc_tls: tls::Mode,
-    tls_certificate: String,
-    tls_key: String,
-    tls_min_version: bool,
-    tls_client_authority: String,
-    tls_client_certificates: bool,
-    tls_authority: String,
-    peer_tls: tls::PeerMode,
-    peer_certificate: String,
-    peer_key: String,
-    peer_authority: String,
-    trust_listed_members: bool,
-    cluster_secret_file: String,
-    operator_token_file: String,
-    trusted_proxies: Vec<Network>,
-    health_check_networks: Vec<Network>,
-    allowed_origins: Vec<String>,
-    context_path: String,
-    data_dir: String,
-    ephemeral_copy: Millis,
-    history_life: Millis,
-    history_size: usize,
-    configuration_cache: usize,
-    awaits_import: bool,
-    configuration_syntax: Modes,
-    log_level: String,
-    log_format: LogFormat,
-    time_zone: TimeZone,
-    message_limit: usize,
-    queue_length: usize,
-    drain_time: Millis,
-    worker_threads: usize,
-    detect_after: Millis,
-    drop_after: Millis,
-    expiry_brake: usize,
-    push_timeout: Millis,
-    push_window_max: Millis,
-    push_delay: Millis,
-    udp_subscriptions: usize,
-    newcomer_limit: usize,
-    busy_after: Millis,
-    connection_limit: usize,
-    connection_limit_per_ip: usize,
-    balance_per_minute: u32,
-    balance_after: Millis,
-    balance_calm: Millis,
-    balance_rest: Millis,
-    gate_limit: Millis,
-    orphan_gone: Millis,
-    orphan_unreachable: Millis,
-    orphan_slow_extra: Millis,
-    probe_interval: Millis,
-    probe_timeout: Millis,
-    probe_misses: u32,
-    verify_interval: Millis,
-    log_capacity: usize,
-    tombstone_life: Millis,
-    replicate_wait: Millis,
-    empty_service_life: Millis,
-    override_life: Millis,
-    metadata_limit: usize,
-    beat_interval: Millis,
-    answer_budget: usize,
-    memory_limit: MemoryLimit,
-}
-
-impl Draft {
-    /// Takes over one setting.
-    ///
-    /// # Errors
-    /// The key is unknown, or its text breaks its rule.
-    pub fn set(&mut self, setting: &Setting) -> Result<(), ConfigError> {
-        let error = |rule: String| ConfigError::new(&setting.key, &setting.source_name, rule);
-        let key = Key::named(&setting.key).ok_or_else(|| error("there is no such key".into()))?;
-        (key.set)(self, setting.text.trim()).map_err(error)?;
-        self.given.retain(|given| given.key != key.name);
-        self.given.push(setting.clone());
-        Ok(())
-    }
-
-    /// True when a setting names the members, or a place with their list.
-    pub fn has_members(&self) -> bool {
-        let sources = ["members", "member_file", "address_server", "member_dns"];
-        sources.iter().any(|key| self.given(key).is_some())
-    }
-
-    /// The setting of `key`, if the key was given.
-    pub fn given(&self, key: &str) -> Option<&Setting> {
-        self.given.iter().find(|given| given.key == key)
-    }
-
-    /// The source of `key`, for messages.
-    pub fn source(&self, key: &str) -> String {
-        self.given(key)
-            .map_or_else(|| "default".to_owned(), |given| given.source_name.clone())
-    }
+/// True when the value of this key must never be shown.
+pub fn is_secret(key: &str) -> bool {
+    [
+        "cluster_secret",
+        "second_cluster_secret",
+        "admin_password",
+        "token_keys",
+    ]
+    .contains(&key)
 }
 
 fn truth(text: &str) -> Result<bool, String> {
@@ -205,6 +77,13 @@ fn truth(text: &str) -> Result<bool, String> {
         "true" => Ok(true),
         "false" => Ok(false),
         _ => Err(format!("{text:?} is neither true nor false")),
+    }
+}
+
+fn filled(text: &str) -> Result<String, String> {
+    match text {
+        "" => Err("must not be empty".to_owned()),
+        _ => Ok(text.to_owned()),
     }
 }
 
@@ -325,7 +204,37 @@ keys! {
         "file with the token of operators, who may change switches, log levels, connections, quarantines and members. \
          The node creates the file with a random token. Unless this key is given, no token is needed when `bind` is a \
          loopback address",
-        |text: &str| if text.is_empty() { Err("must not be empty".to_owned()) } else { Ok(text.to_owned()) };
+        filled;
+    auth, "off, warn or on", "off",
+        "whether clients must log in. `warn` serves everybody, and counts and logs the calls that `on` would refuse",
+        auth::login;
+    auth_admin_api, "true or false", "false",
+        "ask for a login on the paths `/v3/admin`, also while `auth` is not `on`",
+        truth;
+    auth_console_api, "true or false", "false",
+        "ask for a login on the paths `/v3/console`, also while `auth` is not `on`",
+        truth;
+    admin_password, "text", "none",
+        "password of the first administrator, `nacos`. Has no effect once the cluster has an administrator",
+        auth::password;
+    admin_password_file, "path", "none",
+        "file with `admin_password`",
+        filled;
+    token_keys, "list of keys", "made by the cluster",
+        "one or two keys for tokens of users, in Base64. The first one signs, and both are accepted",
+        auth::token_keys;
+    token_keys_file, "path", "none",
+        "file with `token_keys`, one in each line",
+        filled;
+    token_life, "time", "5h",
+        "time for which the token of a login is valid",
+        auth::token_life;
+    audit_log, "path", "data_dir",
+        "directory in which the node makes its folder for the audit log, or `stdout`, or `none`",
+        filled;
+    audit_size, "size", "256MiB",
+        "largest size of all files of the audit log together. The oldest file is removed first",
+        auth::audit_size;
     trusted_proxies, "list of networks", "none",
         "proxies whose header `X-Forwarded-For` or `X-Real-IP` names the address of a client, for UDP pushes and configurations",
         |text: &str| list(text).iter().map(|network| Network::read(network)).collect::<Result<Vec<_>, _>>();
@@ -513,6 +422,7 @@ mod tests {
     use rollcall_core::limit_table::LIMITS;
 
     use super::*;
+    use crate::config::ConfigError;
 
     fn set(key: &str, text: &str) -> Result<Draft, ConfigError> {
         let mut draft = Draft::default();
@@ -591,7 +501,13 @@ mod tests {
 
     #[test]
     fn defaults_that_are_values_pass_their_own_rule() {
-        let words = ["none", "adaptive", "bind:port", "number of cores"];
+        let words = [
+            "none",
+            "adaptive",
+            "bind:port",
+            "number of cores",
+            "made by the cluster",
+        ];
         for key in KEYS
             .iter()
             .filter(|key| !words.contains(&key.default) && !key.default.contains(['+', ';']))

@@ -5,10 +5,12 @@
 //! and makes a [`Config`].
 
 pub mod address;
+mod auth;
 pub mod cli;
 pub mod cluster_conf;
 pub mod cluster_secret;
 pub mod defaults_and_checks;
+pub mod draft;
 pub mod effective;
 pub mod environment;
 pub mod file;
@@ -19,6 +21,8 @@ pub mod network;
 pub mod tls;
 pub mod values;
 
+pub use self::auth::TOKEN_FILE;
+
 use std::collections::{BTreeMap, HashMap};
 use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
@@ -28,12 +32,14 @@ use jiff::tz::TimeZone;
 use rollcall_node::config::NodeConfig;
 use smol_str::SmolStr;
 
-use self::keys::Draft;
+use self::draft::Draft;
 use self::member_rules::MemberRules;
 use self::nacos::own_address::{self, Machine};
 use self::network::Network;
+use crate::audit::AuditPlace;
 use crate::configurations::Rules;
 use crate::memory_use::MemoryLimit;
+use crate::users::UserSettings;
 
 /// The checked settings of a process.
 #[derive(Clone, Debug)]
@@ -66,6 +72,12 @@ pub struct Config {
     pub only_listed_members: bool,
     /// Where the token of operators is.
     pub operator_token: TokenPlace,
+    /// True when a setting names the file with that token.
+    pub names_token_file: bool,
+    /// Settings about users and tokens.
+    pub users: UserSettings,
+    /// Where the audit log goes.
+    pub audit: AuditPlace,
     /// Proxies that may name the address of a client.
     pub trusted_proxies: Vec<Network>,
     /// Networks in which nodes check the health of persistent instances; `None` for all.

@@ -1,7 +1,7 @@
 //! The settings of TLS, checked against each other. Reads no file: `crate::tls` does that.
 
 use super::ConfigError;
-use super::keys::Draft;
+use super::draft::Draft;
 use crate::tls::trust::CommandTls;
 
 /// Whether a port for clients has TLS.

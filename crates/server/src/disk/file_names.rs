@@ -53,6 +53,11 @@ impl<'a> FileNames<'a> {
         self.path(REPLICATED_STORE)
     }
 
+    /// The folder of the audit log.
+    pub fn audit_log(&self) -> PathBuf {
+        self.path(("audit-", ""))
+    }
+
     fn path(&self, (start, end): (&str, &str)) -> PathBuf {
         let name = part_of_name(self.bound.ip(), self.bound.port());
         let path = self.dir.join(format!("{start}{name}{end}"));

@@ -6,6 +6,7 @@
 //! | `ephemeral-<port>.copy` | a copy of all ephemeral instances, see [`ephemeral_copy`] |
 //! | `ephemeral-<port>.changes` | what has changed since that copy, see `copy_files` |
 //! | `store-<port>/` | the replicated store |
+//! | `audit-<port>/` | the [audit log](crate::audit) |
 //! | `operator.token` | the token of operators, see [`operator_token`] |
 //!
 //! [`file_names`] says more about the names.
@@ -18,7 +19,7 @@ pub mod ephemeral_copy;
 pub mod file_names;
 pub mod operator_data;
 pub mod operator_token;
-mod private_files;
+pub(crate) mod private_files;
 
 #[cfg(test)]
 mod tests;

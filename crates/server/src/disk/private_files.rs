@@ -9,7 +9,7 @@ use tracing::warn;
 
 /// Creates a directory for this user alone, with all above it. Leaves an existing directory as it is, because it may
 /// have other files as well.
-pub(super) fn make_directory(path: &Path) -> io::Result<()> {
+pub(crate) fn make_directory(path: &Path) -> io::Result<()> {
     DirBuilder::new().recursive(true).mode(0o700).create(path)
 }
 

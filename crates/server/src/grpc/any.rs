@@ -3,7 +3,10 @@
 
 use bytes::{Buf, BufMut, Bytes};
 use prost::DecodeError;
+use prost::encoding::bytes::merge;
 use prost::encoding::{DecodeContext, WireType, skip_field};
+
+use crate::users::credentials::{Credentials, NAMES};
 
 /// Type of the body, and the sender.
 #[derive(Clone, PartialEq, Eq, Hash, prost::Message)]
@@ -11,7 +14,7 @@ pub struct Metadata {
     /// Short name of the type of the body.
     #[prost(string, tag = "3")]
     pub r#type: String,
-    /// Headers of the sender. This server does not use them.
+    /// Headers of the sender.
     #[prost(message, optional, tag = "7")]
     pub headers: Option<Headers>,
     /// Address of the sender, as the sender sees it.
@@ -19,11 +22,33 @@ pub struct Metadata {
     pub client_ip: String,
 }
 
-/// Headers of an envelope. Only their number is kept, because a message may have a million.
-#[derive(Clone, Copy, Default, PartialEq, Eq, Hash, Debug)]
+/// Headers of an envelope. Only their number and the credentials are kept, because a message may have a million.
+#[derive(Clone, Default, PartialEq, Eq, Hash)]
 pub struct Headers {
     /// Number of received headers.
     pub n: usize,
+    /// The values of the headers [`NAMES`].
+    credentials: Option<Box<[Option<Bytes>; 4]>>,
+    /// Position in [`NAMES`] of the header whose value comes next.
+    next: Option<usize>,
+}
+
+impl Headers {
+    /// The credentials in the headers.
+    pub fn credentials(&self) -> Option<Credentials<'_>> {
+        Credentials::read(
+            self.credentials
+                .as_ref()?
+                .each_ref()
+                .map(|value| str::from_utf8(value.as_ref()?).ok()),
+        )
+    }
+}
+
+impl std::fmt::Debug for Headers {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{} headers", self.n)
+    }
 }
 
 impl prost::Message for Headers {
@@ -37,8 +62,20 @@ impl prost::Message for Headers {
         buf: &mut impl Buf,
         ctx: DecodeContext,
     ) -> Result<(), DecodeError> {
-        self.n += usize::from(tag == 1);
-        skip_field(wire_type, tag, buf, ctx)
+        let mut text = Bytes::new();
+        match (tag, self.next.take()) {
+            (1, _) => {
+                merge(wire_type, &mut text, buf, ctx)?;
+                self.n += 1;
+                self.next = NAMES.iter().position(|name| text == name.as_bytes());
+            }
+            (2, Some(at)) => {
+                merge(wire_type, &mut text, buf, ctx)?;
+                self.credentials.get_or_insert_default()[at] = Some(text);
+            }
+            _ => skip_field(wire_type, tag, buf, ctx)?,
+        }
+        Ok(())
     }
 
     fn encoded_len(&self) -> usize {
@@ -46,7 +83,7 @@ impl prost::Message for Headers {
     }
 
     fn clear(&mut self) {
-        self.n = 0;
+        *self = Headers::default();
     }
 }
 

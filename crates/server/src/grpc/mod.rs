@@ -12,6 +12,7 @@
 
 pub mod any;
 pub mod bi_stream;
+pub mod credentials;
 pub mod down_stream;
 pub mod handler;
 pub mod lenient_json;

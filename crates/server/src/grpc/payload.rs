@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 
-use crate::grpc::any::{Any, Metadata};
+use crate::grpc::any::{Any, Headers, Metadata};
 use crate::pb::Payload;
 
 /// The type of a unary request.
@@ -43,29 +43,36 @@ pub enum RequestType {
 }
 
 impl RequestType {
+    /// All types that clients may send, the most frequent first.
+    pub const SERVED: [RequestType; 14] = [
+        RequestType::Instance,
+        RequestType::ServiceQuery,
+        RequestType::Subscribe,
+        RequestType::HealthCheck,
+        RequestType::ConfigurationQuery,
+        RequestType::ConfigurationListen,
+        RequestType::BatchInstance,
+        RequestType::ServiceList,
+        RequestType::ServerCheck,
+        RequestType::FuzzyWatch,
+        RequestType::PersistentInstance,
+        RequestType::ConfigurationPublish,
+        RequestType::ConfigurationRemove,
+        RequestType::ConfigurationFuzzyWatch,
+    ];
+
     /// The type with this name.
     pub fn of(type_name: &str) -> Self {
         match type_name {
-            "InstanceRequest" => RequestType::Instance,
-            "ServiceQueryRequest" => RequestType::ServiceQuery,
-            "SubscribeServiceRequest" => RequestType::Subscribe,
-            "HealthCheckRequest" => RequestType::HealthCheck,
-            "BatchInstanceRequest" => RequestType::BatchInstance,
-            "ServiceListRequest" => RequestType::ServiceList,
-            "ServerCheckRequest" => RequestType::ServerCheck,
-            "NamingFuzzyWatchRequest" => RequestType::FuzzyWatch,
-            "PersistentInstanceRequest" => RequestType::PersistentInstance,
             "ServerLoaderInfoRequest"
             | "ServerReloadRequest"
             | "DistroDataRequest"
             | "MemberReportRequest"
             | "ConfigChangeClusterSyncRequest" => RequestType::Cluster,
-            "ConfigQueryRequest" => RequestType::ConfigurationQuery,
-            "ConfigPublishRequest" => RequestType::ConfigurationPublish,
-            "ConfigRemoveRequest" => RequestType::ConfigurationRemove,
-            "ConfigBatchListenRequest" => RequestType::ConfigurationListen,
-            "ConfigFuzzyWatchRequest" => RequestType::ConfigurationFuzzyWatch,
-            _ => RequestType::Unknown,
+            _ => Self::SERVED
+                .into_iter()
+                .find(|served| served.name() == type_name)
+                .unwrap_or(RequestType::Unknown),
         }
     }
 
@@ -129,6 +136,7 @@ impl RequestType {
         match self {
             RequestType::ConfigurationQuery => b",\"lastModified\":0,\"beta\":false",
             RequestType::ConfigurationListen => b",\"changedConfigs\":[]",
+            RequestType::ServiceList => b",\"count\":0",
             _ => b"",
         }
     }
@@ -166,12 +174,9 @@ pub fn type_name(payload: &Payload) -> &str {
         .unwrap_or_default()
 }
 
-/// Number of headers in an envelope.
-pub fn n_headers(payload: &Payload) -> usize {
-    let metadata = payload.metadata.as_ref();
-    metadata
-        .and_then(|metadata| metadata.headers)
-        .map_or(0, |headers| headers.n)
+/// The headers in an envelope.
+pub fn headers(payload: &Payload) -> Option<&Headers> {
+    payload.metadata.as_ref()?.headers.as_ref()
 }
 
 /// The body in an envelope; empty when there is none.
@@ -206,6 +211,6 @@ mod tests {
         let mut envelope = vec![0x12, metadata.len() as u8];
         envelope.extend_from_slice(&metadata);
         let payload = <Payload as prost::Message>::decode(&*envelope).unwrap();
-        assert_eq!((type_name(&payload), n_headers(&payload)), ("T", 10));
+        assert_eq!((type_name(&payload), headers(&payload).unwrap().n), ("T", 10));
     }
 }

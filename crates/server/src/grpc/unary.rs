@@ -6,10 +6,12 @@
 use std::sync::Arc;
 
 use rollcall_core::Limit;
-use rollcall_node::{Call, NodeError, Proof, Subject, Surface, Verb, Who};
+use rollcall_node::rights::{ANONYMOUS, Identity};
+use rollcall_node::{Call, Login, NodeError, Subject, Surface, Verb, Who};
 use tonic::{Response, Status};
 
-use crate::client_connection::Transport;
+use crate::audit::{Entry, Target, Verdict};
+use crate::client_connection::{Generation, Transport};
 use crate::executor::Executor;
 use crate::grpc::handler::batch_instance::BatchInstanceRequest;
 use crate::grpc::handler::configuration::listen::ConfigBatchListenRequest;
@@ -24,12 +26,13 @@ use crate::grpc::handler::service_list::ServiceListRequest;
 use crate::grpc::handler::service_query::ServiceQueryRequest;
 use crate::grpc::handler::subscribe::SubscribeServiceRequest;
 use crate::grpc::handler::{Answer, Context, Reply, Request, server_check};
-use crate::grpc::lenient_json;
 use crate::grpc::message::{Instead, Message};
 use crate::grpc::payload::{self, RequestType};
 use crate::grpc::request_metrics::GrpcCalls;
+use crate::grpc::{credentials, lenient_json};
 use crate::pb::{Payload, request_server};
-use crate::status_codes::GrpcFailure;
+use crate::sender::Sender;
+use crate::status_codes::{GrpcFailure, text_in_v3};
 
 /// Serves unary requests.
 #[derive(Clone)]
@@ -59,7 +62,13 @@ impl Unary {
             .record(request_type, error_code, began, self.exec.now());
         match answer {
             Ok(body) => Message::answer(request_type.answer_type(), body),
-            Err(failure) => {
+            Err(mut failure) => {
+                let is_three = transport
+                    .established()
+                    .is_some_and(|connection| connection.generation == Generation::Three);
+                if let Some(denial) = failure.denial.filter(|_| is_three) {
+                    failure.message = text_in_v3(denial);
+                }
                 if let Some(limit) = failure.uncounted {
                     self.exec.node().limits().refuse(limit);
                 }
@@ -70,21 +79,30 @@ impl Unary {
 
     async fn answer(&self, transport: &Transport, request_type: RequestType, payload: &Payload) -> Answer {
         let limits = self.exec.node().limits();
-        limits.check(Limit::Headers, payload::n_headers(payload))?;
-        let body = payload::body(payload);
-        let reply = match request_type {
-            RequestType::Instance => self.serve::<InstanceRequest<'_>>(transport, body).await,
-            RequestType::ServiceQuery => self.serve::<ServiceQueryRequest<'_>>(transport, body).await,
-            RequestType::Subscribe => self.serve::<SubscribeServiceRequest<'_>>(transport, body).await,
-            RequestType::FuzzyWatch => self.serve::<NamingFuzzyWatchRequest<'_>>(transport, body).await,
+        limits.check(
+            Limit::Headers,
+            payload::headers(payload).map_or(0, |headers| headers.n),
+        )?;
+        match request_type {
+            RequestType::Instance => self.serve::<InstanceRequest<'_>>(transport, payload).await,
+            RequestType::ServiceQuery => self.serve::<ServiceQueryRequest<'_>>(transport, payload).await,
+            RequestType::Subscribe => {
+                self.serve::<SubscribeServiceRequest<'_>>(transport, payload)
+                    .await
+            }
+            RequestType::FuzzyWatch => {
+                self.serve::<NamingFuzzyWatchRequest<'_>>(transport, payload)
+                    .await
+            }
             RequestType::HealthCheck => {
-                let served = self.serve::<HealthCheckRequest<'_>>(transport, body).await;
+                let served = self.serve::<HealthCheckRequest<'_>>(transport, payload).await;
                 served.map_err(GrpcFailure::of_health_check)
             }
-            RequestType::BatchInstance => self.serve::<BatchInstanceRequest<'_>>(transport, body).await,
-            RequestType::ServiceList => self.serve::<ServiceListRequest<'_>>(transport, body).await,
+            RequestType::BatchInstance => self.serve::<BatchInstanceRequest<'_>>(transport, payload).await,
+            RequestType::ServiceList => self.serve::<ServiceListRequest<'_>>(transport, payload).await,
             RequestType::PersistentInstance => {
-                self.serve::<PersistentInstanceRequest<'_>>(transport, body).await
+                self.serve::<PersistentInstanceRequest<'_>>(transport, payload)
+                    .await
             }
             RequestType::ServerCheck => {
                 // This is the first request of a new client. From a connected client, it only shows that the client
@@ -93,70 +111,90 @@ impl Unary {
                     Some(_) => Verb::Renew,
                     None => Verb::Connect,
                 };
-                self.admit(transport, verb, Some(Subject::Cluster))?;
-                Ok(server_check::answer(transport).into())
+                self.admit(transport, &ANONYMOUS, verb, None, "")?;
+                Ok(server_check::answer(transport))
             }
             // Nothing is done for the other types, so the door only has to say whether the node serves. Like a removal,
             // such a request costs nothing.
             RequestType::Cluster => {
-                self.admit(transport, Verb::Remove, Some(Subject::Cluster))?;
+                self.admit(transport, &ANONYMOUS, Verb::Remove, None, "")?;
                 Err(GrpcFailure::forbidden(payload::type_name(payload)))
             }
-            RequestType::ConfigurationQuery => self.serve::<ConfigQueryRequest<'_>>(transport, body).await,
+            RequestType::ConfigurationQuery => self.serve::<ConfigQueryRequest<'_>>(transport, payload).await,
             RequestType::ConfigurationPublish => {
-                self.serve::<ConfigPublishRequest<'_>>(transport, body).await
+                self.serve::<ConfigPublishRequest<'_>>(transport, payload).await
             }
-            RequestType::ConfigurationRemove => self.serve::<ConfigRemoveRequest<'_>>(transport, body).await,
+            RequestType::ConfigurationRemove => {
+                self.serve::<ConfigRemoveRequest<'_>>(transport, payload).await
+            }
             RequestType::ConfigurationListen => {
-                self.serve::<ConfigBatchListenRequest<'_>>(transport, body).await
+                self.serve::<ConfigBatchListenRequest<'_>>(transport, payload)
+                    .await
             }
             RequestType::ConfigurationFuzzyWatch => {
-                self.serve::<ConfigFuzzyWatchRequest<'_>>(transport, body).await
+                self.serve::<ConfigFuzzyWatchRequest<'_>>(transport, payload)
+                    .await
             }
             RequestType::Unknown => {
-                self.admit(transport, Verb::Remove, None)?;
+                self.admit(transport, &ANONYMOUS, Verb::Remove, None, "")?;
                 Err(GrpcFailure::no_handler())
             }
-        };
-        match reply? {
-            Reply::Body(body) => Ok(body),
-            Reply::Later(answer) => answer.await,
         }
     }
 
     /// Serves a request that needs a connection.
-    async fn serve<'a, R: Request<'a>>(
-        &self,
-        transport: &Transport,
-        body: &'a [u8],
-    ) -> Result<Reply, GrpcFailure> {
-        let request = lenient_json::parse::<R>(body);
-        let admitted = match &request {
-            Ok(request) => self.admit(transport, request.verb(), Some(request.subject())),
-            Err(_) => self.admit(transport, R::VERB, None),
+    async fn serve<'a, R: Request<'a>>(&self, transport: &Transport, payload: &'a Payload) -> Answer {
+        let (exec, name) = (&self.exec, payload::type_name(payload));
+        let request = lenient_json::parse::<R>(payload::body(payload));
+        let subject = request.as_ref().ok().map(R::subject);
+        let needs_right = exec.node().rights().login() != Login::Off
+            && subject.is_some_and(|subject| subject != Subject::Public);
+        let identity = match needs_right || R::IS_AUDITED {
+            true => credentials::identify(exec, transport, payload).await,
+            false => Identity::default(),
         };
-        admitted.map_err(|error| match R::IS_CONFIGURATION {
-            true => GrpcFailure::from(error).about_configuration(),
-            false => error.into(),
-        })?;
+        let verb = request.as_ref().map_or(R::VERB, R::verb);
+        let sender = self
+            .admit(transport, &identity, verb, subject, name)
+            .map_err(|error| match R::IS_CONFIGURATION {
+                true => GrpcFailure::from(error).about_configuration(),
+                false => error.into(),
+            })?;
         let connection = transport.wait_established().await;
         let connection = connection.ok_or_else(GrpcFailure::unregistered)?;
         self.exec.node().clients.touch(connection.id, self.exec.now())?;
+        if needs_right {
+            exec.node().identify(connection.id, &identity);
+        }
         let context = Context {
-            exec: &self.exec,
+            exec,
+            sender,
             connection,
             metadata_limit: self.metadata_limit,
         };
-        request?.handle(&context).map(Into::into)
+        if R::IS_AUDITED {
+            return Box::pin(handle_audited(request?, &context, name)).await;
+        }
+        let reply: Result<Reply, _> = request?.handle(&context).map(Into::into);
+        if let Err(GrpcFailure {
+            denial: Some(denial), ..
+        }) = reply
+        {
+            let entry = Entry::new(&identity, context.sender.from, name.to_owned(), None);
+            exec.audit().note(entry.because(denial), Verdict::Refused);
+        }
+        reply?.answer().await
     }
 
-    /// Asks the node whether a request may be served now.
+    /// Asks the node whether a request may be served now. `name` names the request in the audit log.
     fn admit(
         &self,
         transport: &Transport,
+        identity: &Identity,
         verb: Verb,
         subject: Option<Subject<'_>>,
-    ) -> Result<(), NodeError> {
+        name: &str,
+    ) -> Result<Sender, NodeError> {
         let connection = transport.established();
         let call = Call {
             who: match connection {
@@ -166,16 +204,43 @@ impl Unary {
             verb,
             subjects: subject.as_slice(),
             surface: Surface::Clients,
-            proof: Proof::None,
+            identity,
+            needs_login: false,
         };
-        let (node, now) = (self.exec.node(), self.exec.now());
-        node.door.admit(&call, now).inspect_err(|_| {
+        Sender::admit(&self.exec, &call, transport.remote().ip(), || name.to_owned()).inspect_err(|_| {
             // The refused request still shows that the client lives.
             if let Some(connection) = connection {
-                let _ = node.clients.touch(connection.id, now);
+                let _ = self.exec.node().clients.touch(connection.id, self.exec.now());
             }
         })
     }
+}
+
+/// Serves a change, and writes its entry in the audit log.
+async fn handle_audited<'a>(request: impl Request<'a>, context: &Context<'_>, name: &str) -> Answer {
+    let (exec, sender) = (context.exec, &context.sender);
+    let mut begun = exec.audit().begin(Entry::new(
+        &sender.identity,
+        sender.from,
+        name.to_owned(),
+        Some(request.subject()),
+    ));
+    let targets = Target::of(request.subject(), request.address(), None);
+    let handling = async move {
+        let reply: Reply = request.handle(context)?.into();
+        reply.answer().await
+    };
+    let (answer, changed) = Target::around(targets, exec, handling).await;
+    begun.entry.changes.extend(changed);
+    begun
+        .end_with(
+            answer
+                .as_ref()
+                .err()
+                .map(|failure| (failure.denial, failure.error_code.to_string())),
+        )
+        .await;
+    answer
 }
 
 #[tonic::async_trait]
@@ -199,7 +264,7 @@ mod tests {
     use serde_json::{Value, json};
 
     use super::*;
-    use crate::client_connection::{Established, Generation};
+    use crate::client_connection::Established;
     use crate::http::tests::{app, fall_behind};
 
     fn transport() -> Transport {

@@ -1,18 +1,23 @@
 //! `/actuator`: all metrics in the format that the caller accepts, and the health of the process.
 
+use rollcall_node::Subject;
+
 use crate::http::app::HttpApp;
 use crate::http::params::Params;
 use crate::http::reply::Reply;
 use crate::status_codes::HttpFailure;
 
-/// GET prometheus: all metrics.
+/// GET prometheus: all metrics. Those with names of services are only for callers who may see the whole cluster.
 ///
 /// # Errors
 /// None.
-pub async fn prometheus(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
+pub async fn prometheus(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let census = app.look(|node| node.reports.census()).await;
     let (exec, load) = (app.exec(), app.machine().load());
-    let metrics = exec.sources().read(exec.node(), &census, load, exec.now());
+    let mut metrics = exec.sources().read(exec.node(), &census, load, exec.now());
+    if !params.sender().scope.shows(Subject::Cluster) {
+        metrics.remove_labelled("service");
+    }
     Ok(Reply::Metrics(metrics))
 }
 

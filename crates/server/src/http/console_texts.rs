@@ -1,5 +1,7 @@
 //! Texts for consoles, and a page for browsers.
 
+use rollcall_node::Login;
+
 use crate::http::app::HttpApp;
 use crate::http::params::Params;
 use crate::http::reply::Reply;
@@ -21,8 +23,12 @@ const PAGE: &str = "<!doctype html><html lang=\"en\"><head><meta charset=\"utf-8
 ///
 /// # Errors
 /// None.
-pub fn announcement(_app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
-    Ok(Reply::core(params.api(), ANNOUNCEMENT))
+pub fn announcement(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+    let has_login = app.exec().node().rights().login() == Login::On;
+    Ok(Reply::core(
+        params.api(),
+        if has_login { "" } else { ANNOUNCEMENT },
+    ))
 }
 
 /// GET guide.

@@ -8,20 +8,23 @@ use http::header::{ACCEPT, CONNECTION, CONTENT_TYPE};
 use http::request::Parts;
 use http::{HeaderMap, HeaderValue, Method, Request, Response, StatusCode, Uri, Version};
 use rollcall_core::Limit;
-use rollcall_node::{Call, Proof, Surface, Who};
+use rollcall_node::rights::Identity;
+use rollcall_node::{Call, Login, Subject, Surface, Verb, Who};
 
+use crate::audit::Verdict;
 use crate::http::api::Api;
 use crate::http::app::{Entrance, HttpApp};
 use crate::http::browsers;
 use crate::http::configuration;
-use crate::http::operator_proof;
 use crate::http::params::{BodyKind, Params};
 use crate::http::reply::{self, AcceptedForm, Reply};
 use crate::http::request_body::RequestBody;
-use crate::http::route::{Handler, Operation, Route};
+use crate::http::route::{Operation, Route};
 use crate::http::router;
 use crate::http::udp_poll::{self, Caller};
+use crate::http::{audited, credentials};
 use crate::metrics_page::text::Form;
+use crate::sender::Sender;
 use crate::status_codes::{HttpFailure, HttpForm};
 
 impl HttpApp {
@@ -144,28 +147,65 @@ impl HttpApp {
         body: impl RequestBody,
     ) -> Result<Reply, HttpFailure> {
         let params = self.read(route, in_path, parts, body).await;
-        // Refuse the request because of the state of the node first, and only then because of its parameters.
-        self.admit((route, operation), parts, params.as_ref().ok())?;
-        let params = params?;
-        match operation.handler {
-            Handler::Now(handler) => handler(self, &params),
-            Handler::Waits(handler) => handler(self, &params).await,
+        let verb = operation.verb.verb(self, params.as_ref().ok());
+        let is_audited = params
+            .as_ref()
+            .is_ok_and(|params| audited::is_audited(self, operation, verb, params));
+        // Refuse the request because of rights and the state of the node first, and only then because of its parameters.
+        let sender = self
+            .admit(
+                (route, operation),
+                (verb, is_audited),
+                parts,
+                params.as_ref().ok(),
+            )
+            .await?;
+        let mut params = params?;
+        params.set_sender(sender);
+        if is_audited {
+            return Box::pin(audited::serve(self, (route, operation), params)).await;
         }
+        operation.serve(self, &params).await.inspect_err(|failure| {
+            if let Some(denial) = failure.denial {
+                self.exec().audit().note(
+                    audited::entry((route, operation), &params).because(denial),
+                    Verdict::Refused,
+                );
+            }
+        })
     }
 
-    /// Asks the node whether a request may be served now. `params` is `None` when the parameters cannot be read.
-    fn admit(
+    /// Finds out who sends a request, and asks the node whether it may be served now. `params` is `None` when the
+    /// parameters cannot be read.
+    async fn admit(
         &self,
         (route, operation): (&Route, &Operation),
+        (verb, is_audited): (Verb, bool),
         parts: &Parts,
         params: Option<&Params>,
-    ) -> Result<(), HttpFailure> {
-        let verb = operation.verb.verb(self, params);
-        let proof = operator_proof::shown(self.exec(), parts, params);
-        if proof != Proof::Member {
+    ) -> Result<Sender, HttpFailure> {
+        let (exec, from) = (
+            self.exec(),
+            udp_poll::nearest_address(parts, self.trusted_proxies()),
+        );
+        let subject = params.map(|params| operation.subject.subject(params));
+        let is_about_users = subject.is_some_and(|subject| subject.is_for_administrators());
+        let needs_login = exec
+            .users()
+            .settings
+            .closed_paths
+            .iter()
+            .any(|start| route.path.starts_with(start));
+        let has_login = needs_login || verb == Verb::Operate || exec.node().rights().login() != Login::Off;
+        let identity = if has_login || is_about_users || is_audited {
+            let takes_password = has_login && !is_about_users && subject != Some(Subject::Public);
+            credentials::identify(exec, parts, params, from, takes_password).await
+        } else {
+            Identity::default() // Nothing depends on the identity.
+        };
+        if identity != Identity::Member {
             self.browser_rules().check(parts, verb)?;
         }
-        let subject = params.map(|params| operation.subject.subject(params));
         let call = Call {
             who: Who::Request,
             verb,
@@ -176,9 +216,10 @@ impl HttpApp {
                 }
                 surface => surface,
             },
-            proof,
+            identity: &identity,
+            needs_login,
         };
-        Ok(self.exec().node().door.admit(&call, self.exec().now())?)
+        Ok(Sender::admit(exec, &call, from, || route.call_name(operation))?)
     }
 
     async fn read(

@@ -8,7 +8,8 @@
 //! | [`handle_request`] | reads a request, finds its route, calls `Door::admit` and the handler |
 //! | [`route_table`] | the table of all paths; [`route`] is the form of a row, [`router`] finds one |
 //! | [`verb_and_subject`] | verb and subject of each request, for `Door::admit` |
-//! | [`operator_proof`] | the token of operators in a request, for `Door::admit` |
+//! | [`credentials`] | who sends a request, for `Door::admit` |
+//! | [`audited`] | which requests stand in the audit log |
 //! | [`browsers`] | what web pages may do |
 //! | [`params`], [`name_and_metadata_checks`] | parameters, and the rules for names, addresses and ports |
 //! | [`reply`], [`error_page`], [`paging`] | responses |
@@ -22,13 +23,16 @@
 //! | [`udp_poll`] | polls of 1.x clients that ask for pushes |
 //! | [`members`], [`connections`] | the cluster, and moving clients between members |
 //! | [`node_status`], [`readiness`], [`switches`], [`log_level`] | this server |
-//! | [`core_ops`], [`login`], [`console_texts`] | requests of tools that have no real answer here |
+//! | [`auth`] | logins, users, roles and permissions |
+//! | [`core_ops`], [`console_texts`] | requests of tools that have no real answer here |
 //! | [`actuator`], [`prometheus_targets`], [`openapi`] | metrics, targets, the description of this API |
 //! | [`rollcall`] | paths that only this server has |
 
 pub mod actuator;
 pub mod api;
 pub mod app;
+pub mod audited;
+pub mod auth;
 pub mod browsers;
 pub mod catalog;
 pub mod client;
@@ -36,18 +40,17 @@ pub mod configuration;
 pub mod connections;
 pub mod console_texts;
 pub mod core_ops;
+pub mod credentials;
 pub mod error_page;
 pub mod handle_request;
 pub mod instance;
 pub mod log_level;
-pub mod login;
 pub mod members;
 pub mod multipart;
 pub mod name_and_metadata_checks;
 pub mod namespace;
 pub mod node_status;
 pub mod openapi;
-pub mod operator_proof;
 pub mod paging;
 pub mod params;
 pub mod prometheus_targets;

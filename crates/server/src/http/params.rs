@@ -3,28 +3,31 @@
 #[cfg(test)]
 use std::collections::BTreeSet;
 use std::str::FromStr;
-#[cfg(test)]
 use std::sync::Arc;
 
 use bytes::Bytes;
 use http::{HeaderMap, HeaderName};
-#[cfg(test)]
 use parking_lot::Mutex;
 use rollcall_core::model::service_key::{DEFAULT_GROUP, DEFAULT_NAMESPACE};
 use rollcall_core::{Limit, Metadata};
 use serde::de::IgnoredAny;
 use smol_str::SmolStr;
 
+use crate::audit::Changed;
 use crate::grpc::lenient_json::Pairs;
 use crate::http::api::{Api, MissingText};
 use crate::http::multipart;
 use crate::http::udp_poll::Caller;
+use crate::sender::Sender;
 use crate::status_codes::HttpFailure;
 
 /// Texts that v2 and v3 take for true.
 const LATER_TRUE: &[&str] = &["true", "on", "yes", "1"];
 /// Parameters of v1 for which the text of Nacos about a wrong number is recorded. The text has no name.
 const RECORDED: [&str; 2] = ["weight", "udpPort"];
+
+/// Largest number of changes in one entry of the audit log.
+const NOTED_CHANGES: usize = 200;
 
 /// Decoded parameters, the query first, with the rules of this kind of request.
 #[derive(Clone, Debug, Default)]
@@ -33,6 +36,9 @@ pub struct Params {
     api: Api,
     missing_text: MissingText,
     caller: Option<Caller>,
+    sender: Sender,
+    /// What the handler has changed, if the request stands in the audit log.
+    changes: Option<Arc<Mutex<Vec<Changed>>>>,
     /// Only requests about configurations need this.
     headers: HeaderMap,
     files: Vec<(SmolStr, Bytes)>,
@@ -174,6 +180,33 @@ impl Params {
     /// The sender of the request, if the handler needs it.
     pub fn caller(&self) -> Option<&Caller> {
         self.caller.as_ref()
+    }
+
+    /// Notes whom the door has admitted.
+    pub fn set_sender(&mut self, sender: Sender) {
+        self.sender = sender;
+    }
+
+    /// Who sends the request, and what the sender may do.
+    pub fn sender(&self) -> &Sender {
+        &self.sender
+    }
+
+    /// Returns the list to which [`Params::note`] adds from now on.
+    pub fn collect_changes(&mut self) -> Arc<Mutex<Vec<Changed>>> {
+        self.changes.get_or_insert_default().clone()
+    }
+
+    /// Adds a change to the entry of this request in the audit log.
+    pub fn note(&self, changed: impl IntoIterator<Item = Changed>) {
+        if let Some(mut changes) = self
+            .changes
+            .as_deref()
+            .map(Mutex::lock)
+            .filter(|all| all.len() < NOTED_CHANGES)
+        {
+            changes.extend(changed);
+        }
     }
 
     /// Names of parameters that a handler has read so far.

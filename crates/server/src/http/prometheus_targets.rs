@@ -36,9 +36,11 @@ pub async fn targets(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailur
         Some(service) if is_grouped => Some(service.group().to_owned()),
         _ => params.get("groupName").map(str::to_owned),
     };
+    let scope = params.sender().scope.clone();
     let is_meant = move |key: &ServiceKey| {
         let is_in_group = group.as_ref().is_none_or(|group| key.group() == group);
         is_in_group
+            && scope.shows(key)
             && service
                 .as_ref()
                 .is_none_or(|service| key.name() == service.name())

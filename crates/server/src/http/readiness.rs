@@ -1,6 +1,7 @@
 //! Liveness, readiness and version of this server, for load balancers and tools.
 
 use http::StatusCode;
+use rollcall_node::Login;
 use rollcall_node::ServerStatus;
 
 use crate::http::api::Api;
@@ -78,14 +79,21 @@ fn write_state(out: &mut Vec<u8>, app: &HttpApp, api: Api) {
         "cluster"
     };
     let port = app.main_port().to_string();
+    let users = app.exec().users();
+    let is_on = app.exec().node().rights().login() == Login::On;
+    let has_login = is_on || !users.settings.closed_paths.is_empty();
+    let word = |is_so| if is_so { "true" } else { "false" };
     let fields = [
         ("startup_mode", mode),
         ("version", api.version()),
         ("server_port", &port),
-        ("auth_enabled", "false"),
+        ("auth_enabled", word(is_on)),
         ("auth_system_type", "nacos"),
-        ("auth_admin_request", "false"),
-        ("login_page_enabled", "false"),
+        (
+            "auth_admin_request",
+            word(has_login && !users.directory().has_administrator()),
+        ),
+        ("login_page_enabled", word(has_login)),
         ("console_ui_enabled", "false"),
         ("datasource_platform", ""),
         ("config_retention_days", "30"),

@@ -13,7 +13,7 @@ use crate::http::api::Api;
 use crate::http::error_page;
 use crate::json;
 use crate::metrics_page::text::{self, Form};
-use crate::status_codes::{Code, HttpFailure, HttpForm};
+use crate::status_codes::{Code, HttpFailure, HttpForm, text_in_v3};
 
 const RESULT: &[u8] = b"{\"code\":0,\"message\":\"success\",\"data\":";
 const RESULT_OF_V1: &[u8] = b"{\"code\":200,\"message\":null,\"data\":";
@@ -180,15 +180,19 @@ pub fn failure(
         text,
         form,
         code,
+        denial,
         ..
     } = failure;
+    let text = denial.filter(|_| api == Api::V3).map_or(text, text_in_v3);
     let is_result = api != Api::V1;
     let (content_type, body) = match (form, accepted) {
         (HttpForm::Text | HttpForm::Caused | HttpForm::State, _) if is_result => {
             (Some(JSON), result(code, code.message, Some(&text)))
         }
         (HttpForm::Message, _) if is_result => (Some(JSON), result(code, &text, None)),
-        (HttpForm::Text | HttpForm::Message, _) => (Some(accepted.text()), accepted.body(text)),
+        (HttpForm::Text | HttpForm::Message | HttpForm::Plain, _) => {
+            (Some(accepted.text()), accepted.body(text))
+        }
         (HttpForm::Caused, _) => (Some(accepted.text()), accepted.body(format!("caused: {text};"))),
         (HttpForm::Bare | HttpForm::State, _) => (None, text.into_bytes()),
         (HttpForm::Page, AcceptedForm::Plain | AcceptedForm::OpenMetrics) => {
@@ -199,7 +203,10 @@ pub fn failure(
     let mut response = Response::new(Body::from(body));
     *response.status_mut() = status;
     let headers = response.headers_mut();
-    if status == StatusCode::SERVICE_UNAVAILABLE {
+    if matches!(
+        status,
+        StatusCode::SERVICE_UNAVAILABLE | StatusCode::TOO_MANY_REQUESTS
+    ) {
         headers.insert(RETRY_AFTER, HeaderValue::from_static("1"));
     }
     match content_type {

@@ -53,7 +53,25 @@ pub struct Operation {
     pub name: &'static str,
 }
 
+impl Operation {
+    /// Calls the handler.
+    ///
+    /// # Errors
+    /// The failure of the handler.
+    pub async fn serve(&self, app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+        match self.handler {
+            Handler::Now(handler) => handler(app, params),
+            Handler::Waits(handler) => handler(app, params).await,
+        }
+    }
+}
+
 impl Route {
+    /// The name of an operation of this route in the audit log.
+    pub fn call_name(&self, operation: &Operation) -> String {
+        format!("{} {}", operation.method, self.path)
+    }
+
     /// True when the path has segments that stand for any text.
     pub fn is_template(&self) -> bool {
         self.path.contains('{')

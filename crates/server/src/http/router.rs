@@ -12,7 +12,10 @@ use crate::http::route_table::{OWN_PATHS, PATHS};
 /// (`console_port`). The main port has them in both forms.
 const CONSOLE: &str = "/v3/console/";
 /// Further paths on the port for consoles: the page at the root, and logins.
-const ALSO_FOR_CONSOLES: [&str; 3] = ["", "/index.html", "/v3/auth/"];
+const ALSO_FOR_CONSOLES: [&str; 3] = ["", "/index.html", USERS];
+
+/// Start of paths about users, which consoles call in the same way.
+const USERS: &str = "/v3/auth/";
 
 type Table = HashMap<&'static str, &'static Route, RandomState>;
 
@@ -32,7 +35,7 @@ pub fn below_context(path: &str) -> Option<Found<'_>> {
 
 /// The route of a path outside the context path.
 pub fn outside(path: &str) -> Option<Found<'_>> {
-    if path.starts_with(CONSOLE) {
+    if path.starts_with(CONSOLE) || path.starts_with(USERS) {
         return below_context(path);
     }
     OWN_PATHS
@@ -164,7 +167,8 @@ mod tests {
     }
 
     /// Paths that do more than read although their method is `GET`. A backup has all data, so only operators get it.
-    const MORE_THAN_READ: [&str; 6] = [
+    const MORE_THAN_READ: [&str; 7] = [
+        "/v3/auth/user/login",
         "/rollcall/backup",
         "/v1/auth/login",
         "/v1/auth/users/login",

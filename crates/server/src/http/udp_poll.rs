@@ -6,6 +6,7 @@ use std::sync::Arc;
 use http::header::USER_AGENT;
 use http::request::Parts;
 use rollcall_core::{ClusterFilter, ServiceKey, limits};
+use rollcall_node::rights::Identity;
 use rollcall_node::{Poll, UdpTarget};
 use smol_str::SmolStr;
 
@@ -81,7 +82,7 @@ pub fn port_name(api: Api) -> &'static str {
 /// for pushes in the request. Does nothing for clients that get no pushes.
 pub fn polled(
     exec: &Executor,
-    caller: &Caller,
+    (caller, identity): (&Caller, &Identity),
     ip: Option<&str>,
     port: i64,
     service: &ServiceKey,
@@ -99,6 +100,7 @@ pub fn polled(
             service,
             clusters,
             agent: caller.agent.clone(),
+            identity: identity.clone(),
         };
         exec.with_node(|node, turn| node.pushes.udp_polled(&target, poll, turn));
     }
@@ -145,6 +147,16 @@ impl Caller {
     /// IP address of the sender; `None` when only a proxy knows it.
     pub fn ip_text(&self) -> Option<SmolStr> {
         self.ip.map(ip_text)
+    }
+}
+
+/// The address of the sender of a request, or that of its proxy when the proxy names none.
+pub fn nearest_address(parts: &Parts, trusted_proxies: &[Network]) -> IpAddr {
+    let transport = parts.extensions.get::<Arc<Transport>>();
+    let socket = transport.map_or(Ipv4Addr::UNSPECIFIED.into(), |transport| transport.remote().ip());
+    match trusted_proxies {
+        [] => socket,
+        _ => own_address(socket, parts, trusted_proxies).unwrap_or(socket),
     }
 }
 

@@ -6,6 +6,7 @@
 use rollcall_node::{Subject, Verb};
 
 use crate::http::app::HttpApp;
+use crate::http::configuration;
 use crate::http::params::Params;
 
 /// Rule for the verb of a request.
@@ -25,14 +26,20 @@ pub enum VerbRule {
 /// Rule for the subject of a request.
 #[derive(Clone, Copy)]
 pub enum SubjectRule {
-    /// This node or its cluster as a whole.
-    Cluster,
+    /// The same for every request, with its name in the OpenAPI document.
+    Always(Subject<'static>, &'static str),
     /// The service in `serviceName`, `groupName` and `namespaceId`.
     Service,
     /// The service in `key`, as `[namespace##]group@@name`.
     ServiceByKey,
     /// The configuration in `dataId`, group and namespace. The names of the last two differ between the versions of the API.
     Configuration,
+    /// Services of the namespace in `namespaceId`.
+    Services,
+    /// Configurations of the namespace in the parameters. Requests with ids may reach any namespace.
+    Configurations,
+    /// The password of the user in `username`.
+    Password,
     /// The namespace in the parameter with this name.
     Namespace(&'static str),
     /// The first of these subjects that is in the parameters, or else the last.
@@ -53,25 +60,43 @@ pub const OPERATE: VerbRule = VerbRule::Always(Verb::Operate);
 pub const LOG_IN: VerbRule = VerbRule::Always(Verb::Connect);
 
 /// The node or its cluster.
-pub const CLUSTER: SubjectRule = SubjectRule::Cluster;
+pub const CLUSTER: SubjectRule = SubjectRule::Always(Subject::Cluster, "cluster");
+/// What everybody may know.
+pub const PUBLIC: SubjectRule = SubjectRule::Always(Subject::Public, "public");
+/// Users, rights, tokens, the audit log, and backups.
+pub const USERS: SubjectRule = SubjectRule::Always(Subject::Users, "users");
+/// The first administrator.
+pub const FIRST_ADMINISTRATOR: SubjectRule = SubjectRule::Always(Subject::FirstAdministrator, "users");
+/// The password of one user.
+pub const PASSWORD: SubjectRule = SubjectRule::Password;
+/// The list of namespaces.
+pub const NAMESPACES: SubjectRule = SubjectRule::Always(Subject::Namespaces, "namespaces");
+/// Services of one namespace. The handler must filter them.
+pub const SERVICES: SubjectRule = SubjectRule::Services;
+/// Services of the namespace in `namespaceId`, or of all. The handler must filter them.
+pub const ANY_SERVICES: SubjectRule = SubjectRule::FirstOf(&[
+    SERVICES,
+    SubjectRule::Always(Subject::Services(None), "all services"),
+]);
+/// Configurations of one namespace. The handler must filter them.
+pub const CONFIGURATIONS: SubjectRule = SubjectRule::Configurations;
+/// Configurations of any namespace. The handler must filter them.
+pub const ANY_CONFIGURATIONS: SubjectRule =
+    SubjectRule::Always(Subject::Configurations(None), "all configurations");
 /// One service.
 pub const SERVICE: SubjectRule = SubjectRule::Service;
 /// One service, named by `key`.
 pub const SERVICE_BY_KEY: SubjectRule = SubjectRule::ServiceByKey;
 /// One configuration.
 pub const CONFIGURATION: SubjectRule = SubjectRule::Configuration;
-/// The configuration in `dataId`, or a whole namespace.
-pub const CONFIGURATION_OR_NAMESPACE: SubjectRule = SubjectRule::FirstOf(&[CONFIGURATION, TENANT, NAMESPACE]);
+/// Many configurations when a parameter such as `search` says so, or else one.
+pub const ONE_OR_MANY: SubjectRule = SubjectRule::FirstOf(&[CONFIGURATIONS, CONFIGURATION]);
 /// The namespace in `namespaceId`, or the default one.
 pub const NAMESPACE: SubjectRule = SubjectRule::Namespace("namespaceId");
-/// The namespace in `tenant`.
-pub const TENANT: SubjectRule = SubjectRule::Namespace("tenant");
 /// The namespace in `customNamespaceId`.
 pub const CUSTOM_NAMESPACE: SubjectRule = SubjectRule::Namespace("customNamespaceId");
 /// The namespace in `namespace`.
 pub const NAMED_NAMESPACE: SubjectRule = SubjectRule::Namespace("namespace");
-/// The namespace in `namespaceId`, or all.
-pub const NAMESPACE_OR_ALL: SubjectRule = SubjectRule::FirstOf(&[NAMESPACE, CLUSTER]);
 /// The service in `serviceName`, or all.
 pub const SERVICE_OR_ALL: SubjectRule = SubjectRule::FirstOf(&[SERVICE, CLUSTER]);
 /// The service in `serviceName`, or a whole namespace.
@@ -100,7 +125,10 @@ impl SubjectRule {
     /// The kinds of subjects that requests can have, as names for the OpenAPI document.
     pub fn kinds(&self) -> Vec<&'static str> {
         match self {
-            SubjectRule::Cluster => vec!["cluster"],
+            SubjectRule::Always(_, name) => vec![name],
+            SubjectRule::Services => vec!["services"],
+            SubjectRule::Configurations => vec!["configurations"],
+            SubjectRule::Password => vec!["users"],
             SubjectRule::Service | SubjectRule::ServiceByKey => vec!["service"],
             SubjectRule::Configuration => vec!["configuration"],
             SubjectRule::Namespace(_) => vec!["namespace"],
@@ -112,7 +140,13 @@ impl SubjectRule {
     pub fn subject<'a>(&self, params: &'a Params) -> Subject<'a> {
         let given = |name| params.get(name).unwrap_or_default();
         match self {
-            SubjectRule::Cluster => Subject::Cluster,
+            SubjectRule::Always(subject, _) => *subject,
+            SubjectRule::Services => Subject::Services(Some(params.namespace())),
+            SubjectRule::Configurations => {
+                let namespace = params.first(&["targetNamespaceId", "namespace", "tenant", "namespaceId"]);
+                Subject::Configurations(params.get("ids").is_none().then(|| namespace.unwrap_or_default()))
+            }
+            SubjectRule::Password => Subject::Password(params.exact("username").unwrap_or_default()),
             SubjectRule::Service => Subject::Service {
                 namespace: given("namespaceId"),
                 group: given("groupName"),
@@ -127,14 +161,7 @@ impl SubjectRule {
                     name,
                 }
             }
-            SubjectRule::Configuration => {
-                let first = |names: &[&'static str]| params.first(names).unwrap_or_default();
-                Subject::Configuration {
-                    namespace: first(&["tenant", "namespaceId"]),
-                    group: first(&["group", "groupName"]),
-                    data_id: given("dataId"),
-                }
-            }
+            SubjectRule::Configuration => configuration::subject(params),
             SubjectRule::Namespace(name) => Subject::Namespace(given(name)),
             SubjectRule::FirstOf(rules) => {
                 let named = rules.iter().find(|rule| rule.is_named(params));
@@ -146,7 +173,11 @@ impl SubjectRule {
 
     fn is_named(&self, params: &Params) -> bool {
         match self {
-            SubjectRule::Cluster => true,
+            SubjectRule::Always(..) | SubjectRule::Password => true,
+            SubjectRule::Services => params.get("namespaceId").is_some(),
+            SubjectRule::Configurations => params
+                .first(&["search", "export", "exportV2", "import", "clone", "delType"])
+                .is_some(),
             SubjectRule::Service => params.has("serviceName"),
             SubjectRule::ServiceByKey => params.has("key"),
             SubjectRule::Configuration => params.get("dataId").is_some(),
@@ -178,6 +209,7 @@ mod tests {
                 group,
                 name,
             } => format!("{namespace}/{group}/{name}"),
+            other => other.to_string(),
         }
     }
 
@@ -193,8 +225,8 @@ mod tests {
             (NAMESPACE, names, "namespace dev"),
             (NAMESPACE, "", "namespace "),
             (CUSTOM_NAMESPACE, names, "namespace new"),
-            (NAMESPACE_OR_ALL, names, "namespace dev"),
-            (NAMESPACE_OR_ALL, "serviceName=s", "all"),
+            (ANY_SERVICES, names, "dev:*:naming/*"),
+            (ANY_SERVICES, "serviceName=s", "*:*:naming/*"),
             (SERVICE_OR_ALL, names, "dev/g/s"),
             (SERVICE_OR_ALL, "namespaceId=dev", "all"),
             (SERVICE_OR_NAMESPACE, names, "dev/g/s"),
@@ -203,11 +235,11 @@ mod tests {
             (CONFIGURATION, "tenant=t&group=g&dataId=d", "configuration t/g/d"),
             (
                 CONFIGURATION,
-                "namespaceId=n&groupName=g&dataId=d",
+                "namespaceId=n&group=g&groupName=other&dataId=d",
                 "configuration n/g/d",
             ),
-            (CONFIGURATION_OR_NAMESPACE, "tenant=t&dataId=", "namespace t"),
-            (CONFIGURATION_OR_NAMESPACE, "namespaceId=n", "namespace n"),
+            (ONE_OR_MANY, "tenant=t&dataId=d&search=blur", "t:*:config/*"),
+            (ONE_OR_MANY, "tenant=t&delType=ids&ids=1", "*:*:config/*"),
         ] {
             assert_eq!(about(rule, query), subject, "{query}");
         }

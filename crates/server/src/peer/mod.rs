@@ -64,8 +64,8 @@ pub use self::own_address::AddressTaken;
 use self::questions::Questions;
 use self::repeated_failures::News;
 use self::sessions::{OwnSession, Sessions};
-use crate::config::Config;
 use crate::config::tls::{PeerMode, TlsSettings};
+use crate::config::{Config, TokenPlace};
 use crate::executor::Executor;
 use crate::sockets::{Dialer, Listener};
 use crate::tls::members::MemberTls;
@@ -110,6 +110,8 @@ pub struct PeerConfig {
     pub tls_settings: TlsSettings,
     /// True when only members of the list at private addresses may use the peer port, because there is no secret.
     pub only_listed_members: bool,
+    /// True when callers on the main port need credentials for anything.
+    pub guards_main_port: bool,
     /// Distance from the main port of a member to its peer port, modulo 2^16, so that the peer port may also be lower.
     /// Default [`PEER_PORT_OFFSET`].
     pub port_offset: u16,
@@ -134,6 +136,7 @@ impl PeerConfig {
             tls,
             tls_settings: config.tls.clone(),
             only_listed_members: config.only_listed_members,
+            guards_main_port: config.operator_token != TokenPlace::NotNeeded,
             port_offset: config.peer_port.wrapping_sub(config.port),
             addresses: config.peer_addresses.clone(),
             probe_timeout: Duration::from_millis(config.node.probe_timeout.0),
@@ -150,6 +153,7 @@ impl PeerConfig {
             tls: None,
             tls_settings: TlsSettings::default(),
             only_listed_members: false,
+            guards_main_port: false,
             port_offset: PEER_PORT_OFFSET,
             addresses: HashMap::new(),
             probe_timeout: Duration::from_millis(900),

@@ -27,8 +27,8 @@ type Answerer = Box<dyn Fn(&Arc<Transport>, Request<RequestBody>) -> Answering +
 /// How this member asks and answers.
 pub(super) struct Questions {
     uses_peer_port: bool,
-    /// The key of proofs that the HTTP service believes. This is the cluster secret, unless certificates or addresses
-    /// take its place. Everybody can make a proof with an empty secret, so then the key is random.
+    /// The key of proofs that the HTTP service believes. This is the cluster secret. Everybody can make a proof
+    /// with an empty secret, so the key is random when such a proof would open something.
     pub(super) believed: Secret,
     answerer: OnceLock<Answerer>,
 }
@@ -36,8 +36,7 @@ pub(super) struct Questions {
 impl Questions {
     pub(super) fn new(config: &PeerConfig, secret: &Secret) -> Result<Self, PeerError> {
         let tls = &config.tls_settings;
-        let is_guarded = config.only_listed_members || tls.members.authority.is_some();
-        let lacks_secret = config.secret.is_empty() && is_guarded;
+        let lacks_secret = config.secret.is_empty() && config.guards_main_port;
         Ok(Questions {
             uses_peer_port: lacks_secret || tls.main != Mode::Off || tls.peer >= PeerMode::Used,
             believed: if lacks_secret {

@@ -661,7 +661,7 @@ async fn the_main_port_believes_no_proof_with_an_empty_secret_where_the_peer_por
     let (a, _b) = cluster(["", ""]).await;
     let (shared, request) = (&a.peers.0, "POST /rollcall/evenOut?");
     let config = PeerConfig {
-        only_listed_members: true,
+        guards_main_port: true,
         ..PeerConfig::new(String::new())
     };
     let guarded = Questions::new(&config, &shared.secret).unwrap();

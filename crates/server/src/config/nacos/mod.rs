@@ -27,6 +27,7 @@ use super::cluster_secret;
 use super::defaults_and_checks::DEFAULT_PORT;
 use super::keys::Setting;
 use crate::log_times;
+use crate::users::tokens::TokenKey;
 
 /// Files with properties, below the home directory. A later one counts more.
 const PROPERTY_FILES: [&str; 2] = ["conf/application.properties", "init.d/custom.properties"];
@@ -144,6 +145,15 @@ impl TakenOver {
                     );
                     self.notes.push(note);
                 }
+            },
+            Effect::Login(key) => self.set(key, &given.text.to_ascii_lowercase(), &given.source_name),
+            Effect::TokenLife => self.set("token_life", &format!("{}s", given.text), &given.source_name),
+            Effect::TokenKey => match TokenKey::read(&given.text) {
+                Ok(_) => self.set("token_keys", &given.text, &given.source_name),
+                // Many manifests have a sample key. Clients need no certain key, so the cluster makes its own.
+                Err(rule) => self
+                    .notes
+                    .push(format!("{} is not used: the key {rule}", given.name)),
             },
             Effect::Sets(key) => self.set(key, &given.text, &given.source_name),
             Effect::Database if !NO_DATABASE.contains(&given.text.as_str()) => {
@@ -303,10 +313,15 @@ fn strongest(all: Vec<Given>, notes: &mut Vec<String>) -> Result<Vec<Given>, Con
         };
         if !other.agrees_with(&given) {
             if !given.is_from_file {
-                let rule = format!(
-                    "{:?} contradicts {}, {:?}. Keep one of the two",
-                    given.text, other.name, other.text
-                );
+                let rule = match given.row.effect {
+                    Effect::Secret | Effect::TokenKey => {
+                        format!("contradicts {}. Keep one of the two", other.name)
+                    }
+                    _ => format!(
+                        "{:?} contradicts {}, {:?}. Keep one of the two",
+                        given.text, other.name, other.text
+                    ),
+                };
                 return Err(given.error(rule));
             }
             notes.push(format!(

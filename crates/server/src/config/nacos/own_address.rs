@@ -11,7 +11,8 @@ use crate::config::ConfigError;
 use crate::config::address::{address, join};
 use crate::config::cluster_conf::Entry;
 use crate::config::defaults_and_checks::DEFAULT_PORT;
-use crate::config::keys::{Draft, Setting};
+use crate::config::draft::Draft;
+use crate::config::keys::Setting;
 
 /// Number of times to look for this machine. A DNS server knows the name of a new container only after a moment.
 const TRIES: u32 = 40;

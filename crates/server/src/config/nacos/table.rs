@@ -9,6 +9,12 @@ pub enum Effect {
     Sets(&'static str),
     /// A text that all members share. It is the cluster secret if nobody can guess it.
     Secret,
+    /// `true` or `false` for this key, which asks for a login.
+    Login(&'static str),
+    /// The key of tokens.
+    TokenKey,
+    /// The life of tokens, in seconds.
+    TokenLife,
     /// `standalone` or `cluster`, or `true` for `standalone`.
     Mode,
     /// Lists the members, separated by blanks or commas.
@@ -55,9 +61,6 @@ pub struct Row {
     pub effect: Effect,
 }
 
-const NO_USERS: &str = "there are no users and logins yet";
-const NO_LOGIN: &str = "there are no users and logins yet. To run without login, set this to false, and open the ports \
-                        only to networks that you trust";
 const NO_DATABASE: &str = "no database is needed, all data are in the data directory";
 const NO_JAVA: &str = "this is no Java program";
 const OWN_WAY: &str = "this server has its own way for this";
@@ -95,15 +98,21 @@ pub static ROWS: &[Row] = &[
         &["NACOS_REMOTE_SERVER_RPC_TLS_*", "NACOS_REMOTE_PEER_RPC_TLS_*", "SERVER_SSL_*"], Effect::Tls),
     row(&[], &["TZ", "TIME_ZONE"], Effect::TimeZone),
 
-    row(&["nacos.core.auth.enabled"], &["NACOS_AUTH_ENABLE"], Effect::RefusesTrue(NO_LOGIN)),
-    row(&["nacos.core.auth.admin.enabled"], &["NACOS_AUTH_ADMIN_ENABLE"], Effect::RefusesTrue(NO_LOGIN)),
-    row(&["nacos.core.auth.console.enabled"], &["NACOS_AUTH_CONSOLE_ENABLE"], Effect::RefusesTrue(NO_LOGIN)),
+    row(&["nacos.core.auth.enabled"], &["NACOS_AUTH_ENABLE"], Effect::Login("auth")),
+    row(&["nacos.core.auth.admin.enabled"], &["NACOS_AUTH_ADMIN_ENABLE"], Effect::Login("auth_admin_api")),
+    row(&["nacos.core.auth.console.enabled"], &["NACOS_AUTH_CONSOLE_ENABLE"], Effect::Login("auth_console_api")),
     row(&["nacos.core.auth.enable.userAgentAuthWhite"], &["NACOS_AUTH_USER_AGENT_AUTH_WHITE_ENABLE"],
         Effect::RefusesTrue("anybody can send any User-Agent, so this header gives no rights (CVE-2021-29441)")),
-    row(&["nacos.core.auth.system.type"], &["NACOS_AUTH_SYSTEM_TYPE"], Effect::OneOf(&["nacos"], NO_USERS)),
+    row(&["nacos.core.auth.system.type"], &["NACOS_AUTH_SYSTEM_TYPE"],
+        Effect::OneOf(&["nacos"], "there is no other source of users yet, want nacos")),
+    row(&["nacos.core.auth.plugin.nacos.token.secret.key", "nacos.core.auth.default.token.secret.key"],
+        &["NACOS_AUTH_TOKEN"], Effect::TokenKey),
+    row(&["nacos.core.auth.plugin.nacos.token.expire.seconds", "nacos.core.auth.default.token.expire.seconds"],
+        &["NACOS_AUTH_TOKEN_EXPIRE_SECONDS"], Effect::TokenLife),
     row(&["nacos.core.auth.server.identity.key"], &["NACOS_AUTH_IDENTITY_KEY"],
         Effect::Nothing("members prove to each other that they know the cluster secret")),
-    row(&["nacos.core.auth.*", "nacos.security.*"], &["NACOS_AUTH_*", "NACOS_SECURITY_*"], Effect::Nothing(NO_USERS)),
+    row(&["nacos.core.auth.*", "nacos.security.*"], &["NACOS_AUTH_*", "NACOS_SECURITY_*"],
+        Effect::Nothing("rights count at once, and each path has its own rule")),
 
     row(&["spring.datasource.platform", "spring.sql.init.platform", "db.url.*"],
         &["SPRING_DATASOURCE_PLATFORM", "MYSQL_SERVICE_HOST", "MYSQL_MASTER_SERVICE_HOST"], Effect::Database),
@@ -168,8 +177,8 @@ mod tests {
             ("NACOS_SERVERS", Effect::Members),
             ("SERVER_PORT", Effect::Sets("port")),
             ("NACOS_SERVER_IP", Effect::OwnHost),
-            ("NACOS_CORE_AUTH_ENABLED", Effect::RefusesTrue(NO_LOGIN)),
-            ("NACOS_AUTH_TOKEN", Effect::Nothing(NO_USERS)),
+            ("NACOS_CORE_AUTH_ENABLED", Effect::Login("auth")),
+            ("NACOS_AUTH_TOKEN", Effect::TokenKey),
             ("MYSQL_MASTER_SERVICE_HOST", Effect::Database),
             ("MYSQL_SERVICE_PORT", Effect::Nothing(NO_DATABASE)),
             ("JVM_XMS", Effect::Nothing(NO_JAVA)),

@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 
 use super::*;
-use crate::config::keys::Draft;
+use crate::config::draft::Draft;
 
 /// A container with the name `nacos1` and the address 172.16.238.10.
 fn machine() -> Machine {
@@ -131,6 +131,7 @@ fn files_count_more_than_variables() {
     let file = home.0.path().join("conf/cluster.conf");
     let expected = [
         ("advertise", "172.16.238.10:8850"),
+        ("auth", "false"),
         ("member_file", file.to_str().unwrap()),
         ("port", "8850"),
     ];
@@ -143,16 +144,44 @@ fn files_count_more_than_variables() {
 }
 
 #[test]
+fn the_settings_for_logins_are_taken_over() {
+    let key = "q0Zr7mV3yPp1Xn8cW5tLd2HsK9bAeF4uGj6RiTo+NxE=";
+    let variables = [
+        ("MODE", "standalone"),
+        ("NACOS_AUTH_ENABLE", "TRUE"),
+        ("NACOS_AUTH_ADMIN_ENABLE", "false"),
+        ("NACOS_AUTH_TOKEN", key),
+        ("NACOS_AUTH_TOKEN_EXPIRE_SECONDS", "600"),
+    ];
+    let taken_over = Home::new(&[]).read(&variables).unwrap();
+    let texts = texts(&taken_over);
+    let set = ["auth", "auth_admin_api", "token_keys", "token_life"].map(|key| texts[key]);
+    assert_eq!(set, ["true", "false", key, "600s"]);
+}
+
+#[test]
+fn a_sample_key_never_signs_tokens() {
+    let sample = "SecretKey012345678901234567890123456789012345678901234567890123456789";
+    let variables = [
+        ("MODE", "standalone"),
+        ("NACOS_AUTH_ENABLE", "true"),
+        ("NACOS_AUTH_TOKEN", sample),
+    ];
+    let taken_over = Home::new(&[]).read(&variables).unwrap();
+    assert!(
+        taken_over.notes.concat().contains("well-known sample key"),
+        "{:?}",
+        taken_over.notes
+    );
+    assert!(!texts(&taken_over).contains_key("token_keys"));
+}
+
+#[test]
 fn settings_that_cannot_work_name_the_way_out() {
     let home = Home::new(&[]);
     for (variables, error) in [
         (
-            &[("MODE", "standalone"), ("NACOS_AUTH_ENABLE", "true")][..],
-            "NACOS_AUTH_ENABLE (environment variable NACOS_AUTH_ENABLE): there are no users and logins yet. To run without \
-             login, set this to false, and open the ports only to networks that you trust",
-        ),
-        (
-            &[("MODE", "standalone"), ("NACOS_SERVERS", "a b")],
+            &[("MODE", "standalone"), ("NACOS_SERVERS", "a b")][..],
             "MODE (environment variable MODE): is standalone, but NACOS_SERVERS lists 2 members. Set it to cluster, or \
              remove NACOS_SERVERS",
         ),

@@ -122,7 +122,8 @@ fn namespace() -> Arg {
     option("namespace", "id", "namespace").default_value("public")
 }
 
-fn node() -> Arg {
+/// The option that names another node.
+pub fn node() -> Arg {
     option(
         "node",
         "host:port",

@@ -27,7 +27,6 @@ use super::syntax;
 use crate::ask_as_operator::OperatorClient;
 use crate::config::Config;
 use crate::http::timestamp::timestamp;
-use crate::http_client::base_url;
 use crate::new_file::NewFile;
 
 /// Name of the file for standard input and output.
@@ -91,10 +90,7 @@ pub enum Job {
 /// # Errors
 /// The reason why it is not done.
 pub async fn run(config: &Config, command: &Command) -> Result<Vec<u8>, String> {
-    let client = match &command.node {
-        Some(address) => OperatorClient::at(base_url("http", address), None, &config.tls.commands)?,
-        None => OperatorClient::new(config)?,
-    };
+    let client = OperatorClient::to(config, command.node.as_deref())?;
     let (server, name) = (Server::new(client, &config.context_path), &command.name);
     let text = match &command.job {
         Job::List => list(&server, name).await?,

@@ -118,7 +118,7 @@ impl<'a> Request<'a> for NamingFuzzyWatchRequest<'a> {
     }
 
     fn subject(&self) -> Subject<'_> {
-        subject(&self.pattern)
+        Subject::Services(namespace(&self.pattern))
     }
 
     fn handle(self, context: &Context<'_>) -> Answer {
@@ -143,7 +143,7 @@ impl<'a> Request<'a> for ConfigFuzzyWatchRequest<'a> {
     }
 
     fn subject(&self) -> Subject<'_> {
-        subject(&self.pattern)
+        Subject::Configurations(namespace(&self.pattern))
     }
 
     fn handle(self, context: &Context<'_>) -> Answer {
@@ -160,14 +160,14 @@ impl<'a> Request<'a> for ConfigFuzzyWatchRequest<'a> {
 
 fn verb(watch_type: &Text<'_>) -> Verb {
     match watch_type.as_str() {
-        "CANCEL_WATCH" => Verb::Remove,
+        "CANCEL_WATCH" => Verb::Unsubscribe,
         _ => Verb::Subscribe,
     }
 }
 
 /// The namespace, which is the first part of a pattern.
-fn subject<'a>(pattern: &'a Text<'_>) -> Subject<'a> {
-    Subject::Namespace(pattern.as_str().split(">>").next().unwrap_or_default())
+fn namespace<'a>(pattern: &'a Text<'_>) -> Option<&'a str> {
+    pattern.as_str().split(">>").next()
 }
 
 /// Starts or ends a watch.

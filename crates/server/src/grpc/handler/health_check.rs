@@ -18,7 +18,7 @@ impl<'a> Request<'a> for HealthCheckRequest<'a> {
     const VERB: Verb = Verb::Renew;
 
     fn subject(&self) -> Subject<'_> {
-        Subject::Cluster
+        Subject::Public
     }
 
     /// Answers with success.

@@ -25,12 +25,15 @@ use crate::client_connection::Established;
 use crate::document::Document;
 use crate::executor::Executor;
 use crate::grpc::lenient_json::Text;
+use crate::sender::Sender;
 use crate::status_codes::GrpcFailure;
 
 /// Data for all handlers.
 pub struct Context<'a> {
     /// The node.
     pub exec: &'a Executor,
+    /// Who asks, and what the sender may do.
+    pub sender: Sender,
     /// The connection that asks.
     pub connection: Established,
     /// Largest sum of the lengths of all metadata keys and values.
@@ -49,6 +52,19 @@ pub enum Reply {
     Body(Document),
     /// Work with the replicated store.
     Later(Later),
+}
+
+impl Reply {
+    /// Waits for the body of the answer.
+    ///
+    /// # Errors
+    /// The refusal for the client.
+    pub async fn answer(self) -> Answer {
+        match self {
+            Reply::Body(body) => Ok(body),
+            Reply::Later(answer) => answer.await,
+        }
+    }
 }
 
 impl From<Document> for Reply {
@@ -76,6 +92,14 @@ pub trait Request<'a>: Deserialize<'a> + Send {
 
     /// True for requests about configurations. For these, the usual code of a node that does not serve means something else.
     const IS_CONFIGURATION: bool = false;
+
+    /// True for changes that stand in the audit log: all but those of ephemeral instances.
+    const IS_AUDITED: bool = false;
+
+    /// Address of the instance that this request changes, for the audit log.
+    fn address(&self) -> Option<(&str, u16)> {
+        None
+    }
 
     /// Verb of this request.
     fn verb(&self) -> Verb {

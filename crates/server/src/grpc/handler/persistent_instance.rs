@@ -24,6 +24,12 @@ impl<'a> Request<'a> for PersistentInstanceRequest<'a> {
     type Done = Later;
 
     const VERB: Verb = InstanceRequest::VERB;
+    const IS_AUDITED: bool = true;
+
+    fn address(&self) -> Option<(&str, u16)> {
+        let instance = self.0.instance.0.as_ref()?;
+        Some((instance.ip.as_str(), instance.port.0.try_into().ok()?))
+    }
 
     fn verb(&self) -> Verb {
         self.0.verb()

@@ -29,7 +29,7 @@ impl<'a> Request<'a> for ServiceListRequest<'a> {
     const VERB: Verb = Verb::Read;
 
     fn subject(&self) -> Subject<'_> {
-        Subject::Namespace(self.namespace.as_str())
+        Subject::Services(Some(super::namespace_or_default(&self.namespace)))
     }
 
     /// Answers with the page. Without a group, the page is empty.
@@ -50,6 +50,7 @@ impl<'a> Request<'a> for ServiceListRequest<'a> {
                 group,
                 page_no,
                 page_size,
+                &context.sender.scope,
             )?
         };
         let mut out = Vec::with_capacity(96 + page.names.len() * 32);

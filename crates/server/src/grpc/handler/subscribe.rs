@@ -42,7 +42,7 @@ impl<'a> Request<'a> for SubscribeServiceRequest<'a> {
     fn verb(&self) -> Verb {
         match self.subscribe.0 {
             true => Verb::Subscribe,
-            false => Verb::Remove,
+            false => Verb::Unsubscribe,
         }
     }
 

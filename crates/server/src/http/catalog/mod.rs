@@ -72,10 +72,11 @@ pub async fn services(
     let (name, group) = (pattern("serviceNameParam")?, pattern("groupNameParam")?);
     let namespace = params.namespace().to_owned();
     let leaves_out_empty = params.choice(no_empty, false)?;
+    let scope = params.sender().scope.clone();
     let found = app.look(move |node| {
         let registry = node.registry();
         let mut keys = registry.catalog().in_namespace(&namespace);
-        keys.retain(|key| name.is_match(key.name()) && group.is_match(key.group()));
+        keys.retain(|key| name.is_match(key.name()) && group.is_match(key.group()) && scope.shows(key));
         let status = |key: ServiceKey| {
             let view = registry.service(&key)?.view();
             let is_left_out = leaves_out_empty && view.is_empty();

@@ -12,10 +12,10 @@ use crate::document::Document;
 use crate::http::api::Api;
 use crate::http::app::HttpApp;
 use crate::http::configuration::search::{page, write_page};
+use crate::http::paging;
 use crate::http::params::Params;
 use crate::http::reply::Reply;
 use crate::http::timestamp::timestamp;
-use crate::http::{login, paging};
 use crate::json;
 use crate::status_codes::{Code, HttpFailure};
 
@@ -167,12 +167,16 @@ pub fn configurations(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailu
     let name = names(api).namespace;
     if !params.has(name) {
         return Err(match api {
-            Api::V1 => login::missing(name),
+            Api::V1 => HttpFailure::not_present(name),
             _ => HttpFailure::missing(as_read(params).missing_text(), name, "String"),
         });
     }
     let namespace = rollcall_core::model::configuration_key::namespace_of(namespace(params));
-    let found = app.exec().configurations().table().find(namespace, |_, _| true);
+    let found = app
+        .exec()
+        .configurations()
+        .table()
+        .find(namespace, |key, _| params.sender().scope.shows(key));
     Ok(Reply::data(api, |out| {
         out.list(found, move |out, (key, release)| {
             let shown = super::Shown {

@@ -90,7 +90,8 @@ pub async fn poll(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> 
     }
     let exec = app.exec();
     exec.node().limits().check(Limit::Batch, texts.len())?;
-    let known: Vec<Known<'_>> = texts.into_iter().map(Known::read).collect::<Result<_, _>>()?;
+    let mut known: Vec<Known<'_>> = texts.into_iter().map(Known::read).collect::<Result<_, _>>()?;
+    params.sender().keep_allowed(&mut known, |known| &known.key)?;
     let configurations = exec.configurations();
     configurations.check_imported()?;
 
@@ -127,7 +128,9 @@ pub async fn poll(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> 
         .clamp(WAITS.0, WAITS.1);
     let changed = tokio::time::timeout(timeout, changed).await;
     drop(waiting);
-    let changed = changed.ok().and_then(Result::ok);
+    // The right may have ended during the wait.
+    let scope = exec.node().rights().scope(&params.sender().identity, exec.now());
+    let changed = changed.ok().and_then(Result::ok).filter(|key| scope.shows(key));
     let changed = known.iter().filter(|known| Some(&known.key) == changed.as_ref());
     Ok(in_body(&changed.collect::<Vec<_>>()))
 }

@@ -25,6 +25,7 @@ use http::header::CONTENT_TYPE;
 use http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
 use rollcall_consensus::parts::configurations::{Author, Release, Which};
 use rollcall_core::ConfigurationKey;
+use rollcall_node::Subject;
 use serde_json::Value;
 use smol_str::SmolStr;
 
@@ -33,7 +34,6 @@ use crate::configurations::table::{Reader, Tag};
 use crate::document::Document;
 use crate::http::api::{Api, MissingText};
 use crate::http::app::HttpApp;
-use crate::http::login;
 use crate::http::params::Params;
 use crate::json;
 use crate::status_codes::{Code, HttpFailure, HttpForm};
@@ -83,20 +83,30 @@ fn namespace(params: &Params) -> &str {
 fn required<'a>(params: &'a Params, name: &str) -> Result<&'a str, HttpFailure> {
     let value = params.exact(name);
     match params.api() {
-        Api::V1 => value.ok_or_else(|| login::missing(name)),
+        Api::V1 => value.ok_or_else(|| HttpFailure::not_present(name)),
         Api::V2 | Api::V3 => value
             .filter(|value| !value.trim().is_empty())
             .ok_or_else(|| HttpFailure::missing(params.missing_text(), name, "String")),
     }
 }
 
-/// The configuration that the parameters name.
+/// The configuration in the parameters as the subject of a call, with the names that handlers use.
+pub fn subject(params: &Params) -> Subject<'_> {
+    Subject::Configuration {
+        namespace: namespace(params),
+        group: params.exact(names(params.api()).group).unwrap_or_default(),
+        data_id: params.exact("dataId").unwrap_or_default(),
+    }
+}
+
+/// The configuration that the parameters name. Checks the right, because some paths also serve requests about many.
 ///
 /// # Errors
 /// 400 when a name is missing or breaks a rule; 500 for a missing one in v1, as in Nacos.
 fn key(params: &Params) -> Result<ConfigurationKey, HttpFailure> {
     let data_id = required(params, "dataId")?;
     let group = required(params, names(params.api()).group)?;
+    params.sender().check(subject(params))?;
     Ok(draft::key(namespace(params), group, data_id)?)
 }
 
@@ -120,7 +130,9 @@ fn ip(params: &Params) -> SmolStr {
 
 fn author(params: &Params) -> Author {
     Author {
-        user: params.exact(names(params.api()).user).map(SmolStr::new),
+        user: params
+            .sender()
+            .author(params.exact(names(params.api()).user).map(SmolStr::new)),
         ip: ip(params),
     }
 }

@@ -5,7 +5,9 @@ use std::sync::Arc;
 use bytes::Bytes;
 use rollcall_consensus::parts::configurations::Release;
 use rollcall_core::model::configuration_key::namespace_of;
+use rollcall_core::model::glob;
 use rollcall_core::{ConfigurationKey, Limit, limits};
+use rollcall_node::rights::Scope;
 
 use super::{Shown, names, namespace, required};
 use crate::document::Document;
@@ -26,6 +28,7 @@ type Found = Vec<(ConfigurationKey, Arc<Release>)>;
 
 /// What a search looks for. Blank parts match everything.
 struct Wanted {
+    scope: Scope,
     data_id: Pattern,
     group: Pattern,
     app: Pattern,
@@ -56,21 +59,7 @@ impl Pattern {
         if !self.has_stars {
             return self.text == text;
         }
-        let mut parts = self.text.split('*');
-        // The first part is at the start, the last one at the end, and the others follow each other.
-        let Some(mut rest) = parts.next().and_then(|first| text.strip_prefix(first)) else {
-            return false;
-        };
-        let Some(last) = parts.next_back() else {
-            return rest.is_empty();
-        };
-        for part in parts {
-            match rest.split_once(part) {
-                Some((_, after)) => rest = after,
-                None => return false,
-            }
-        }
-        rest.ends_with(last)
+        glob::matches(&self.text, text)
     }
 }
 
@@ -96,6 +85,7 @@ impl Wanted {
         }
         let pattern = |text| Pattern::new(text, is_blur);
         Ok(Wanted {
+            scope: params.sender().scope.clone(),
             data_id: pattern(data_id),
             group: pattern(group),
             app: pattern(params.get("appName").unwrap_or_default()),
@@ -109,6 +99,7 @@ impl Wanted {
         let attributes = &release.attributes;
         let tags = list(attributes.tags.as_deref());
         self.data_id.matches(key.data_id())
+            && self.scope.shows(key)
             && self.group.matches(key.group())
             && self.app.matches(attributes.app.as_deref().unwrap_or_default())
             && (self.tags.is_empty() || self.tags.iter().any(|tag| tags.contains(tag)))
@@ -259,7 +250,7 @@ async fn reply_with_texts(
 }
 
 /// Writes a page of a list: the number of all items, the number of the page, the number of pages, and the items.
-pub(super) fn write_page<T>(
+pub(in crate::http) fn write_page<T>(
     out: &mut Document,
     (n_all, no, size): (usize, usize, usize),
     items: &[T],

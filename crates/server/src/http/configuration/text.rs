@@ -10,6 +10,7 @@ use super::{
     Shown, as_read, author, check_store, encrypted_key, key, missing, names, namespace, reader, required,
     which,
 };
+use crate::audit::Target;
 use crate::configurations::draft::Draft;
 use crate::configurations::table::Reader;
 use crate::configurations::{Configurations, Found};
@@ -247,6 +248,7 @@ pub async fn publish(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailur
         },
         author: author(params),
     };
+    params.sender().check(super::subject(params))?;
     app.exec().configurations().publish(draft, app.exec()).await?;
     Ok(Reply::value(params.api(), &true))
 }
@@ -285,12 +287,14 @@ pub async fn delete(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure
 pub async fn delete_by_ids(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (exec, author, ids) = (app.exec(), author(params), required(params, "ids")?);
     check_store(app)?;
-    let keys = with_ids(app, ids)?;
+    let keys = with_ids(app, params, ids)?;
     for key in keys {
         let formal = rollcall_consensus::parts::configurations::Which::Formal;
-        exec.configurations()
-            .remove(&key, formal, author.clone(), exec)
-            .await?;
+        let removing = exec.configurations().remove(&key, formal, author.clone(), exec);
+        let (removed, changed) =
+            Target::around(vec![Target::Configuration(key.clone())], exec, removing).await;
+        params.note(changed);
+        removed?;
     }
     Ok(Reply::core(params.api(), &true))
 }
@@ -298,9 +302,10 @@ pub async fn delete_by_ids(app: &HttpApp, params: &Params) -> Result<Reply, Http
 /// The configurations with these ids, which have commas between them. Leaves out unknown ids.
 ///
 /// # Errors
-/// 400 for an id that is no number.
+/// 400 for an id that is no number, 403 when the sender has no right for one of them.
 pub(super) fn with_ids(
     app: &HttpApp,
+    params: &Params,
     ids: &str,
 ) -> Result<Vec<rollcall_core::ConfigurationKey>, HttpFailure> {
     let table = app.exec().configurations().table();
@@ -309,5 +314,6 @@ pub(super) fn with_ids(
         let id = id.parse().map_err(|_| HttpFailure::no_number(id))?;
         keys.extend(table.with_id(id));
     }
+    keys.iter().try_for_each(|key| params.sender().check(key))?;
     Ok(keys)
 }

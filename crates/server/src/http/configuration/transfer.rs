@@ -13,11 +13,14 @@ use rollcall_consensus::parts::configurations::{Attributes, Author, Condition, R
 use rollcall_core::model::configuration_key::namespace_of;
 use rollcall_core::model::service_key::DEFAULT_NAMESPACE;
 use rollcall_core::{ConfigurationKey, Limit};
+use rollcall_node::NodeError;
+use rollcall_node::rights::Denial;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
 use self::zip_in::{Item, Unknown};
 use super::{author, names, namespace, text};
+use crate::audit::Target;
 use crate::configurations::Refusal;
 use crate::configurations::draft::Draft;
 use crate::http::api::Api;
@@ -78,7 +81,7 @@ pub async fn export(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure
     let (table, ids) = (app.exec().configurations().table(), params.get("ids"));
     let found = match ids {
         Some(ids) => {
-            let keys = text::with_ids(app, ids)?.into_iter();
+            let keys = text::with_ids(app, params, ids)?.into_iter();
             let chosen = keys.filter_map(|key| Some((key.clone(), table.releases(&key).formal()?.clone())));
             chosen.collect()
         }
@@ -88,6 +91,7 @@ pub async fn export(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure
             let fits = |wanted: Option<&str>, text: &str| wanted.is_none_or(|wanted| wanted == text);
             let matches = |key: &ConfigurationKey, release: &Release| {
                 fits(data_id, key.data_id())
+                    && params.sender().scope.shows(key)
                     && fits(group, key.group())
                     && fits(of_app, release.attributes.app.as_deref().unwrap_or_default())
             };
@@ -138,7 +142,7 @@ pub async fn import(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure
         Err(zip_in::Fault::Metadata) => return refuse(api, METADATA),
         Err(fault) => return Err(HttpFailure::invalid(fault.to_string())),
     };
-    let done = write_all(app, author, to, items, policy).await?;
+    let done = write_all(app, params, author, to, items, policy).await?;
     Ok(done.reply(api, "import success", &unknown))
 }
 
@@ -187,6 +191,9 @@ pub async fn clone(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure>
         let Some(key) = configurations.table().with_id(id) else {
             continue;
         };
+        if !params.sender().scope.shows(&key) {
+            return Err(NodeError::Denied(Denial::NoRight).into());
+        }
         let Some(release) = configurations.table().releases(&key).formal().cloned() else {
             continue;
         };
@@ -204,7 +211,7 @@ pub async fn clone(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure>
     if items.is_empty() {
         return refuse(api, EMPTY);
     }
-    let done = write_all(app, author, to, items, policy).await?;
+    let done = write_all(app, params, author, to, items, policy).await?;
     Ok(done.reply(api, "Clone Completed Successfully", &[]))
 }
 
@@ -261,6 +268,7 @@ impl Done {
 
 async fn write_all(
     app: &HttpApp,
+    params: &Params,
     author: Author,
     namespace: &str,
     items: Vec<Item>,
@@ -283,7 +291,9 @@ async fn write_all(
         author: author.clone(),
     });
     let drafts: Vec<Draft> = drafts.collect();
+    let key = |draft: &Draft| ConfigurationKey::new(namespace, &draft.group, &draft.data_id);
     for draft in &drafts {
+        params.sender().check(&key(draft))?;
         draft
             .clone()
             .check(configurations.table(), exec.node().limits())?;
@@ -295,7 +305,10 @@ async fn write_all(
             done.skipped.push(name);
             continue;
         }
-        match configurations.publish(draft, exec).await {
+        let target = vec![Target::Configuration(key(&draft))];
+        let (published, changed) = Target::around(target, exec, configurations.publish(draft, exec)).await;
+        params.note(changed);
+        match published {
             Ok(()) => done.n_written += 1,
             Err(Refusal::Conflict) if policy == Policy::Skip => done.skipped.push(name),
             Err(Refusal::Conflict) => done.failed.push(name),

@@ -75,7 +75,7 @@ fn named_cluster(params: &Params) -> Option<&str> {
 }
 
 /// True when a request is about an ephemeral instance. Without the parameter, a switch decides.
-fn is_ephemeral(app: &HttpApp, params: &Params) -> Result<bool, HttpFailure> {
+pub(super) fn is_ephemeral(app: &HttpApp, params: &Params) -> Result<bool, HttpFailure> {
     params.flag(
         &["ephemeral"],
         app.exec().node().switches.heeded().is_ephemeral_by_default,

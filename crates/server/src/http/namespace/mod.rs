@@ -8,8 +8,8 @@ use std::io;
 use http::StatusCode;
 use rollcall_core::limits;
 use rollcall_core::registry::{NamespaceSettings, Record, RecordKey};
-use rollcall_node::NamespaceStatus;
 use rollcall_node::operators::services_and_namespaces::DEFAULT_NAMESPACE;
+use rollcall_node::{NamespaceStatus, Subject};
 use serde::Serialize;
 use smol_str::SmolStr;
 
@@ -56,8 +56,8 @@ impl Namespace {
     }
 }
 
-/// All namespaces, the default one first.
-pub fn all(app: &HttpApp, api: Api) -> Vec<Namespace> {
+/// All namespaces that the sender may see, the default one first.
+pub fn all(app: &HttpApp, params: &Params) -> Vec<Namespace> {
     let counts = app.exec().configurations().table().n_by_namespace();
     let mut all = app.exec().node().records.namespaces();
     // Behind them come those that only have configurations.
@@ -72,15 +72,16 @@ pub fn all(app: &HttpApp, api: Api) -> Vec<Namespace> {
         })
         .collect();
     all.extend(new);
+    all.retain(|status| params.sender().scope.shows(Subject::Namespace(&status.id)));
     let count = |status: &NamespaceStatus| counts.get(&status.id).copied().unwrap_or_default();
     all.iter()
-        .map(|status| Namespace::of(status, count(status), api))
+        .map(|status| Namespace::of(status, count(status), params.api()))
         .collect()
 }
 
 /// Finds the namespace that is listed with this id.
-pub fn find(app: &HttpApp, api: Api, id: &str) -> Option<Namespace> {
-    all(app, api)
+pub fn find(app: &HttpApp, params: &Params, id: &str) -> Option<Namespace> {
+    all(app, params)
         .into_iter()
         .find(|namespace| namespace.namespace == id)
 }
@@ -174,7 +175,7 @@ fn new_id() -> io::Result<SmolStr> {
 /// # Errors
 /// None.
 pub fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
-    Ok(Reply::value(params.api(), &all(app, params.api())))
+    Ok(Reply::value(params.api(), &all(app, params)))
 }
 
 /// GET: the namespace `namespaceId`.
@@ -190,7 +191,7 @@ pub fn get(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
             "String",
         ));
     }
-    match find(app, params.api(), id) {
+    match find(app, params, id) {
         Some(namespace) => Ok(Reply::value(params.api(), &namespace)),
         None => Err(no_such(id)),
     }

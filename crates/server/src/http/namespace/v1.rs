@@ -1,11 +1,12 @@
 //! `/v1/console/namespaces`: namespaces in the form of v1.
 
 use rollcall_core::limits;
+use rollcall_node::Subject;
 
 use crate::http::app::HttpApp;
+use crate::http::namespace;
 use crate::http::params::Params;
 use crate::http::reply::Reply;
-use crate::http::{login, namespace};
 use crate::status_codes::HttpFailure;
 
 /// GET: all namespaces. With `show=all`, only the namespace `namespaceId`. With `checkNamespaceIdExist=true`, whether
@@ -17,25 +18,28 @@ pub fn namespaces(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> 
     let api = params.api();
     if params.get("show") == Some("all") {
         let id = params.get("namespaceId").unwrap_or_default();
-        return match namespace::find(app, api, id) {
+        return match namespace::find(app, params, id) {
             Some(namespace) => Ok(Reply::bare(&namespace)),
             None => Err(HttpFailure::caused(namespace::unknown(id))),
         };
     }
     if params.choice("checkNamespaceIdExist", false)? {
         if !params.has("customNamespaceId") {
-            return Err(login::missing("customNamespaceId"));
+            return Err(HttpFailure::not_present("customNamespaceId"));
         }
         let id = params.get("customNamespaceId");
+        params
+            .sender()
+            .check(Subject::Namespace(id.unwrap_or_default()))?;
         return Ok(Reply::bare(&id.is_some_and(|id| namespace::exists(app, id))));
     }
-    Ok(Reply::core(api, &namespace::all(app, api)))
+    Ok(Reply::core(api, &namespace::all(app, params)))
 }
 
 /// The value of a required parameter, which may be empty.
 fn given<'a>(params: &'a Params, name: &str) -> Result<&'a str, HttpFailure> {
     match params.get(name) {
-        None if !params.has(name) => Err(login::missing(name)),
+        None if !params.has(name) => Err(HttpFailure::not_present(name)),
         value => Ok(value.unwrap_or_default()),
     }
 }

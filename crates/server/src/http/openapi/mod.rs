@@ -43,11 +43,20 @@ pub fn document(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
             "securitySchemes": { "operator": {
                 "type": "http",
                 "scheme": "bearer",
-                "description": "Token of operators. Not needed when `bind` is a loopback address.",
+                "description": "Token of a login, machine token, or the token of operators. With `auth = on`, all calls \
+                                need one, except those with the subject `public`.",
             } },
         },
     });
     Ok(Reply::json(document.to_string().into_bytes()))
+}
+
+/// The names of the parameters that the handler of an operation reads.
+pub fn parameter_names(route: &Route, operation: &Operation) -> impl Iterator<Item = &'static str> {
+    about_of(operation.name)
+        .into_iter()
+        .flat_map(|about| about.params(route))
+        .map(|(name, _)| name)
 }
 
 fn result() -> Value {
@@ -115,7 +124,7 @@ fn describe(route: &Route, operation: &Operation, about: &About) -> Value {
         "x-rollcall-verb": verbs,
         "x-rollcall-subjects": operation.subject.kinds(),
     });
-    if operation.verb.verbs().contains(&Verb::Operate) {
+    if operation.verb.verbs().contains(&Verb::Operate) || operation.subject.kinds() == ["users"] {
         described["security"] = json!([{ "operator": [] }]);
     }
     described

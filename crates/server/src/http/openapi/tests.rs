@@ -4,14 +4,15 @@ use std::collections::BTreeSet;
 
 use bytes::Bytes;
 use http::Method;
+use rollcall_node::rights::Scope;
 
 use super::handlers::ABOUT;
 use super::*;
 use crate::http::instance;
 use crate::http::params::BodyKind;
-use crate::http::route::Handler;
 use crate::http::tests::app;
 use crate::http::udp_poll::Caller;
+use crate::sender::Sender;
 use crate::status_codes::Code;
 
 /// Parameters that the checks before every naming handler read, even if the handler does not use them.
@@ -70,10 +71,16 @@ impl Call {
         let params = Params::read(&query, &Bytes::new(), &BodyKind::Form).unwrap();
         let mut params = params.of(self.route.api, missing_text);
         params.set_caller(Caller::default());
-        let result = match self.route.operation(self.method).unwrap().handler {
-            Handler::Now(handler) => handler(app, &params),
-            Handler::Waits(handler) => handler(app, &params).await,
-        };
+        params.set_sender(Sender {
+            scope: Scope::Everything,
+            ..Sender::default()
+        });
+        let result = self
+            .route
+            .operation(self.method)
+            .unwrap()
+            .serve(app, &params)
+            .await;
         (params.names_read(), result.err())
     }
 }

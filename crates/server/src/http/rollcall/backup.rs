@@ -7,6 +7,7 @@ use axum::body::Body;
 use futures_util::stream::{self, TryStreamExt};
 use http::StatusCode;
 use rollcall_consensus::parts::configurations;
+use rollcall_consensus::parts::users::{Command, Row};
 use rollcall_consensus::{Change, Contents, Role};
 use rollcall_core::registry::{Kind, N_BUCKETS, Record, RecordKey, RowOp};
 use rollcall_node::Node;
@@ -25,6 +26,8 @@ use crate::http::switches;
 use crate::http::timestamp::timestamp;
 use crate::persistent;
 use crate::status_codes::HttpFailure;
+use crate::users::item::UserItem;
+use crate::users::{changes, rules};
 
 /// Largest number of instances of one request that wait for the store at a time.
 const WRITES: usize = 128;
@@ -35,7 +38,18 @@ const SHOWN: usize = 200;
 ///
 /// # Errors
 /// 503 during another backup, and while this node has not received all data.
-pub async fn save(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
+pub async fn save(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+    let user_item = match (
+        params.choice("withUsers", true)?,
+        params.choice("withHashes", false)?,
+    ) {
+        (false, _) => |_| None,
+        (true, true) => UserItem::with_hashes,
+        // A machine token is of no use without its hash.
+        (true, false) => {
+            |row| UserItem::without_secrets(row).filter(|item| !matches!(item, UserItem::Machine { .. }))
+        }
+    };
     let place = app.may_back_up()?;
     let store = app.exec().persistent_store();
     if matches!(store.status().role, Role::Waiting | Role::Learner) {
@@ -47,6 +61,7 @@ pub async fn save(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure>
         app: app.clone(),
         writer: Writer::default(),
         contents: store.contents().await.map_err(unavailable)?,
+        user_item,
         step: Step::Head,
         _place: place,
     };
@@ -76,8 +91,9 @@ pub async fn restore(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailur
     let lines = lines.lines();
     let is_check = params.choice("checkOnly", false)?;
     let known = lines.map(|line| {
+        let shown = line.split("Hash\"").next().unwrap_or_default();
         check(app, line).map_err(|failure| HttpFailure {
-            text: format!("{}, in the line {line:.SHOWN$}", failure.text.trim_end()),
+            text: format!("{}, in the line {shown:.SHOWN$}", failure.text.trim_end()),
             ..failure
         })
     });
@@ -100,6 +116,8 @@ struct Parts {
     app: HttpApp,
     writer: Writer,
     contents: Contents,
+    /// Makes the item for a row about users, if the caller wants the row.
+    user_item: fn(Row) -> Option<UserItem>,
     step: Step,
     _place: OwnedSemaphorePermit,
 }
@@ -154,6 +172,7 @@ impl Parts {
         let change = match change {
             Change::Instance(change) => change,
             Change::Configuration(change) => return self.configuration(change).await,
+            Change::Users(change) => return Ok(change.now.and_then(self.user_item).map(Item::Access)),
         };
         let Some(stored) = change.now else {
             return Ok(None);
@@ -216,6 +235,7 @@ fn check(app: &HttpApp, line: &str) -> Result<Known, HttpFailure> {
     let (exec, node) = (app.exec(), app.exec().node());
     let known = item.known(node.limits(), app.metadata_limit())?;
     match &known {
+        Known::Access(item) => rules::row(&item.clone().into_row(exec.now().wall), node.limits())?,
         Known::Instance(service, instance) => {
             exec.persistent_store()
                 .check()
@@ -237,6 +257,11 @@ fn check(app: &HttpApp, line: &str) -> Result<Known, HttpFailure> {
 
 async fn write(exec: &Executor, item: Known) -> Result<(), HttpFailure> {
     match item {
+        Known::Access(item) => Ok(
+            changes::write(exec, Command::Restore(item.into_row(exec.now().wall)))
+                .await
+                .map(drop)?,
+        ),
         Known::Instance(service, instance) => {
             let written = persistent::register(exec, &service, instance).await;
             written.map_err(|error| match error {

@@ -72,6 +72,11 @@ pub async fn agreement(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFai
     let _permit = app.may_compare()?;
     let members = app.exec().node().reports.members(app.exec().now()).into_iter();
     let members: Vec<String> = members.map(|member| member.address.into()).collect();
-    let found = compare_members::compare(&members, compare_members::PATIENCE, |limit| app.asker(limit)).await;
+    let found = match (members.as_slice(), app.exec().peers()) {
+        ([own], None) => {
+            compare_members::Comparison::of_single_node(own.clone(), app.exec().node().is_ready())
+        }
+        _ => compare_members::compare(&members, compare_members::PATIENCE, |limit| app.asker(limit)).await,
+    };
     Ok(Reply::bare(&found))
 }

@@ -1,9 +1,13 @@
 //! `/rollcall`: paths that only this server has, for its operators, its other members and tests.
 
+pub mod audit;
 pub mod backup;
 pub mod digests;
 pub mod empty_list_guard;
 pub mod quarantine;
+pub mod rights;
 pub mod rows;
 pub mod state;
 pub mod store;
+pub mod tokens;
+pub mod users;

@@ -237,7 +237,13 @@ pub fn names(
     page_size: i64,
 ) -> Result<ServiceNames, NodeError> {
     let lists = &app.exec().node().lists;
-    lists.service_names(params.namespace(), params.group(), page_no, page_size)
+    lists.service_names(
+        params.namespace(),
+        params.group(),
+        page_no,
+        page_size,
+        &params.sender().scope,
+    )
 }
 
 /// GET selector/types: the kinds of selectors.

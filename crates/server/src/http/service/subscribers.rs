@@ -38,6 +38,7 @@ pub async fn everywhere(
         let answers = app.ask_others::<Vec<Answer>>(&question).await;
         found.extend(answers.into_iter().flatten().map(ServiceSubscriber::from));
     }
+    found.retain(|subscriber| params.sender().scope.shows(&subscriber.service));
     Ok(found)
 }
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use rollcall_node::Subject;
 use serde::Serialize;
 use smol_str::SmolStr;
 
@@ -52,16 +53,18 @@ pub async fn names(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure>
     app.check(params)?;
     let expr = params.get("expr").unwrap_or_default().to_owned();
     let namespace = params.get("namespaceId").map(SmolStr::new);
+    let scope = params.sender().scope.clone();
     let by_namespace = app.look(move |node| {
         let catalog = node.registry().catalog();
         let names = |namespace: &str| -> Vec<String> {
             let services = catalog.in_namespace(namespace).into_iter();
-            let meant = services.filter(|key| key.name().contains(&expr));
+            let meant = services.filter(|key| key.name().contains(&expr) && scope.shows(key));
             meant.map(|key| key.grouped_name().to_owned()).collect()
         };
         let namespaces = namespace.map_or_else(|| catalog.namespaces(), |one| vec![one]);
         namespaces
             .into_iter()
+            .filter(|id| scope.shows(Subject::Services(Some(id))))
             .map(|id| (id.clone(), names(&id)))
             .collect()
     });

@@ -5,6 +5,7 @@ mod instances;
 mod operator_token;
 mod operators;
 mod requests;
+mod rights;
 mod same_rules;
 
 use std::sync::Arc;

@@ -18,7 +18,12 @@ fn guarded() -> HttpApp {
 }
 
 /// Sends a request with this header `Authorization`. Returns the status and the text.
-async fn ask(app: &HttpApp, method: &str, path: &str, authorization: Option<&str>) -> (u16, String) {
+pub(super) async fn ask(
+    app: &HttpApp,
+    method: &str,
+    path: &str,
+    authorization: Option<&str>,
+) -> (u16, String) {
     let mut request = Request::builder().method(method).uri(path);
     if let Some(text) = authorization {
         request = request.header(AUTHORIZATION, text);
@@ -30,13 +35,14 @@ async fn ask(app: &HttpApp, method: &str, path: &str, authorization: Option<&str
 }
 
 /// All operations as method, path and whether they operate the cluster.
-fn all_operations() -> Vec<(&'static str, String, bool)> {
+pub(super) fn all_operations() -> Vec<(&'static str, String, bool)> {
     let below = PATHS.iter().map(|route| ("/nacos", route));
     let own = OWN_PATHS.iter().map(|route| ("", route));
     let operations = below.chain(own).flat_map(|(context, route)| {
         route.operations.iter().map(move |operation| {
             let path = format!("{context}{}", route.path).replace(['{', '}'], "");
-            let operates = operation.verb.verbs().contains(&Verb::Operate);
+            let operates =
+                operation.verb.verbs().contains(&Verb::Operate) || operation.subject.kinds() == ["users"];
             (operation.method, path, operates)
         })
     });
@@ -86,11 +92,15 @@ const OPERATED: [&str; 12] = [
 #[test]
 fn what_changes_the_cluster_operates() {
     for (method, path, operates) in all_operations() {
-        let is_login = path.contains("/auth/");
+        let is_login = path.ends_with("/login");
         let is_more_than_read = ["/loader/reload", "/loader/smart", "/rollcall/backup"];
         let changes = method != "GET" || is_more_than_read.iter().any(|part| path.contains(part));
         let is_operated = OPERATED.iter().any(|part| path.contains(part));
-        assert_eq!(operates, changes && is_operated && !is_login, "{method} {path}");
+        assert_eq!(
+            operates,
+            (changes && is_operated || rights::is_about_users(&path)) && !is_login,
+            "{method} {path}"
+        );
     }
 }
 
@@ -124,12 +134,8 @@ async fn the_token_may_be_a_parameter_and_a_blank_one_is_none() {
     }
 }
 
-/// No type of gRPC request changes how the cluster behaves, so official clients never need the token. Those with which
-/// members of Nacos operate each other are refused in any case.
-#[tokio::test]
-async fn no_grpc_request_needs_the_token() {
-    let exec = guarded().exec().clone();
-    let unary = Unary::new(exec.clone(), 1024);
+/// A gRPC connection that is set up.
+pub(super) fn connected(exec: &Executor) -> Transport {
     let remote = std::net::SocketAddr::from(([127, 0, 0, 1], 4000));
     let transport = Transport::new(remote, remote, Millis(17));
     let info = ConnectionInfo {
@@ -141,6 +147,16 @@ async fn no_grpc_request_needs_the_token() {
         .unwrap();
     let generation = Generation::Two;
     assert!(transport.establish(Established { id, generation }));
+    transport
+}
+
+/// No type of gRPC request changes how the cluster behaves, so official clients never need the token. Those with which
+/// members of Nacos operate each other are refused in any case.
+#[tokio::test]
+async fn no_grpc_request_needs_the_token() {
+    let exec = guarded().exec().clone();
+    let unary = Unary::new(exec.clone(), 1024);
+    let transport = connected(&exec);
     for type_name in [
         "ServerCheckRequest",
         "HealthCheckRequest",

@@ -43,7 +43,7 @@ async fn the_port_for_consoles_has_a_context_path_of_its_own() {
         ("/console/", 200),
         ("/console/v3/console/cs/config?dataId=a&groupName=b", 503),
         ("/console/v1/ns/instance/list?serviceName=s", 404),
-        ("/console/v3/auth/user/login", 404),
+        ("/console/v3/auth/user/login", 400),
         ("/nacos/v3/console/health/readiness", 404),
         ("/v3/console/health/readiness", 404),
         ("/rollcall/state", 404),
@@ -70,8 +70,9 @@ async fn no_call_panics_or_hangs_whatever_it_is_sent() {
                 let path = format!("/nacos{}x?{query}", route.path.replace(['{', '}'], ""));
                 for path in [path.clone(), path.replace("x?", "?")] {
                     let status = send(&app, method, &path, Version::HTTP_11, b"").await.0;
-                    // This node has no store for configurations.
-                    let lacks_store = status == 503 && route.is_about_configurations();
+                    // This node has no store for configurations and users.
+                    let lacks_store =
+                        status == 503 && (route.is_about_configurations() || route.path.contains("/auth/"));
                     assert!(
                         (200..=501).contains(&status) || lacks_store,
                         "{method} {path}: {status}"

@@ -10,7 +10,6 @@ use serde_json::{Value, json};
 
 use super::{app, app_with, call};
 use crate::client_connection::{Established, Generation, Transport};
-use crate::grpc::any::Headers;
 use crate::grpc::payload::envelope;
 use crate::grpc::unary::Unary;
 use crate::http::app::HttpApp;
@@ -267,7 +266,13 @@ async fn an_envelope_has_a_number_of_headers() {
     let client = Client::new();
     let mut request = envelope("HealthCheckRequest", String::new(), "{}");
     for (n, is_taken) in [(256, true), (257, false)] {
-        request.metadata.as_mut().unwrap().headers = Some(Headers { n });
+        request
+            .metadata
+            .as_mut()
+            .unwrap()
+            .headers
+            .get_or_insert_default()
+            .n = n;
         let answer = client.unary.answer_to(&client.transport, &request).await;
         let answer: Value = serde_json::from_slice(&answer.body.into_bytes()).unwrap();
         assert_eq!(answer["success"], is_taken, "{answer}");

@@ -46,7 +46,7 @@ impl<'a> Request<'a> for ConfigBatchListenRequest<'a> {
     fn verb(&self) -> Verb {
         match self.listen.0 {
             true => Verb::Subscribe,
-            false => Verb::Remove,
+            false => Verb::Unsubscribe,
         }
     }
 
@@ -54,8 +54,7 @@ impl<'a> Request<'a> for ConfigBatchListenRequest<'a> {
         // A request may name configurations of several namespaces.
         match self.contexts.0.as_slice() {
             [only] => subject(&only.tenant, &only.group, &only.data_id),
-            [first, ..] => Subject::Namespace(first.tenant.as_str()),
-            [] => Subject::Cluster,
+            _ => Subject::Configurations(None),
         }
     }
 
@@ -63,12 +62,13 @@ impl<'a> Request<'a> for ConfigBatchListenRequest<'a> {
         let (id, node) = (context.connection.id, context.exec.node());
         let contexts = self.contexts.0;
         node.limits().check(Limit::Batch, contexts.len())?;
-        let contexts = possible(contexts)?;
+        let mut contexts = possible(contexts)?;
         if !self.listen.0 {
             let keys: Vec<_> = contexts.into_iter().map(|(key, _)| key).collect();
             node.configurations.end(id, &keys);
             return Ok(answer(std::iter::empty()));
         }
+        context.sender.keep_allowed(&mut contexts, |(key, _)| key)?;
         let heard = contexts
             .iter()
             .map(|(key, context)| (key.clone(), context.heard()));
@@ -90,6 +90,7 @@ impl<'a> Request<'a> for ConfigBatchListenRequest<'a> {
         });
         let others = others
             .iter()
+            .filter(|(key, _)| context.sender.scope.shows(key))
             .filter(|(key, heard)| table.release(key, &reader).map(|release| release.md5) != heard.md5);
         let others = others.map(|(key, heard)| Changed {
             data_id: key.data_id(),

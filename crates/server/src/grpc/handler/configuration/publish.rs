@@ -33,6 +33,7 @@ impl<'a> Request<'a> for ConfigPublishRequest<'a> {
     type Done = Later;
     const VERB: Verb = Verb::Write;
     const IS_CONFIGURATION: bool = true;
+    const IS_AUDITED: bool = true;
 
     fn subject(&self) -> Subject<'_> {
         subject(&self.tenant, &self.group, &self.data_id)
@@ -62,7 +63,7 @@ impl<'a> Request<'a> for ConfigPublishRequest<'a> {
                 md5 => Condition::Md5(md5.to_owned()),
             },
             author: Author {
-                user: said("src_user"),
+                user: context.sender.author(said("src_user")),
                 ip: reader(context).ip,
             },
         };

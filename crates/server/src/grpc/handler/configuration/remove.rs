@@ -29,6 +29,7 @@ impl<'a> Request<'a> for ConfigRemoveRequest<'a> {
     type Done = Later;
     const VERB: Verb = Verb::Remove;
     const IS_CONFIGURATION: bool = true;
+    const IS_AUDITED: bool = true;
 
     fn subject(&self) -> Subject<'_> {
         subject(&self.tenant, &self.group, &self.data_id)
@@ -41,7 +42,7 @@ impl<'a> Request<'a> for ConfigRemoveRequest<'a> {
             tag => Which::Tag(SmolStr::new(tag)),
         };
         let author = Author {
-            user: None,
+            user: context.sender.author(None),
             ip: reader(context).ip,
         };
         let exec = context.exec.clone();

@@ -1,0 +1,60 @@
+//! Fetches the rows about users straight from another member, without a leader.
+//!
+//! A node needs these rows before it serves anybody, also while no majority is there to bring its store up to date. The
+//! rows do not enter the store of the node that asks.
+
+use std::time::Duration;
+
+use tokio::task::JoinSet;
+
+use crate::group::Group;
+use crate::messages::{Answer, Question};
+use crate::parts::users::{self, Row};
+use crate::peers::Peers;
+
+/// Size at which an answer takes no further row, in bytes.
+const PAGE_BYTES: usize = 512 << 10;
+/// Largest number of answers for one copy.
+const PAGES: usize = 256;
+/// Longest time for one answer.
+const LIMIT: Duration = Duration::from_millis(500);
+
+/// All rows of the member that has the newest ones, if they are newer than the version `known`.
+pub(crate) async fn fetch(group: &Group, known: u64) -> Option<Vec<Row>> {
+    let mut asked = JoinSet::new();
+    for (address, seen) in group.peers.seen() {
+        if seen.is_present() && seen.hello.id != group.id() {
+            asked.spawn(fetch_from(group.peers.clone(), address, known));
+        }
+    }
+    let copies = asked.join_all().await.into_iter().flatten();
+    copies.max_by_key(|(version, _)| *version).map(|(_, rows)| rows)
+}
+
+async fn fetch_from(peers: Peers, address: String, known: u64) -> Option<(u64, Vec<Row>)> {
+    let (mut first, mut rows) = (None, Vec::new());
+    for _ in 0..PAGES {
+        let skip = rows.len() as u64;
+        let answer = peers.ask_at(&address, None, Question::Users { known, skip }, LIMIT);
+        let Ok(Answer::Users(version, page)) = answer.await else {
+            return None;
+        };
+        if *first.get_or_insert(version) != version {
+            return None; // The rows have changed between two answers.
+        }
+        if page.is_empty() {
+            return Some((version, rows));
+        }
+        rows.extend(page);
+    }
+    None
+}
+
+/// The answer to [`Question::Users`].
+pub(crate) async fn answer(group: &Group, known: u64, skip: u64) -> Answer {
+    let read = group.state.read(move |rows| match users::version(rows)? {
+        version if version > known => Ok(Answer::Users(version, users::page(rows, skip, PAGE_BYTES)?)),
+        _ => Ok(Answer::No),
+    });
+    read.await.unwrap_or_else(Answer::Refused)
+}

@@ -1,0 +1,221 @@
+//! Users, their roles and permissions, machine tokens, and the keys of tokens.
+//!
+//! A role exists while a row names it. The server checks the form of all texts before it sends a command.
+
+mod rows;
+
+use std::ops::ControlFlow;
+
+use serde::{Deserialize, Serialize};
+use smol_str::SmolStr;
+
+pub use self::rows::{ADMINISTRATOR, Grant, Key, Machine, Row, Secret, User};
+use crate::parts::USERS;
+use crate::tables::{ReadRows, RowChange, RowsError, Tables, full_key};
+
+/// A change of one row.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Command {
+    /// Adds a row that does not exist yet.
+    Add(Row),
+    /// Removes a row.
+    Remove(Key),
+    /// Changes a user.
+    Edit(SmolStr, Vec<Edit>),
+    /// Adds this administrator, unless there is one.
+    FirstAdministrator(User),
+    /// Makes this key the one that signs tokens. The present one stays valid, and the one before ends.
+    RotateKey(Secret),
+    /// Writes a row of a backup. A user without a hash keeps the present password.
+    Restore(Row),
+}
+
+/// A change of a user.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Edit {
+    /// Sets the hash of the password.
+    Password(Secret),
+    /// Locks or unlocks the user.
+    Lock(bool),
+    /// Revokes all tokens of the user.
+    RevokeTokens {
+        /// The present time, in milliseconds since 1970.
+        time: u64,
+        /// As [`User::spared`].
+        spared: Option<u64>,
+    },
+    /// Gives a role.
+    AddRole(SmolStr),
+    /// Takes a role away.
+    RemoveRole(SmolStr),
+}
+
+/// What a command has done.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Outcome {
+    /// The row before and after the command.
+    Done(Box<[Option<Row>; 2]>),
+    /// Nothing has changed, because the row, or an administrator, exists already.
+    Exists,
+    /// Nothing has changed, because there is no such row.
+    Missing,
+    /// Nothing has changed, because no administrator would be left.
+    LastAdministrator,
+}
+
+/// A row that has changed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Change {
+    /// The name of the row.
+    pub key: Key,
+    /// The new row; `None`: removed.
+    pub now: Option<Row>,
+}
+
+impl Change {
+    /// Reads a row of the table. A row of an unknown form counts as removed, so it gives no rights.
+    pub(super) fn read(row: &RowChange) -> Option<Change> {
+        Some(Change {
+            key: postcard::from_bytes(&row.key).ok()?,
+            now: row.value.as_deref().and_then(read_row),
+        })
+    }
+}
+
+impl Command {
+    /// The row that the command changes.
+    pub fn key(&self) -> Key {
+        match self {
+            Command::Add(row) | Command::Restore(row) => row.key(),
+            Command::Remove(key) => key.clone(),
+            Command::Edit(name, _) | Command::FirstAdministrator(User { name, .. }) => {
+                Key::User(name.clone())
+            }
+            Command::RotateKey(_) => Key::TokenKeys,
+        }
+    }
+
+    /// Does what the command says.
+    pub(super) fn apply(self, tables: &mut Tables<'_>) -> Outcome {
+        let key = self.key();
+        let before = tables.get(USERS, &key.bytes()).as_deref().and_then(read_row);
+        let mut after = match (self, before.clone()) {
+            (Command::Add(_), Some(_)) => return Outcome::Exists,
+            (Command::FirstAdministrator(_), _) if n_administrators(tables) > 0 => return Outcome::Exists,
+            (Command::Remove(_), Some(_)) => None,
+            (Command::Edit(_, edits), Some(Row::User(user))) => {
+                Some(Row::User(edits.into_iter().fold(user, edited)))
+            }
+            (Command::Remove(_) | Command::Edit(..), _) => return Outcome::Missing,
+            (Command::FirstAdministrator(user) | Command::Restore(Row::User(user)), Some(Row::User(old))) => {
+                Some(Row::User(replaced(old, user)))
+            }
+            (Command::FirstAdministrator(user), _) => Some(Row::User(user)),
+            (Command::RotateKey(new), Some(Row::TokenKeys(keys))) => {
+                Some(Row::TokenKeys([new].into_iter().chain(keys).take(2).collect()))
+            }
+            (Command::RotateKey(new), _) => Some(Row::TokenKeys(vec![new])),
+            (Command::Add(row) | Command::Restore(row), _) => Some(row),
+        };
+        if administers(&before) && !administers(&after) && n_administrators(tables) == 1 {
+            return Outcome::LastAdministrator;
+        }
+        if let Some(Row::Grant(_, given)) = &mut after {
+            *given = tables.version();
+        }
+        match &after {
+            Some(row) => write(tables, row),
+            None => tables.remove(USERS, &key.bytes()),
+        }
+        write(tables, &Row::Version(tables.version()));
+        Outcome::Done(Box::new([before, after]))
+    }
+}
+
+fn edited(mut user: User, edit: Edit) -> User {
+    match edit {
+        Edit::Password(hash) => user.hash = Some(hash),
+        Edit::Lock(is_locked) => user.is_locked = is_locked,
+        Edit::RevokeTokens { time, spared } => {
+            // The time rises also when the clock of the node that was asked is behind.
+            user.not_before = time.max(user.not_before.saturating_add(1));
+            user.spared = spared;
+        }
+        Edit::AddRole(role) => user.roles.extend([role]),
+        Edit::RemoveRole(role) => user.roles.retain(|other| *other != role),
+    }
+    user
+}
+
+/// The user who takes the place of `old`. Revoked tokens stay revoked, and another password revokes all.
+fn replaced(old: User, new: User) -> User {
+    let (roles, is_locked) = (new.roles, new.is_locked);
+    let user = User {
+        roles,
+        is_locked,
+        ..old
+    };
+    match new.hash.filter(|hash| Some(hash) != user.hash.as_ref()) {
+        Some(hash) => {
+            let (time, spared) = (new.created, None);
+            edited(
+                edited(user, Edit::Password(hash)),
+                Edit::RevokeTokens { time, spared },
+            )
+        }
+        None => user,
+    }
+}
+
+fn administers(row: &Option<Row>) -> bool {
+    matches!(row, Some(Row::User(user)) if user.can_administer())
+}
+
+fn n_administrators(tables: &mut Tables<'_>) -> usize {
+    let mut count = 0;
+    tables.scan(USERS, &[], |_, value| {
+        count += usize::from(administers(&read_row(value)));
+        ControlFlow::Continue(())
+    });
+    count
+}
+
+fn write(tables: &mut Tables<'_>, row: &Row) {
+    if let Ok(value) = postcard::to_stdvec(row) {
+        tables.put(USERS, &row.key().bytes(), value);
+    }
+}
+
+fn read_row(value: &[u8]) -> Option<Row> {
+    postcard::from_bytes(value).ok()
+}
+
+/// The number in [`Row::Version`]; 0 when there are no rows.
+pub(crate) fn version(rows: &dyn ReadRows) -> Result<u64, RowsError> {
+    let row = rows.get(&full_key(USERS, &Key::Version.bytes()))?;
+    match row.as_deref().and_then(read_row) {
+        Some(Row::Version(version)) => Ok(version),
+        _ => Ok(0),
+    }
+}
+
+/// The rows behind the first `skip`, until they have `n_bytes`.
+pub(crate) fn page(rows: &dyn ReadRows, mut skip: u64, mut n_bytes: usize) -> Result<Vec<Row>, RowsError> {
+    let mut found = Vec::new();
+    rows.scan(&[USERS.0], &mut |_, value| {
+        if skip > 0 {
+            skip -= 1;
+        } else {
+            found.extend(read_row(value));
+            n_bytes = n_bytes.saturating_sub(value.len());
+        }
+        match n_bytes {
+            0 => ControlFlow::Break(()),
+            _ => ControlFlow::Continue(()),
+        }
+    })?;
+    Ok(found)
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,123 @@
+//! The rows about users: users with their roles, permissions of roles, machine tokens, and the keys of tokens.
+
+use std::collections::BTreeSet;
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+use smol_str::SmolStr;
+
+/// The role of administrators.
+pub const ADMINISTRATOR: &str = "ROLE_ADMIN";
+
+/// A password, a hash or a key. Its debug text is empty, so that no log shows the secret.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Secret(pub String);
+
+impl fmt::Debug for Secret {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Secret")
+    }
+}
+
+/// A user.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct User {
+    /// The name.
+    pub name: SmolStr,
+    /// The bcrypt hash of the password. `None` for a user who logs in only with a certificate.
+    pub hash: Option<Secret>,
+    /// The roles.
+    pub roles: BTreeSet<SmolStr>,
+    /// True when the user may do nothing.
+    pub is_locked: bool,
+    /// Time of the creation, in milliseconds since 1970.
+    pub created: u64,
+    /// Tokens from before this time are revoked. Equal to `created` until the first revocation.
+    pub not_before: u64,
+    /// Id of a token that is still valid: the one with which the user has changed the own password.
+    pub spared: Option<u64>,
+}
+
+impl User {
+    /// True for an administrator who is not locked.
+    pub fn can_administer(&self) -> bool {
+        !self.is_locked && self.roles.contains(ADMINISTRATOR)
+    }
+}
+
+/// What a role may do.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Grant {
+    /// The role.
+    pub role: SmolStr,
+    /// The services or configurations, such as `dev:*:*`.
+    pub resource: SmolStr,
+    /// `r`, `w` or `rw`.
+    pub action: SmolStr,
+}
+
+/// A token for a program.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Machine {
+    /// The name.
+    pub name: SmolStr,
+    /// The SHA-256 of the token, in Base64.
+    pub hash: Secret,
+    /// The roles whose permissions the token has.
+    pub roles: BTreeSet<SmolStr>,
+    /// The networks from which the token is valid. Empty for all.
+    pub networks: Vec<SmolStr>,
+    /// Time of the creation, in milliseconds since 1970.
+    pub created: u64,
+    /// The end of the token, if it has one.
+    pub expires: Option<u64>,
+}
+
+/// One row.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Row {
+    /// A number that rises with each change of the other rows. Of two copies, the one with the higher number is newer.
+    Version(u64),
+    /// A user.
+    User(User),
+    /// A permission, and the version at which it was given.
+    Grant(Grant, u64),
+    /// A machine token.
+    Machine(Machine),
+    /// The keys of tokens in Base64: the one that signs, then the one before.
+    TokenKeys(Vec<Secret>),
+}
+
+/// Names a row.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Key {
+    /// Of [`Row::Version`].
+    Version,
+    /// Of [`Row::User`].
+    User(SmolStr),
+    /// Of [`Row::Grant`].
+    Grant(Grant),
+    /// Of [`Row::Machine`].
+    Machine(SmolStr),
+    /// Of [`Row::TokenKeys`].
+    TokenKeys,
+}
+
+impl Row {
+    /// The name of this row.
+    pub fn key(&self) -> Key {
+        match self {
+            Row::Version(_) => Key::Version,
+            Row::User(user) => Key::User(user.name.clone()),
+            Row::Grant(grant, _) => Key::Grant(grant.clone()),
+            Row::Machine(machine) => Key::Machine(machine.name.clone()),
+            Row::TokenKeys(_) => Key::TokenKeys,
+        }
+    }
+}
+
+impl Key {
+    pub(super) fn bytes(&self) -> Vec<u8> {
+        postcard::to_stdvec(self).unwrap_or_default()
+    }
+}

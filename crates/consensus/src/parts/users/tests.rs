@@ -1,0 +1,97 @@
+//! Tests of the conditions of commands about users.
+
+use super::*;
+use crate::tables::MemoryRows;
+
+#[derive(Default)]
+struct Store(MemoryRows, u64);
+
+impl Store {
+    fn apply(&mut self, command: Command) -> Outcome {
+        self.1 += 1;
+        command.apply(&mut Tables::new(&mut self.0, self.1))
+    }
+
+    fn after(&mut self, command: Command) -> Option<Row> {
+        match self.apply(command) {
+            Outcome::Done(rows) => rows[1].clone(),
+            refused => panic!("{refused:?}"),
+        }
+    }
+}
+
+fn administrator(name: &str) -> User {
+    User {
+        name: name.into(),
+        hash: Some(Secret("hash".into())),
+        roles: [ADMINISTRATOR.into()].into(),
+        created: 100,
+        not_before: 100,
+        ..User::default()
+    }
+}
+
+#[test]
+fn there_is_one_first_administrator_and_the_last_one_stays() {
+    let mut store = Store::default();
+    store.after(Command::FirstAdministrator(administrator("a")));
+    assert_eq!(
+        store.apply(Command::FirstAdministrator(administrator("b"))),
+        Outcome::Exists
+    );
+    let remove = Command::Remove(Key::User("a".into()));
+    for command in [
+        remove.clone(),
+        Command::Edit("a".into(), vec![Edit::Lock(true)]),
+        Command::Edit("a".into(), vec![Edit::RemoveRole(ADMINISTRATOR.into())]),
+    ] {
+        assert_eq!(store.apply(command), Outcome::LastAdministrator);
+    }
+    assert_eq!(version(&store.0).unwrap(), 1, "a refusal changes nothing");
+    store.after(Command::Add(Row::User(administrator("b"))));
+    assert_eq!(store.after(remove.clone()), None);
+    assert_eq!(store.apply(remove), Outcome::Missing);
+}
+
+#[test]
+fn neither_a_slow_clock_nor_a_backup_brings_revoked_tokens_back() {
+    let mut store = Store::default();
+    store.after(Command::Add(Row::User(administrator("a"))));
+    let revoke = Edit::RevokeTokens {
+        time: 7,
+        spared: None,
+    };
+    let revoked = Some(Row::User(User {
+        not_before: 101,
+        ..administrator("a")
+    }));
+    assert_eq!(store.after(Command::Edit("a".into(), vec![revoke])), revoked);
+    let saved = User {
+        hash: None,
+        ..administrator("a")
+    };
+    assert_eq!(store.after(Command::Restore(Row::User(saved))), revoked);
+}
+
+#[test]
+fn two_keys_are_valid_at_a_time() {
+    let mut store = Store::default();
+    let [one, two, three] = ["1", "2", "3"].map(|key| Secret(key.into()));
+    store.after(Command::RotateKey(one));
+    store.after(Command::RotateKey(two.clone()));
+    assert_eq!(
+        store.after(Command::RotateKey(three.clone())),
+        Some(Row::TokenKeys(vec![three, two]))
+    );
+}
+
+#[test]
+fn pages_have_each_row_once() {
+    let mut store = Store::default();
+    for name in ["a", "b", "c"] {
+        store.after(Command::Add(Row::User(administrator(name))));
+    }
+    let all = page(&store.0, 0, usize::MAX).unwrap();
+    let single: Vec<_> = (0..9).flat_map(|skip| page(&store.0, skip, 1).unwrap()).collect();
+    assert_eq!((all.len(), single), (4, all));
+}

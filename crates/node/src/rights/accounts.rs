@@ -1,0 +1,140 @@
+//! The copy of all users and machine tokens in memory, and what each of them may do.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use rollcall_core::Millis;
+use smol_str::SmolStr;
+
+use crate::call::Subject;
+use crate::rights::identity::{Denial, Identity, Session};
+use crate::rights::permission::{Access, Permission};
+
+/// What an account may do beyond its permissions. Each rank includes those before it.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
+pub enum Rank {
+    /// Nothing.
+    #[default]
+    Client,
+    /// Reads all services and configurations, and the state of the cluster.
+    Viewer,
+    /// Changes all services, configurations and namespaces, and operates the cluster.
+    Operator,
+    /// Manages users, reads the audit log, and makes backups.
+    Administrator,
+}
+
+/// A user or a machine token.
+#[derive(Clone, Debug, Default)]
+pub struct Account {
+    /// The highest rank of its roles.
+    pub rank: Rank,
+    /// The permissions of each of its roles.
+    pub permissions: Vec<Arc<[Permission]>>,
+    /// Time of the creation, in milliseconds since 1970.
+    pub created: u64,
+    /// Tokens from before this time are revoked. Equal to `created` until the first revocation.
+    pub not_before: u64,
+    /// Id of an older token that is still valid.
+    pub spared: Option<u64>,
+    /// Wall time at which the account ends.
+    pub expires: Option<Millis>,
+}
+
+impl Account {
+    /// True when rank or permissions cover the subject.
+    pub fn may(&self, access: Access, subject: Subject<'_>) -> bool {
+        let needed = match (subject, access) {
+            (Subject::Public | Subject::Namespaces, _) => Rank::Client,
+            (subject, _) if subject.is_for_administrators() => Rank::Administrator,
+            (_, Access::Read) => Rank::Viewer,
+            (_, Access::Write) => Rank::Operator,
+        };
+        let mut permissions = self.permissions.iter().flat_map(|of_role| of_role.iter());
+        self.rank >= needed || permissions.any(|permission| permission.covers(access, subject))
+    }
+
+    /// True when the account has not ended at the wall time `now`.
+    pub fn lasts(&self, now: Millis) -> bool {
+        self.expires.is_none_or(|end| now < end)
+    }
+
+    fn accepts(&self, session: Session) -> bool {
+        match session {
+            Session::Own { since, id } => since >= self.not_before || (id.is_some() && id == self.spared),
+            Session::Foreign => self.not_before == self.created,
+            Session::Certificate => true,
+        }
+    }
+}
+
+/// All accounts at one moment.
+#[derive(Clone, Debug, Default)]
+pub struct Accounts {
+    /// The users who are not locked, by name.
+    pub users: BTreeMap<SmolStr, Arc<Account>>,
+    /// The machine tokens, by name.
+    pub machines: BTreeMap<SmolStr, Arc<Account>>,
+}
+
+impl Accounts {
+    /// The account of a caller at the wall time `now`.
+    pub(super) fn of(&self, identity: &Identity, now: Millis) -> Result<&Arc<Account>, Denial> {
+        match identity {
+            Identity::User(name, session) => {
+                let account = self.users.get(name).ok_or(Denial::NoAccount)?;
+                account
+                    .accepts(*session)
+                    .then_some(account)
+                    .ok_or(Denial::Revoked)
+            }
+            Identity::Machine(name, created) => {
+                let account = self
+                    .machines
+                    .get(name)
+                    .filter(|account| account.created == *created);
+                account
+                    .filter(|account| account.lasts(now))
+                    .ok_or(Denial::NoAccount)
+            }
+            Identity::Unknown(denial) => Err(*denial),
+            Identity::TokenFile | Identity::SetupSecret | Identity::Member => Err(Denial::NoRight),
+        }
+    }
+}
+
+/// What a caller may do now. Filters lists and pushes.
+#[derive(Clone, Debug, Default)]
+pub enum Scope {
+    /// Everything, because the caller needs no login or has all rights.
+    Everything,
+    /// What this account may do.
+    Of(Arc<Account>),
+    /// Nothing.
+    #[default]
+    Nothing,
+}
+
+impl Scope {
+    /// True when the caller may do this.
+    pub fn may<'a>(&self, access: Access, subject: impl Into<Subject<'a>>) -> bool {
+        match self {
+            Scope::Everything => true,
+            Scope::Of(account) => account.may(access, subject.into()),
+            Scope::Nothing => false,
+        }
+    }
+
+    /// True when both scopes belong to the same account at the same moment.
+    pub(crate) fn is_same(&self, other: &Scope) -> bool {
+        match (self, other) {
+            (Scope::Of(one), Scope::Of(other)) => Arc::ptr_eq(one, other),
+            _ => std::mem::discriminant(self) == std::mem::discriminant(other),
+        }
+    }
+
+    /// True when the caller may read this.
+    pub fn shows<'a>(&self, subject: impl Into<Subject<'a>>) -> bool {
+        self.may(Access::Read, subject)
+    }
+}

@@ -1,0 +1,31 @@
+//! Finds the credentials in a gRPC request: in the headers of its envelope, or else in the field `headers` of its body.
+
+use rollcall_node::rights::Identity;
+
+use crate::client_connection::Transport;
+use crate::executor::Executor;
+use crate::grpc::any::Headers;
+use crate::grpc::lenient_json::{self, Pairs, object};
+use crate::grpc::payload;
+use crate::pb::Payload;
+use crate::users::credentials::{self, Credentials, NAMES};
+
+object! {
+    /// Any request.
+    WithHeaders<'a> {
+        /// Its headers.
+        headers ("headers"): Pairs = Pairs::default(),
+    }
+}
+
+/// Who has sent a request.
+pub async fn identify(exec: &Executor, transport: &Transport, payload: &Payload) -> Identity {
+    let in_envelope = payload::headers(payload).and_then(Headers::credentials);
+    let body = in_envelope
+        .is_none()
+        .then(|| lenient_json::parse::<WithHeaders<'_>>(payload::body(payload)).ok())
+        .flatten();
+    let shown = in_envelope.or_else(|| Credentials::read(NAMES.map(|name| body.as_ref()?.headers.get(name))));
+    let shown = shown.or_else(|| Credentials::of_connection(transport));
+    credentials::identify(exec, shown, transport.remote().ip()).await
+}

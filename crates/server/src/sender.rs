@@ -1,0 +1,101 @@
+//! The sender of a request as handlers know it, and the way of each request through the door.
+
+use std::net::{IpAddr, Ipv4Addr};
+
+use rollcall_core::ConfigurationKey;
+use rollcall_node::rights::{Access, Denial, Identity, Scope, access_of};
+use rollcall_node::{Call, NodeError, Subject};
+use smol_str::SmolStr;
+
+use crate::audit::{Entry, Verdict};
+use crate::executor::Executor;
+
+/// The sender of a request that the door has admitted. The default may do nothing.
+#[derive(Clone, Debug)]
+pub struct Sender {
+    /// Who the sender is.
+    pub identity: Identity,
+    /// Address of the sender.
+    pub from: IpAddr,
+    /// What the sender may do.
+    pub scope: Scope,
+    /// What the request does.
+    pub access: Access,
+}
+
+impl Default for Sender {
+    fn default() -> Self {
+        Sender {
+            identity: Identity::default(),
+            from: Ipv4Addr::UNSPECIFIED.into(),
+            scope: Scope::Nothing,
+            access: Access::Read,
+        }
+    }
+}
+
+impl Sender {
+    /// Asks the door, and notes in the audit log when the sender has no right. `name` names the call there.
+    ///
+    /// # Errors
+    /// The refusal of the door.
+    pub fn admit(
+        exec: &Executor,
+        call: &Call<'_>,
+        from: IpAddr,
+        name: impl FnOnce() -> String,
+    ) -> Result<Self, NodeError> {
+        let admitted = exec.node().door.admit(call, exec.now());
+        let (denial, verdict) = match &admitted {
+            Ok(admitted) => (admitted.warning, Verdict::WouldRefuse),
+            Err(error) => (error.denial(), Verdict::Refused),
+        };
+        if let Some(denial) = denial {
+            let entry = Entry::new(call.identity, from, name(), call.subjects.first().copied());
+            exec.audit().note(entry.because(denial), verdict);
+        }
+        Ok(Sender {
+            scope: admitted?.scope,
+            identity: call.identity.clone(),
+            from,
+            access: access_of(call.verb),
+        })
+    }
+
+    /// Checks one of the things in a request about many.
+    ///
+    /// # Errors
+    /// [`Denial::NoRight`].
+    pub fn check<'a>(&self, subject: impl Into<Subject<'a>>) -> Result<(), NodeError> {
+        self.scope
+            .may(self.access, subject)
+            .then_some(())
+            .ok_or(Denial::NoRight.into())
+    }
+
+    /// Removes the configurations that a listener may not read. A refusal of all because of one would hide all changes from
+    /// the client.
+    ///
+    /// # Errors
+    /// [`Denial::NoRight`] when this removes all.
+    pub fn keep_allowed<T>(
+        &self,
+        items: &mut Vec<T>,
+        key: impl Fn(&T) -> &ConfigurationKey,
+    ) -> Result<(), NodeError> {
+        let was_empty = items.is_empty();
+        items.retain(|item| self.scope.shows(key(item)));
+        (was_empty || !items.is_empty())
+            .then_some(())
+            .ok_or(Denial::NoRight.into())
+    }
+
+    /// The name for the history of a configuration: the proven one, or else the one that the sender says.
+    pub fn author(&self, said: Option<SmolStr>) -> Option<SmolStr> {
+        match &self.identity {
+            Identity::User(name, _) => Some(name.clone()),
+            Identity::Machine(..) => Some(self.identity.to_string().into()),
+            _ => said,
+        }
+    }
+}

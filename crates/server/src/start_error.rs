@@ -1,0 +1,101 @@
+//! Reasons why the process cannot start or go on.
+
+use std::io;
+use std::net::SocketAddr;
+
+use crate::config::ConfigError;
+use crate::disk::operator_data::StoreError;
+use crate::disk::operator_token::TokenError;
+use crate::peer::{AddressTaken, PeerError};
+use crate::replicated_store::StoreStartError;
+use crate::tls::files::TlsError;
+
+/// Reason why the process cannot start or go on. The texts do not contain the source, because `main` prints it after
+/// them.
+#[derive(Debug, thiserror::Error)]
+pub enum StartError {
+    /// A port cannot be bound.
+    #[error("cannot bind {address}, {role}: {error}")]
+    Bind {
+        /// The address.
+        address: SocketAddr,
+        /// Purpose of the port, and its key in the settings.
+        role: &'static str,
+        /// The cause.
+        error: io::Error,
+    },
+    /// The process cannot listen for signals.
+    #[error("cannot listen for signals: {0}")]
+    Signals(io::Error),
+    /// The address server or the DNS name has no usable member list.
+    #[error(transparent)]
+    Members(#[from] ConfigError),
+    /// The store of operator data cannot be opened.
+    #[error(transparent)]
+    Store(#[from] StoreError),
+    /// The replicated store cannot be opened. The process may find this out a moment after its start.
+    #[error(transparent)]
+    Replicated(#[from] StoreStartError),
+    /// There is no usable token of operators.
+    #[error(transparent)]
+    Token(#[from] TokenError),
+    /// A certificate, a key or an authority cannot be used.
+    #[error(transparent)]
+    Tls(#[from] TlsError),
+    /// The connections to other members cannot start.
+    #[error("cannot start the peer side")]
+    Peers(#[source] PeerError),
+    /// Another process answers at the advertised address. The process may find this out at any time.
+    #[error(transparent)]
+    Taken(#[from] AddressTaken),
+}
+
+impl From<PeerError> for StartError {
+    fn from(error: PeerError) -> Self {
+        match error {
+            PeerError::Taken(taken) => StartError::Taken(taken),
+            error => StartError::Peers(error),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::PathBuf;
+
+    use super::*;
+
+    #[test]
+    fn a_reason_for_not_starting_is_printed_once() {
+        let path = PathBuf::from("data/operator-a_1.redb");
+        let io = || io::Error::other("broken");
+        let address = SocketAddr::from(([127, 0, 0, 1], 1));
+        let role = "the main port (port)";
+        for (error, text) in [
+            (
+                StartError::Store(StoreError::Locked { path }),
+                "data/operator-a_1.redb is in use by another process (data_dir)",
+            ),
+            (
+                StartError::Peers(PeerError::Random(io())),
+                "cannot start the peer side: no random bytes: broken",
+            ),
+            (
+                StartError::Peers(PeerError::Address("a".into())),
+                "cannot start the peer side: member a has no usable port, want host:port",
+            ),
+            (StartError::Signals(io()), "cannot listen for signals: broken"),
+            (
+                StartError::Bind {
+                    address,
+                    role,
+                    error: io(),
+                },
+                "cannot bind 127.0.0.1:1, the main port (port): broken",
+            ),
+        ] {
+            // Format the error like `main`.
+            assert_eq!(format!("{:#}", anyhow::Error::from(error)), text);
+        }
+    }
+}

@@ -1,0 +1,109 @@
+//! A user, a permission or a machine token as JSON: in lists, in the audit log, and in backups.
+
+use std::collections::BTreeSet;
+
+use rollcall_consensus::parts::users::{Grant, Machine, Row, Secret, User};
+use rollcall_core::Millis;
+use serde::{Deserialize, Serialize};
+use smol_str::SmolStr;
+
+/// A row of the store. Times are milliseconds since 1970.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[serde(untagged, rename_all_fields = "camelCase", deny_unknown_fields)]
+#[allow(missing_docs)] // The rows of the store describe the fields.
+pub enum UserItem {
+    User {
+        username: SmolStr,
+        roles: BTreeSet<SmolStr>,
+        locked: bool,
+        #[serde(default)]
+        has_password: bool,
+        tokens_revoked_at: Option<u64>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        password_hash: Option<Secret>,
+    },
+    Permission(Grant),
+    Machine {
+        token_name: SmolStr,
+        roles: BTreeSet<SmolStr>,
+        networks: Vec<SmolStr>,
+        expires_at: Option<u64>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        token_hash: Option<Secret>,
+    },
+}
+
+impl UserItem {
+    /// A row with its hash. The keys of tokens never leave the store.
+    pub fn with_hashes(row: Row) -> Option<Self> {
+        match row {
+            Row::User(user) => Some(UserItem::User {
+                username: user.name,
+                roles: user.roles,
+                locked: user.is_locked,
+                has_password: user.hash.is_some(),
+                tokens_revoked_at: (user.not_before > user.created).then_some(user.not_before),
+                password_hash: user.hash,
+            }),
+            Row::Grant(grant, _) => Some(UserItem::Permission(grant)),
+            Row::Machine(machine) => Some(UserItem::Machine {
+                token_name: machine.name,
+                roles: machine.roles,
+                networks: machine.networks,
+                expires_at: machine.expires,
+                token_hash: Some(machine.hash),
+            }),
+            Row::Version(_) | Row::TokenKeys(_) => None,
+        }
+    }
+
+    /// A row without its hash.
+    pub fn without_secrets(row: Row) -> Option<Self> {
+        let mut item = UserItem::with_hashes(row)?;
+        if let UserItem::User {
+            password_hash: hash, ..
+        }
+        | UserItem::Machine { token_hash: hash, .. } = &mut item
+        {
+            *hash = None;
+        }
+        Some(item)
+    }
+
+    /// The row that a backup brings back at the wall time `now`.
+    pub fn into_row(self, now: Millis) -> Row {
+        match self {
+            UserItem::User {
+                username,
+                roles,
+                locked,
+                tokens_revoked_at,
+                password_hash,
+                ..
+            } => Row::User(User {
+                name: username,
+                hash: password_hash,
+                roles,
+                is_locked: locked,
+                created: now.0,
+                not_before: now.0 + u64::from(tokens_revoked_at.is_some()),
+                spared: None,
+            }),
+            UserItem::Permission(grant) => Row::Grant(grant, 0),
+            UserItem::Machine {
+                token_name,
+                roles,
+                networks,
+                expires_at,
+                token_hash,
+            } => Row::Machine(Machine {
+                name: token_name,
+                hash: token_hash.unwrap_or(Secret(String::new())),
+                roles,
+                networks,
+                created: now.0,
+                expires: expires_at,
+            }),
+        }
+    }
+}
