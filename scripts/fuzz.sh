@@ -9,7 +9,7 @@ source "$(dirname "$0")/lib.sh"
 seconds=${1:-60}
 shift || true
 entries=("$@")
-[ ${#entries[@]} -gt 0 ] || entries=(payload_bytes request_json http_request peer_message udp_ack member_list
+[ ${#entries[@]} -gt 0 ] || entries=(payload_bytes request_json http_request peer_message udp_ack token permission member_list
   zip_file multipart_form backup_file configuration_text store_bytes)
 
 # Builds with the same versions as the program.

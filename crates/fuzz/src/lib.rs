@@ -5,6 +5,7 @@
 //! project with libFuzzer.
 
 mod files;
+mod rights;
 
 use std::net::SocketAddr;
 use std::sync::{Arc, OnceLock};
@@ -46,6 +47,8 @@ pub const ENTRIES: &[(&str, Entry, &[&[u8]])] = &[
     ("peer_message", peer_message, PEER_MESSAGES),
     ("udp_ack", udp_ack, UDP_ACKS),
     ("member_list", member_list, MEMBER_LISTS),
+    ("token", rights::token, rights::TOKENS),
+    ("permission", rights::permission, rights::PERMISSIONS),
     ("zip_file", files::zip_file, files::ZIP_FILES),
     ("multipart_form", files::multipart_form, files::FORMS),
     ("backup_file", files::backup_file, files::BACKUPS),

@@ -12,4 +12,5 @@ mod publication;
 mod simulation;
 mod snapshots;
 mod texts;
+mod users;
 mod writes;
