@@ -346,7 +346,7 @@ impl Cluster {
         }
         let addresses: Vec<String> = self.running().map(Node::address).collect();
         for node in self.running() {
-            let http = node.http();
+            let http = node.operator();
             eventually(
                 &format!("{} sees all running nodes up", node.address()),
                 SOON,
@@ -368,7 +368,8 @@ impl Cluster {
     /// The condition is not true in time.
     pub async fn equal(&self, within: Duration) {
         eventually("all nodes have the same instances", within, || async {
-            let states = try_join_all(self.running().map(|n| async move { n.http().state().await })).await?;
+            let states =
+                try_join_all(self.running().map(|n| async move { n.operator().state().await })).await?;
             for state in &states {
                 ensure!(state.digests == states[0].digests, "digests differ: {states:#?}");
                 ensure!(

@@ -1,6 +1,6 @@
 //! An HTTP v1 client, also for the paths of Rollcall itself.
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
@@ -143,6 +143,7 @@ pub struct Publisher {
 pub struct Http {
     base: String,
     client: reqwest::Client,
+    token: Option<String>,
 }
 
 impl Http {
@@ -151,7 +152,16 @@ impl Http {
     /// # Panics
     /// The client library cannot be set up.
     pub fn new(address: SocketAddr) -> Self {
+        Http::from_address(address, None)
+    }
+
+    /// The same for a client at the loopback address `own`.
+    ///
+    /// # Panics
+    /// As [`Http::new`].
+    pub fn from_address(address: SocketAddr, own: Option<IpAddr>) -> Self {
         let built = reqwest::Client::builder()
+            .local_address(own)
             .no_proxy()
             .timeout(Duration::from_secs(10))
             .build();
@@ -159,8 +169,17 @@ impl Http {
             Ok(client) => Http {
                 base: format!("http://{address}"),
                 client,
+                token: None,
             },
             Err(error) => panic!("no HTTP client: {error}"),
+        }
+    }
+
+    /// The same client, which sends this token with each request.
+    pub fn with_token(&self, token: &str) -> Self {
+        Http {
+            token: Some(token.to_owned()),
+            ..self.clone()
         }
     }
 
@@ -189,7 +208,10 @@ impl Http {
 
     /// Prepares a request that the caller completes. See [`Http::send`].
     pub fn request(&self, method: Method, path: &str) -> reqwest::RequestBuilder {
-        self.client.request(method, format!("{}{path}", self.base))
+        let request = self.client.request(method, format!("{}{path}", self.base));
+        self.token
+            .iter()
+            .fold(request, reqwest::RequestBuilder::bearer_auth)
     }
 
     /// Sends a request.

@@ -35,6 +35,7 @@
 //! | [`mod@attack`] | what an attack on a node costs other callers, and how much memory it takes |
 //! | [`latency_probe`], [`times`] | a client that measures response times; statistics of times |
 //! | [`list_watch`] | polls lists and counts answers in which a living instance is missing |
+//! | [`users`], [`short_tokens`] | logins, users and tokens; a cluster whose tokens end soon |
 //! | [`wait`] | waits for a condition with a deadline |
 
 pub mod address_server;
@@ -58,9 +59,11 @@ pub mod ports;
 pub mod reaper;
 pub mod sdk;
 pub mod shared_cluster;
+pub mod short_tokens;
 pub mod times;
 pub mod tls_cluster;
 pub mod udp;
+pub mod users;
 pub mod wait;
 
 pub use address_server::AddressServer;

@@ -227,7 +227,7 @@ async fn what_cannot_be_restored_is_refused_in_one_line_and_changes_nothing() ->
     refused(&["backup", "none/backup"], "cannot write none/backup").await?;
     for arguments in [&["restore", "whole", "--merge"][..], &["backup", "new"]] {
         let printed = rollcall_with(node, "wrong.token", arguments).await?;
-        printed.refused("this call needs the token of operators")?;
+        printed.refused("this call needs the token of an administrator")?;
     }
     ensure!(!Path::new(&node.dir().join("new")).exists());
     let bad = json!({"switch": {"name": "pushCacheMillis", "value": "1"}}).to_string();

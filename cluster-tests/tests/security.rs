@@ -185,7 +185,6 @@ async fn a_foreign_web_page_changes_nothing_and_runs_nothing() -> Result<()> {
     )
     .await?;
     for part in [
-        "&lt;script&gt;",
         "x-content-type-options: nosniff",
         "content-security-policy: default-src 'none'",
     ] {

@@ -5,7 +5,9 @@ use std::net::SocketAddr;
 use anyhow::{Result, ensure};
 use cluster_tests::authority::Authority;
 use cluster_tests::cluster::SOON;
+use cluster_tests::command_line::TOKEN;
 use cluster_tests::tls_cluster::TlsCluster;
+use cluster_tests::users::TOKEN_FILE;
 use cluster_tests::{Client, Cluster, Http, Instance, Service, eventually};
 use reqwest::Method;
 use rustls::version::{TLS12, TLS13};
@@ -171,6 +173,42 @@ async fn only_valid_certificates_of_the_authority_of_clients_are_accepted() -> R
             }
         }
     }
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_certificate_names_a_user_who_needs_no_password() -> Result<()> {
+    let clients = Authority::new()?;
+    let flags = [("--tls-client-authority", &*clients.file()), ("--auth", "on")];
+    let tls = TlsCluster::start(1, &flags).await?;
+    std::fs::copy(tls.node(0).dir().join(TOKEN_FILE), tls.node(0).dir().join(TOKEN))?;
+    let run = async |command: &str| -> Result<()> {
+        let printed = tls.command(0, &command.split(' ').collect::<Vec<_>>()).await?;
+        ensure!(printed.code == 0, "{command}: {printed:?}");
+        Ok(())
+    };
+    // Tries one service over HTTP and over gRPC.
+    let is_served = async |user: &str, service: &str| -> Result<[bool; 2]> {
+        let caller = Caller::new(&tls.authority, Some(&clients.issue(user, &[])?))?;
+        let (service, instance) = (Service::new(service), Instance::at("10.0.0.1", 1));
+        let over_http = caller
+            .http(tls.node(0))
+            .await?
+            .register(&service, &instance)
+            .await?;
+        let client = Client::connect(caller.tunnel(tls.node(0).grpc_address()).await?).await?;
+        Ok([
+            over_http.ok().is_ok(),
+            client.register(&service, &instance).await.is_ok(),
+        ])
+    };
+    run("users add orders --roles shop").await?;
+    run("rights add shop public:*:naming/orders rw").await?;
+    assert_eq!(is_served("orders", "orders").await?, [true; 2]);
+    assert_eq!(is_served("orders", "payments").await?, [false; 2]);
+    assert_eq!(is_served("nobody", "orders").await?, [false; 2]);
+    run("users lock orders").await?;
+    assert_eq!(is_served("orders", "orders").await?, [false; 2]);
     Ok(())
 }
 
