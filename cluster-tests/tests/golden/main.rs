@@ -5,7 +5,7 @@
 //! | [`files`], [`case`] | the recorded files; a recorded case |
 //! | [`replay`], [`http`], [`long_poll`], [`grpc`], [`udp`] | send the recorded requests to our nodes |
 //! | [`recorder`], [`answers`] | what the recorder did to its connections, and what it answered to the server |
-//! | [`form`], [`zip_file`], [`placeholders`] | the content of requests |
+//! | [`form`], [`zip_file`], [`placeholders`], [`logins`] | the content of requests |
 //! | [`headers`], [`pushes`] | decide which headers and which pushes are compared |
 //! | [`compare`] | finds the places where two answers differ |
 //! | [`known_differences`] | the list of deliberate differences, and of cases that need a missing function |
@@ -23,6 +23,7 @@ mod grpc;
 mod headers;
 mod http;
 mod known_differences;
+mod logins;
 mod long_poll;
 mod mutate;
 mod placeholders;

@@ -51,7 +51,10 @@ fn fill(text: &str, ids: &Ids) -> String {
 }
 
 fn meaning(mark: &str, ids: &Ids) -> Option<String> {
-    if let Some(name) = mark.strip_prefix("id ") {
+    if let Some(name) = mark
+        .strip_prefix("id ")
+        .or(mark.starts_with("token ").then_some(mark))
+    {
         return ids.get(name).cloned();
     }
     let (letter, number) = mark.split_once(" * ")?;

@@ -13,6 +13,7 @@ use crate::compare::{Comparison, compare};
 use crate::files;
 use crate::grpc::Connection;
 use crate::http::{PROXY, Replayer};
+use crate::logins;
 use crate::long_poll::{self, Meanwhile};
 use crate::placeholders::{Ids, filled};
 use crate::pushes::check_last;
@@ -47,7 +48,10 @@ pub(crate) async fn replay(file: &'static str) -> Result<Vec<(Case, Comparison)>
     if is_about_configurations {
         cluster = cluster.flag("--trusted-proxies", &PROXY.to_string());
     }
-    let cluster = cluster.flag("--health-check-networks", CHECKED).start().await;
+    let cluster = logins::settings(files::script(file), cluster)
+        .flag("--health-check-networks", CHECKED)
+        .start()
+        .await;
     let mut run = Run {
         file: files::script(file),
         client: if files::is_later_release(file) {
@@ -59,7 +63,7 @@ pub(crate) async fn replay(file: &'static str) -> Result<Vec<(Case, Comparison)>
         http: Replayer::new(cluster.nodes(), is_about_configurations)?,
         cluster,
         connections: BTreeMap::new(),
-        captured: Ids::new(),
+        captured: logins::made_tokens()?,
         settles_until: Instant::now(),
     };
     if run.file == "grpc_detection" {
@@ -200,7 +204,7 @@ impl Run {
     /// The messages with the version of the client that this file needs.
     fn announced(&self, sent: &[Value]) -> Vec<Value> {
         let mut sent = sent.to_vec();
-        if files::is_about_configurations(self.file) {
+        if files::is_about_configurations(self.file) || self.file == "auth" {
             for message in &mut sent {
                 if let Some(version) = message.pointer_mut("/body/clientVersion") {
                     *version = json!(self.client);
@@ -213,10 +217,11 @@ impl Run {
     async fn http(&mut self, case: &Case) -> Result<Value> {
         let request = filled(&case.request, &self.captured);
         let request = self.with_connection_ids(&request).await?;
-        let request = self.ports.with_ports(request).await?;
+        let mut request = self.ports.with_ports(request).await?;
+        logins::add_setup_secret(case, &mut request, self.cluster.node(0)).await?;
         let mut answer = self.http.send(&request).await?;
         self.ports.as_recorded(&mut answer);
-        Ok(answer)
+        Ok(logins::keep_token(case, answer, &mut self.captured))
     }
 
     /// The connection with this letter. It is opened when a case first names it.
