@@ -75,6 +75,10 @@ client() {
     go-tls) client go | sed 's/=/-tls=/' ;;
     node-tls) client node | sed 's/=/-tls=/; s/main.js$/tls.js/' ;;
     java-[123]-tls) maven "${1%-tls}" driver.Tls | sed 's/=/-tls=/' ;;
+    rust-login | go-login) client "${1%-login}" | sed 's/=/-login=/; s/$/ --login/' ;;
+    python-*-login) client "${1%-login}" | sed 's/=/-login=/; s/_client.py$/_login.py/' ;;
+    node-login) client node | sed 's/=/-login=/; s/main.js$/login.js/' ;;
+    java-[123]-login) maven "${1%-login}" driver.Login | sed 's/=/-login=/' ;;
     *) die "unknown client $1, there are: ${default[*]} ${other[*]}" ;;
   esac
 }

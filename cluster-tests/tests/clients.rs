@@ -5,18 +5,22 @@
 //! `scripts/clients.sh` builds and installs the programs. If a client cannot be installed, its test fails.
 //! `scripts/test.sh --clients` runs the clients of the other languages.
 
+#[path = "clients/login.rs"]
+mod login;
 #[path = "clients/tls.rs"]
 mod tls;
 
 use std::collections::BTreeSet;
 use std::io::{BufRead, BufReader, Write};
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, ChildStdin, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
 use cluster_tests::{Cluster, Node, eventually};
 use serde_json::Value;
+use tempfile::TempDir;
+use tokio::sync::mpsc::UnboundedReceiver;
 
 /// Longest time of one scenario program.
 const PATIENCE: Duration = Duration::from_secs(400);
@@ -143,12 +147,53 @@ fn command_of(name: &str) -> Result<Vec<String>> {
 }
 
 /// A scenario program. Dropping the value ends it.
-struct Program(Child);
+struct Program {
+    child: Child,
+    input: ChildStdin,
+    lines: UnboundedReceiver<String>,
+    _scratch: TempDir,
+}
+
+impl Program {
+    /// Starts a program with the addresses of the nodes and a folder of its own.
+    fn start(command: &[String], cluster: &Cluster) -> Result<Self> {
+        let servers: Vec<String> = cluster.nodes().iter().map(Node::address).collect();
+        let scratch = tempfile::tempdir()?;
+        let (program, args) = command.split_first().context("an empty command")?;
+        let mut child = Command::new(program)
+            .args(args)
+            .arg(servers.join(","))
+            .arg(scratch.path())
+            // The clients store caches and logs in the home directory.
+            .env("HOME", scratch.path())
+            .env("PYTHONDONTWRITEBYTECODE", "1")
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .spawn()
+            .with_context(|| format!("cannot start {program}"))?;
+        let input = child.stdin.take().context("no standard input")?;
+        let output = child.stdout.take().context("no standard output")?;
+        let (sender, lines) = tokio::sync::mpsc::unbounded_channel();
+        std::thread::spawn(move || {
+            for line in BufReader::new(output).lines().map_while(Result::ok) {
+                if sender.send(line).is_err() {
+                    break;
+                }
+            }
+        });
+        Ok(Program {
+            child,
+            input,
+            lines,
+            _scratch: scratch,
+        })
+    }
+}
 
 impl Drop for Program {
     fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
+        let _ = self.child.kill();
+        let _ = self.child.wait();
     }
 }
 
@@ -183,37 +228,12 @@ async fn pass(name: &'static str, wanted: &[&str]) {
 
 /// Returns the names of the passed scenarios, if none failed.
 async fn scenarios(name: &str, command: &[String], cluster: &Cluster) -> Result<BTreeSet<String>> {
-    let servers: Vec<String> = cluster.nodes().iter().map(Node::address).collect();
-    let scratch = tempfile::tempdir()?;
-    let (program, args) = command.split_first().context("an empty command")?;
-    let child = Command::new(program)
-        .args(args)
-        .arg(servers.join(","))
-        .arg(scratch.path())
-        // The clients store caches and logs in the home directory.
-        .env("HOME", scratch.path())
-        .env("PYTHONDONTWRITEBYTECODE", "1")
-        .stdin(Stdio::piped())
-        .stdout(Stdio::piped())
-        .spawn()
-        .with_context(|| format!("cannot start {program}"))?;
-    let mut child = Program(child);
-    let mut input = child.0.stdin.take().context("no standard input")?;
-    let output = child.0.stdout.take().context("no standard output")?;
-    let (sender, mut lines) = tokio::sync::mpsc::unbounded_channel();
-    std::thread::spawn(move || {
-        for line in BufReader::new(output).lines().map_while(Result::ok) {
-            if sender.send(line).is_err() {
-                break;
-            }
-        }
-    });
-
+    let mut program = Program::start(command, cluster)?;
     let deadline = Instant::now() + PATIENCE;
     let (mut passed, mut failed, mut killed) = (BTreeSet::new(), Vec::new(), None);
     loop {
         let left = deadline.saturating_duration_since(Instant::now());
-        let line = match tokio::time::timeout(left, lines.recv()).await {
+        let line = match tokio::time::timeout(left, program.lines.recv()).await {
             Ok(Some(line)) => line,
             Ok(None) => break,
             Err(_) => bail!("not done within {PATIENCE:?}; passed {passed:?}, failed {failed:?}"),
@@ -225,23 +245,23 @@ async fn scenarios(name: &str, command: &[String], cluster: &Cluster) -> Result<
             failed.push(line);
         } else if let Some(service) = line.strip_prefix("? kill the publisher of ") {
             killed = Some(kill(publisher(cluster, service).await?));
-            writeln!(input, "done")?;
+            writeln!(program.input, "done")?;
         } else if let Some(number) = line.strip_prefix("? kill node ") {
             let node = cluster.nodes().get(number.parse::<usize>()?);
             killed = Some(kill(node.with_context(|| format!("there is no node {number}"))?));
-            writeln!(input, "done")?;
+            writeln!(program.input, "done")?;
         } else if line == "? start it again" {
             killed
                 .take()
                 .context("asked to start a node, but none was killed")?
                 .start();
             cluster.ready().await;
-            writeln!(input, "done")?;
+            writeln!(program.input, "done")?;
         } else if line.starts_with("? ") {
             bail!("asked for something unknown: {line}");
         }
     }
-    let status = child.0.wait()?;
+    let status = program.child.wait()?;
     if !failed.is_empty() {
         cluster.print_logs();
         bail!(

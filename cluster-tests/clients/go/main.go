@@ -2,6 +2,7 @@
 //
 //	go-client SERVERS SCRATCH                  main addresses separated by commas; a folder for caches and logs
 //	go-client --hold SERVER SCRATCH SERVICE... registers each service and keeps it until it is killed
+//	go-client --login SERVERS SCRATCH          runs the commands on standard input
 package main
 
 import (
@@ -14,7 +15,8 @@ import (
 func main() {
 	arguments := os.Args[1:]
 	holds := len(arguments) > 3 && arguments[0] == "--hold"
-	if holds {
+	obeys := len(arguments) == 3 && arguments[0] == "--login"
+	if holds || obeys {
 		arguments = arguments[1:]
 	} else if len(arguments) != 2 {
 		fmt.Fprintln(os.Stderr, "usage: go-client SERVERS SCRATCH")
@@ -23,6 +25,10 @@ func main() {
 	servers, scratch = strings.Split(arguments[0], ","), arguments[1]
 	if holds {
 		hold(arguments[2:])
+		return
+	}
+	if obeys {
+		obey()
 		return
 	}
 	if os.Getenv("TLS_AUTHORITY") != "" {

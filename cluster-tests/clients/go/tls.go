@@ -2,7 +2,11 @@ package main
 
 // The scenarios over TLS, with a certificate of the client.
 
-import "os"
+import (
+	"os"
+
+	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
+)
 
 // runOverTLS switches TLS on by the variables of the client. It returns the exit code.
 func runOverTLS() int {
@@ -17,15 +21,27 @@ func runOverTLS() int {
 	return runAll([]scenario{{name: "tls_naming", run: tlsNaming}, {name: "tls_config", run: tlsConfig}})
 }
 
+// overTLS logs in at one node. The variables cover only gRPC, so the login needs settings of its own.
+func overTLS(node int) (s session) {
+	param := settings("", servers[node:node+1])
+	param.ServerConfigs[0].Scheme = "https"
+	param.ClientConfig.TLSCfg = constant.TLSConfig{
+		Enable: true, CaFile: os.Getenv("TLS_AUTHORITY"),
+		CertFile: os.Getenv("TLS_CERTIFICATE"), KeyFile: os.Getenv("TLS_KEY"),
+	}
+	s.connect(param, "nacos", os.Getenv("ADMIN_PASSWORD"))
+	return s
+}
+
 func tlsNaming() {
 	s := named("go-tls")
-	consumer := subscribe(at(1), s)
-	register(at(0), s.row("10.9.0.1"))
+	consumer := subscribe(overTLS(1).naming, s)
+	register(overTLS(0).naming, s.row("10.9.0.1"))
 	consumer.until("the instance", soon, are("10.9.0.1:8080"))
 }
 
 func tlsConfig() {
-	all := oneForEachNode()
+	all := []configurer{overTLS(0).configurations, overTLS(1).configurations}
 	all[0].publish("go-tls", "text")
 	textEverywhere(all, "go-tls", "text")
 }

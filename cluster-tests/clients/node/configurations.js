@@ -30,10 +30,10 @@ class Client extends NacosConfigClient {
 }
 
 // A client that begins with this node and uses the next one after a failure.
-function client(first = 0, namespace = 'public') {
+function client(first = 0, namespace = 'public', more = {}) {
   const all = serverList();
   const serverAddr = [...all.slice(first), ...all.slice(0, first)];
-  const one = keep(new Client({ serverAddr, namespace }));
+  const one = keep(new Client({ serverAddr, namespace, ...more }));
   // It reports each request that fails while a node is down. The scenario notices what matters.
   one.on('error', () => {});
   return one;
@@ -156,7 +156,7 @@ async function restart() {
   await heard.until('after');
 }
 
-module.exports = {
+const scenarios = {
   config_publish: publishing,
   config_listen: listening,
   config_many: many,
@@ -164,3 +164,5 @@ module.exports = {
   config_namespace: namespace,
   config_restart: restart,
 };
+
+module.exports = { Heard, client, publish, scenarios };

@@ -80,4 +80,4 @@ async function runAll(scenarios, after) {
   return code;
 }
 
-module.exports = { SOON, RECONNECTED, ask, pause, until, throughout, runAll };
+module.exports = { SOON, RECONNECTED, answers, ask, pause, say, until, throughout, runAll };

@@ -4,7 +4,7 @@
 //     main.js SERVERS SCRATCH                    main addresses separated by commas; a folder for logs
 //     main.js --hold SERVER SCRATCH SERVICE...   registers each service and keeps it until it is killed
 
-const configurations = require('./configurations');
+const { scenarios: configurations } = require('./configurations');
 const { runAll } = require('./driver');
 const naming = require('./naming');
 const { hold, scenarios } = require('./scenarios');

@@ -35,8 +35,8 @@ function keep(client) {
   return client;
 }
 
-async function connect(serverList, namespace = 'public') {
-  const client = keep(new NacosNamingClient({ logger, serverList, namespace }));
+async function connect(serverList, namespace = 'public', more = {}) {
+  const client = keep(new NacosNamingClient({ logger, serverList, namespace, ...more }));
   await client.ready();
   return client;
 }
@@ -48,8 +48,8 @@ async function closeAll() {
 }
 
 // A client for one node.
-function at(node, namespace) {
-  return connect([servers[node]], namespace);
+function at(node, namespace, more) {
+  return connect([servers[node]], namespace, more);
 }
 
 // A client that uses a random node for each request, and another when this fails.

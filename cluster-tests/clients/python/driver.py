@@ -179,6 +179,19 @@ async def one(name, scenario):
     return True
 
 
+async def obey(new_session):
+    """Runs the commands on standard input, then ends the process. Calls the method of a session that the verb names."""
+    sessions = {}
+    while line := await asyncio.to_thread(sys.stdin.readline):
+        verb, name, *arguments = line.split()
+        try:
+            answer = getattr(sessions.setdefault(name, new_session(name)), verb)(*arguments)
+            say(f"done {await answer if asyncio.iscoroutine(answer) else answer}")
+        except Exception as error:
+            say(f"error {error!r}")
+    os._exit(0)
+
+
 def main(hold, scenarios, alone, without, watch=None):
     """Runs the action in the arguments and ends the process, without waiting for tasks and threads of the clients.
     `hold` is a coroutine that registers services, and `watch` a coroutine that subscribes to them."""

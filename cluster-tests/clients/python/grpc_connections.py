@@ -24,12 +24,14 @@ async def configuration_client(node=None, namespace=PUBLIC):
     return await connected(NacosConfigService.create_config_service, node, namespace)
 
 
-async def connected(create, node, namespace):
+async def connected(create, node, namespace, user=None, password=None):
     """Creates a client and waits for its connection. It has its own cache, so that it gets nothing from others."""
     config = (
         ClientConfigBuilder()
         .server_address(",".join(SERVERS) if node is None else SERVERS[node])
         .namespace_id(namespace)
+        .username(user)
+        .password(password)
         .log_level("WARNING")
         .log_dir(os.path.join(SCRATCH, "log"))
         .cache_dir(tempfile.mkdtemp(prefix="cache-", dir=SCRATCH))

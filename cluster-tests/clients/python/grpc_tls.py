@@ -21,7 +21,10 @@ def at(node):
     )
     return (
         ClientConfigBuilder()
-        .server_address(SERVERS[node])
+        # Without the scheme the client sends its password in clear text.
+        .server_address(f"https://{SERVERS[node]}")
+        .username("nacos")
+        .password(os.environ["ADMIN_PASSWORD"])
         .tls_config(tls)
         .log_dir(os.path.join(SCRATCH, "log"))
         .cache_dir(tempfile.mkdtemp(prefix="cache-", dir=SCRATCH))

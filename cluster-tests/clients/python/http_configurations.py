@@ -44,10 +44,10 @@ def end_with_parent():
 os.register_at_fork(after_in_child=end_with_parent)
 
 
-def client(first=0, namespace=PUBLIC):
+def client(first=0, namespace=PUBLIC, **more):
     """Creates a client that begins with this node and uses the next one after a failure. It has its own copies."""
     servers = SERVERS[first:] + SERVERS[:first]
-    new = nacos.NacosClient(",".join(servers), namespace=namespace, logDir=os.path.join(SCRATCH, "log"))
+    new = nacos.NacosClient(",".join(servers), namespace=namespace, logDir=os.path.join(SCRATCH, "log"), **more)
     copies = tempfile.mkdtemp(prefix="copies-", dir=SCRATCH)
     new.set_options(pulling_timeout=POLL, snapshot_base=copies, failover_base=os.path.join(copies, "failover"))
     return new

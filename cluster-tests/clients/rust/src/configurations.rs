@@ -50,7 +50,7 @@ async fn clients(nodes: &Nodes) -> Result<Vec<ConfigService>> {
     Ok(all)
 }
 
-async fn publish(client: &ConfigService, data_id: &str, text: &str) -> Result<()> {
+pub async fn publish(client: &ConfigService, data_id: &str, text: &str) -> Result<()> {
     let is_done = client
         .publish_config(data_id.into(), GROUP.into(), text.into(), None)
         .await?;
@@ -65,7 +65,7 @@ async fn remove(client: &ConfigService, data_id: &str) -> Result<()> {
 }
 
 /// The text, or `None` for a missing configuration.
-async fn text_of(client: &ConfigService, data_id: &str) -> Result<Option<String>> {
+pub async fn text_of(client: &ConfigService, data_id: &str) -> Result<Option<String>> {
     match client.get_config(data_id.into(), GROUP.into()).await {
         Ok(found) => Ok(Some(found.content().clone())),
         Err(Error::ConfigNotFound(_)) => Ok(None),
@@ -90,7 +90,7 @@ async fn everywhere(clients: &[ConfigService], data_id: &str, wanted: Option<&st
 
 /// A listener, with the texts that it heard of.
 #[derive(Default)]
-struct Heard(Mutex<Vec<String>>);
+pub struct Heard(Mutex<Vec<String>>);
 
 impl ConfigChangeListener for Heard {
     fn notify(&self, changed: ConfigResponse) {
@@ -114,7 +114,7 @@ impl Heard {
         Ok(heard)
     }
 
-    fn texts(&self) -> Vec<String> {
+    pub fn texts(&self) -> Vec<String> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 

@@ -7,9 +7,11 @@
 //!   is killed
 //! - `rust-client SERVERS SCRATCH watch SERVICE...`: subscribes to these services. Prints `listed SERVICE COUNT` for
 //!   each list that its listener gets, until standard input ends or the process is killed
+//! - `rust-client --login SERVERS SCRATCH`: runs the commands on standard input
 
 mod configurations;
 mod driver;
+mod login;
 mod scenarios;
 mod sdk;
 
@@ -31,6 +33,7 @@ async fn main() {
     let args: Vec<String> = std::env::args().skip(1).collect();
     let result = match args.as_slice() {
         [servers, _scratch] => LocalSet::new().run_until(run(servers)).await,
+        [flag, servers, _scratch] if flag == "--login" => login::obey(servers).await.map(|()| true),
         [servers, _scratch, hold, services @ ..] if hold == "hold" => {
             scenarios::hold(servers, services).await.map(|()| true)
         }

@@ -202,6 +202,11 @@ impl Seen {
             .await?)
     }
 
+    /// Returns the addresses in the last list.
+    pub fn addresses(&self) -> Vec<String> {
+        addresses(self.lists.borrow().as_deref().unwrap_or_default())
+    }
+
     /// Number of calls of the listener.
     pub fn calls(&self) -> usize {
         self.listener.calls.load(Ordering::SeqCst)

@@ -122,17 +122,21 @@ public final class Clients {
     }
 
     private ConfigService configurations(String servers, String namespace) throws Exception {
-        var settings = settings(servers, namespace);
+        var client = configurations(settings(servers, namespace));
+        open.add(client::shutDown);
+        return client;
+    }
+
+    static ConfigService configurations(Properties settings) throws Exception {
         settings.put("configLongPollTimeout", String.valueOf(1000 * LONG_POLL));
         var client = NacosFactory.createConfigService(settings);
-        open.add(client::shutDown);
         return until("the client is connected", RECONNECTED, () -> {
             check("UP".equals(client.getServerStatus()), "the client says %s", client.getServerStatus());
             return client;
         });
     }
 
-    private static Properties settings(String servers, String namespace) {
+    static Properties settings(String servers, String namespace) {
         var settings = new Properties();
         settings.put("serverAddr", servers);
         settings.put("namespace", namespace);

@@ -3,6 +3,7 @@ package driver;
 import com.alibaba.nacos.api.NacosFactory;
 import com.alibaba.nacos.api.config.ConfigService;
 import com.alibaba.nacos.api.naming.listener.NamingEvent;
+import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
@@ -35,20 +36,27 @@ public final class Tls {
         Runtime.getRuntime().halt(0);
     }
 
+    private static Properties at(String server) {
+        // Without the scheme the client sends its password in clear text.
+        var settings = Clients.settings("https://" + server, "");
+        settings.put("username", "nacos");
+        settings.put("password", System.getenv("ADMIN_PASSWORD"));
+        return settings;
+    }
+
     private static void naming(String[] servers) throws Exception {
         CompletableFuture<Void> listed = new CompletableFuture<>();
-        NacosFactory.createNamingService(servers[1]).subscribe(NAME, event -> {
+        NacosFactory.createNamingService(at(servers[1])).subscribe(NAME, event -> {
             if (!((NamingEvent) event).getInstances().isEmpty()) {
                 listed.complete(null);
             }
         });
-        NacosFactory.createNamingService(servers[0]).registerInstance(NAME, "10.9.0.1", 8080);
+        NacosFactory.createNamingService(at(servers[0])).registerInstance(NAME, "10.9.0.1", 8080);
         listed.get(30, TimeUnit.SECONDS);
     }
 
     private static void config(String server) throws Exception {
-        // The client 1.x ignores `tls.enable` when it builds addresses for configurations.
-        ConfigService client = NacosFactory.createConfigService("https://" + server);
+        ConfigService client = NacosFactory.createConfigService(at(server));
         if (!client.publishConfig(NAME, GROUP, "text") || !"text".equals(client.getConfig(NAME, GROUP, 10_000))) {
             throw new IllegalStateException("the text is not published");
         }

@@ -38,12 +38,22 @@ async fn main() -> Result<()> {
 }
 
 fn at(server: &str) -> ClientProps {
-    ClientProps::new().server_addr(server).namespace("public")
+    ClientProps::new()
+        .server_addr(server)
+        .namespace("public")
+        .auth_username("nacos")
+        .auth_password(std::env::var("ADMIN_PASSWORD").unwrap_or_default())
 }
 
 async fn naming(first: &str, second: &str) -> Result<()> {
-    let provider = NamingServiceBuilder::new(at(first)).build().await?;
-    let consumer = NamingServiceBuilder::new(at(second)).build().await?;
+    let provider = NamingServiceBuilder::new(at(first))
+        .enable_auth_plugin_http()
+        .build()
+        .await?;
+    let consumer = NamingServiceBuilder::new(at(second))
+        .enable_auth_plugin_http()
+        .build()
+        .await?;
     let listed = Arc::new(Listed(Notify::new()));
     consumer
         .subscribe(NAME.into(), Some(GROUP.into()), Vec::new(), listed.clone())
@@ -62,7 +72,10 @@ async fn naming(first: &str, second: &str) -> Result<()> {
 
 async fn config(server: &str) -> Result<()> {
     let (client, text) = (
-        ConfigServiceBuilder::new(at(server)).build().await?,
+        ConfigServiceBuilder::new(at(server))
+            .enable_auth_plugin_http()
+            .build()
+            .await?,
         "text".repeat(50_000),
     );
     ensure!(

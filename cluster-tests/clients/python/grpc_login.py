@@ -1,0 +1,44 @@
+"""Runs the commands of the tests of logins with the official Python client over gRPC. `../README.md` lists them."""
+
+import asyncio
+
+from v2.nacos import NacosConfigService, NacosNamingService
+
+from driver import addresses, obey
+from grpc_client import Seen, register
+from grpc_configurations import Heard, publish, text_of
+from grpc_connections import connected
+
+
+class Session:
+    def __init__(self, name):
+        self.name = name
+
+    async def connect(self, *settings):
+        self.naming = await connected(NacosNamingService.create_naming_service, 0, *settings)
+        self.configurations = await connected(NacosConfigService.create_config_service, 0, *settings)
+
+    async def register(self, service):
+        await register(self.naming, service, "10.9.0.1")
+
+    async def subscribe(self):
+        self.subscriber = await Seen.by(self.naming, self.name)
+
+    def seen(self):
+        return addresses(self.subscriber.now or [])
+
+    async def publish(self, data_id, text):
+        await publish(self.configurations, data_id, text)
+
+    async def read(self):
+        return await text_of(self.configurations, self.name)
+
+    async def listen(self):
+        self.listener = await Heard.by(self.configurations, self.name)
+
+    def heard(self):
+        return self.listener.texts
+
+
+if __name__ == "__main__":
+    asyncio.run(obey(Session))
