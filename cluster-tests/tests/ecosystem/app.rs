@@ -23,6 +23,7 @@ pub(crate) struct Site {
     java: String,
     class_path: String,
     servers: String,
+    credentials: Vec<String>,
     network: Ipv4Addr,
     scratch: tempfile::TempDir,
 }
@@ -41,9 +42,18 @@ impl Site {
             java,
             class_path,
             servers: servers.join(","),
+            credentials: Vec::new(),
             network,
             scratch,
         })
+    }
+
+    /// Gives credentials to the applications that start from now on, as properties below `prefix`.
+    pub(crate) fn log_in(&mut self, prefix: &str, user: &str, password: &str) {
+        self.credentials = vec![
+            format!("-D{prefix}.username={user}"),
+            format!("-D{prefix}.password={password}"),
+        ];
     }
 
     /// The addresses of the registry in the form that clients need.
@@ -71,6 +81,7 @@ impl Site {
         command
             .args([HEAP, "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"])
             .arg(format!("-Duser.home={}", home.display()))
+            .args(&self.credentials)
             .args(options)
             .args(["-cp", &self.class_path, class])
             .args(args)

@@ -32,16 +32,19 @@ pub(crate) async fn remove(http: &Http, group: &str, data_id: &str) -> Result<()
     Ok(())
 }
 
-fn configured(site: &Site, name: &str) -> Result<App> {
+/// Starts the application that prints its settings.
+pub(crate) fn configured(site: &Site, name: &str) -> Result<App> {
     let args = [
         "--spring.config.name=configured".into(),
         format!("--spring.cloud.nacos.config.server-addr={}", site.servers()),
     ];
-    site.start(name, &[], "ecosystem.spring.Configured", &args)
+    // Leaves nacos-client 3.0.3 a thread to renew its token, also on a machine with two cores.
+    let options = ["-DclientWorkerThreadCount=4".to_owned()];
+    site.start(name, &options, "ecosystem.spring.Configured", &args)
 }
 
 /// The three configurations of the application: group, data id, and the text with a value.
-fn text(which: usize, value: &str) -> (&'static str, &'static str, String) {
+pub(crate) fn text(which: usize, value: &str) -> (&'static str, &'static str, String) {
     match which {
         0 => (
             "DEFAULT_GROUP",
@@ -61,6 +64,18 @@ fn text(which: usize, value: &str) -> (&'static str, &'static str, String) {
     }
 }
 
+/// Waits until the application prints these settings.
+pub(crate) async fn has_settings(app: &App, wanted: &str, within: Duration) {
+    eventually("the application has its newest settings", within, || async {
+        app.check()?;
+        let now = app.record().settings();
+        ensure!(now.as_deref() == Some(wanted), "it has {now:?}, wanted {wanted}");
+        Ok(())
+    })
+    .await;
+    println!("ok  spring, settings: it has {wanted}");
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "run by scripts/test.sh --ecosystem"]
 async fn a_spring_application_misses_no_change_of_its_settings_while_nodes_restart() {
@@ -78,18 +93,7 @@ async fn a_spring_application_misses_no_change_of_its_settings_while_nodes_resta
         publish(&cluster.node(which).http(), group, data_id, &text).await;
     }
     let app = configured(&site, "configured").unwrap();
-    let follows = async |values: &[String], within| {
-        let wanted = values.join(" ");
-        eventually("the application has its newest settings", within, || async {
-            app.check()?;
-            let now = app.record().settings();
-            ensure!(now.as_ref() == Some(&wanted), "it has {now:?}, wanted {wanted}");
-            Ok(())
-        })
-        .await;
-        println!("ok  spring, settings: it has {wanted}");
-    };
-    follows(&values, JVM_STARTS).await;
+    has_settings(&app, &values.join(" "), JVM_STARTS).await;
 
     for is_killed in [false, true] {
         for which in 0..3 {
@@ -105,7 +109,7 @@ async fn a_spring_application_misses_no_change_of_its_settings_while_nodes_resta
                 values[which] = format!("{round}-{which}-{is_killed}");
                 let (group, data_id, text) = text(which, &values[which]);
                 publish(&cluster.node(at).http(), group, data_id, &text).await;
-                follows(&values, WHOLE).await;
+                has_settings(&app, &values.join(" "), WHOLE).await;
                 if round == 1 {
                     node.start();
                     cluster.ready().await;

@@ -6,6 +6,7 @@
 //! | [`app`] | a Java application as a child process |
 //! | [`configurations`] | applications that take their settings from configurations |
 //! | [`consumer_log`] | the lines that a consumer prints about its calls |
+//! | [`login`] | applications with credentials |
 //! | [`steps`] | the steps of the tests for both kinds of applications |
 //!
 //! The applications are in `ecosystem/`, with a README. `scripts/ecosystem.sh` builds them and installs Java and Maven
@@ -14,6 +15,7 @@
 mod app;
 mod configurations;
 mod consumer_log;
+mod login;
 mod steps;
 
 use std::time::{Duration, Instant};
@@ -120,6 +122,16 @@ fn dubbo_provider(site: &Site, host: &str, mode: &str, note: usize) -> Result<Ap
     site.start(host, &dubbo_options(site)?, "ecosystem.dubbo.Provider", &args)
 }
 
+fn dubbo_consumer(site: &Site) -> Result<App> {
+    let args = [site.servers().to_owned()];
+    site.start(
+        "consumer",
+        &dubbo_options(site)?,
+        "ecosystem.dubbo.Consumer",
+        &args,
+    )
+}
+
 /// A rule of Dubbo: no calls to one of the providers.
 const WITHOUT_GREETER_3: &str = r#"
 configVersion: v3.0
@@ -150,15 +162,7 @@ async fn dubbo_applications_call_each_other_while_nodes_restart() {
             .eventually_list(service, JVM_STARTS, |list| list.expect(&[both]))
             .await;
     }
-    let servers = [site.servers().to_owned()];
-    let consumer = site
-        .start(
-            "consumer",
-            &dubbo_options(&site).unwrap(),
-            "ecosystem.dubbo.Consumer",
-            &servers,
-        )
-        .unwrap();
+    let consumer = dubbo_consumer(&site).unwrap();
     let vias = &["interface", "application", "either", "wildcard"];
     let mut steps = Steps::new("dubbo", &cluster, &consumer, vias);
     for via in vias {

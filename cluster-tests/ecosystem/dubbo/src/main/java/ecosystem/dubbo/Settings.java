@@ -1,5 +1,7 @@
 package ecosystem.dubbo;
 
+import java.util.StringJoiner;
+
 import org.apache.dubbo.config.ApplicationConfig;
 import org.apache.dubbo.config.RegistryConfig;
 
@@ -18,6 +20,14 @@ final class Settings {
     /** The registry at these addresses `host:port,...`. Dubbo also uses it as its metadata and configuration center. */
     static RegistryConfig registry(String servers) {
         var all = servers.split(",", 2);
-        return new RegistryConfig("nacos://" + all[0] + (all.length > 1 ? "?backup=" + all[1] : ""));
+        var query = new StringJoiner("&", "?", "").setEmptyValue("");
+        if (all.length > 1) {
+            query.add("backup=" + all[1]);
+        }
+        if (System.getProperty("login.username") != null) {
+            query.add("username=" + System.getProperty("login.username"));
+            query.add("password=" + System.getProperty("login.password"));
+        }
+        return new RegistryConfig("nacos://" + all[0] + query);
     }
 }
