@@ -120,6 +120,7 @@ for ((i = 0; i < nodes; i++)); do
 done
 echo "logs: $logs"
 echo "try:  curl -X POST 'http://127.0.0.1:8848/nacos/v1/ns/instance?serviceName=demo&ip=10.0.0.1&port=8080' && curl 'http://127.0.0.1:$((8848 + 10 * (nodes - 1)))/nacos/v1/ns/instance/list?serviceName=demo'"
+[ "$(status 8848 '/nacos/v1/ns/instance/list?serviceName=demo')" != 403 ] || echo "      Each call needs a token: see docs/users.md."
 echo "Ctrl-C ends all nodes. When you kill one of them, the others go on, and it starts again after $pause s."
 
 # Starts nodes again that have ended. Gives up when a node ends several times without having been ready.

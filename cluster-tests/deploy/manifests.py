@@ -1,7 +1,7 @@
 """Starts compose files in the style of those that people have for Nacos, with only the image changed.
 
-The first line of each file in `manifests/` says what must happen: `# serves`, or `# ends: TEXT` for a text in the one
-line in which the program says why it ends. Further lines may be:
+The first line of each file in `manifests/` says what must happen: `# serves`, `# login` if it serves only after a login,
+or `# ends: TEXT` for a text in the one line in which the program says why it ends. Further lines may be:
 
     # port: 8988                                   the main port on this machine, if it is not 8848
     # logs: TEXT                                   a text in the log
@@ -9,6 +9,7 @@ line in which the program says why it ends. Further lines may be:
 """
 
 import functools
+import json
 import pathlib
 import re
 
@@ -30,6 +31,9 @@ def behaves(path):
             eventually(f"{path.name} serves", lambda: is_ready(port))
             assert get(port, "/nacos/v1/ns/instance?serviceName=a&ip=10.0.0.1&port=80", "POST")[0] == 200
             eventually(f"{path.name} lists an instance", lambda: listed(port, "a") == 1)
+        elif fact == "login":
+            eventually(f"{path.name} serves", lambda: is_ready(port) and "setup_secret=" in logs())
+            serves_after_login(port, re.search(r"setup_secret=([\w-]+)", logs())[1])
         elif fact == "ends":
             container = compose("ps", "-q", files=[path]).split()[0]
             eventually(f"{path.name} ends", lambda: inspect(container, ".State.Status") == "exited")
@@ -41,6 +45,15 @@ def behaves(path):
         elif fact == "probe":
             probe = text.partition("/")
             assert get(int(probe[0]), f"/{probe[2]}")[0] == 200, text
+
+
+def serves_after_login(port, setup_secret):
+    """Creates the first administrator, who then registers an instance."""
+    register = "/nacos/v1/ns/instance?serviceName=a&ip=10.0.0.1&port=80"
+    assert get(port, register, "POST")[0] == 403
+    assert get(port, f"/nacos/v3/auth/user/admin?password=chosen&accessToken={setup_secret}", "POST")[0] == 200
+    token = json.loads(get(port, "/nacos/v1/auth/login?username=nacos&password=chosen", "POST")[1])["accessToken"]
+    assert get(port, f"{register}&accessToken={token}", "POST")[0] == 200
 
 
 def members_by_dns_keep_their_data():

@@ -1,4 +1,5 @@
-# ends: To run without login, set this to false
+# login
+# logs: well-known sample key
 version: "3"
 services:
   nacos:

@@ -15,6 +15,8 @@ imagePullSecrets: []
 #   settings:
 #     log_format: json
 #     expiry_brake: 50
+# For logins set `auth: "on"`, and create the first administrator (docs/users.md):
+#   kubectl exec -i POD -- rollcall users add nacos --roles ROLE_ADMIN --password-file -
 settings: {}
 
 # Name of a secret with the keys `cluster-secret` and `operator-token`, of at least 16 characters each. If empty, the
