@@ -153,7 +153,7 @@ async fn read_the_audit_log(node: &Node) -> Result<()> {
         .await?
         .ok()?;
     let twice = "POST /nacos/v1/console/namespaces?customNamespaceId=twice&namespaceName=twice";
-    let check = r#"checkPort=1&useInstancePort4Check=true&healthChecker={"type":"HTTP","headers":"a:password-of-app"}"#;
+    let check = r#"checkPort=1&useInstancePort4Check=true&healthChecker=%7B"type":"HTTP","headers":"a:password-of-app"%7D"#;
     for request in [
         twice,
         twice,
