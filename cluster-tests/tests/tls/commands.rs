@@ -8,6 +8,7 @@ use cluster_tests::tls_cluster::TlsCluster;
 use cluster_tests::{Cluster, binary, eventually};
 
 use crate::caller::Caller;
+use crate::members_agree;
 
 /// Publishes a text that is larger than all buffers of TLS, and returns it.
 async fn publish(tls: &TlsCluster) -> Result<String> {
@@ -80,11 +81,6 @@ async fn nodes_that_want_certificates_are_compared_by_the_command_and_by_each_ot
         .output()?;
     ensure!(output.status.success(), "{output:?}");
     let http = Caller::new(&tls.authority, Some(&own))?.http(tls.node(0)).await?;
-    eventually("the members agree", SOON, || async {
-        let found = http.get_json("/rollcall/agreement").await?;
-        ensure!(found["agree"] == true, "{found}");
-        Ok(())
-    })
-    .await;
+    members_agree(&http).await;
     Ok(())
 }

@@ -6,3 +6,17 @@ mod commands;
 mod cost;
 mod members;
 mod ports;
+
+use anyhow::ensure;
+use cluster_tests::cluster::SOON;
+use cluster_tests::{Http, eventually};
+
+/// Waits until this node finds the same data at all members.
+async fn members_agree(http: &Http) {
+    eventually("the members agree", SOON, || async {
+        let found = http.get_json("/rollcall/agreement").await?;
+        ensure!(found["agree"] == true, "{found}");
+        Ok(())
+    })
+    .await;
+}

@@ -7,6 +7,7 @@ use cluster_tests::{Cluster, Instance, Node, Service, eventually, unique};
 use tokio::net::TcpListener;
 
 use crate::caller::{Caller, acceptor};
+use crate::members_agree;
 
 const OLD: &str = "the old secret of the cluster";
 const NEW: &str = "the new secret of the cluster";
@@ -67,12 +68,7 @@ async fn works_together(cluster: &Cluster) -> Result<()> {
                 .with_status(200)
         })
         .await;
-        eventually("the members agree", SOON, || async {
-            let found = http.get_json("/rollcall/agreement").await?;
-            ensure!(found["agree"] == true, "{found}");
-            Ok(())
-        })
-        .await;
+        members_agree(&http).await;
     }
     Ok(())
 }
