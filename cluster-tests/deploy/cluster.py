@@ -116,13 +116,13 @@ def cluster():
     with registered_client():
         eventually("all instances are listed, also that of the example client", all_listed)
         keep_namespace(8848)
-        eventually("a persistent instance is registered", lambda: keep_persistent("10.0.0.2"))
+        eventually("a persistent instance is registered", lambda: keep_persistent("127.0.0.2"))
         yield
         eventually("all instances are listed in the end", all_listed)
         for node, port in NODES.items():
             assert has_namespace(port), f"{node} has lost the namespace"
             eventually(f"{node} lists the persistent instance", lambda port=port: listed(port, "persistent") == 1)
-        eventually("another persistent instance is registered", lambda: keep_persistent("10.0.0.3"))
+        eventually("another persistent instance is registered", lambda: keep_persistent("127.0.0.3"))
 
 
 def survives_its_containers():

@@ -157,6 +157,8 @@ impl Node {
             (None, None) => binary::command(),
         };
         command.args(&self.args).current_dir(&self.dir);
+        // Tests invent the addresses of instances. Health checks must not reach the machines that really have them.
+        command.env("ROLLCALL_HEALTH_CHECK_NETWORKS", "127.0.0.0/8,::1/128");
         if let Some(disk) = &self.disk {
             disk.put_under(&mut command);
         }

@@ -4,5 +4,10 @@ services:
   nacos:
     image: rollcall
     environment:
-      NACOS_SERVERS: 10.1.2.3:8848 10.1.2.4:8848
+      NACOS_SERVERS: 172.29.239.200:8848 172.29.239.201:8848
     ports: ["8848:8848"]
+networks:
+  default:
+    ipam:
+      config:
+        - subnet: 172.29.239.0/24
