@@ -181,13 +181,7 @@ impl Copies {
                 ColdStart::Reading => true,
                 ColdStart::Read(Some(begun)) => Some((begun, peer.id)) > own,
             };
-            // Members that are still to come may bring rows that none of those here has. But if most members run for the
-            // first time, the cluster has never served.
-            let is_here = |peer: &PeerProgress| matches!(peer.contact, Contact::Loading | Contact::Ready);
-            let is_new = |peer: &&PeerProgress| is_here(peer) && peer.cold == ColdStart::No;
-            let n_new = peers.iter().filter(is_new).count() + 1;
-            let has_never_served = progress.is_new && 2 * n_new > peers.len() + 1;
-            let may_come = own.is_none() && !has_never_served && is_early && !peers.iter().all(is_here);
+            let may_come = own.is_none() && is_early && awaits_absent(peers, progress.is_new);
             let is_settled = progress.is_read && !may_come && !peers.iter().any(has_better);
             return is_settled || turn.now.mono.since(asked) >= READ_LIMIT;
         }
@@ -362,5 +356,49 @@ impl Copies {
             let rows = next_batch(&mut beats);
             (!rows.is_empty()).then_some(CopyPart::Beats { rows })
         })
+    }
+}
+
+/// True when a member without a copy must wait for absent members, because their copies may have rows. `is_new`: this member
+/// has never run before.
+fn awaits_absent(peers: &[PeerProgress], is_new: bool) -> bool {
+    // A member that serves has ended this wait for all, and its rows are loaded.
+    if peers.iter().any(|peer| peer.contact == Contact::Ready) {
+        return false;
+    }
+    let present = peers.iter().filter(|peer| peer.contact == Contact::Loading);
+    let n_new = present.clone().filter(|peer| peer.cold == ColdStart::No).count() + 1;
+    let has_never_served = is_new && 2 * n_new > peers.len() + 1;
+    !has_never_served && present.count() < peers.len()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// One peer in this state, and an absent one.
+    fn peers(contact: Contact, cold: ColdStart) -> [PeerProgress; 2] {
+        [(1, contact), (2, Contact::Refused)].map(|(id, contact)| PeerProgress {
+            id: MemberId(id),
+            contact,
+            is_loaded: true,
+            cold,
+        })
+    }
+
+    #[test]
+    fn only_a_cluster_that_may_have_served_waits_for_absent_members() {
+        assert!(!awaits_absent(&peers(Contact::Loading, ColdStart::No), true));
+        assert!(awaits_absent(&peers(Contact::Loading, ColdStart::No), false));
+        assert!(awaits_absent(
+            &peers(Contact::Loading, ColdStart::Read(None)),
+            true
+        ));
+    }
+
+    /// A member that serves says nothing of its copy on a new link, so it seems to read the copy for ever.
+    #[test]
+    fn nobody_waits_beside_a_member_that_serves() {
+        assert!(!awaits_absent(&peers(Contact::Ready, ColdStart::Reading), true));
     }
 }
