@@ -3,9 +3,11 @@
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
+use cluster_tests::cluster::SOON;
 use cluster_tests::connection::payload;
-use cluster_tests::{ClientOptions, Cluster, Instance, Service, attack};
+use cluster_tests::{ClientOptions, Cluster, Http, Instance, Service, attack};
 use futures_util::future::{join_all, try_join_all};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
@@ -27,6 +29,41 @@ async fn nine_hundred_silent_sockets_keep_nobody_out() -> Result<()> {
             ensure!(node.http().is_live().await?, "a liveness probe fails");
         }
         drop(silent);
+        Ok(())
+    })
+    .await
+}
+
+/// A client has connected, and its request is still on the way when the node accepts the burst.
+#[tokio::test]
+async fn a_burst_of_silent_sockets_pushes_out_no_earlier_client() -> Result<()> {
+    let cluster = Cluster::start(1).await;
+    let node = cluster.node(0);
+    let mut early = TcpStream::connect(node.http_address()).await?;
+    let _silent = try_join_all((0..900).map(|_| TcpStream::connect(node.http_address()))).await?;
+    // The node accepts connections in order, so this answer comes after the burst.
+    ensure!(Http::new(node.http_address()).is_live().await?);
+    early
+        .write_all(b"GET /nacos/v1/console/health/liveness HTTP/1.0\r\n\r\n")
+        .await?;
+    let mut answer = String::new();
+    timeout(SOON, early.read_to_string(&mut answer)).await??;
+    ensure!(answer.contains(" 200 OK"), "{answer:?}");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn thousands_of_silent_sockets_take_bounded_files_and_memory() -> Result<()> {
+    let cluster = Cluster::start(1).await;
+    let node = cluster.node(0);
+    attack(node, 32 * MIB, async || {
+        let mut silent = Vec::new();
+        for _ in 0..50 {
+            silent.extend(try_join_all((0..100).map(|_| TcpStream::connect(node.http_address()))).await?);
+            ensure!(Http::new(node.http_address()).is_live().await?);
+        }
+        let n_files = node.open_files()?;
+        ensure!(n_files < 4_500, "{n_files} open files");
         Ok(())
     })
     .await

@@ -9,6 +9,7 @@ use cluster_tests::command_line::TOKEN;
 use cluster_tests::tls_cluster::TlsCluster;
 use cluster_tests::users::TOKEN_FILE;
 use cluster_tests::{Client, Cluster, Http, Instance, Service, eventually};
+use futures_util::stream::{FuturesUnordered, StreamExt};
 use reqwest::Method;
 use rustls::version::{TLS12, TLS13};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -239,11 +240,13 @@ async fn unfinished_handshakes_give_way_to_clients() -> Result<()> {
         stream.write_all(b"\x16\x03\x01\x02\x00\x01").await?;
         stuck.push(stream);
     }
-    ensure!(Caller::new(&tls.authority, None)?.is_served(tls.node(0)).await?);
-    for stream in &mut stuck[..100 - 16] {
+    let mut ends: FuturesUnordered<_> = stuck.iter_mut().map(TcpStream::read_u8).collect();
+    for _ in 0..100 - 16 {
         // Sooner than the time limit of a handshake.
-        ensure!(tokio::time::timeout(SOON / 2, stream.read_u8()).await?.is_err());
+        let end = tokio::time::timeout(SOON / 2, ends.next()).await?;
+        ensure!(matches!(end, Some(Err(_))), "{end:?}");
     }
+    ensure!(Caller::new(&tls.authority, None)?.is_served(tls.node(0)).await?);
     Ok(())
 }
 

@@ -311,7 +311,8 @@ keys! {
         "largest number of subscriptions of 1.x clients over UDP. 0 sends no pushes over UDP",
         |text: &str| number(text, 0, 1 << 24).map(|n| n as usize);
     newcomer_limit, "connections", "512",
-        "largest number of open connections that have not sent a request yet. With more, the oldest ones are closed",
+        "largest number of connections whose first request is incomplete. Up to eight times as many may have sent \
+         nothing. With more, the oldest ones are closed",
         |text: &str| number(text, 1, 1 << 20).map(|n| n as usize);
     memory_limit, "size or percent", "75%",
         "memory that the process may use, as a size or as a share of the memory of the machine or the container. The \

@@ -5,6 +5,7 @@
 //!
 //! | file | contents |
 //! |---|---|
+//! | `first_byte.rs` | waits until a connection sends anything |
 //! | `newcomers.rs` | connections that have not asked anything yet |
 //! | `bytes_in_flight.rs` | one budget for requests, answers and pushes of all connections |
 //! | `unread_answers.rs` | clients that do not read their answers |
@@ -13,6 +14,7 @@
 //! | `one_length.rs` | refuses requests that say in two ways how long they are |
 
 pub mod bytes_in_flight;
+mod first_byte;
 pub mod malformed_requests;
 pub mod newcomers;
 pub mod one_length;
@@ -168,7 +170,7 @@ pub async fn serve<L: Listener, A: App>(listener: L, port: Port<A>, tasks: TaskT
                 let Some(socket) = port.sockets.open(remote.ip()) else {
                     continue; // Closes the socket.
                 };
-                let place = port.newcomers.place(remote.ip());
+                let place = port.newcomers.silent.place(remote.ip());
                 let serving = connection(stream, remote, local, place, port.clone());
                 tasks.spawn(async move {
                     serving.await;
@@ -188,11 +190,39 @@ where
     S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
     A: App,
 {
-    let (stream, lost_place): (Dialed, _) = (Box::new(stream), place.lost());
+    let lost_place = place.lost();
+    let peeked = tokio::select! {
+        biased;
+        peeked = tokio::time::timeout(port.header_limit, first_byte::peek(stream)) => peeked,
+        () = lost_place.notified() => return,
+        () = port.stop.cancelled() => return,
+    };
+    drop(place);
+    // Checks of load balancers connect and leave. That is no failure.
+    if let Ok(Ok((first, stream))) = peeked {
+        let accepted = Accepted {
+            stream,
+            remote,
+            local,
+        };
+        // The box keeps the task of a silent connection small.
+        Box::pin(handshake_and_requests(first, accepted, port)).await;
+    }
+}
+
+/// Serves a connection from its first byte on.
+async fn handshake_and_requests<A: App>(first: u8, accepted: Accepted<Dialed>, port: Port<A>) {
+    let Accepted {
+        stream,
+        remote,
+        local,
+    } = accepted;
+    let place = port.newcomers.sending.place(remote.ip());
+    let lost_place = place.lost();
     let opened = match &port.tls {
         None => Some((stream, Protection::ClearText)),
         Some(tls) => tokio::select! {
-            opened = tls.open(stream, remote, port.header_limit) => opened,
+            opened = tls.open(first, stream, remote) => opened,
             () = lost_place.notified() => None,
             () = port.stop.cancelled() => None,
         },
@@ -353,11 +383,12 @@ mod tests {
     use tokio::net::TcpStream;
     use tokio::time::Instant;
 
+    use super::newcomers::SILENT_FACTOR;
     use super::*;
     use crate::sockets::bind;
 
     fn place(from: SocketAddr) -> Place {
-        Newcomers::new(1).place(from.ip())
+        Newcomers::new(1).silent.place(from.ip())
     }
 
     const PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
@@ -511,14 +542,14 @@ mod tests {
         ask(&mut asked).await;
         assert_eq!(newcomers.n_taken(), 0);
         let mut silent = Vec::new();
-        for _ in 0..3 * PLACES {
+        for _ in 0..2 * SILENT_FACTOR * PLACES {
             silent.push(TcpStream::connect(address).await.unwrap());
             ask(&mut TcpStream::connect(address).await.unwrap()).await;
         }
         let mut rest = Vec::new();
         silent[0].read_to_end(&mut rest).await.unwrap();
         assert!(rest.is_empty(), "the oldest silent connection is closed");
-        assert!(newcomers.n_taken() <= PLACES);
+        assert!(newcomers.n_taken() <= SILENT_FACTOR * PLACES);
         stop.cancel();
     }
 

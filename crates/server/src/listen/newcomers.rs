@@ -13,16 +13,66 @@ use rollcall_core::Count;
 use tokio::sync::Notify;
 
 use crate::metrics_page::Sources;
+use crate::sockets::n_open_files;
 
-/// Places for newcomers. Clones share the places.
+/// Number of places for silent connections, for each place of the others.
+pub(super) const SILENT_FACTOR: usize = 8;
+
+/// Places for connections without a request. Clones share the places.
 #[derive(Clone, Debug)]
-pub struct Newcomers(Arc<Shared>);
+pub struct Newcomers {
+    /// For connections of which no byte was read. They cost little memory. Each accepted connection begins here, so a burst
+    /// must fit in. Otherwise the burst pushes out clients whose requests wait in the kernel.
+    pub(super) silent: Places,
+    /// For connections that have begun a handshake or a request.
+    pub(super) sending: Places,
+    gave_way: Arc<Count>,
+}
+
+impl Newcomers {
+    /// Creates `limit` places for connections that send, and more for silent ones.
+    pub fn new(limit: usize) -> Self {
+        let n_silent = (SILENT_FACTOR * limit).min(n_open_files() / 4).max(limit);
+        let gave_way = Arc::<Count>::default();
+        Newcomers {
+            silent: Places::new(n_silent, gave_way.clone()),
+            sending: Places::new(limit, gave_way.clone()),
+            gave_way,
+        }
+    }
+
+    /// The number of taken places.
+    pub fn n_taken(&self) -> usize {
+        self.silent.n_taken() + self.sending.n_taken()
+    }
+
+    /// Adds the number of newcomers to the metrics of the process.
+    pub fn add_metrics(&self, sources: &Sources) {
+        let newcomers = self.clone();
+        sources.add(move |_, out| {
+            out.gauge(
+                "rollcall_newcomers",
+                "Connections that have not sent a request yet (see newcomer_limit)",
+                newcomers.n_taken(),
+            );
+            out.counter(
+                "rollcall_newcomers_gave_way",
+                "Connections without a request that were closed to make place for newer ones",
+                &newcomers.gave_way,
+            );
+        });
+    }
+}
+
+/// Places of one kind. Clones share the places.
+#[derive(Clone, Debug)]
+pub(super) struct Places(Arc<Shared>);
 
 #[derive(Debug)]
 struct Shared {
     limit: usize,
     taken: Mutex<Taken>,
-    gave_way: Count,
+    gave_way: Arc<Count>,
 }
 
 /// The taken places of each address, by number. Older places have smaller numbers.
@@ -36,29 +86,29 @@ struct Taken {
 /// A taken place. Dropping this value frees the place.
 #[derive(Debug)]
 pub struct Place {
-    of: Newcomers,
+    of: Places,
     address: IpAddr,
     number: u64,
     lost: Arc<Notify>,
 }
 
-impl Newcomers {
+impl Places {
     /// Creates `limit` places.
-    pub fn new(limit: usize) -> Self {
-        Newcomers(Arc::new(Shared {
+    fn new(limit: usize, gave_way: Arc<Count>) -> Self {
+        Places(Arc::new(Shared {
             limit,
             taken: Mutex::default(),
-            gave_way: Count::default(),
+            gave_way,
         }))
     }
 
     /// The number of taken places.
-    pub fn n_taken(&self) -> usize {
+    fn n_taken(&self) -> usize {
         self.0.taken.lock().n_places
     }
 
     /// Takes a place for a caller from this address. If all places are taken, another caller loses its place.
-    pub fn place(&self, from: IpAddr) -> Place {
+    pub(super) fn place(&self, from: IpAddr) -> Place {
         let address = network(from);
         let lost = Arc::new(Notify::new());
         let mut taken = self.0.taken.lock();
@@ -79,23 +129,6 @@ impl Newcomers {
             number,
             lost,
         }
-    }
-
-    /// Adds the number of newcomers to the metrics of the process.
-    pub fn add_metrics(&self, sources: &Sources) {
-        let newcomers = self.clone();
-        sources.add(move |_, out| {
-            out.gauge(
-                "rollcall_newcomers",
-                "Connections that have not sent a request yet (at most newcomer_limit)",
-                newcomers.n_taken(),
-            );
-            out.counter(
-                "rollcall_newcomers_gave_way",
-                "Connections without a request that were closed to make place for newer ones",
-                &newcomers.0.gave_way,
-            );
-        });
     }
 }
 
@@ -134,7 +167,7 @@ impl Drop for Place {
 }
 
 /// The address that counts as one caller: one IPv4 address, or one IPv6 network of 64 bits, which one host can own.
-fn network(address: IpAddr) -> IpAddr {
+pub(super) fn network(address: IpAddr) -> IpAddr {
     match address.to_canonical() {
         IpAddr::V6(address) => IpAddr::V6(Ipv6Addr::from_bits(address.to_bits() & (u128::MAX << 64))),
         address => address,
@@ -157,7 +190,7 @@ mod tests {
 
     #[test]
     fn the_oldest_place_gives_way_and_a_freed_one_is_used_first() {
-        let newcomers = Newcomers::new(2);
+        let newcomers = Places::new(2, Arc::default());
         let (first, second) = (newcomers.place(address(1)), newcomers.place(address(1)));
         let third = newcomers.place(address(1));
         assert_eq!([&first, &second, &third].map(is_lost), [true, false, false]);
@@ -170,7 +203,7 @@ mod tests {
 
     #[test]
     fn an_address_with_many_places_loses_its_own() {
-        let newcomers = Newcomers::new(4);
+        let newcomers = Places::new(4, Arc::default());
         let honest = newcomers.place(address(1));
         let mut idle = Vec::new();
         for _ in 0..20 {

@@ -1,12 +1,14 @@
 //! Limits the number of sockets from one address, so that one caller cannot take all files that the process may open.
 
 use std::collections::HashMap;
-use std::net::{IpAddr, Ipv6Addr};
+use std::net::IpAddr;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
 use rollcall_core::Limit;
 use rollcall_node::Node;
+
+use super::newcomers::network;
 
 /// The open sockets of a process, by address. Clones are cheap and share the numbers.
 #[derive(Clone, Default)]
@@ -69,14 +71,6 @@ impl Drop for Socket {
                 open.remove(&self.from);
             }
         }
-    }
-}
-
-/// The address for the count. A machine with IPv6 often has 2^64 addresses with the same first half.
-fn network(ip: IpAddr) -> IpAddr {
-    match ip.to_canonical() {
-        IpAddr::V6(ip) => IpAddr::V6(Ipv6Addr::from(u128::from(ip) >> 64 << 64)),
-        ip => ip,
     }
 }
 

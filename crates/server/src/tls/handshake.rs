@@ -3,16 +3,14 @@
 //! `listen` calls this in the task of the connection, which has a socket of its address and a place for newcomers. So
 //! these limits also bound the number of handshakes.
 
-use std::io::{self, IoSlice};
+use std::io;
 use std::net::SocketAddr;
-use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::task::{Context, Poll};
 use std::time::Duration;
 
 use rollcall_core::{Count, Millis};
-use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, ReadBuf};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::timeout;
 use tracing::{debug, warn};
 
@@ -23,7 +21,7 @@ use crate::sockets::{Dialed, Dialing};
 /// Longest time of a handshake, from its first byte.
 pub(super) const LIMIT: Duration = Duration::from_secs(10);
 /// First byte of each TLS connection. No HTTP request begins with this byte.
-const HANDSHAKE: u8 = 0x16;
+pub(super) const HANDSHAKE: u8 = 0x16;
 /// Shortest time between two warnings, so that strangers cannot fill the log.
 const WARNING_PAUSE: Millis = Millis::secs(10);
 /// Largest number of bytes that are read from a refused connection.
@@ -101,20 +99,8 @@ impl PortTls {
         }
     }
 
-    /// Returns the stream for requests, or `None` when the connection must end. Waits at most `patience` for the first
-    /// byte.
-    pub async fn open(
-        &self,
-        mut stream: Dialed,
-        remote: SocketAddr,
-        patience: Duration,
-    ) -> Option<(Dialed, Protection)> {
-        // Checks of load balancers connect and leave. That is no failure.
-        let first = timeout(patience, stream.read_u8()).await.ok()?.ok()?;
-        let stream: Dialed = Box::new(Rewound {
-            first: Some(first),
-            stream,
-        });
+    /// Returns the stream for requests, or `None` when the connection must end. `first` is the first byte of `stream`.
+    pub async fn open(&self, first: u8, stream: Dialed, remote: SocketAddr) -> Option<(Dialed, Protection)> {
         if first != HANDSHAKE {
             self.handshakes.clear_text.add();
             if self.takes_clear_text {
@@ -144,54 +130,4 @@ async fn refuse(mut stream: Dialed) -> io::Result<u64> {
     stream.shutdown().await?;
     // The kernel resets a connection that is closed with unread bytes, and the caller may then lose the answer.
     tokio::io::copy(&mut stream.take(REFUSED_BYTES), &mut tokio::io::sink()).await
-}
-
-/// A stream that gives its first byte once more.
-struct Rewound {
-    first: Option<u8>,
-    stream: Dialed,
-}
-
-impl AsyncRead for Rewound {
-    fn poll_read(
-        mut self: Pin<&mut Self>,
-        context: &mut Context<'_>,
-        buffer: &mut ReadBuf<'_>,
-    ) -> Poll<io::Result<()>> {
-        if let Some(first) = self.first.take_if(|_| buffer.remaining() > 0) {
-            buffer.put_slice(&[first]);
-            return Poll::Ready(Ok(()));
-        }
-        Pin::new(&mut self.stream).poll_read(context, buffer)
-    }
-}
-
-impl AsyncWrite for Rewound {
-    fn poll_write(
-        mut self: Pin<&mut Self>,
-        context: &mut Context<'_>,
-        bytes: &[u8],
-    ) -> Poll<io::Result<usize>> {
-        Pin::new(&mut self.stream).poll_write(context, bytes)
-    }
-
-    fn poll_write_vectored(
-        mut self: Pin<&mut Self>,
-        context: &mut Context<'_>,
-        slices: &[IoSlice<'_>],
-    ) -> Poll<io::Result<usize>> {
-        Pin::new(&mut self.stream).poll_write_vectored(context, slices)
-    }
-
-    fn is_write_vectored(&self) -> bool {
-        self.stream.is_write_vectored()
-    }
-
-    fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.stream).poll_flush(context)
-    }
-
-    fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.stream).poll_shutdown(context)
-    }
 }

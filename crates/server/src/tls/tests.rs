@@ -2,7 +2,6 @@
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::Path;
-use std::time::Duration;
 
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
 use rustls::sign::CertifiedKey;
@@ -11,13 +10,12 @@ use tokio::time::Instant;
 use tokio_rustls::TlsConnector;
 
 use super::files::Contents;
-use super::handshake::{LIMIT, Protection};
+use super::handshake::{HANDSHAKE, LIMIT, Protection};
 use super::trust::Servers;
 use super::*;
 use crate::config::tls::{File, Files};
 
 const REMOTE: SocketAddr = SocketAddr::new(std::net::IpAddr::V4(Ipv4Addr::LOCALHOST), 1);
-const PATIENCE: Duration = Duration::from_secs(60);
 
 /// A port that takes certificates of clients, with the identities of the node and of the client `orders`.
 fn port(dir: &Path) -> (PortTls, [Arc<CertifiedKey>; 2]) {
@@ -58,7 +56,7 @@ async fn protection(port: &PortTls, identity: Option<Arc<CertifiedKey>>) -> Opti
     let (near, far) = tokio::io::duplex(1 << 16);
     let config = Servers::Any.config(identity, rustls::DEFAULT_VERSIONS).unwrap();
     let connecting = TlsConnector::from(Arc::new(config)).connect(REMOTE.ip().into(), near);
-    let (_client, opened) = tokio::join!(connecting, port.open(Box::new(far), REMOTE, PATIENCE));
+    let (_client, opened) = tokio::join!(connecting, port.open(HANDSHAKE, Box::new(far), REMOTE));
     opened.map(|(_, protection)| protection)
 }
 
@@ -87,10 +85,10 @@ async fn the_certificate_of_the_node_is_of_no_use_without_its_key() {
 async fn a_caller_that_falls_silent_is_dropped_in_time() {
     let dir = tempfile::tempdir().unwrap();
     let (port, _) = port(dir.path());
-    for (sent, limit) in [(&b""[..], PATIENCE), (b"\x16\x03", LIMIT), (b"GET", LIMIT)] {
+    for sent in [&b"\x16\x03"[..], b"GET"] {
         let ((mut near, far), begin) = (tokio::io::duplex(1 << 16), Instant::now());
         near.write_all(sent).await.unwrap();
-        assert!(port.open(Box::new(far), REMOTE, PATIENCE).await.is_none());
-        assert_eq!(begin.elapsed().as_secs(), limit.as_secs());
+        assert!(port.open(sent[0], Box::new(far), REMOTE).await.is_none());
+        assert_eq!(begin.elapsed().as_secs(), LIMIT.as_secs());
     }
 }
