@@ -72,7 +72,7 @@ async fn committed(group: &Arc<Group>) -> Result<u64, String> {
     if leader == group.id() {
         return committed_here(group).await;
     }
-    match group.peers.ask(leader, Question::Committed, ATTEMPT).await {
+    match group.ask_leader(leader, Question::Committed, ATTEMPT).await {
         Ok(Answer::Committed(n_entries)) => Ok(n_entries),
         Ok(_) => Err("the leader has changed".into()),
         Err(error) => Err(error.to_string()),

@@ -8,6 +8,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use futures_util::stream::{FuturesUnordered, StreamExt};
 use openraft::ServerState;
 use tokio::time::{Instant, sleep};
 use tracing::{debug, info};
@@ -92,8 +93,13 @@ async fn has_majority(group: &Group, membership: &Membership) -> bool {
             .await;
         matches!(answer, Ok(Answer::Yes)).then_some(id)
     });
-    let mut willing: Vec<NodeId> = join_all(asked).await.into_iter().flatten().collect();
-    willing.push(group.id());
+    let (mut asked, mut willing) = (FuturesUnordered::from_iter(asked), vec![group.id()]);
+    // Do not wait for all answers, because the former leader may be silent.
+    while !is_quorum(membership, &willing)
+        && let Some(answer) = asked.next().await
+    {
+        willing.extend(answer);
+    }
     debug!(?willing, "asked for votes");
     is_quorum(membership, &willing)
 }

@@ -14,8 +14,8 @@ use crate::elections::is_quorum;
 use crate::error::StoreError;
 use crate::identity::Identity;
 use crate::log::RaftLog;
-use crate::messages::Hello;
-use crate::peers::{Peers, Seen};
+use crate::messages::{Answer, Hello, Question};
+use crate::peers::{AskError, Peers, Seen};
 use crate::raft_types::{Metrics, NodeId, Raft};
 use crate::snapshots_in::SnapshotsIn;
 use crate::state::RaftState;
@@ -134,6 +134,21 @@ impl Group {
     pub(crate) fn leader(&self) -> Option<NodeId> {
         let leader = self.raft.metrics().borrow().current_leader;
         leader.filter(|_| self.silence() < LOST)
+    }
+
+    /// Asks the leader. Stops waiting when another member leads, because the former leader may never answer.
+    pub(crate) async fn ask_leader(
+        &self,
+        leader: NodeId,
+        question: Question,
+        limit: Duration,
+    ) -> Result<Answer, AskError> {
+        let mut state = self.raft.server_metrics();
+        tokio::select! {
+            biased;
+            answer = self.peers.ask(leader, question, limit) => answer,
+            _ = state.wait_for(|state| state.current_leader.is_some_and(|now| now != leader)) => Ok(Answer::NotLeader),
+        }
     }
 
     /// True when a majority of the voters has answered a moment ago.

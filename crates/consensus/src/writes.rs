@@ -320,7 +320,7 @@ async fn propose(group: &Group, proposal: Proposal) -> Result<(u64, Vec<Outcome>
             Proposal::Writes(writes) => Question::Writes(writes),
             Proposal::Piece(piece) => Question::Piece(piece),
         };
-        return match group.peers.ask(leader, question, ATTEMPT).await {
+        return match group.ask_leader(leader, question, ATTEMPT).await {
             Ok(Answer::Written(n_entries, outcomes)) => Ok((n_entries, outcomes)),
             Ok(_) => Err("the leader has changed".into()),
             Err(error) => Err(error.to_string()),

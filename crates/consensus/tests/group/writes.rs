@@ -7,7 +7,7 @@ use rollcall_consensus::parts::instances::{Command as Instances, Outcome as Done
 use rollcall_consensus::{COMMAND_MAX, Command, Outcome, Role};
 use tokio::time::{Instant, timeout};
 
-use crate::net::{Cluster, key, put, put_once, read};
+use crate::net::{Cluster, copy, key, put, put_once, read};
 
 impl Cluster {
     /// Waits until a node has exactly these instances.
@@ -60,7 +60,7 @@ async fn writes_go_on_within_two_seconds_after_the_leader_dies_or_leaves() {
             false => store.hand_over().await,
         }
         put_once(&cluster.store(other), "a", b"2").await.unwrap();
-        println!("dies: {dies}, without writes for {:?}", begin.elapsed());
+        assert!(begin.elapsed() < Duration::from_secs(2), "{:?}", begin.elapsed());
         if dies {
             cluster.run(leader).await;
         }
@@ -223,5 +223,49 @@ async fn a_node_that_asks_first_has_everything_that_was_acknowledged_before() {
         cluster.cut(cut, false);
         cluster.settled(&[0, 1, 2]).await;
         cluster.store(cut).catch_up().await.unwrap();
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_write_does_not_wait_for_a_silent_leader_when_another_member_leads() {
+    let cluster = Cluster::start(3).await;
+    cluster.settled(&[0, 1, 2]).await;
+    let leader = cluster.leader().unwrap();
+    let other = cluster.store((leader + 1) % 3);
+    put(&other, "a", b"1").await;
+    cluster.cut(leader, true);
+    let begin = Instant::now();
+    // The write begins shortly before the election.
+    tokio::time::sleep(Duration::from_millis(500)).await;
+    put_once(&other, "a", b"2").await.unwrap();
+    assert!(
+        begin.elapsed() < Duration::from_millis(1_200),
+        "{:?}",
+        begin.elapsed()
+    );
+}
+
+/// A power cut may take the newest state and the note of the committed position. The log stays.
+#[tokio::test(start_paused = true)]
+async fn a_leader_catches_up_with_its_own_log_after_a_power_cut() {
+    for seed in 1..=8 {
+        let mut cluster = Cluster::seeded(3, seed).await;
+        cluster.settled(&[0, 1, 2]).await;
+        let leader = cluster.leader().unwrap();
+        let (dir, old) = (cluster.dir(leader), tempfile::tempdir().unwrap());
+        put(&cluster.store(leader), "a", b"1").await;
+        cluster.kill(leader).await;
+        copy(&dir, old.path());
+        cluster.run(leader).await;
+        put(&cluster.store(leader), "a", b"2").await;
+        cluster.kill(leader).await;
+        for file in ["state.redb", "log/committed"] {
+            std::fs::copy(old.path().join(file), dir.join(file)).unwrap();
+        }
+        *cluster.net.random.lock() = Some(fastrand::Rng::with_seed(seed));
+        cluster.run(leader).await;
+        tokio::time::sleep(Duration::from_millis(1)).await; // Lets the store begin, before any answer can arrive.
+        cluster.store(leader).catch_up().await.unwrap();
+        assert_eq!(read(&cluster.store(leader)).await["a"], b"2", "seed {seed}");
     }
 }
