@@ -4,126 +4,32 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use consistency_model::{ConsistencyTester, LinearizabilityTester, SequentialSpec};
+use consistency_model::{ConsistencyTester, LinearizabilityTester};
 use parking_lot::Mutex;
-use rollcall_consensus::parts::instances::{Command as Instances, Outcome as Done};
-use rollcall_consensus::{Command, Outcome};
+use rollcall_consensus::Outcome;
+use rollcall_consensus::parts::instances::Outcome as Done;
 use tokio::time::sleep;
 
 use crate::net::{Cluster, Net, key};
-
-/// What one instance may be like.
-#[derive(Clone, Copy, PartialEq, Debug)]
-enum Row {
-    /// There is none; the number is the last version that was seen.
-    Missing(u64),
-    /// It has this version.
-    Version(u64),
-    /// It was written without an answer, so its version is only known to be above this one.
-    Above(u64),
-}
-
-#[derive(Clone, Copy, PartialEq, Debug)]
-enum Write {
-    Put,
-    PutIf(Option<u64>),
-    Delete,
-}
-
-impl Row {
-    fn last(self) -> u64 {
-        match self {
-            Row::Missing(version) | Row::Version(version) | Row::Above(version) => version,
-        }
-    }
-
-    /// True when the row may have this version now. The row has it from then on.
-    fn has(&mut self, version: Option<u64>) -> bool {
-        let may = match (*self, version) {
-            (Row::Missing(_), None) => true,
-            (Row::Version(now), Some(version)) => now == version,
-            (Row::Above(least), Some(version)) => version > least,
-            _ => false,
-        };
-        if let Some(version) = version.filter(|_| may) {
-            *self = Row::Version(version);
-        }
-        may
-    }
-}
-
-impl SequentialSpec for Row {
-    type Op = Write;
-    type Ret = Done;
-
-    /// A write whose answer never came.
-    fn invoke(&mut self, write: &Write) -> Done {
-        let is_done = match write {
-            Write::Put => true,
-            Write::PutIf(expected) => self.has(*expected),
-            Write::Delete => {
-                *self = Row::Missing(self.last());
-                return Done::Deleted;
-            }
-        };
-        if is_done {
-            *self = Row::Above(self.last());
-        }
-        Done::Missing
-    }
-
-    fn is_valid_step(&mut self, write: &Write, done: &Done) -> bool {
-        match (write, done) {
-            (Write::Put | Write::PutIf(_), Done::Written { version }) => {
-                let is_met = match write {
-                    Write::PutIf(expected) => self.has(*expected),
-                    _ => true,
-                };
-                let is_later = *version > self.last();
-                *self = Row::Version(*version);
-                is_met && is_later
-            }
-            (Write::PutIf(expected), Done::Conflict { current }) => current != expected && self.has(*current),
-            (Write::Delete, Done::Deleted) => {
-                let is_there = !matches!(self, Row::Missing(_));
-                *self = Row::Missing(self.last());
-                is_there
-            }
-            (Write::Delete, Done::Missing) => matches!(self, Row::Missing(_)),
-            _ => false,
-        }
-    }
-}
+use crate::one_row::{Row, Write};
 
 type History = Arc<Mutex<LinearizabilityTester<usize, Row>>>;
 
 /// Writes one instance through any nodes, and notes each request and each answer.
 async fn write(net: Arc<Net>, name: &'static str, writer: usize, history: History, seed: u64) -> usize {
     let mut random = fastrand::Rng::with_seed(seed);
-    let (mut seen, mut caller, mut n_answers) = (None, writer, 0);
-    for number in 0..10 {
+    let (mut last, mut caller, mut n_answers) = (Done::Missing, writer, 0);
+    for _ in 0..10 {
         sleep(Duration::from_millis(random.u64(0..1_500))).await;
         let stores = net.stores();
         let Some(store) = random.choice(&stores) else {
             continue;
         };
-        let (key, value) = (key(name), vec![writer as u8, number]);
-        let (write, command) = match random.u8(0..6) {
-            0 => (Write::Delete, Instances::Delete { key }),
-            1 | 2 => (Write::Put, Instances::Put { key, value }),
-            _ => {
-                let expected = seen;
-                (Write::PutIf(expected), Instances::PutIf { key, value, expected })
-            }
-        };
+        let (write, command) = Write::draw(&mut random, key(name), &last);
         history.lock().on_invoke(caller, write).unwrap();
-        match store.write(Command::Instances(command)).await {
+        match store.write(command).await {
             Ok(Outcome::Instances(done)) => {
-                seen = match done {
-                    Done::Written { version } => Some(version),
-                    Done::Conflict { current } => current,
-                    Done::Deleted | Done::Missing => None,
-                };
+                last = done.clone();
                 n_answers += 1;
                 history.lock().on_return(caller, done).unwrap();
             }

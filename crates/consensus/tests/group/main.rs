@@ -7,6 +7,8 @@ mod damaged_files;
 mod founding_and_growth;
 mod linearizable;
 mod net;
+#[path = "../one_row/mod.rs"]
+mod one_row;
 #[path = "../publication/mod.rs"]
 mod publication;
 mod simulation;

@@ -1,11 +1,15 @@
 //! Real processes that are killed and paused at any moment, each with its own files. The program starts itself for each
 //! node. Some nodes lose their disks.
 //!
-//! What was acknowledged must be at every node, and nothing may be done twice. `STORE_FAULTS` sets the number of faults.
+//! What was acknowledged must be at every node, and nothing may be done twice. Writes of one key must be linearizable, and
+//! reads must never go back on one node. `STORE_ROUNDS` sets the number of rounds. Each has all faults and 5,000 writes.
 
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
+mod clients;
 mod node;
+#[path = "../one_row/mod.rs"]
+mod one_row;
 mod parent;
 
 use std::path::Path;

@@ -5,10 +5,12 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use bytes::Bytes;
-use rollcall_consensus::parts::instances::{Command as Instances, Key};
-use rollcall_consensus::{Change, Command, LOG_GROWTH, Listed, Sending, Settings, Store, Transport, Update};
+use rollcall_consensus::{Change, LOG_GROWTH, Listed, Sending, Settings, Store, Transport, Update};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{UnixListener, UnixStream};
+use tokio::sync::watch;
+
+use crate::clients::CONTESTED;
 
 /// First byte of a question: from a member, a write, or all data.
 pub(crate) const MEMBER: u8 = 0;
@@ -16,6 +18,8 @@ pub(crate) const WRITE: u8 = 1;
 pub(crate) const READ: u8 = 2;
 /// Who leads.
 pub(crate) const LEADER: u8 = 3;
+/// The newest version that readers see.
+pub(crate) const NEWEST: u8 = 4;
 
 /// Sends a question to the node in `dir`.
 pub(crate) async fn ask(dir: &Path, kind: u8, body: &[u8]) -> std::io::Result<Vec<u8>> {
@@ -64,13 +68,15 @@ pub(crate) async fn run(dir: &Path) {
         .start(settings, Arc::new(Sockets(all.to_owned())))
         .await
         .unwrap();
+    let (shown, newest) = watch::channel(None);
+    tokio::spawn(follow(store.clone(), shown));
     loop {
         let (stream, _) = listener.accept().await.unwrap();
-        tokio::spawn(serve(store.clone(), stream));
+        tokio::spawn(serve(store.clone(), *newest.borrow(), stream));
     }
 }
 
-async fn serve(store: Store, mut stream: UnixStream) -> std::io::Result<()> {
+async fn serve(store: Store, newest: Option<u64>, mut stream: UnixStream) -> std::io::Result<()> {
     let mut question = Vec::new();
     stream.read_to_end(&mut question).await?;
     let Some((kind, body)) = question.split_first() else {
@@ -79,6 +85,7 @@ async fn serve(store: Store, mut stream: UnixStream) -> std::io::Result<()> {
     let answer = match *kind {
         MEMBER => store.receive(body).await.to_vec(),
         WRITE => write(&store, body).await,
+        NEWEST => newest.map_or(Vec::new(), |version| version.to_le_bytes().into()),
         LEADER => store
             .status()
             .leader
@@ -89,21 +96,33 @@ async fn serve(store: Store, mut stream: UnixStream) -> std::io::Result<()> {
     stream.write_all(&answer).await
 }
 
-/// Writes an instance with this name. Answers `ok`, or why not.
-async fn write(store: &Store, name: &[u8]) -> Vec<u8> {
-    let key = Key {
-        namespace: "n".into(),
-        group: "g".into(),
-        service: String::from_utf8_lossy(name).into(),
-        ip: "10.0.0.1".into(),
-        port: 1,
-    };
-    let value = vec![7; 100];
-    let done = store
-        .write(Command::Instances(Instances::Put { key, value }))
-        .await;
-    done.map_or_else(|error| error.to_string(), |_| "ok".into())
-        .into_bytes()
+/// Does a command. Answers nothing when the write fails.
+async fn write(store: &Store, command: &[u8]) -> Vec<u8> {
+    let done = store.write(postcard::from_bytes(command).unwrap()).await;
+    done.map_or(Vec::new(), |outcome| postcard::to_stdvec(&outcome).unwrap())
+}
+
+/// Follows the store as a server does. Shows the newest version among the instances that nobody deletes.
+async fn follow(store: Store, shown: watch::Sender<Option<u64>>) {
+    let (mut changes, mut newest, mut is_complete) = (store.changes(), 0, false);
+    while let Some(update) = changes.next().await {
+        match update {
+            Update::Anew => (newest, is_complete) = (0, false),
+            Update::Complete => is_complete = true,
+            Update::Changes(changes) => {
+                for change in changes {
+                    if let Change::Instance(change) = change
+                        && !change.key.service.starts_with(CONTESTED)
+                    {
+                        newest = newest.max(change.now.unwrap().version);
+                    }
+                }
+            }
+        }
+        if is_complete {
+            shown.send_replace(Some(newest));
+        }
+    }
 }
 
 /// All names with their versions, one in each line.

@@ -1,21 +1,23 @@
-//! The test: writers, kills, and the check at the end.
+//! The test: faults, and the check at the end.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::process::{Child, Command};
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use tempfile::TempDir;
 use tokio::time::{Instant, sleep};
 
 use crate::NODE;
-use crate::node::{LEADER, READ, WRITE, ask};
+use crate::clients::Clients;
+use crate::node::{LEADER, READ, ask};
 
 /// Longest time for anything that should happen.
 const PATIENCE: Duration = Duration::from_secs(120);
-const N_WRITERS: usize = 8;
+/// Number of faults in a round, and smallest number of its acknowledged writes.
+const N_FAULTS: usize = 6;
+const N_WRITES: usize = 5_000;
 
 struct Nodes {
     dir: TempDir,
@@ -57,23 +59,13 @@ impl Nodes {
     }
 
     /// Replaces the disk of a node by an empty one. Returns when the node has all data again.
-    async fn wipe(&mut self, node: usize, name: &str) {
+    async fn wipe(&mut self, node: usize, clients: &Clients) {
         self.kill(node);
         std::fs::remove_dir_all(self.dir(node)).unwrap();
+        *clients.read[node].lock().await = 0;
         self.start(node);
-        let (deadline, mut n_writes) = (Instant::now() + PATIENCE, 0);
         // The answer to a write comes when the node has all writes before.
-        while !ask(&self.dir(node), WRITE, format!("{name}-{n_writes}").as_bytes())
-            .await
-            .is_ok_and(|answer| answer == b"ok")
-        {
-            assert!(
-                Instant::now() < deadline,
-                "node {node} does not come back after its disk was wiped"
-            );
-            n_writes += 1;
-            sleep(Duration::from_millis(50)).await;
-        }
+        until("a wiped node takes a write", async || clients.create(node).await).await;
     }
 
     /// The node that leads, or else the first.
@@ -99,72 +91,37 @@ impl Nodes {
     }
 }
 
-/// Writes new names through all nodes until the end. Returns those that were acknowledged.
-async fn write(writer: usize, dirs: [PathBuf; 3], is_over: Arc<AtomicBool>) -> BTreeSet<String> {
-    let mut acknowledged = BTreeSet::new();
-    for number in 0.. {
-        if is_over.load(Ordering::Relaxed) {
-            break;
-        }
-        let name = format!("{writer}-{number}");
-        match ask(&dirs[(writer + number) % 3], WRITE, name.as_bytes()).await {
-            Ok(answer) if answer == b"ok" => drop(acknowledged.insert(name)),
-            Ok(_) => {}
-            Err(_) => sleep(Duration::from_millis(20)).await, // The node is down.
-        }
-    }
-    acknowledged
-}
-
-/// Waits until a write through each node succeeds, and all have the same data. `name` is for these writes.
-async fn equal(nodes: &Nodes, name: &str) -> BTreeMap<String, u64> {
+async fn until(what: &str, mut is_so: impl AsyncFnMut() -> bool) {
     let deadline = Instant::now() + PATIENCE;
-    let mut n_writes = 0;
-    for node in 0..3 {
-        loop {
-            n_writes += 1;
-            let name = format!("{name}-{n_writes}");
-            if ask(&nodes.dir(node), WRITE, name.as_bytes())
-                .await
-                .is_ok_and(|answer| answer == b"ok")
-            {
-                break;
-            }
-            assert!(Instant::now() < deadline, "node {node} takes no write");
-            sleep(Duration::from_millis(50)).await;
-        }
-    }
-    loop {
-        let found = [nodes.read(0).await, nodes.read(1).await, nodes.read(2).await];
-        match found {
-            [Some(a), Some(b), Some(c)] if a == b && b == c => return a,
-            _ => assert!(Instant::now() < deadline, "the nodes have different data"),
-        }
+    while !is_so().await {
+        assert!(Instant::now() < deadline, "not within {PATIENCE:?}: {what}");
         sleep(Duration::from_millis(50)).await;
     }
 }
 
-pub(crate) async fn run() {
-    let n_faults = std::env::var("STORE_FAULTS")
-        .ok()
-        .and_then(|text| text.parse().ok())
-        .unwrap_or(12);
-    let mut nodes = Nodes {
-        dir: tempfile::tempdir().unwrap(),
-        running: [None, None, None],
-    };
-    (0..3).for_each(|node| nodes.start(node));
-    equal(&nodes, "begin").await;
-    let is_over = Arc::new(AtomicBool::new(false));
-    let dirs = [nodes.dir(0), nodes.dir(1), nodes.dir(2)];
-    let writers: Vec<_> = (0..N_WRITERS)
-        .map(|writer| tokio::spawn(write(writer, dirs.clone(), is_over.clone())))
-        .collect();
-    for fault in 0..n_faults {
-        sleep(Duration::from_millis(fastrand::u64(300..2_000))).await;
+/// Waits until a write through each node succeeds, and all have the same data.
+async fn equal(nodes: &Nodes, clients: &Clients) -> BTreeMap<String, u64> {
+    for node in 0..3 {
+        until("each node takes a write", async || clients.create(node).await).await;
+    }
+    let mut rows = None;
+    until("all nodes have the same data", async || {
+        rows = nodes.read(0).await;
+        rows.is_some() && rows == nodes.read(1).await && rows == nodes.read(2).await
+    })
+    .await;
+    rows.unwrap()
+}
+
+/// Causes one fault after the other. Ends the clients afterwards.
+async fn cause_faults(nodes: &mut Nodes, clients: &Clients, n_rounds: usize) {
+    for fault in 0..n_rounds * N_FAULTS {
+        let n_written = || clients.acknowledged.lock().len();
+        let n_wanted = ((fault + 1) * N_WRITES / N_FAULTS).max(n_written() + fastrand::usize(..200));
+        until("writes go on", async || n_written() >= n_wanted).await;
         let leader = nodes.leader().await;
         let (next, last) = ((leader + 1) % 3, (leader + 2) % 3);
-        let killed = match fault % 6 {
+        let killed = match fault % N_FAULTS {
             0 => vec![next],
             1 => vec![leader],
             2 => vec![leader, last],
@@ -178,7 +135,7 @@ pub(crate) async fn run() {
             }
             _ => {
                 println!("wipes the disk of {next}, the leader is {leader}");
-                nodes.wipe(next, &format!("wiped{fault}")).await;
+                nodes.wipe(next, clients).await;
                 continue;
             }
         };
@@ -187,21 +144,26 @@ pub(crate) async fn run() {
         sleep(Duration::from_millis(fastrand::u64(0..1_500))).await;
         killed.iter().for_each(|node| nodes.start(*node));
     }
-    sleep(Duration::from_secs(1)).await;
-    is_over.store(true, Ordering::Relaxed);
-    let mut acknowledged = BTreeSet::new();
-    for writer in writers {
-        acknowledged.extend(writer.await.unwrap());
+    clients.is_over.store(true, Ordering::Relaxed);
+}
+
+pub(crate) async fn run() {
+    let n_rounds = std::env::var("STORE_ROUNDS").map_or(2, |text| text.parse().unwrap());
+    let mut nodes = Nodes {
+        dir: tempfile::tempdir().unwrap(),
+        running: [None, None, None],
+    };
+    let clients = Clients {
+        dirs: [0, 1, 2].map(|node| nodes.dir(node)),
+        ..Clients::default()
+    };
+    (0..3).for_each(|node| nodes.start(node));
+    equal(&nodes, &clients).await;
+    tokio::join!(clients.run(), cause_faults(&mut nodes, &clients, n_rounds));
+    let rows = equal(&nodes, &clients).await;
+    let acknowledged = clients.acknowledged.into_inner();
+    println!("{} writes acknowledged", acknowledged.len());
+    for (name, version) in &acknowledged {
+        assert_eq!(rows.get(name), Some(version), "{name} is not as acknowledged");
     }
-    let rows = equal(&nodes, "end").await;
-    let lost: Vec<_> = acknowledged
-        .iter()
-        .filter(|name| !rows.contains_key(*name))
-        .collect();
-    println!("{} writes acknowledged, {} found", acknowledged.len(), rows.len());
-    assert!(lost.is_empty(), "acknowledged and lost: {lost:?}");
-    assert!(acknowledged.len() > 100, "hardly anything was written");
-    // Each write has a new name, and each command raises the version by one.
-    let last = rows.values().max().copied().unwrap_or(0);
-    assert_eq!(last, rows.len() as u64, "some writes were done twice");
 }
