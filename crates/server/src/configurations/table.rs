@@ -1,6 +1,6 @@
 //! All configurations of this member's copy of the store, without their texts.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -31,14 +31,37 @@ pub enum Tag {
     Only(SmolStr),
 }
 
-/// All releases of a configuration.
+/// All releases of a configuration, sorted. Most configurations have one, for which a map would take ten times the memory.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Releases(BTreeMap<Which, Arc<Release>>);
+pub struct Releases(Vec<(Which, Arc<Release>)>);
 
 impl Releases {
     /// One release.
     pub fn get(&self, which: &Which) -> Option<&Arc<Release>> {
-        self.0.get(which)
+        self.0.get(self.place(which).ok()?).map(|(_, release)| release)
+    }
+
+    /// The index of a release, or else the index at which it belongs.
+    fn place(&self, which: &Which) -> Result<usize, usize> {
+        self.0.binary_search_by(|(other, _)| other.cmp(which))
+    }
+
+    /// Sets or removes a release, and returns the former one.
+    fn set(&mut self, which: Which, now: Option<Arc<Release>>) -> Option<Arc<Release>> {
+        let (at, former) = match self.place(&which) {
+            Ok(at) => (at, Some(self.0.remove(at).1)),
+            Err(at) => (at, None),
+        };
+        if let Some(now) = now {
+            self.0.reserve_exact(1);
+            self.0.insert(at, (which, now));
+        }
+        former
+    }
+
+    /// What readers notice of all releases.
+    fn seen(&self) -> impl Iterator<Item = impl PartialEq> {
+        self.0.iter().map(|(which, release)| (which, seen(Some(release))))
     }
 
     /// The text for everybody who reads no gray release.
@@ -48,7 +71,10 @@ impl Releases {
 
     /// All gray releases.
     pub fn gray(&self) -> impl Iterator<Item = &Arc<Release>> {
-        self.0.values().filter(|release| release.audience.is_some())
+        self.0
+            .iter()
+            .map(|(_, release)| release)
+            .filter(|release| release.audience.is_some())
     }
 
     /// The release that a reader gets. The addresses of a release count before its tag.
@@ -140,22 +166,12 @@ impl Table {
         let former = std::mem::replace(&mut state.all, anew);
         state.index();
         self.version.fetch_add(1, Ordering::AcqRel);
-        let keys: BTreeSet<_> = former.keys().chain(state.all.keys()).collect();
-        let changed = keys.into_iter().filter(|key| {
-            let all = |all: &All| -> Vec<_> {
-                let releases = all.get(*key).into_iter().flat_map(|releases| &releases.0);
-                releases
-                    .map(|(which, release)| {
-                        (
-                            which.clone(),
-                            seen(Some(release)).map(|seen| (*seen.0, seen.1.cloned())),
-                        )
-                    })
-                    .collect()
-            };
-            all(&former) != all(&state.all)
-        });
-        changed.cloned().collect()
+        let changed = state
+            .all
+            .iter()
+            .filter(|(key, now)| former.get(key).is_none_or(|former| former.seen().ne(now.seen())));
+        let gone = former.keys().filter(|key| !state.all.contains_key(key));
+        changed.map(|(key, _)| key).chain(gone).cloned().collect()
     }
 
     /// The release of a configuration that a reader gets.
@@ -255,16 +271,12 @@ fn set(
     which: Which,
     now: Option<Arc<Release>>,
 ) -> Option<Arc<Release>> {
-    let Some(now) = now else {
-        let releases = all.get_mut(key)?;
-        let former = releases.0.remove(&which);
-        if releases.0.is_empty() {
-            all.remove(key);
-        }
-        return former;
-    };
     let releases = all.entry(key.clone()).or_default();
-    releases.0.insert(which, now)
+    let former = releases.set(which, now);
+    if releases.0.is_empty() {
+        all.remove(key);
+    }
+    former
 }
 
 /// What readers notice of a release: its text, and who gets it.
