@@ -62,6 +62,11 @@ impl Sender {
         })
     }
 
+    /// Begins an entry of the audit log for a call of this sender.
+    pub fn entry(&self, call: String, subject: Option<Subject<'_>>) -> Entry {
+        Entry::new(&self.identity, self.from, call, subject)
+    }
+
     /// Checks one of the things in a request about many.
     ///
     /// # Errors

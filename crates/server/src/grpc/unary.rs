@@ -10,7 +10,7 @@ use rollcall_node::rights::{ANONYMOUS, Identity};
 use rollcall_node::{Call, Login, NodeError, Subject, Surface, Verb, Who};
 use tonic::{Response, Status};
 
-use crate::audit::{Entry, Target, Verdict};
+use crate::audit::{Target, Verdict};
 use crate::client_connection::{Generation, Transport};
 use crate::executor::Executor;
 use crate::grpc::handler::batch_instance::BatchInstanceRequest;
@@ -180,7 +180,7 @@ impl Unary {
             denial: Some(denial), ..
         }) = reply
         {
-            let entry = Entry::new(&identity, context.sender.from, name.to_owned(), None);
+            let entry = context.sender.entry(name.to_owned(), None);
             exec.audit().note(entry.because(denial), Verdict::Refused);
         }
         reply?.answer().await
@@ -219,12 +219,9 @@ impl Unary {
 /// Serves a change, and writes its entry in the audit log.
 async fn handle_audited<'a>(request: impl Request<'a>, context: &Context<'_>, name: &str) -> Answer {
     let (exec, sender) = (context.exec, &context.sender);
-    let mut begun = exec.audit().begin(Entry::new(
-        &sender.identity,
-        sender.from,
-        name.to_owned(),
-        Some(request.subject()),
-    ));
+    let mut begun = exec
+        .audit()
+        .begin(sender.entry(name.to_owned(), Some(request.subject())));
     let targets = Target::of(request.subject(), request.address(), None);
     let handling = async move {
         let reply: Reply = request.handle(context)?.into();

@@ -40,10 +40,7 @@ pub fn is_audited(app: &HttpApp, operation: &Operation, verb: Verb, params: &Par
 
 /// The entry for an admitted request.
 pub fn entry((route, operation): (&Route, &Operation), params: &Params) -> Entry {
-    let sender = params.sender();
-    Entry::new(
-        &sender.identity,
-        sender.from,
+    params.sender().entry(
         route.call_name(operation),
         Some(operation.subject.subject(params)),
     )
