@@ -6,6 +6,8 @@ or `# ends: TEXT` for a text in the one line in which the program says why it en
     # port: 8988                                   the main port on this machine, if it is not 8848
     # logs: TEXT                                   a text in the log
     # probe: 8080/v3/console/health/readiness      another path that answers 200
+
+The examples in `deploy/compose/` must serve.
 """
 
 import functools
@@ -13,15 +15,16 @@ import json
 import pathlib
 import re
 
-from engine import compose, get, has_namespace, inspect, is_ready, keep_namespace, listed, reasons, run, until
+from engine import ROOT, compose, get, has_namespace, inspect, is_ready, keep_namespace, listed, reasons, run, until
 
-ALL = sorted((pathlib.Path(__file__).parent / "manifests").glob("*.yml"))
+ALL = sorted((pathlib.Path(__file__).parent / "manifests").glob("*.yml")) + sorted(ROOT.glob("deploy/compose/*.yml"))
 BY_DNS = pathlib.Path(__file__).parent / "members-by-dns.yml"
 
 
 def behaves(path):
     """Starts a manifest, and checks what its first lines say."""
-    facts = re.findall(r"^# (\w+):? ?(.*)$", path.read_text(), re.M)
+    is_example = path.parent.name == "compose"
+    facts = [("serves", "")] if is_example else re.findall(r"^# (\w+):? ?(.*)$", path.read_text(), re.M)
     port = int(dict(facts).get("port", 8848))
     logs = functools.partial(compose, "logs", files=[path])
     eventually = functools.partial(until, logs=logs)

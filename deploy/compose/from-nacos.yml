@@ -1,0 +1,39 @@
+# Starts three nodes with the variables, ports and volumes of a Nacos cluster. Only the line `image:` is changed.
+#
+#   docker build -t rollcall .
+#   docker compose -f deploy/compose/from-nacos.yml up
+#
+# The log names the variables that have no effect.
+
+x-nacos: &nacos
+  image: rollcall # was nacos/nacos-server
+  restart: always
+  environment:
+    PREFER_HOST_MODE: hostname
+    NACOS_SERVERS: nacos1:8848 nacos2:8848 nacos3:8848
+    EMBEDDED_STORAGE: embedded
+    NACOS_AUTH_ENABLE: "false"
+    JVM_XMS: 512m
+    JVM_XMX: 512m
+
+services:
+  nacos1:
+    <<: *nacos
+    hostname: nacos1
+    ports: ["8848:8848", "9848:9848"]
+    volumes: ["data1:/home/nacos/data"]
+  nacos2:
+    <<: *nacos
+    hostname: nacos2
+    ports: ["8858:8848", "9858:9848"]
+    volumes: ["data2:/home/nacos/data"]
+  nacos3:
+    <<: *nacos
+    hostname: nacos3
+    ports: ["8868:8848", "9868:9848"]
+    volumes: ["data3:/home/nacos/data"]
+
+volumes:
+  data1:
+  data2:
+  data3:
