@@ -35,8 +35,8 @@ pub(crate) struct Identity {
 }
 
 impl Identity {
-    /// Reads the file, or makes one with the number `new_id`.
-    pub(crate) fn open(dir: &Path, new_id: NodeId) -> Result<Identity, OpenError> {
+    /// Reads the file, or makes one with the number `new_id`. Without a number, the file must exist.
+    pub(crate) fn open(dir: &Path, new_id: Option<NodeId>) -> Result<Identity, OpenError> {
         let path = dir.join("identity");
         let kept = match std::fs::read(&path) {
             Ok(bytes) => {
@@ -45,7 +45,7 @@ impl Identity {
             }
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
                 let kept = Kept {
-                    id: new_id,
+                    id: new_id.ok_or_else(|| OpenError::damaged(&path, "the file is missing"))?,
                     group: None,
                 };
                 write(&path, kept).map_err(|error| OpenError::io(&path, error))?;

@@ -127,6 +127,11 @@ pub(crate) fn of(group: &Group, writes: Figures) -> Status {
     }
     if leader.is_none() && role != Role::Waiting {
         problems.push("this node hears no leader, so it cannot change persistent data".into());
+    } else if leader.is_some() && !group.sees_majority() {
+        problems.push(
+            "this node hears no majority of the members. Persistent data can change only if the leader does"
+                .into(),
+        );
     }
     Status {
         id: as_text(group.id()),

@@ -111,7 +111,6 @@ impl Store {
             made.map_err(|error| OpenError::io(&dir, error))?;
             // The state comes first, because its lock keeps other processes away.
             let state = RaftState::open(&dir, settings.log_growth / 8, kept.clone())?;
-            let identity = Identity::open(&dir, new_id)?;
             let log = RaftLog::open(&dir.join("log"), kept)?;
             if log.is_pristine() && state.feed().applied() > 0 {
                 return Err(OpenError::damaged(
@@ -119,6 +118,7 @@ impl Store {
                     "the files of the log are missing",
                 ));
             }
+            let identity = Identity::open(&dir, log.is_pristine().then_some(new_id))?;
             Ok((identity, log, state))
         };
         let opened = tokio::task::spawn_blocking(open).await;

@@ -39,7 +39,7 @@ pub(crate) struct Place {
 }
 
 impl Files {
-    /// Opens the files in `dir`, and calls `visit` with the place and the body of each frame. Cuts off a torn last frame.
+    /// Opens the files in `dir`, and calls `visit` with the place and the body of each frame. Changes no file.
     pub(crate) fn open(
         dir: &Path,
         mut visit: impl FnMut(Place, &[u8]) -> Result<(), String>,
@@ -59,6 +59,24 @@ impl Files {
         }
         let dir = dir.to_owned();
         Ok(Files { dir, files })
+    }
+
+    /// The path of the newest file, or of the one that would be the first.
+    pub(crate) fn last_path(&self) -> PathBuf {
+        path(&self.dir, self.files.last().map_or(1, |last| last.number))
+    }
+
+    /// Cuts off a torn last frame. Syncs the rest, because a process may have ended between a write and its sync.
+    pub(crate) fn repair(&self) -> io::Result<()> {
+        let Some(last) = self.files.last() else {
+            return Ok(());
+        };
+        let n_bytes = last.file.metadata()?.len().saturating_sub(last.length);
+        if n_bytes > 0 {
+            warn!(file = %self.last_path().display(), offset = last.length, n_bytes, "a crash has cut off the last record, which nobody has confirmed; it is removed");
+            last.file.set_len(last.length)?;
+        }
+        last.file.sync_all()
     }
 
     /// True when the next frame belongs into a new file.
@@ -189,11 +207,7 @@ fn read_file(
     let rest = bytes.get(offset..).unwrap_or_default();
     match frames::end(rest, offset as u64) {
         End::Clean if offset > 0 => {}
-        End::Torn if is_last && offset > 0 => {
-            warn!(file = %path.display(), offset, n_bytes = rest.len(), "a crash has cut off the last record, which nobody has confirmed; it is removed");
-            let cut = file.set_len(offset as u64).and_then(|()| file.sync_all());
-            cut.map_err(|error| OpenError::io(path, error))?;
-        }
+        End::Torn if is_last && offset > 0 => {}
         _ => {
             return Err(OpenError::damaged(
                 path,

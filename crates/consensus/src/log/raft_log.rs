@@ -13,7 +13,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use openraft::storage::{LogFlushed, RaftLogStorage};
-use openraft::{LogState, OptionalSend, RaftLogReader};
+use openraft::{LogIdOptionExt, LogState, OptionalSend, RaftLogReader};
 use parking_lot::{Mutex, RwLock};
 use tracing::error;
 
@@ -47,9 +47,24 @@ impl RaftLog {
     /// Opens the log in `dir`, or begins one.
     pub(crate) fn open(dir: &Path, trouble: Trouble) -> Result<RaftLog, OpenError> {
         let (files, index) = open(dir)?;
+        let committed = Committed::open(dir).map_err(|error| OpenError::io(dir, error))?;
+        // An entry is on disk before this node notes it as committed. So no crash can take such an entry.
+        let n_lost = committed
+            .read()
+            .next_index()
+            .saturating_sub(index.last().next_index());
+        if n_lost > 0 {
+            return Err(OpenError::damaged(
+                &files.last_path(),
+                format!("the last {n_lost} committed entries are missing"),
+            ));
+        }
+        files
+            .repair()
+            .map_err(|error| OpenError::io(&files.last_path(), error))?;
         Ok(RaftLog {
             size: Arc::new(AtomicU64::new(files.size())),
-            committed: Arc::new(Committed::open(dir).map_err(|error| OpenError::io(dir, error))?),
+            committed: Arc::new(committed),
             files: Arc::new(Mutex::new(files)),
             index: Arc::new(RwLock::new(index)),
             trouble,
@@ -182,16 +197,15 @@ impl RaftLogStorage<Types> for RaftLog {
     }
 
     async fn save_committed(&mut self, committed: Option<Position>) -> Result<(), StorageError> {
-        if let Some(position) = committed {
+        // The next start relies on this: the log has all entries up to the note.
+        if let Some(position) = committed.filter(|_| committed.next_index() <= self.last().next_index()) {
             self.committed.note(position);
         }
         Ok(())
     }
 
     async fn read_committed(&mut self) -> Result<Option<Position>, StorageError> {
-        // After a power cut the log may lack what the note is about.
-        let last = self.index.read().last();
-        Ok(self.committed.read().filter(|position| Some(*position) <= last))
+        Ok(self.committed.read())
     }
 
     async fn append<I>(&mut self, entries: I, callback: LogFlushed<Types>) -> Result<(), StorageError>

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use rollcall_consensus::{LOG_GROWTH, OpenError, Sending, Settings, Store, Transport};
 
-use crate::net::{Cluster, put, read};
+use crate::net::{Cluster, copy, put, read};
 
 struct Alone;
 
@@ -102,4 +102,34 @@ async fn a_second_process_cannot_use_the_files() {
     let cluster = Cluster::start(1).await;
     let error = open(&cluster).await.unwrap_err().to_string();
     assert!(error.contains("in use by another process"), "{error}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn files_that_are_lost_or_shortened_after_a_crash_stop_the_start() {
+    type Damage = fn(&Path) -> std::io::Result<()>;
+    let remove: Damage = |path| std::fs::remove_file(path);
+    let shorten: Damage = |path| {
+        OpenOptions::new()
+            .write(true)
+            .open(path)?
+            .set_len(path.metadata()?.len() / 2)
+    };
+    let running = Cluster::start(1).await;
+    for name in ["a", "b", "c"] {
+        put(&running.store(0), name, &[7; 2_000]).await;
+    }
+    for (name, damage) in [
+        ("log/0000000000000001.log", shorten),
+        ("log/0000000000000001.log", remove),
+        ("log", |path| std::fs::remove_dir_all(path)),
+        ("identity", remove),
+    ] {
+        let crashed = Cluster::stopped(1, 1, tempfile::tempdir().unwrap());
+        copy(&running.dir(0), &crashed.dir(0));
+        damage(&crashed.dir(0).join(name)).unwrap();
+        for _start in 0..2 {
+            let error = open(&crashed).await.unwrap_err().to_string();
+            assert!(error.contains(&format!("{name} is damaged")), "{error}");
+        }
+    }
 }
