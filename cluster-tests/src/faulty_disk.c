@@ -1,9 +1,12 @@
-/* A disk that can hang or be full. A process loads this library before the C library. Two environment variables name
+/* A disk that can hang, be full or be slow. A process loads this library before the C library. Three variables name
    files. While the first file exists, every sync of a file waits before it begins, and written data stays in memory.
-   While the second file exists, every sync fails because the disk is full. faulty_disk.rs builds and uses this library. */
+   While the second file exists, every sync fails because the disk is full. While the third file exists, every sync
+   takes 10 ms longer. faulty_disk.rs builds and uses this library. */
 #define _GNU_SOURCE
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -14,14 +17,31 @@ static int exists(const char *name)
     return path != NULL && access(path, F_OK) == 0;
 }
 
+/* The file that makes the disk full may have a word. Then only files with this word in their paths fail. */
+static int is_full_for(int file)
+{
+    char word[64] = "", link[64], path[4096] = "";
+    FILE *mark = exists("DISK_FULL_WHILE") ? fopen(getenv("DISK_FULL_WHILE"), "re") : NULL;
+
+    if (mark == NULL)
+        return 0;
+    if (fgets(word, sizeof word, mark) == NULL)
+        word[0] = 0;
+    fclose(mark);
+    snprintf(link, sizeof link, "/proc/self/fd/%d", file);
+    return readlink(link, path, sizeof path - 1) > 0 && strstr(path, word) != NULL;
+}
+
 static int sync_by(long call, int file)
 {
     while (exists("DISK_HANGS_WHILE"))
         usleep(5000);
-    if (exists("DISK_FULL_WHILE")) {
+    if (is_full_for(file)) {
         errno = ENOSPC;
         return -1;
     }
+    if (exists("DISK_SLOW_WHILE"))
+        usleep(10000);
     return (int)syscall(call, file);
 }
 

@@ -20,6 +20,8 @@ pub struct FaultyDisk {
     hangs_while: PathBuf,
     /// While this file exists the disk is full.
     full_while: PathBuf,
+    /// While this file exists the disk is slow.
+    slow_while: PathBuf,
 }
 
 impl FaultyDisk {
@@ -33,6 +35,7 @@ impl FaultyDisk {
             library: dir.join(unique("disk") + ".so"),
             hangs_while: dir.join(unique("disk-hangs")),
             full_while: dir.join(unique("disk-full")),
+            slow_while: dir.join(unique("disk-slow")),
         };
         let mut compiler = Command::new("cc");
         compiler
@@ -65,7 +68,15 @@ impl FaultyDisk {
     /// # Errors
     /// The directory cannot be written.
     pub fn fill(&self) -> Result<()> {
-        Ok(std::fs::write(&self.full_while, "")?)
+        self.fill_for("")
+    }
+
+    /// Makes the disk full for files with this word in their paths. Other files still have room in their last blocks.
+    ///
+    /// # Errors
+    /// The directory cannot be written.
+    pub fn fill_for(&self, word: &str) -> Result<()> {
+        Ok(std::fs::write(&self.full_while, word)?)
     }
 
     /// Frees the disk again.
@@ -76,10 +87,19 @@ impl FaultyDisk {
         Ok(std::fs::remove_file(&self.full_while)?)
     }
 
+    /// Lets every sync take 10 ms longer from now on.
+    ///
+    /// # Errors
+    /// The directory cannot be written.
+    pub fn slow_down(&self) -> Result<()> {
+        Ok(std::fs::write(&self.slow_while, "")?)
+    }
+
     pub(crate) fn put_under(&self, command: &mut Command) {
         command
             .env("LD_PRELOAD", &self.library)
             .env("DISK_HANGS_WHILE", &self.hangs_while)
-            .env("DISK_FULL_WHILE", &self.full_while);
+            .env("DISK_FULL_WHILE", &self.full_while)
+            .env("DISK_SLOW_WHILE", &self.slow_while);
     }
 }

@@ -103,11 +103,15 @@ impl Database {
 
     /// Runs `work` on the open file.
     fn work<T>(&self, work: impl FnOnce(&redb::Database) -> Result<T, RowsError>) -> Result<T, WriteError> {
-        let restore = |open: &redb::Database| match self.unsynced.lock().entries.as_slice() {
+        self.file.work(|open| self.restore(open), work)
+    }
+
+    /// Applies again what the file has lost when it was closed.
+    fn restore(&self, open: &redb::Database) -> Result<(), RowsError> {
+        match self.unsynced.lock().entries.as_slice() {
             [] => Ok(()),
             entries => apply(open, &self.texts, entries, true).map(drop),
-        };
-        self.file.work(restore, work)
+        }
     }
 
     /// Closes the files for ever. Waits for calls that are under way.
@@ -165,7 +169,8 @@ impl Database {
 
     /// A view of all rows at this moment.
     pub(super) fn view(&self) -> Result<Moment, WriteError> {
-        self.work(|open| self.moment(open))
+        self.file
+            .read(|open| self.restore(open), |open| self.moment(open))
     }
 
     /// Reads rows of this moment.
@@ -173,13 +178,20 @@ impl Database {
         &self,
         read: impl FnOnce(&dyn ReadRows) -> Result<T, RowsError>,
     ) -> Result<T, WriteError> {
-        self.work(|open| read(&ViewRows::of(&self.moment(open)?)?))
+        self.file.read(
+            |open| self.restore(open),
+            |open| read(&ViewRows::of(&self.moment(open)?)?),
+        )
     }
 
     /// Applies entries. Changes nothing after an error. Entries may come again.
     pub(super) fn apply(&self, entries: &[Entry]) -> Result<Done, WriteError> {
         let size = entries.iter().map(size_of).sum();
-        let is_synced = self.unsynced.lock().is_due(size);
+        // So the state of each member of a group is on disk, and a start notices when the log is missing.
+        let has_members = entries
+            .iter()
+            .any(|entry| matches!(entry.payload, EntryPayload::Membership(_)));
+        let is_synced = has_members || self.unsynced.lock().is_due(size);
         let done = self.work(|open| apply(open, &self.texts, entries, is_synced))?;
         self.grown.fetch_add(size as u64, Ordering::Relaxed);
         let mut unsynced = self.unsynced.lock();

@@ -8,6 +8,7 @@
 //! | `disk_rows.rs` | the rows in this file |
 //! | `texts.rs` | a second file, for the texts of a large store |
 //! | `redb_file.rs` | what both files do after an error of the disk |
+//! | `overlay.rs` | lets redb read a file on a full disk |
 //! | `snapshot_file.rs` | all rows in one file, for members that are far behind |
 //! | `feed.rs` | the changes for readers within the node |
 //! | `contents.rs` | all rows of one moment, for a backup |
@@ -19,6 +20,7 @@ mod disk_rows;
 mod feed;
 mod machine;
 mod once;
+mod overlay;
 mod parcels;
 mod raft_state;
 mod redb_file;

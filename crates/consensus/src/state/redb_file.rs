@@ -2,17 +2,19 @@
 //!
 //! redb panics on some damage, so every call goes through [`RedbFile::work`]. After an error of the disk redb refuses all
 //! work until the file is opened again. After a failed sync the system takes data for stored that the disk does not have, so
-//! the whole file is written again first.
+//! the whole file is written again first. Until the file is open again, readers use an [`Overlay`].
 
 use std::fs::OpenOptions;
 use std::os::unix::fs::FileExt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use parking_lot::RwLock;
+use parking_lot::{Mutex, RwLock};
 use redb::{CommitError, Durability, StorageError, TableError, TransactionError, WriteTransaction};
 
+use super::overlay::Overlay;
 use crate::damage::OpenError;
 use crate::tables::RowsError;
 
@@ -71,6 +73,8 @@ pub(super) struct RedbFile {
     cache: usize,
     /// `None` after an error, until the file is open again.
     open: RwLock<Option<redb::Database>>,
+    /// The same data for readers, while `open` is `None`.
+    overlay: Mutex<Option<(Overlay, Arc<redb::Database>)>>,
     /// True when the disk may lack data that were written before an error.
     is_doubtful: AtomicBool,
     is_closed: AtomicBool,
@@ -85,6 +89,7 @@ impl RedbFile {
             path: path.to_owned(),
             cache,
             open: RwLock::new(Some(open)),
+            overlay: Mutex::default(),
             is_doubtful: AtomicBool::new(false),
             is_closed: AtomicBool::new(false),
         })
@@ -101,6 +106,11 @@ impl RedbFile {
             return Err(WriteError::Final("the store is closed".into()));
         }
         if self.open.read().is_none() {
+            // An attempt ends the views of the overlay, such as that of a backup. So make none that must fail.
+            if self.overlay.lock().is_some() {
+                check_room(&self.path)
+                    .map_err(|error| WriteError::Disk(Reopened(error.to_string()).into()))?;
+            }
             let mut open = self.open.write();
             // Another call may have been faster.
             if open.is_none() {
@@ -126,10 +136,47 @@ impl RedbFile {
         })
     }
 
+    /// As [`RedbFile::work`], for work that only reads. Also succeeds while the disk takes no writes.
+    pub(super) fn read<T>(
+        &self,
+        restore: impl FnOnce(&redb::Database) -> Result<(), RowsError>,
+        work: impl FnOnce(&redb::Database) -> Result<T, RowsError>,
+    ) -> Result<T, WriteError> {
+        let open = self.open.read();
+        if open.is_some() || self.is_closed.load(Ordering::Relaxed) {
+            drop(open);
+            return self.work(restore, work);
+        }
+        let read = without_panic(|| work(&*self.with_overlay(restore)?));
+        read.unwrap_or_else(|panic| Err(panic.into())).map_err(sort)
+    }
+
+    fn with_overlay(
+        &self,
+        restore: impl FnOnce(&redb::Database) -> Result<(), RowsError>,
+    ) -> Result<Arc<redb::Database>, Reopened> {
+        let mut kept = self.overlay.lock();
+        let open = || -> Result<_, RowsError> {
+            let overlay = Overlay::open(&self.path)?;
+            let open = builder(self.cache).create_with_backend(overlay.clone())?;
+            restore(&open)?;
+            Ok((overlay, Arc::new(open)))
+        };
+        let open = kept
+            .take()
+            .map_or_else(open, Ok)
+            .map_err(|error| Reopened(error.to_string()))?;
+        Ok(kept.insert(open).1.clone())
+    }
+
     fn reopen(
         &self,
         restore: impl FnOnce(&redb::Database) -> Result<(), RowsError>,
     ) -> Result<redb::Database, RowsError> {
+        if let Some((overlay, open)) = self.overlay.lock().take() {
+            overlay.end();
+            let _ = without_panic(|| drop(open));
+        }
         if self.is_doubtful.load(Ordering::Relaxed) {
             write_again(&self.path)?;
             self.is_doubtful.store(false, Ordering::Relaxed);
@@ -141,8 +188,9 @@ impl RedbFile {
 
     /// Closes the file until the next call. Waits for calls that are under way.
     pub(super) fn give_up(&self) {
-        let open = self.open.write().take();
-        let _ = without_panic(|| drop(open));
+        // redb may write while it closes the file, so keep the lock until then.
+        let mut open = self.open.write();
+        let _ = without_panic(|| drop(open.take()));
     }
 
     /// Closes the file for ever.
@@ -212,6 +260,15 @@ fn write_again(path: &Path) -> std::io::Result<()> {
         }
         offset += length as u64;
     }
+}
+
+/// Checks that the disk takes a mebibyte beside this file.
+fn check_room(path: &Path) -> std::io::Result<()> {
+    let path = path.with_extension("room");
+    let written =
+        std::fs::write(&path, vec![1; 1 << 20]).and_then(|()| std::fs::File::open(&path)?.sync_data());
+    let _ = std::fs::remove_file(&path);
+    written
 }
 
 /// True when the disk has no room. A full disk refuses a write at once, so nothing that was written is in doubt.

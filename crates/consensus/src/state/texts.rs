@@ -89,7 +89,7 @@ impl TextFile {
     /// The texts of this moment. An error shows only when a text is read.
     pub(super) fn view(self: &Arc<Self>) -> Texts {
         let table = match self.file.get() {
-            Some(file) => file.work(|_| Ok(()), |open| Ok(open.begin_read()?.open_table(ROWS)?)),
+            Some(file) => file.read(|_| Ok(()), |open| Ok(open.begin_read()?.open_table(ROWS)?)),
             None => Err(WriteError::Final("the file is missing".into())),
         };
         let file = self.clone();

@@ -106,8 +106,17 @@ pub(crate) async fn write_all(dir: &Path) {
         join_all(writes).await;
         put(store, FILLER).await;
     }
+    // After a fault of the disk, texts move some seconds later.
+    let moved = async {
+        while !dir.join(DIR).join("texts.redb").exists() {
+            tokio::time::sleep(Duration::from_secs(5)).await;
+            put(store, FILLER).await;
+        }
+    };
+    tokio::time::timeout(Duration::from_secs(1_000), moved)
+        .await
+        .unwrap();
     store.stop().await;
-    assert!(dir.join(DIR).join("texts.redb").exists());
 }
 
 /// All instances, by the number in their names.
