@@ -20,15 +20,23 @@ pub struct Entry {
 /// The file is missing, too large, or not a text.
 pub fn read(path: &str) -> Result<String, String> {
     let cannot = |error: std::io::Error| format!("cannot read the file {path}: {error}");
-    let mut text = String::new();
+    let mut text = Vec::new();
     let file = std::fs::File::open(path).map_err(cannot)?;
     file.take(MAX_TEXT as u64 + 1)
-        .read_to_string(&mut text)
+        .read_to_end(&mut text)
         .map_err(cannot)?;
     if text.len() > MAX_TEXT {
         return Err(format!("the file {path} is larger than {MAX_TEXT} bytes"));
     }
-    Ok(text)
+    // Comments may have any encoding.
+    let text = String::from_utf8_lossy(&text).into_owned();
+    match parse(&text)
+        .iter()
+        .any(|entry| entry.text.contains(char::REPLACEMENT_CHARACTER))
+    {
+        true => Err(format!("cannot read the file {path}: save it as UTF-8")),
+        false => Ok(text),
+    }
 }
 
 /// Finds the members in a text. A line has one or several members, separated by commas. `#` starts a comment, and

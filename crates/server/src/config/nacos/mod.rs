@@ -72,7 +72,8 @@ struct Given {
     name: String,
     text: String,
     source_name: String,
-    is_from_file: bool,
+    /// True when this value replaces an earlier one. Other values must agree with it.
+    replaces: bool,
 }
 
 impl Given {
@@ -118,7 +119,7 @@ pub fn read(
         taken_over.take(given)?;
     }
     taken_over.take_members(home, &given, machine)?;
-    tls::take(&mut taken_over, home, &given, variables);
+    tls::take(&mut taken_over, home, &given);
     taken_over.notes.extend(without_effect(&given));
     taken_over.take_old_data(&home.join("data"));
     Ok(taken_over)
@@ -254,49 +255,66 @@ impl TakenOver {
     }
 }
 
-/// All known settings that are not blank: first the variables, then the files.
+/// All known settings that are not blank, the weakest first: variables of the images, files, and properties in variables.
 fn all(home: &Path, variables: &BTreeMap<String, String>) -> Result<Vec<Given>, ConfigError> {
     let mut found = Vec::new();
-    let mut add = |row: Option<&'static Row>, name: &str, text: &str, file: Option<&str>| {
-        // Kubernetes sets variables such as `NACOS_SERVER_PORT=tcp://10.0.0.1:8848` for a service `nacos-server`.
-        let is_from_orchestrator = text.contains("://") && !text.starts_with("file:") && file.is_none();
-        if let Some(row) = row.filter(|_| !text.trim().is_empty() && !is_from_orchestrator) {
+    let mut add = |row: Option<&'static Row>, name: &str, text: &str, source_name: String, replaces| {
+        if let Some(row) = row.filter(|_| !text.trim().is_empty()) {
+            let (name, text) = (name.to_owned(), text.trim().to_owned());
             found.push(Given {
                 row,
-                name: name.to_owned(),
-                text: text.trim().to_owned(),
-                source_name: file.map_or_else(
-                    || format!("environment variable {name}"),
-                    |path| format!("file {path}"),
-                ),
-                is_from_file: file.is_some(),
+                name,
+                text,
+                source_name,
+                replaces,
             });
         }
     };
     for (name, text) in variables {
-        add(Row::of_variable(name), name, text, None);
+        // Kubernetes sets variables such as `NACOS_SERVER_PORT=tcp://10.0.0.1:8848` for a service `nacos-server`.
+        if !text.contains("://") || text.starts_with("file:") {
+            add(
+                Row::of_variable(name),
+                name,
+                text,
+                format!("environment variable {name}"),
+                false,
+            );
+        }
     }
+    let mut given = Vec::new();
     for file in PROPERTY_FILES {
         let path = home.join(file);
-        let path_text = path.to_string_lossy();
-        let text = match std::fs::read_to_string(&path) {
-            Ok(text) => text,
-            Err(error) if error.kind() == std::io::ErrorKind::NotFound => continue,
-            Err(error) => {
-                let rule = format!("cannot read the file: {error}");
-                return Err(ConfigError::new(file, path_text, rule));
-            }
-        };
-        for (key, text) in properties::parse(&text) {
-            let text = properties::fill_in(&text, variables);
-            add(Row::of_property(&key), &key, &text, Some(&path_text));
-        }
+        let pairs =
+            properties::read(&path).map_err(|rule| ConfigError::new(file, path.to_string_lossy(), rule))?;
+        given.extend(
+            pairs
+                .into_iter()
+                .map(|pair| (format!("file {}", path.display()), pair)),
+        );
+    }
+    given.extend(
+        properties::in_variables(variables)
+            .map(|(name, pair)| (format!("environment variable {name}"), pair)),
+    );
+    let values = given
+        .iter()
+        .map(|(_, pair)| pair.clone())
+        .chain(variables.clone())
+        .collect();
+    for (source_name, (key, text)) in given {
+        add(
+            Row::of_property(&key),
+            &key,
+            &properties::fill_in(&text, &values),
+            source_name,
+            true,
+        );
     }
     Ok(found)
 }
 
-/// Keeps one value for each effect. Files count more than variables, and later files more than earlier ones. Two
-/// variables for one thing must agree.
+/// Keeps one value for each effect. A later property counts more. Two variables of the images for one thing must agree.
 fn strongest(all: Vec<Given>, notes: &mut Vec<String>) -> Result<Vec<Given>, ConfigError> {
     let mut kept: Vec<Given> = Vec::new();
     for given in all {
@@ -312,7 +330,7 @@ fn strongest(all: Vec<Given>, notes: &mut Vec<String>) -> Result<Vec<Given>, Con
             continue;
         };
         if !other.agrees_with(&given) {
-            if !given.is_from_file {
+            if !given.replaces {
                 let rule = match given.row.effect {
                     Effect::Secret | Effect::TokenKey => {
                         format!("contradicts {}. Keep one of the two", other.name)

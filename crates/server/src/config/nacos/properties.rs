@@ -1,9 +1,57 @@
 //! Reads `application.properties`, as Java programs write such files.
 
 use std::collections::BTreeMap;
+use std::io::ErrorKind;
+use std::path::Path;
 
 /// Largest number of placeholders in each other, such as `${A:${B}}`.
 const DEEPEST: usize = 8;
+
+/// Variables with options for Java. A later one counts more.
+const JAVA_OPTIONS: [&str; 5] = [
+    "JAVA_TOOL_OPTIONS",
+    "JDK_JAVA_OPTIONS",
+    "JAVA_OPT",
+    "_JAVA_OPTIONS",
+    "JAVA_OPT_EXT",
+];
+
+/// The keys and values in a file; none if the file is missing. Accepts comments in any encoding, as Java does.
+///
+/// # Errors
+/// Why the file cannot be read.
+pub fn read(path: &Path) -> Result<Vec<(String, String)>, String> {
+    match std::fs::read(path) {
+        Ok(bytes) => Ok(parse(&String::from_utf8_lossy(&bytes))),
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(Vec::new()),
+        Err(error) if error.kind() == ErrorKind::IsADirectory => Err(
+            "is a directory. Docker makes one when the source of a mount is missing: check that path".into(),
+        ),
+        Err(error) => Err(format!("cannot read the file: {error}")),
+    }
+}
+
+/// The properties in the environment, each with the name of its variable. These are variables with dots in their names, and
+/// the options `-Dkey=value` and `--key=value` for Java.
+pub fn in_variables(
+    variables: &BTreeMap<String, String>,
+) -> impl Iterator<Item = (&String, (String, String))> {
+    let dotted = variables.iter().filter(|(name, _)| name.contains('.'));
+    let dotted = dotted.map(|(name, text)| (name, (name.clone(), text.clone())));
+    let java = JAVA_OPTIONS
+        .into_iter()
+        .filter_map(|name| variables.get_key_value(name));
+    dotted.chain(java.flat_map(|(name, options)| {
+        options.split_whitespace().filter_map(move |option| {
+            let option = option.replace(['"', '\''], "");
+            let (key, text) = option
+                .strip_prefix("-D")
+                .or(option.strip_prefix("--"))?
+                .split_once('=')?;
+            Some((name, (key.to_owned(), text.to_owned())))
+        })
+    }))
+}
 
 /// The keys and values of a text, in the order of their lines. Accepts the line ends of all systems.
 pub fn parse(text: &str) -> Vec<(String, String)> {

@@ -371,3 +371,30 @@ fn a_node_finds_its_own_address_among_those_of_a_name() {
         "{error}"
     );
 }
+
+#[test]
+fn each_form_of_a_property_asks_for_a_login() {
+    let off = "nacos.core.auth.enabled=false";
+    for (file, variable) in [
+        (off, ("nacos.core.auth.enabled", "true")),
+        (off, ("JAVA_OPT", "-Xmx1g -Dnacos.core.auth.enabled=true")),
+        (off, ("JAVA_OPT_EXT", "--nacos.core.auth.enabled=true")),
+        (off, ("JAVA_TOOL_OPTIONS", "\"-Dnacos.core.auth.enabled=true\"")),
+        ("a=${B}\nnacos.core.auth.enabled=${a:false}", ("B", "true")),
+    ] {
+        let taken_over = Home::new(&[(PROPERTY_FILES[0], file)]).read(&[variable]).unwrap();
+        assert_eq!(texts(&taken_over)["auth"], "true", "{variable:?}");
+    }
+}
+
+#[test]
+fn comments_may_have_any_encoding() {
+    let home = Home::new(&[(MEMBER_FILE, "")]);
+    std::fs::write(
+        home.0.path().join(PROPERTY_FILES[0]),
+        b"#\xd6\xd0\nserver.port=1\n",
+    )
+    .unwrap();
+    std::fs::write(home.0.path().join(MEMBER_FILE), b"#\xd6\xd0\nnacos1\n").unwrap();
+    assert_eq!(texts(&home.read(&[]).unwrap())["advertise"], "nacos1:1");
+}

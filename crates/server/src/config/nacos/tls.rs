@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use super::table::{Effect, Row};
+use super::table::Effect;
 use super::{Given, TakenOver};
 
 /// Beginnings of the names, in the form of [`plain`].
@@ -20,15 +20,12 @@ struct Rest<'a> {
     taken_over: &'a mut TakenOver,
 }
 
-/// Adds the settings of Rollcall that mean the same as those in `given`, and in the options of Java.
-pub(super) fn take(
-    taken_over: &mut TakenOver,
-    home: &Path,
-    given: &[Given],
-    variables: &BTreeMap<String, String>,
-) {
-    let given = given.iter().cloned().chain(java_options(variables));
-    let given = given.filter(|given| given.row.effect == Effect::Tls);
+/// Adds the settings of Rollcall that mean the same as those in `given`.
+pub(super) fn take(taken_over: &mut TakenOver, home: &Path, given: &[Given]) {
+    let given = given
+        .iter()
+        .filter(|given| given.row.effect == Effect::Tls)
+        .cloned();
     let given = given.map(|given| (plain(&given.name), given)).collect();
     let mut rest = Rest {
         given,
@@ -46,25 +43,6 @@ pub(super) fn take(
         );
         taken_over.notes.push(note);
     }
-}
-
-/// The options `-Dname=value`. The manual of Nacos switches TLS on in this way.
-fn java_options(variables: &BTreeMap<String, String>) -> impl Iterator<Item = Given> {
-    let found = ["JAVA_OPT", "JAVA_OPT_EXT"]
-        .into_iter()
-        .filter_map(|name| variables.get_key_value(name));
-    found.flat_map(|(variable, options)| {
-        options.split_whitespace().filter_map(move |option| {
-            let (name, text) = option.strip_prefix("-D")?.split_once('=')?;
-            Some(Given {
-                row: Row::of_property(name)?,
-                name: name.to_owned(),
-                text: text.to_owned(),
-                source_name: format!("environment variable {variable}"),
-                is_from_file: false,
-            })
-        })
-    })
 }
 
 /// The name of a property or of a variable, in small letters and without separators.
