@@ -596,7 +596,11 @@ async fn of_two_processes_with_one_address_the_one_that_is_not_reached_there_doe
     assert_eq!(count(&a, "rollcall_peer_namesakes_total"), 1);
     // The second process has sent nothing to other members, so the first one is unchanged.
     assert_eq!(a.node().peers.hello().epoch, epoch);
-    assert_eq!(count(&b, "rollcall_peer_links_accepted_total"), 1);
+    // On a busy machine the first process may dial more than once.
+    until("all accepted links are those of the first process", || {
+        count(&b, "rollcall_peer_links_accepted_total") == count(&a, "rollcall_peer_links_opened_total")
+    })
+    .await;
 }
 
 #[tokio::test]
