@@ -124,29 +124,27 @@ echo "try:  curl -X POST 'http://127.0.0.1:8848/nacos/v1/ns/instance?serviceName
 echo "Ctrl-C ends all nodes. When you kill one of them, the others go on, and it starts again after $pause s."
 
 # Starts nodes again that have ended. Gives up when a node ends several times without having been ready.
-failures=0
-while sleep 1; do
+failures=() due=()
+while sleep 0.5; do
     for ((i = 0; i < nodes; i++)); do
-        kill -0 "${pids[$i]}" 2>/dev/null && continue
         port=$((8848 + 10 * i))
-        code=0
-        wait "${pids[$i]}" || code=$?
-        failures=$((failures + 1))
-        if [ "$failures" -gt 5 ]; then
-            echo "the node on port $port ended again (exit code $code), so all nodes are ended; see $logs" >&2
-            exit 1
-        fi
-        echo "the node on port $port has ended (exit code $code). It starts again in $pause s, the others go on."
-        sleep "$pause"
-        start "$i"
-        for ((tries = 0; tries < 100; tries++)); do
-            kill -0 "${pids[$i]}" 2>/dev/null || break
-            if [ "$(status "$port" /nacos/v1/console/health/readiness)" = 200 ]; then
-                echo "the node on port $port is ready again, pid ${pids[$i]}"
-                failures=0
-                break
+        if [ -n "${due[$i]:-}" ]; then
+            [ "$SECONDS" -ge "${due[$i]}" ] || continue
+            due[$i]=''
+            start "$i"
+        elif ! kill -0 "${pids[$i]}" 2>/dev/null; then
+            code=0
+            wait "${pids[$i]}" || code=$?
+            failures[$i]=$((${failures[$i]:-0} + 1))
+            if [ "${failures[$i]}" -gt 5 ]; then
+                echo "the node on port $port ended again (exit code $code), so all nodes are ended; see $logs" >&2
+                exit 1
             fi
-            sleep 0.3
-        done
+            echo "the node on port $port has ended (exit code $code). It starts again in $pause s, the others go on."
+            due[$i]=$((SECONDS + pause))
+        elif [ "${failures[$i]:-0}" -gt 0 ] && [ "$(status "$port" /nacos/v1/console/health/readiness)" = 200 ]; then
+            echo "the node on port $port is ready again, pid ${pids[$i]}"
+            failures[$i]=0
+        fi
     done
 done
