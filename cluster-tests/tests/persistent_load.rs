@@ -27,8 +27,8 @@ async fn register(http: &Http, service: &Service, instance: &Instance) -> Result
 }
 
 /// Registers 300 instances one after the other, through all nodes. Syncs a file of its own in turn, so that both meet the same
-/// load of the machine.
-async fn one_writer(cluster: &Cluster) -> Result<()> {
+/// load of the machine. A sync of the nodes takes `slower` longer.
+async fn one_writer(cluster: &Cluster, slower: Duration) -> Result<()> {
     let mut file = File::create(cluster.node(0).dir().join("sync-time"))?;
     let (service, mut writes, mut syncs) = (Service::unique("one"), Times::default(), Times::default());
     let nodes: Vec<Http> = cluster.nodes().iter().map(|node| node.http()).collect();
@@ -42,7 +42,7 @@ async fn one_writer(cluster: &Cluster) -> Result<()> {
         let began = Clock::now();
         file.write_all(&[7; 512])?;
         file.sync_data()?;
-        syncs.note(began.elapsed());
+        syncs.note(began.elapsed() + slower);
     }
     let [write, sync] = [writes, syncs].map(|times| times.quantile(0.5).unwrap_or_default());
     let ratio = write.div_duration_f64(sync);
@@ -83,7 +83,7 @@ async fn many_writes(n_rounds: usize, n_instances: u16) -> Result<()> {
         .await
     })
     .await;
-    one_writer(&cluster).await?;
+    one_writer(&cluster, Duration::ZERO).await?;
     for round in 0..n_rounds {
         let many = rate(&cluster, &format!("many{round}"), 256, n_instances).await?;
         println!("256 writers: {many:.0} writes a second");
@@ -115,6 +115,23 @@ async fn all_instances_are_there_after_many_writes_and_a_restart() -> Result<()>
 #[ignore = "run by scripts/test.sh --soak"]
 async fn a_hundred_thousand_instances_are_there_after_a_restart() -> Result<()> {
     many_writes(2, 50_000).await
+}
+
+/// On a slow disk, the number of syncs for a write shows. On a fast one, the time for messages hides it.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "run by scripts/test.sh --soak"]
+async fn writers_share_the_syncs_of_slow_disks() -> Result<()> {
+    let cluster = Cluster::builder(3).disk(0).disk(1).disk(2).start().await;
+    cluster
+        .nodes()
+        .iter()
+        .try_for_each(|node| node.disk().slow_down())?;
+    one_writer(&cluster, Duration::from_millis(10)).await?;
+    println!(
+        "256 writers: {:.0} writes a second",
+        rate(&cluster, "many", 256, 10_000).await?
+    );
+    cluster.check()
 }
 
 /// One node checks 5,000 instances of which half take connections.
