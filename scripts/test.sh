@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # Runs the tests in layers, as CI does.
 #
-#   scripts/test.sh                the layers check, unit, build, cluster, hostile, golden, clients, chaos, deploy
-#   scripts/test.sh --fast         only check and unit: checks of the sources, and tests that start no process
+#   scripts/test.sh                the layers build, tools, check, unit, simulation, cluster, golden, clients, chaos,
+#                                  deploy, hostile
+#   scripts/test.sh --fast         only check, unit and simulation: checks of the sources, and tests that start no node
 #   scripts/test.sh --clients      also other-clients: the official clients of Java, Go and Node
 #   scripts/test.sh --ecosystem    also ecosystem: applications of Spring Cloud Alibaba and Dubbo
 #   scripts/test.sh --chaos        also chaos-full: nodes under a larger load and cut networks; needs root
@@ -20,12 +21,12 @@
 # .cache/logs has the output of every layer. The last line counts tests: `N passed, N failed`.
 source "$(dirname "$0")/lib.sh"
 
-layers=(check unit build cluster hostile golden clients chaos deploy)
+layers=(build tools check unit simulation cluster golden clients chaos deploy hostile)
 extra=(other-clients ecosystem chaos-full hostile-full soak image chart release sim)
 only=() more=()
 while [ $# -gt 0 ]; do
   case $1 in
-    --fast) only=(check unit) ;;
+    --fast) only=(check unit simulation) ;;
     --clients) more+=(other-clients) ;;
     --ecosystem) more+=(ecosystem) ;;
     --chaos) more+=(chaos-full) ;;
@@ -49,11 +50,19 @@ while [ $# -gt 0 ]; do
   esac
   shift
 done
-[ ${#only[@]} -gt 0 ] || only=("${layers[@]}")
-only+=("${more[@]}")
 
 logs=$cache/logs
 mkdir -p "$logs"
+# Has what the layers of this run share: the list of test programs, and results. In memory, if there is room.
+work=$(mktemp -d)
+if read -r free options < <(findmnt -bnf -o AVAIL,OPTIONS /dev/shm) && ((free > 4 << 30)) && [[ $options != *noexec* ]]; then
+  rmdir "$work"
+  work=$(mktemp -d -p /dev/shm)
+fi
+background=''
+trap '[ -z "$background" ] || kill -- "-$background"; rm -rf "$work"' EXIT
+# Some tests open thousands of sockets.
+ulimit -n "$(ulimit -H -n)"
 # The memory allocator is written in C.
 needs cc gcc libc6-dev
 needs make make
@@ -62,8 +71,11 @@ export CARGO_TERM_COLOR=never RUST_BACKTRACE=${RUST_BACKTRACE:-1}
 # Builds all test programs at once, so that all layers share one build. Prints those whose `folder/name` matches, one a
 # line: folder of the package, path of the program. The name of a library or binary is `lib` or `bin`.
 programs() {
-  cargo test --workspace --locked --no-run --message-format json-render-diagnostics >"$logs/programs.json" || return
-  python3 - "$PWD" "$1" "$logs/programs.json" <<'PYTHON' | sort
+  if [ ! -f "$work/programs.json" ]; then
+    cargo test --workspace --locked --no-run --message-format json-render-diagnostics >"$work/programs.new" || return
+    mv "$work/programs.new" "$work/programs.json"
+  fi
+  python3 - "$PWD" "$1" "$work/programs.json" <<'PYTHON' | sort
 import json, os, re, sys
 root, wanted, path = sys.argv[1:]
 for message in map(json.loads, open(path, encoding="utf-8")):
@@ -89,29 +101,62 @@ run_tests() {
   return $status
 }
 
+# both FIRST SECOND: runs two functions at the same time. Shows the output of the second one afterwards.
+both() {
+  local status=0 second
+  "$2" >"$work/$2.log" 2>&1 &
+  second=$!
+  "$1" &
+  wait $! || status=1
+  wait "$second" || status=1
+  cat "$work/$2.log"
+  return $status
+}
+
 run_check() { scripts/check; }
 
-# Tests that start no node process: unit tests, property tests, the simulation, examples in documentation.
-run_unit() {
-  run_tests 'crates/.*|cluster-tests/(lib|bin)' --show-output
+# Unit tests, property tests, and the store with real files.
+run_unit() { run_tests "(?!($in_virtual_time)\$)(crates/.*|cluster-tests/(lib|bin))" --show-output; }
+
+# Tests that compute for long and never look at a real clock. Also the examples in the documentation.
+in_virtual_time='crates/(node/simulation|server/ring|distro/.*)'
+run_simulation() {
+  run_tests "$in_virtual_time" --show-output
   # Members of this version and of a test-only next one replace each other, forwards and back.
   cargo test --locked -p rollcall-distro --features next-format --test replication --test formats
   cargo test --workspace --locked --doc
 }
 
-run_build() {
-  [ -z "${ROLLCALL_BIN:-}" ] || return 0
-  cargo build --locked --profile soak -p rollcall-server --bin rollcall
+# Each build has long steps that use one core only.
+run_build() { both build_tests build_binary; }
+build_tests() { programs '.*' >/dev/null; }
+build_binary() {
+  [ -n "${ROLLCALL_BIN:-}" ] || cargo build --locked --profile soak -p rollcall-server --bin rollcall
 }
 
 with_binary() {
-  run_build
+  build_binary
   export ROLLCALL_BIN=${ROLLCALL_BIN:-$target/soak/rollcall}
   "$@"
 }
 
-# Tests with real processes, except those in separate layers.
-run_cluster() { with_binary run_tests 'cluster-tests/(?!lib$|bin$|hostile$|golden$|clients$|ecosystem$|soak$).*' --test-threads 4; }
+# Prepares what later layers would have to build or install first.
+run_tools() {
+  scripts/clients.sh >/dev/null
+  cargo build --locked --profile soak -p cluster-tests --bin chaos
+  debian_system >/dev/null
+}
+
+# Tests with real processes, except those in separate layers. Most of them wait, so two programs run at a time.
+heavy='many_clients|memory|overload|.*_load'
+run_cluster() {
+  build_tests
+  with_binary both light_tests_a_to_n light_tests_o_to_z
+  run_tests "cluster-tests/($heavy)" --test-threads 4
+}
+light_tests() { run_tests "cluster-tests/(?!(lib|bin|hostile|golden|clients|ecosystem|soak|$heavy)\$)$1.*" --test-threads 4; }
+light_tests_a_to_n() { light_tests '[a-n]'; }
+light_tests_o_to_z() { light_tests '[^a-n]'; }
 
 # Attacks run one after the other. The other tests of this layer run beside them.
 run_hostile() { with_binary run_tests 'cluster-tests/hostile' --show-output --test-threads 3; }
@@ -123,7 +168,7 @@ run_soak() {
   with_binary run_tests 'cluster-tests/soak' --ignored --nocapture --test-threads 6
   with_binary run_tests 'cluster-tests/(many_clients|overload|persistent_load|configuration_load|tls)' --ignored --nocapture --test-threads 1
   # Twenty rounds of all crashes instead of two, and ten times the power cuts.
-  STORE_FAULTS=120 STORE_CUTS=400 run_tests 'crates/consensus/(processes|disk_faults)'
+  STORE_ROUNDS=20 STORE_CUTS=400 run_tests 'crates/consensus/(processes|disk_faults)'
 }
 
 # Many more seeds and inputs than by default. Prints their numbers.
@@ -164,18 +209,12 @@ run_chaos() {
 run_chaos-full() { with_binary scripts/chaos.sh; }
 
 # Tests of the image and of compose files, with a Docker engine that the script starts. Needs root.
-run_deploy() { with_binary image_and_package; }
-image_and_package() {
-  local status=0 package log=$logs/package.log
+run_deploy() {
   debian_system >/dev/null
-  # Both mostly wait, so they run at the same time.
-  test_package "$ROLLCALL_BIN" >"$log" 2>&1 &
-  package=$!
-  in_docker "$ROLLCALL_BIN" - || status=1
-  wait "$package" || status=1
-  cat "$log"
-  return $status
+  with_binary both image_tests package_tests
 }
+image_tests() { in_docker "$ROLLCALL_BIN" -; }
+package_tests() { test_package "$ROLLCALL_BIN"; }
 
 # in_docker PROGRAM NEXT: runs the tests with images that have these programs
 in_docker() {
@@ -238,28 +277,58 @@ count() {
        } END { print p + 0, f + 0 }' "$1"
 }
 
-passed=0 failed=0 broken=()
-for layer in "${only[@]}"; do
-  say "$layer"
-  start=$SECONDS
-  status=0
-  # A separate shell, so that `set -e` works inside. Its output is shown and stored.
-  bash -c "set -euo pipefail; $(declare -f); $(declare -p cache target logs); run_$layer" 2>&1 |
-    tee "$logs/$layer.log" || status=$?
-  read -r p f < <(count "$logs/$layer.log")
-  passed=$((passed + p)) failed=$((failed + f))
-  say "$layer: $p passed, $f failed, $((SECONDS - start)) s"
-  if [ "$status" -ne 0 ]; then
-    broken+=("$layer")
-    # A layer that fails without a failed test (a build, a lint) counts as one failure.
-    [ "$f" -gt 0 ] || failed=$((failed + 1))
-    # After a failed check or build the other layers have no meaning.
-    case $layer in check | build) break ;; esac
-  fi
-done
+# layer NAME [PREFIX...]: runs a layer and notes its result. Shows and stores its output.
+layer() {
+  local name=$1 start=$SECONDS status=0 passed failed
+  say "$name"
+  # A separate shell, so that `set -e` works inside.
+  "${@:2}" bash -c "set -euo pipefail; $(declare -f); $(declare -p cache target logs work heavy in_virtual_time); run_$name" 2>&1 |
+    tee "$logs/$name.log" || status=$?
+  read -r passed failed < <(count "$logs/$name.log")
+  # A layer that fails without a failed test (a build, a lint) counts as one failure.
+  [ "$status" -eq 0 ] || [ "$failed" -gt 0 ] || failed=1
+  echo "$name $passed $failed $((SECONDS - start))" >>"$work/results"
+  say "$name: $passed passed, $failed failed, $((SECONDS - start)) s"
+}
 
-if [ ${#broken[@]} -gt 0 ]; then
-  echo "failed: ${broken[*]} (output in .cache/logs)"
+# stage "LAYERS" "OTHERS": runs the layers in turn. The others only get the processor time that these leave while they wait.
+stage() {
+  local name
+  set -m # Gives the others their own process group, which ends with this script.
+  (for name in $2; do layer "$name" chrt --idle 0; done) </dev/null >"$work/others.log" 2>&1 &
+  background=$!
+  set +m
+  # A sync can take seconds beside a compiler, so tests keep their files in memory. Docker needs a real disk.
+  for name in $1; do
+    if [ "$name" = deploy ]; then layer "$name"; else layer "$name" env TMPDIR="$work"; fi
+  done
+  wait "$background"
+  background=''
+  cat "$work/others.log"
+}
+
+failed_layers() { awk '$3 > 0 { print $1 }' "$work/results"; }
+
+# Ends the script. Repeats the reasons of failures, because CI may show only the end of the output.
+finish() {
+  local name
+  for name in $(failed_layers); do
+    say "failed: $name (output in .cache/logs/$name.log)"
+    grep -a -E -A 6 '^(Error|error|FAILED)|FAILED$|panicked at' "$logs/$name.log" | cut -c 1-300 | tail -n 60 || true
+  done
+  awk '{ printf "%-14s %5d s\n", $1, $4; passed += $2; failed += $3 }
+       END { print passed " passed, " failed " failed"; exit failed > 0 }' "$work/results"
+  exit
+}
+
+if [ ${#only[@]} -eq 0 ]; then
+  layer build
+  [ -z "$(failed_layers)" ] || finish
+  export ROLLCALL_BIN=${ROLLCALL_BIN:-$target/soak/rollcall}
+  stage "unit cluster golden" "tools"
+  stage "clients chaos deploy" "check simulation"
+  # These tests compare response times, so nothing runs beside them.
+  layer hostile
 fi
-echo "$passed passed, $failed failed"
-[ ${#broken[@]} -eq 0 ]
+for name in "${only[@]}" "${more[@]}"; do layer "$name"; done
+finish

@@ -1,6 +1,8 @@
 //! Data that one member accepts and another cannot take. Every accepted write must be replicated, and must not hinder
 //! the start of a member.
 
+use std::sync::LazyLock;
+
 use anyhow::{Result, ensure};
 use cluster_tests::cluster::SOON;
 use cluster_tests::{Cluster, Instance, Service, attack};
@@ -72,7 +74,16 @@ const LARGE: usize = 60_000;
 
 /// Instances with metadata of [`LARGE`] characters. No two have the same, and the text cannot be compressed much.
 fn large_instances(n_instances: u16) -> Vec<Instance> {
-    let text = || (0..LARGE).map(|_| fastrand::alphanumeric()).collect::<String>();
+    // A build for tests needs minutes to draw each character of each text.
+    static NOISE: LazyLock<String> =
+        LazyLock::new(|| (0..16 * LARGE).map(|_| fastrand::alphanumeric()).collect());
+    let text = || {
+        format!(
+            "{:016x}{}",
+            fastrand::u64(..),
+            &NOISE[fastrand::usize(..15 * LARGE)..][16..LARGE]
+        )
+    };
     let ports = 1..=n_instances;
     ports
         .map(|port| Instance::at("10.30.4.1", port).meta("k", &text()))
