@@ -393,6 +393,17 @@ async fn nobody_hears_that_a_text_is_missing_before_the_former_server_is_taken_o
         .await?
         .refused(503)?;
 
+    rollcall(
+        node,
+        &["config", "import", "--from", &format!("{}/nacos", http.base())],
+    )
+    .await?
+    .ok()?;
+    ensure!(
+        read(&http, &data_id).await?.status == 503,
+        "an import from the node itself has ended the wait"
+    );
+
     let from = format!("{}/nacos", former.node(1).http().base());
     let import = ["config", "import", "--from", &from];
     let checked = rollcall(node, &[&import[..], &["--check"]].concat())
@@ -428,6 +439,9 @@ async fn nobody_hears_that_a_text_is_missing_before_the_former_server_is_taken_o
     );
     ensure!(read(&http, &other).await?.text == "2");
     ensure!(read(&http, &data_id).await?.text == "changed here");
+    removed(&http, &other).await?;
+    rollcall(node, &import).await?.ok()?;
+    read(&http, &other).await?.with_status(404)?;
     Ok(())
 }
 
@@ -470,6 +484,13 @@ async fn operators_work_with_configurations_on_the_command_line() -> Result<()> 
         .await?
         .refused("there is no configuration nowhere")?;
 
+    run(&["put", "nowhere", "file", "--md5", "00"])
+        .await?
+        .refused("there is no configuration")?;
+    run(&["export", "none.zip", "--namespace", "typo"])
+        .await?
+        .refused("there is no namespace typo")?;
+
     run(&["export", "all.zip"]).await?.ok()?;
     run(&["import", "all.zip"]).await?.refused("exists already")?;
     removed(&node.http(), "first").await?;
@@ -484,5 +505,115 @@ async fn operators_work_with_configurations_on_the_command_line() -> Result<()> 
         list.contains("g  app.yaml  yaml  ") && list.lines().count() == 2,
         "{list}"
     );
+    Ok(())
+}
+
+/// Starts a node that refuses texts with a wrong syntax, and waits until its store takes writes.
+async fn strict_node() -> Cluster {
+    let cluster = Cluster::builder(1).disk(0).flag("--operator-token-file", TOKEN);
+    let cluster = cluster.flag("--configuration-syntax", "refuse").start().await;
+    publish(&cluster.node(0).http(), "a", "first").await;
+    cluster
+}
+
+async fn post(http: &Http, query: &str) -> Result<Reply> {
+    http.call(&format!("POST {V1}?group={GROUP}&{query}")).await
+}
+
+#[tokio::test]
+async fn undo_takes_back_the_last_real_change_also_of_a_gray_release() -> Result<()> {
+    let cluster = strict_node().await;
+    let (node, http) = (cluster.node(0), cluster.node(0).http());
+    let undo = async |text: &str, is_gray: bool| {
+        rollcall(node, &["config", "undo", "a"]).await?.ok()?;
+        let list = rollcall(node, &["config", "list"]).await?.ok()?;
+        ensure!(list.contains("for canary") == is_gray, "{list}");
+        ensure!(read(&http, "a").await?.text == text);
+        Ok(())
+    };
+    for _ in 0..2 {
+        publish(&http, "a", "bad").await;
+    }
+    ensure!(
+        rollcall(node, &["config", "diff", "a"])
+            .await?
+            .ok()?
+            .contains("-first")
+    );
+    undo("first", false).await?;
+    post(&http, "dataId=a&content=gray&tag=canary")
+        .await?
+        .with_status(200)?;
+    undo("first", false).await?;
+    undo("first", true).await?;
+    let promote = format!("POST /rollcall/configurations/promote?dataId=a&groupName={GROUP}&tag=canary");
+    http.call(&promote).await?.with_status(200)?;
+    undo("first", false).await
+}
+
+#[tokio::test]
+async fn a_text_without_a_type_is_checked_too() -> Result<()> {
+    let cluster = strict_node().await;
+    let http = cluster.node(0).http();
+    post(&http, "dataId=a&type=json&content=1")
+        .await?
+        .with_status(200)?;
+    for names in [
+        "dataId=a",
+        "dataId=a&tag=canary",
+        "dataId=b.json",
+        "dataId=b.json&type=JSON",
+    ] {
+        post(&http, &format!("{names}&content=x"))
+            .await?
+            .refused(400, "is no json")?;
+    }
+    post(&http, "dataId=b.json&type=text&content=x")
+        .await?
+        .with_status(200)?;
+    Ok(())
+}
+
+#[tokio::test]
+async fn an_export_keeps_the_keys_of_encrypted_texts() -> Result<()> {
+    let cluster = strict_node().await;
+    let (node, http) = (cluster.node(0), cluster.node(0).http());
+    post(&http, "dataId=cipher-a&content=x&encryptedDataKey=K%3D")
+        .await?
+        .with_status(200)?;
+    rollcall(node, &["config", "export", "all.zip"]).await?.ok()?;
+    let imported = rollcall(node, &["config", "import", "all.zip", "--policy", "overwrite"])
+        .await?
+        .ok()?;
+    ensure!(
+        imported == "2 configurations published, 0 left out\n",
+        "{imported}"
+    );
+    let shown = http
+        .get_json(&format!("{V1}?show=all&group={GROUP}&dataId=cipher-a"))
+        .await?;
+    ensure!(shown["encryptedDataKey"] == "K=", "{shown}");
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_full_disk_stops_neither_reads_nor_backups() -> Result<()> {
+    let cluster = strict_node().await;
+    let (node, http) = (cluster.node(0), cluster.node(0).http());
+    node.disk().fill_for("/state.")?;
+    eventually("the state cannot be written", WHOLE, || async {
+        publish_if(&http, "other", "1", "").await?;
+        ensure!(node.log().contains("cannot write the state of the store"));
+        Ok(())
+    })
+    .await;
+    ensure!(read(&http, "a").await?.with_status(200)?.text == "first");
+    rollcall(node, &["backup", "saved"]).await?.ok()?;
+    ensure!(std::fs::read_to_string(node.dir().join("saved"))?.contains("first"));
+    node.disk().empty()?;
+    publish(&http, "a", "second").await;
+    node.restart();
+    node.ready().await;
+    ensure!(read(&http, "a").await?.text == "second");
     Ok(())
 }

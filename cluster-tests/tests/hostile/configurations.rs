@@ -139,3 +139,42 @@ async fn searches_in_all_texts_hold_up_nobody() -> Result<()> {
     .await?;
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn checks_of_the_syntax_take_a_bounded_memory() -> Result<()> {
+    let cluster = Cluster::start(1).await;
+    let (node, http) = (cluster.node(0), cluster.node(0).http());
+    eventually_publish(&http, "first", "1").await;
+    let tables = |n| format!("a=[{}]", "{a.a.a.a.a.a.a.a=0},".repeat(n));
+    // One text that is too large for a check, and many that are just small enough.
+    let texts = [vec![tables(50_000)], vec![tables(950); 24]].concat();
+    attack(node, 96 * MIB, async || {
+        let publish = async |text: &String| {
+            let request = http.publication("g", "tables", text).query(&[("type", "toml")]);
+            http.send(request.timeout(PATIENCE)).await?.with_status(200)
+        };
+        try_join_all(texts.iter().map(publish)).await.map(drop)
+    })
+    .await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_thousand_copies_of_a_large_text_are_refused() -> Result<()> {
+    let cluster = Cluster::builder(1).flag("--memory-limit", "256MiB").start().await;
+    let (node, http) = (cluster.node(0), cluster.node(0).http());
+    eventually_publish(&http, "large", &"x".repeat(1 << 20)).await;
+    let shown = http
+        .get_json("/nacos/v1/cs/configs?show=all&group=g&dataId=large")
+        .await?;
+    let copies = vec![serde_json::json!({"configId": shown["id"]}); 1_000];
+    attack(node, 128 * MIB, async || {
+        let copy = async |_| {
+            let request = http.request(Method::POST, "/nacos/v3/admin/cs/config/clone");
+            http.send(request.json(&copies))
+                .await?
+                .refused(400, "transfer_bytes")
+        };
+        try_join_all((0..8).map(copy)).await.map(drop)
+    })
+    .await
+}

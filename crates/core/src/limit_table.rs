@@ -109,6 +109,11 @@ limits! {
         "configurations of all namespaces";
     GrayReleases: constant "gray_releases", 16, "releases",
         "gray releases of one configuration";
+    Attribute: constant "attribute_length", 32_768, "UTF-16 units",
+        "`schema` of a configuration. Shorter limits hold for `betaIps` (4096), `encryptedDataKey` (1024), \
+         `desc` and `appName` (128), each of five `config_tags` (64), `use` and `effect` (32), and `tag` (16)";
+    Transfer: constant "transfer_bytes", 100 << 20, "bytes",
+        "all texts of one import or copy of configurations. Never more than an eighth of `memory_limit`";
     Accounts: constant "accounts", 50_000, "rows",
         "users, permissions and machine tokens together";
     Roles: constant "roles", 64, "names",

@@ -13,7 +13,7 @@ pub(crate) const ZIP_FILES: &[&[u8]] = &[
 
 /// A zip file with configurations.
 pub(crate) fn zip_file(input: &[u8]) {
-    let read = zip_in::read(&Bytes::copy_from_slice(input), 1_000);
+    let read = zip_in::read(&Bytes::copy_from_slice(input), 1_000, 10_000);
     assert!(read.is_ok() || !ZIP_FILES.contains(&input));
 }
 

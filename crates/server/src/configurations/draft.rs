@@ -8,11 +8,11 @@ use rollcall_core::{ConfigurationKey, Limit, Limits, limits};
 use smol_str::SmolStr;
 
 use super::refusal::Refusal;
-use super::store_key;
 use super::table::Table;
+use super::{store_key, syntax};
 
 /// The forms of a text. Any other form counts as `text`.
-const KINDS: [&str; 8] = [
+pub const KINDS: [&str; 8] = [
     "text",
     "json",
     "xml",
@@ -73,7 +73,41 @@ pub fn key(namespace: &str, group: &str, data_id: &str) -> Result<ConfigurationK
     Ok(ConfigurationKey::new(namespace, group, data_id))
 }
 
+/// The type that the end of a data id stands for.
+pub fn kind_of(data_id: &str) -> &'static str {
+    match data_id.rsplit_once('.').unwrap_or_default().1 {
+        "yml" | "yaml" => "yaml",
+        "json" => "json",
+        "toml" => "toml",
+        "xml" => "xml",
+        "html" | "htm" => "html",
+        "properties" => "properties",
+        _ => "text",
+    }
+}
+
 impl Draft {
+    /// The type whose syntax the text must have. Many clients name none. Then the type of the published text counts, or else
+    /// the end of the data id.
+    pub fn syntax(&self, table: &Table) -> Option<&'static str> {
+        let known = |kind: &str| syntax::KINDS.into_iter().find(|known| *known == kind);
+        if let Some(named) = self
+            .attributes
+            .kind
+            .as_deref()
+            .filter(|kind| KINDS.contains(kind))
+        {
+            return known(named);
+        }
+        let releases = table.releases(&key(&self.namespace, &self.group, &self.data_id).ok()?);
+        let published = releases
+            .formal()
+            .and_then(|release| release.attributes.kind.as_deref());
+        published
+            .and_then(known)
+            .or_else(|| known(kind_of(&self.data_id)))
+    }
+
     /// Checks all rules, and makes the command for the store.
     ///
     /// # Errors
@@ -85,8 +119,11 @@ impl Draft {
         }
         limits.check(Limit::Message, self.text.len())?;
         let mut attributes = self.attributes;
-        check_attributes(&attributes)?;
-        let audience = audience(self.addresses, self.tag)?;
+        let audience = check_attributes(&attributes).and_then(|()| audience(self.addresses, self.tag));
+        if matches!(audience, Err(Refusal::TooLong { .. } | Refusal::TooManyTags(_))) {
+            limits.refuse(Limit::Attribute);
+        }
+        let audience = audience?;
         let releases = table.releases(&key);
         if releases.get(&Which::of(audience.as_ref())).is_none() {
             match audience {
@@ -118,10 +155,11 @@ fn check_attributes(attributes: &Attributes) -> Result<(), Refusal> {
     }
     tags().try_for_each(|tag| check_length("tag", Some(tag), TAG))?;
     for (name, text, max) in [
+        ("config_tags", &attributes.tags, TAGS * (TAG + 1)),
         ("desc", &attributes.description, 128),
         ("use", &attributes.purpose, 32),
         ("effect", &attributes.effect, 32),
-        ("schema", &attributes.schema, 32_768),
+        ("schema", &attributes.schema, Limit::Attribute.row().default),
         ("appName", &attributes.app, 128),
         ("encryptedDataKey", &attributes.encrypted_key, 1_024),
     ] {

@@ -28,6 +28,7 @@ use rollcall_core::model::configuration_key::namespace_of;
 use rollcall_core::{ConfigurationKey, Metrics};
 use rollcall_node::{Node, Turn};
 use smol_str::SmolStr;
+use tokio::sync::{Mutex, MutexGuard, Semaphore};
 use tracing::warn;
 
 use self::draft::Draft;
@@ -40,7 +41,9 @@ use crate::executor::Executor;
 use crate::metrics_page::{Sources, counters};
 
 /// Length of a text whose syntax is checked at once. Longer texts are checked on another thread.
-const QUICK: usize = 32 << 10;
+const QUICK: usize = 4 << 10;
+/// Number of longer texts that are checked at a time. A check needs many times the memory of its text.
+const CHECKS: usize = 2;
 
 /// Settings for configurations.
 #[derive(Clone, Debug)]
@@ -87,6 +90,8 @@ pub struct Configurations {
     rules: Rules,
     table: Arc<Table>,
     texts: Texts,
+    checks: Arc<Semaphore>,
+    transfer: Mutex<()>,
     counts: Counts,
 }
 
@@ -104,6 +109,8 @@ impl Configurations {
             store,
             table: Arc::default(),
             texts: Texts::new(rules.cache_bytes),
+            checks: Arc::new(Semaphore::new(CHECKS)),
+            transfer: Mutex::default(),
             counts: Counts::default(),
             rules,
         }
@@ -231,6 +238,7 @@ impl Configurations {
     /// # Cancellation
     /// The text may be published all the same.
     pub async fn publish(&self, draft: Draft, exec: &Executor) -> Result<(), Refusal> {
+        draft::key(&draft.namespace, &draft.group, &draft.data_id)?; // The check of the syntax logs these names.
         let draft = self.check_syntax(draft).await?;
         let author = draft.author.clone();
         let publication = draft.check(&self.table, exec.node().limits())?;
@@ -241,10 +249,26 @@ impl Configurations {
         }
     }
 
+    /// Checks a draft without publishing it.
+    ///
+    /// # Errors
+    /// The rule that the draft breaks.
+    pub async fn check(&self, draft: &Draft, exec: &Executor) -> Result<(), Refusal> {
+        draft.clone().check(&self.table, exec.node().limits())?;
+        if self.rules.syntax.of(namespace_of(&draft.namespace)) == Mode::Refuse {
+            self.check_syntax(draft.clone()).await?;
+        }
+        Ok(())
+    }
+
+    /// Waits until no other import or copy runs. Each has all its texts in memory.
+    pub async fn may_transfer(&self) -> MutexGuard<'_, ()> {
+        self.transfer.lock().await
+    }
+
     /// Refuses a text with a wrong syntax, or warns, as the setting for its namespace says.
     async fn check_syntax(&self, draft: Draft) -> Result<Draft, Refusal> {
         let mode = self.rules.syntax.of(namespace_of(&draft.namespace));
-        let kind = draft.attributes.kind.clone().unwrap_or_default();
         // The plug-in of the clients for encryption marks its texts in these ways.
         let is_encrypted = draft.data_id.starts_with("cipher-")
             || draft
@@ -252,13 +276,20 @@ impl Configurations {
                 .encrypted_key
                 .as_deref()
                 .is_some_and(|key| !key.is_empty());
-        if mode == Mode::Off || is_encrypted {
+        let Some(kind) = draft
+            .syntax(&self.table)
+            .filter(|_| mode != Mode::Off && !is_encrypted)
+        else {
             return Ok(draft);
-        }
+        };
         let is_long = draft.text.len() > QUICK;
-        let check = move || (syntax::check(&kind, &draft.text), draft);
+        let check = move || (syntax::check(kind, &draft.text), draft);
         let (checked, draft) = match is_long {
-            true => on_another_thread(check).await,
+            true => {
+                let place = self.checks.clone().acquire_owned().await;
+                // The check keeps its place when the caller leaves.
+                on_another_thread(move || (check(), place).0).await
+            }
             false => check(),
         };
         let Err(reason) = checked else {
@@ -266,7 +297,8 @@ impl Configurations {
         };
         if mode == Mode::Refuse {
             return Err(Refusal::Syntax {
-                kind: draft.attributes.kind.unwrap_or_default(),
+                data_id: draft.data_id,
+                kind: kind.into(),
                 reason,
             });
         }

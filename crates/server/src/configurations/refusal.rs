@@ -39,8 +39,10 @@ pub enum Refusal {
     #[error("betaIps has {0:?}, which is no IP address")]
     Address(String),
     /// The text is not what its type says, and its namespace refuses such texts.
-    #[error("content is no {kind}: {reason}")]
+    #[error("content of {data_id} is no {kind}: {reason}")]
     Syntax {
+        /// Name of the configuration.
+        data_id: String,
         /// The type of the text.
         kind: SmolStr,
         /// What is wrong, and where.

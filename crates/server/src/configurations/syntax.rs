@@ -9,6 +9,13 @@ use smol_str::SmolStr;
 
 use crate::config::file;
 
+/// The types that have a syntax.
+pub const KINDS: [&str; 5] = ["json", "yaml", "toml", "xml", "properties"];
+/// Largest memory for the check of a TOML text, in bytes.
+const TOML_MEMORY: usize = 16 << 20;
+/// Largest number of open elements in an XML text that is checked. The parser keeps their names.
+const XML_DEPTH: u64 = 10_000;
+
 /// What happens to a text with a wrong syntax.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Mode {
@@ -89,6 +96,7 @@ pub fn check(kind: &str, text: &str) -> Result<(), String> {
             Err(error) if error.budget_breach().is_none() => Err(error.without_snippet().to_string()),
             _ => Ok(()),
         },
+        "toml" if toml_memory(text) > TOML_MEMORY => Ok(()),
         "toml" => match text.parse::<toml::Table>() {
             Ok(_) => Ok(()),
             Err(error) => Err(file::syntax_error(text, &error)),
@@ -99,6 +107,17 @@ pub fn check(kind: &str, text: &str) -> Result<(), String> {
     }
 }
 
+/// Estimates the memory of the TOML parser from above. The parser has no limit, and two bytes of text can make a whole table.
+fn toml_memory(text: &str) -> usize {
+    let cost = |byte: u8| match byte {
+        b'.' | b'{' | b'[' => 2_000,
+        b',' | b'=' => 400,
+        _ if byte.is_ascii_alphanumeric() || !byte.is_ascii() => 4,
+        _ => 100,
+    };
+    text.bytes().map(cost).fold(0, usize::saturating_add)
+}
+
 fn xml(text: &str) -> Result<(), String> {
     let mut reader = quick_xml::Reader::from_str(text);
     let (mut depth, mut n_roots) = (0_u64, 0);
@@ -106,6 +125,7 @@ fn xml(text: &str) -> Result<(), String> {
         let event = reader.read_event();
         let line = || line_of(text, reader.buffer_position());
         match event.map_err(|error| format!("{error} in line {}", line()))? {
+            Event::Start(_) if depth >= XML_DEPTH => return Ok(()),
             Event::Start(_) => {
                 n_roots += u64::from(depth == 0);
                 depth += 1;

@@ -115,6 +115,12 @@ struct State {
 }
 
 impl State {
+    /// The configurations of a namespace.
+    fn of(&self, namespace: &str) -> impl Iterator<Item = (&ConfigurationKey, &Releases)> {
+        let from_here = self.all.range(ConfigurationKey::first_of(namespace)..);
+        from_here.take_while(move |(key, _)| key.namespace() == namespace)
+    }
+
     fn index(&mut self) {
         self.by_id = { self.all.iter() }
             .filter_map(|(key, releases)| Some((releases.formal()?.id, key.clone())))
@@ -196,18 +202,24 @@ impl Table {
         matches: impl Fn(&ConfigurationKey, &Release) -> bool,
     ) -> Vec<(ConfigurationKey, Arc<Release>)> {
         let state = self.state.read();
-        let from = ConfigurationKey::first_of(namespace);
-        let here = state
-            .all
-            .range(from..)
-            .take_while(|(key, _)| key.namespace() == namespace);
-        let formal = here.filter_map(|(key, releases)| Some((key, releases.formal()?)));
+        let formal = state
+            .of(namespace)
+            .filter_map(|(key, releases)| Some((key, releases.formal()?)));
         let mut found: Vec<_> = formal
             .filter(|(key, release)| matches(key, release))
             .map(|(key, release)| (key.clone(), release.clone()))
             .collect();
         found.sort_unstable_by_key(|(_, release)| release.id);
         found
+    }
+
+    /// All gray releases of a namespace.
+    pub fn gray(&self, namespace: &str) -> Vec<(ConfigurationKey, Arc<Release>)> {
+        let state = self.state.read();
+        let gray = state
+            .of(namespace)
+            .flat_map(|(key, all)| all.gray().map(|release| (key.clone(), release.clone())));
+        gray.collect()
     }
 
     /// Number of configurations in each namespace that has one.
@@ -225,11 +237,7 @@ impl Table {
 
     /// True when the namespace has a configuration.
     pub fn has_namespace(&self, namespace: &str) -> bool {
-        let state = self.state.read();
-        let mut from_here = state.all.range(ConfigurationKey::first_of(namespace)..);
-        from_here
-            .next()
-            .is_some_and(|(key, _)| key.namespace() == namespace)
+        self.state.read().of(namespace).next().is_some()
     }
 
     /// Number of configurations.
@@ -368,7 +376,7 @@ mod tests {
         assert_eq!(table.take(change("new", Some(release(4, 1, None)))), None);
         assert_eq!(table.len(), 3, "readers see the former table");
         assert!(table.release(&key("gone"), &Reader::default()).is_some());
-        assert_eq!(table.complete(), ["changed", "gone", "new"].map(key));
+        assert_eq!(table.complete(), ["changed", "new", "gone"].map(key));
         assert_eq!(table.release(&key("gone"), &Reader::default()), None);
         assert_eq!((table.with_id(2), table.with_id(4)), (None, Some(key("new"))));
     }

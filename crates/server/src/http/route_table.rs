@@ -402,6 +402,7 @@ pub static OWN_PATHS: &[Route] = &[
         POST(OPERATE USERS) waits rollcall::backup::restore),
     operators!(V1, "/rollcall/configurationListeners",
         GET(READ CLUSTER) now configuration::listeners::here),
+    operators!(V3, "/rollcall/configurations/gray", GET(READ CONFIGURATIONS) now configuration::gray::list),
     operators!(V3, "/rollcall/configurations/promote",
         POST(WRITE CONFIGURATION) waits configuration::gray::promote),
     operators!(V3, "/rollcall/configurations/undo", POST(WRITE CONFIGURATION) waits configuration::history::undo),

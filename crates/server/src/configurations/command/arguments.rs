@@ -5,6 +5,7 @@ use clap::{Arg, ArgAction, ArgMatches, Command as Program};
 use super::server::Name;
 use super::{Command, Job, Source};
 use crate::config::address::node_address;
+use crate::configurations::draft::KINDS;
 
 /// Describes the command. `with_settings` adds the flags that name the node on this machine.
 pub fn describe(with_settings: impl Fn(Program) -> Program) -> Program {
@@ -19,11 +20,7 @@ pub fn describe(with_settings: impl Fn(Program) -> Program) -> Program {
             .arg(namespace())
             .arg(node())
     };
-    let kind = option(
-        "type",
-        "type",
-        "json, yaml, toml, xml, html, properties or text [default: by the data id]",
-    );
+    let kind = option("type", "type", "type of the text [default: by the data id]").value_parser(KINDS);
     let md5 = option("md5", "md5", "publish only if the present text has this MD5");
     let entry = option(
         "entry",
@@ -37,7 +34,7 @@ pub fn describe(with_settings: impl Fn(Program) -> Program) -> Program {
         )
         .subcommand_required(true)
         .arg_required_else_help(true)
-        .subcommand(many("list", "Lists the configurations of a namespace: group, data id, type, MD5"))
+        .subcommand(many("list", "Lists the configurations of a namespace: group, data id, type, MD5. Then its gray releases"))
         .subcommand(one("get", "Prints the text of a configuration").arg(entry))
         .subcommand(
             one("put", "Publishes the text in a file. All but the text stays as it is")

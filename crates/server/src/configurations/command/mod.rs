@@ -18,11 +18,13 @@ use std::process::Command as Program;
 
 use reqwest::Method;
 use rollcall_core::Millis;
+use rollcall_core::model::configuration_key::namespace_of;
 use serde_json::Value;
 use similar::TextDiff;
 
 use self::server::{Configuration, Entry, Name, Server, parameters};
 pub use self::take_over::Source;
+use super::draft::kind_of;
 use super::syntax;
 use crate::ask_as_operator::OperatorClient;
 use crate::config::Config;
@@ -92,6 +94,9 @@ pub enum Job {
 pub async fn run(config: &Config, command: &Command) -> Result<Vec<u8>, String> {
     let client = OperatorClient::to(config, command.node.as_deref())?;
     let (server, name) = (Server::new(client, &config.context_path), &command.name);
+    if matches!(command.job, Job::List | Job::Export(_)) && is_unknown(&server, &name.namespace).await {
+        return Err(format!("there is no namespace {}", name.namespace));
+    }
     let text = match &command.job {
         Job::List => list(&server, name).await?,
         Job::Get(None) => return Ok(present(&server, name).await?.content.unwrap_or_default().into()),
@@ -124,6 +129,16 @@ pub async fn run(config: &Config, command: &Command) -> Result<Vec<u8>, String> 
     Ok(text.into_bytes())
 }
 
+/// True for a namespace that nobody has created, and that has no configuration.
+async fn is_unknown(server: &Server, namespace: &str) -> bool {
+    let known = server.namespaces().await;
+    known.is_ok_and(|known| {
+        known
+            .iter()
+            .all(|known| namespace_of(&known.namespace) != namespace_of(namespace))
+    }) && server.list(namespace).await.is_ok_and(|list| list.is_empty())
+}
+
 async fn present(server: &Server, name: &Name) -> Result<Configuration, String> {
     let found = server.find(name).await?;
     found.ok_or_else(|| {
@@ -149,6 +164,16 @@ async fn list(server: &Server, name: &Name) -> Result<String, String> {
         let texts = [group, data_id, r#type, md5].map(Option::unwrap_or_default);
         let _ = writeln!(list, "{}", texts.join("  "));
     }
+    let request = server.own_request(Method::GET, "/rollcall/configurations/gray");
+    for gray in server
+        .send::<Vec<Value>>(request.query(&[("namespaceId", &name.namespace)]))
+        .await?
+    {
+        let field = |name| gray.get(name).and_then(Value::as_str).unwrap_or_default();
+        let [group, data_id, md5, tag, addresses] =
+            ["groupName", "dataId", "md5", "tag", "betaIps"].map(field);
+        let _ = writeln!(list, "{group}  {data_id}  gray  {md5}  for {tag}{addresses}");
+    }
     Ok(list)
 }
 
@@ -160,7 +185,11 @@ async fn put(
     kind: Option<&str>,
     md5: Option<&str>,
 ) -> Result<String, String> {
-    let mut now = server.find(name).await?.unwrap_or_default();
+    let mut now = match md5 {
+        // The server would create a missing configuration, because clients rely on that.
+        Some(_) => present(server, name).await?,
+        None => server.find(name).await?.unwrap_or_default(),
+    };
     if let Some(kind) = kind.or_else(|| now.r#type.is_none().then(|| kind_of(&name.data_id))) {
         now.r#type = Some(kind.to_owned());
     }
@@ -174,19 +203,6 @@ async fn put(
             now.r#type.unwrap_or_default()
         ),
     })
-}
-
-/// The type that the end of a data id stands for.
-fn kind_of(data_id: &str) -> &'static str {
-    match data_id.rsplit('.').next().unwrap_or_default() {
-        "yml" | "yaml" => "yaml",
-        "json" => "json",
-        "toml" => "toml",
-        "xml" => "xml",
-        "html" | "htm" => "html",
-        "properties" => "properties",
-        _ => "text",
-    }
 }
 
 async fn edit(server: &Server, name: &Name) -> Result<String, String> {
@@ -245,23 +261,35 @@ async fn diff(server: &Server, name: &Name, file: Option<&str>) -> Result<String
         .unwrap_or_default();
     let (old, new, labels) = match file {
         Some(file) => (now, read(file)?, ("published", file)),
-        None => {
-            let last = entries(server, name)
-                .await?
-                .into_iter()
-                .find(|entry| entry.publish_type.as_deref() != Some("gray"));
-            let Some(last) = last else {
-                return Err("there is no history, name a file to compare with".into());
-            };
-            let old = match last.op_type.trim() {
-                "I" => String::new(),
-                _ => entry(server, name, &last.id).await?.content.unwrap_or_default(),
-            };
-            (old, now, ("before the last change", "published"))
-        }
+        None => (
+            former_text(server, name, &now).await?,
+            now,
+            ("before the last change", "published"),
+        ),
     };
     let diff = TextDiff::from_lines(&old, &new);
     Ok(diff.unified_diff().header(labels.0, labels.1).to_string())
+}
+
+/// The last text for everybody that differs from the present one. Empty before the creation.
+async fn former_text(server: &Server, name: &Name, now: &str) -> Result<String, String> {
+    for last in entries(server, name)
+        .await?
+        .iter()
+        .filter(|entry| !entry.is_gray())
+    {
+        if last.op_type.trim() == "I" {
+            return Ok(String::new());
+        }
+        if let Some(text) = entry(server, name, &last.id)
+            .await?
+            .content
+            .filter(|text| text != now)
+        {
+            return Ok(text);
+        }
+    }
+    Err("there is no history, name a file to compare with".into())
 }
 
 async fn entries(server: &Server, name: &Name) -> Result<Vec<Entry>, String> {
@@ -292,11 +320,7 @@ async fn history(server: &Server, name: &Name) -> Result<String, String> {
             "D" => "removed",
             _ => "changed",
         };
-        let gray = if entry.publish_type.as_deref() == Some("gray") {
-            " (gray)"
-        } else {
-            ""
-        };
+        let gray = if entry.is_gray() { " (gray)" } else { "" };
         let time = timestamp(Millis(u64::try_from(entry.modify_time).unwrap_or_default()));
         let [user, ip] = [entry.src_user, entry.src_ip].map(|text| text.filter(|text| !text.is_empty()));
         let (user, ip) = (

@@ -65,6 +65,13 @@ pub struct Entry {
     pub content: Option<String>,
 }
 
+impl Entry {
+    /// True for an entry about a gray release.
+    pub fn is_gray(&self) -> bool {
+        self.publish_type.as_deref() == Some("gray")
+    }
+}
+
 /// A namespace.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 
-use futures_util::{StreamExt, TryStreamExt, stream};
+use futures_util::{StreamExt, stream};
 use md5::{Digest, Md5};
 use reqwest::Method;
 use rollcall_consensus::parts::configurations::hex;
@@ -20,6 +20,8 @@ use crate::tls::trust::CommandTls;
 const AUTHOR: &str = "rollcall-import";
 /// Number of configurations that are on their way at a time.
 const AT_A_TIME: usize = 16;
+/// Number of failed configurations after which no further one is tried.
+const FAILURES: usize = 16;
 
 /// Where to take configurations from, and how.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -72,6 +74,7 @@ pub async fn run(here: &Server, source: &Source, tls: &CommandTls) -> Result<Str
         .map(|namespace| namespace_of(&namespace.namespace))
         .collect();
     let (mut report, mut n_same, mut n_taken) = (String::new(), 0, 0);
+    let mut failures = Vec::new();
     for namespace in there.namespaces().await? {
         let id = namespace_of(&namespace.namespace);
         if !known.contains(id) && !source.is_check {
@@ -80,13 +83,23 @@ pub async fn run(here: &Server, source: &Source, tls: &CommandTls) -> Result<Str
         let (found, same) = compare(here, &there, id).await?;
         n_same += same;
         let write = |(name, found): (Name, Found)| take(here, &there, source, name, found);
-        let done = stream::iter(found).map(write).buffered(AT_A_TIME);
-        let done: Vec<_> = done.try_collect().await?;
-        for (name, found) in done {
+        let mut all = stream::iter(found).map(write).buffered(AT_A_TIME);
+        while failures.len() < FAILURES
+            && let Some(done) = all.next().await
+        {
+            let Ok((name, found)) = done.map_err(|reason| failures.push(reason)) else {
+                continue;
+            };
             n_taken += usize::from(matches!(found, Found::New | Found::Changed));
             let Name { group, data_id, .. } = name;
             let _ = writeln!(report, "{}: {id} {group} {data_id}", found.text(source.is_check));
         }
+    }
+    if !failures.is_empty() {
+        let (n_failed, failures) = (failures.len(), failures.join("\nfailed: "));
+        return Err(format!(
+            "{n_failed} configurations have failed\n{report}failed: {failures}"
+        ));
     }
     if source.is_check {
         let _ = writeln!(
@@ -95,7 +108,11 @@ pub async fn run(here: &Server, source: &Source, tls: &CommandTls) -> Result<Str
         );
         return Ok(report);
     }
-    super::complete(here).await?;
+    // The address may lead to this cluster itself. Then clients must not hear that their configurations do not exist.
+    match n_taken {
+        0 => report.push_str("nothing is new. If this cluster still awaits an import, check the address, or run `rollcall config complete`\n"),
+        _ => super::complete(here).await?,
+    }
     let _ = writeln!(
         report,
         "{n_taken} configurations taken over, {n_same} were equal already"
@@ -215,6 +232,16 @@ async fn take(
 ) -> Result<(Name, Found), String> {
     let found = match found {
         Found::ChangedHere if source.overwrites => Found::Changed,
+        // A missing configuration with a history was removed here.
+        Found::New
+            if !source.overwrites
+                && super::entries(here, &name)
+                    .await?
+                    .iter()
+                    .any(|entry| !entry.is_gray()) =>
+        {
+            Found::ChangedHere
+        }
         found => found,
     };
     if source.is_check || matches!(found, Found::ChangedHere | Found::OnlyHere) {

@@ -1,6 +1,7 @@
-//! The gray release of a configuration for some addresses ("beta").
+//! Gray releases: for some addresses ("beta"), and for tags.
 
 use rollcall_consensus::parts::configurations::{Audience, Which};
+use rollcall_core::model::configuration_key::namespace_of;
 use serde_json::json;
 
 use super::{Shown, as_read, author, key, namespace, texts};
@@ -113,4 +114,38 @@ pub async fn promote(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailur
             Err(HttpFailure::not_found(text).with(Code::NOT_FOUND))
         }
     }
+}
+
+/// GET: all gray releases of a namespace with their readers, without their texts.
+///
+/// # Errors
+/// 503 when this node has no store.
+pub fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+    let mut found = app
+        .exec()
+        .configurations()
+        .table()
+        .gray(namespace_of(namespace(params)));
+    super::check_store(app)?;
+    found.retain(|(key, _)| params.sender().scope.shows(key));
+    Ok(Reply::data(params.api(), |out| {
+        out.list(found, |out, (key, release)| {
+            let readers = match &release.audience {
+                Some(Audience::Addresses(addresses)) => ("betaIps", Some(addresses.as_str())),
+                Some(Audience::Tag(tag)) => ("tag", Some(tag.as_str())),
+                None => ("tag", None),
+            };
+            out.extend_from_slice(b"{\"dataId\":");
+            json::string(out, key.data_id());
+            texts(
+                out,
+                &[
+                    ("groupName", Some(key.group())),
+                    ("md5", Some(&release.md5_text())),
+                    readers,
+                ],
+            );
+            out.push(b'}');
+        });
+    }))
 }

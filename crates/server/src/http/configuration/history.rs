@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 use super::{as_read, author, encrypted_key, key, names, namespace, required, tenant};
 use crate::configurations::Configurations;
 use crate::configurations::draft::Draft;
+use crate::configurations::table::Releases;
 use crate::document::Document;
 use crate::http::api::Api;
 use crate::http::app::HttpApp;
@@ -196,45 +197,40 @@ pub fn configurations(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailu
 }
 
 /// POST: publishes the text that the configuration had before its last change. Removes a configuration that was created
-/// by its last change, and brings back one that was removed.
+/// by its last change, and brings back one that was removed. The same holds for a gray release.
 ///
 /// # Errors
 /// 404 when there is no history, 500 when somebody else has changed the text meanwhile.
 pub async fn undo(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (exec, key, author) = (app.exec(), key(params)?, author(params));
     let configurations = exec.configurations();
-    let now = configurations.table().releases(&key).formal().cloned();
-    let mut last = None;
-    for number in configurations.history(&key).await? {
-        let entry = configurations.entries(vec![number]).await?.pop();
-        last = entry
-            .map(|(_, entry)| entry)
-            .filter(|entry| entry.which == Which::Formal);
-        if last.is_some() {
-            break;
-        }
-    }
-    let Some(last) = last else {
+    let releases = configurations.table().releases(&key);
+    let Some(last) = last_change(configurations, &key, &releases).await? else {
         let text = format!("{key} has no history, so nothing can be undone");
         return Err(HttpFailure::not_found(text).with(Code::NOT_FOUND));
     };
     if last.what == What::Created {
-        configurations.remove(&key, Which::Formal, author, exec).await?;
+        configurations.remove(&key, last.which, author, exec).await?;
         return Ok(Reply::done(params.api()));
     }
     let text = configurations
         .text(last.release.version)
         .await?
         .unwrap_or_default();
+    let (addresses, tag) = match last.release.audience {
+        Some(Audience::Addresses(addresses)) => (Some(addresses), None),
+        Some(Audience::Tag(tag)) => (None, Some(tag)),
+        None => (None, None),
+    };
     let draft = Draft {
         namespace: key.namespace().to_owned(),
         group: key.group().to_owned(),
         data_id: key.data_id().to_owned(),
         text: String::from_utf8_lossy(&text).into_owned(),
         attributes: last.release.attributes,
-        addresses: None,
-        tag: None,
-        condition: match now {
+        addresses,
+        tag,
+        condition: match releases.get(&last.which) {
             Some(now) => Condition::Md5(now.md5_text()),
             None => Condition::Absent,
         },
@@ -242,6 +238,37 @@ pub async fn undo(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> 
     };
     configurations.publish(draft, exec).await?;
     Ok(Reply::done(params.api()))
+}
+
+/// The entry about the last change. Skips publications that have changed nothing, such as a repeated request.
+async fn last_change(
+    configurations: &Configurations,
+    key: &ConfigurationKey,
+    now: &Releases,
+) -> Result<Option<Entry>, HttpFailure> {
+    let mut ended_gray: Option<Entry> = None;
+    for numbers in configurations.history(key).await?.chunks(PAGE) {
+        for (_, entry) in configurations.entries(numbers.to_vec()).await? {
+            let former = (
+                &entry.release.md5,
+                &entry.release.attributes,
+                &entry.release.audience,
+            );
+            let is_same = now
+                .get(&entry.which)
+                .is_some_and(|now| (&now.md5, &now.attributes, &now.audience) == former);
+            // A promotion or a removal also ends gray releases. Then the change of the text for everybody counts.
+            if ended_gray.as_ref().is_some_and(|gray| gray.time != entry.time) {
+                return Ok(ended_gray);
+            }
+            match entry.what {
+                What::Changed if is_same => {}
+                What::Removed if entry.which != Which::Formal => ended_gray = ended_gray.or(Some(entry)),
+                _ => return Ok(Some(entry)),
+            }
+        }
+    }
+    Ok(ended_gray)
 }
 
 async fn reply_with(

@@ -12,7 +12,7 @@ use http::{HeaderValue, Response};
 use rollcall_consensus::parts::configurations::{Attributes, Author, Condition, Release};
 use rollcall_core::model::configuration_key::namespace_of;
 use rollcall_core::model::service_key::DEFAULT_NAMESPACE;
-use rollcall_core::{ConfigurationKey, Limit};
+use rollcall_core::{AboveLimit, ConfigurationKey, Limit};
 use rollcall_node::NodeError;
 use rollcall_node::rights::Denial;
 use serde::Deserialize;
@@ -134,12 +134,14 @@ pub async fn import(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure
         return refuse(api, EMPTY);
     };
     let limit = app.exec().node().limits().max(Limit::Message);
-    let read = app.look(move |_| zip_in::read(&file, limit)).await;
+    let (_alone, all) = (app.exec().configurations().may_transfer().await, largest(app));
+    let read = app.look(move |_| zip_in::read(&file, limit, all)).await;
     let (items, unknown) = match read {
         Ok((items, unknown)) if items.is_empty() && unknown.is_empty() => return refuse(api, EMPTY),
         Ok(read) => read,
         Err(zip_in::Fault::NoZip) => return refuse(api, EMPTY),
         Err(zip_in::Fault::Metadata) => return refuse(api, METADATA),
+        Err(zip_in::Fault::AllTooLarge) => return Err(too_large(app).into()),
         Err(fault) => return Err(HttpFailure::invalid(fault.to_string())),
     };
     let done = write_all(app, params, author, to, items, policy).await?;
@@ -181,7 +183,8 @@ pub async fn clone(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure>
     }
     app.exec().node().limits().check(Limit::Batch, chosen.len())?;
     let configurations = app.exec().configurations();
-    let mut items = Vec::new();
+    let _alone = configurations.may_transfer().await;
+    let (mut items, mut rest) = (Vec::new(), largest(app));
     for copied in chosen {
         let id = match &copied.id {
             Value::String(text) => text.parse().ok(),
@@ -198,6 +201,7 @@ pub async fn clone(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure>
             continue;
         };
         let text = configurations.text(release.version).await?.unwrap_or_default();
+        rest = rest.checked_sub(text.len()).ok_or_else(|| too_large(app))?;
         items.push(Item {
             data_id: copied.data_id.unwrap_or_else(|| key.data_id().to_owned()),
             group: copied.group.unwrap_or_else(|| key.group().to_owned()),
@@ -223,6 +227,23 @@ pub async fn clone(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure>
 pub async fn complete(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     app.exec().configurations().declare_complete().await?;
     Ok(Reply::done(params.api()))
+}
+
+/// Largest size of all texts of one request, in bytes.
+fn largest(app: &HttpApp) -> usize {
+    let node = app.exec().node();
+    match node.memory.limit() {
+        0 => node.limits().max(Limit::Transfer),
+        memory => node.limits().max(Limit::Transfer).min(memory / 8),
+    }
+}
+
+/// Counts a request with more than [`largest`], and returns its error.
+fn too_large(app: &HttpApp) -> AboveLimit {
+    AboveLimit {
+        max: largest(app),
+        ..app.exec().node().limits().refuse(Limit::Transfer)
+    }
 }
 
 fn exists(app: &HttpApp, namespace: &str) -> bool {
@@ -294,9 +315,7 @@ async fn write_all(
     let key = |draft: &Draft| ConfigurationKey::new(namespace, &draft.group, &draft.data_id);
     for draft in &drafts {
         params.sender().check(&key(draft))?;
-        draft
-            .clone()
-            .check(configurations.table(), exec.node().limits())?;
+        configurations.check(draft, exec).await?;
     }
     for draft in drafts {
         let name = json!({"dataId": draft.data_id, "group": draft.group});

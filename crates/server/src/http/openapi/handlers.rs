@@ -187,6 +187,7 @@ pub(super) static ABOUT: &[About] = &[
         "Returns the gray release for some addresses", "dataId groupName", "namespaceId", Answer::Data),
     about(&["configuration::gray::stop"], "Ends the gray release for some addresses",
         "dataId groupName", "namespaceId srcUser", Answer::Data),
+    about(&["configuration::gray::list"], "Lists the gray releases of a namespace", "", "namespaceId", Answer::Data),
     about(&["configuration::gray::promote"],
         "Makes the gray release for some addresses, or for a tag, the text for everybody",
         "dataId groupName", "namespaceId srcUser tag beta", Answer::Done),

@@ -10,14 +10,16 @@ use serde::Deserialize;
 use smol_str::SmolStr;
 use zip::ZipArchive;
 
+use crate::configurations::draft::kind_of;
+
 /// Name of the file with all attributes.
 pub(super) const METADATA: &str = ".metadata.yml";
 /// Name of the older file with applications only.
 pub(super) const OLD_METADATA: &str = ".meta.yml";
+/// Name of the file with the keys of encrypted texts, by the names of the texts. The metadata of Nacos have no field for them.
+pub(super) const KEYS: &str = ".encrypted-keys";
 /// Largest number of files.
 const FILES: usize = 10_000;
-/// Largest sum of all texts, as a multiple of the limit for one message.
-const ALL: usize = 10;
 
 /// A configuration in the file.
 pub struct Item {
@@ -59,8 +61,8 @@ pub enum Fault {
     TooMany,
     #[error("{0} is larger than {1} bytes")]
     TooLarge(String, usize),
-    #[error("all texts together are larger than {0} bytes")]
-    AllTooLarge(usize),
+    #[error("all texts together are too large")]
+    AllTooLarge,
     #[error("{0} is no text in UTF-8")]
     NoText(String),
     #[error("{0} cannot be read: {1}")]
@@ -82,16 +84,17 @@ struct Entry {
     app_name: Option<SmolStr>,
 }
 
-/// The configurations in `file`, and names without a counterpart. No text may be larger than `limit`.
+/// The configurations in `file`, and names without a counterpart. No text may be larger than `limit`, and
+/// their sum not larger than `all`.
 ///
 /// # Errors
 /// [`Fault`].
-pub fn read(file: &Bytes, limit: usize) -> Result<(Vec<Item>, Vec<Unknown>), Fault> {
+pub fn read(file: &Bytes, limit: usize, all: usize) -> Result<(Vec<Item>, Vec<Unknown>), Fault> {
     let mut archive = ZipArchive::new(Cursor::new(file)).map_err(|_| Fault::NoZip)?;
     if archive.len() > FILES {
         return Err(Fault::TooMany);
     }
-    let (mut texts, mut names, mut rest) = (BTreeMap::new(), Vec::new(), limit.saturating_mul(ALL));
+    let (mut texts, mut names, mut rest) = (BTreeMap::new(), Vec::new(), all);
     for at in 0..archive.len() {
         let file = archive.by_index(at).map_err(|_| Fault::NoZip)?;
         if file.is_dir() {
@@ -105,9 +108,7 @@ pub fn read(file: &Bytes, limit: usize) -> Result<(Vec<Item>, Vec<Unknown>), Fau
         if text.len() > limit {
             return Err(Fault::TooLarge(name, limit));
         }
-        rest = rest
-            .checked_sub(text.len())
-            .ok_or(Fault::AllTooLarge(limit.saturating_mul(ALL)))?;
+        rest = rest.checked_sub(text.len()).ok_or(Fault::AllTooLarge)?;
         let text = String::from_utf8(text).map_err(|_| Fault::NoText(name.clone()))?;
         names.push(name.clone());
         texts.insert(name, text);
@@ -117,10 +118,26 @@ pub fn read(file: &Bytes, limit: usize) -> Result<(Vec<Item>, Vec<Unknown>), Fau
         .remove(OLD_METADATA)
         .map(|text| applications(&text))
         .unwrap_or_default();
-    names.retain(|name| name != METADATA && name != OLD_METADATA);
-    match metadata {
-        Some(metadata) => with_metadata(&metadata, names, texts),
-        None => Ok(without_metadata(names, texts, &applications)),
+    let keys = texts.remove(KEYS);
+    names.retain(|name| ![METADATA, OLD_METADATA, KEYS].contains(&name.as_str()));
+    let (mut items, unknown) = match metadata {
+        Some(metadata) => with_metadata(&metadata, names, texts)?,
+        None => without_metadata(names, texts, &applications),
+    };
+    add_keys(&mut items, keys.as_deref().unwrap_or_default());
+    Ok((items, unknown))
+}
+
+/// Reads lines such as `group/name="key"`. The key is a JSON string.
+fn add_keys(items: &mut [Item], lines: &str) {
+    let keys: BTreeMap<_, _> = lines
+        .lines()
+        .filter_map(|line| line.split_once('='))
+        .take(FILES)
+        .collect();
+    for item in items {
+        let key = keys.get(format!("{}/{}", item.group, item.data_id).as_str());
+        item.attributes.encrypted_key = key.and_then(|key| serde_json::from_str(key).ok());
     }
 }
 
@@ -176,7 +193,7 @@ fn without_metadata(
             data_id: data_id.to_owned(),
             text,
             attributes: Attributes {
-                kind: data_id.rsplit_once('.').map(|(_, ending)| kind_of(ending)),
+                kind: Some(kind_of(data_id).into()),
                 app: applications
                     .get(&format!("{group}.{}", data_id.replace('.', "~")))
                     .cloned(),
@@ -187,19 +204,11 @@ fn without_metadata(
     (items, unknown)
 }
 
-/// The form of a text by the ending of its name.
-fn kind_of(ending: &str) -> SmolStr {
-    match ending {
-        "yml" => "yaml".into(),
-        ending => ending.into(),
-    }
-}
-
 /// Reads lines such as `group.name~yaml.app=shop`.
 fn applications(text: &str) -> BTreeMap<String, SmolStr> {
     let lines = text.lines().filter_map(|line| line.trim().split_once('='));
     let named = lines.filter_map(|(name, app)| Some((name.strip_suffix(".app")?.to_owned(), app.into())));
-    named.collect()
+    named.take(FILES).collect()
 }
 
 #[cfg(test)]
@@ -221,7 +230,7 @@ mod tests {
     }
 
     fn shown(files: &[(&str, &[u8])]) -> String {
-        match read(&zip(files), 1_000) {
+        match read(&zip(files), 1_000, 10_000) {
             Ok((items, unknown)) => {
                 let items = items.iter().map(|item| {
                     let kind = item.attributes.kind.as_deref().unwrap_or("-");
@@ -251,13 +260,13 @@ mod tests {
             shown(&[("g/a.yml", b"1"), (OLD_METADATA, b"g.a~yml.app=shop\r\n")]),
             "g/a.yml=1 yaml shop"
         );
-        assert_eq!(shown(&[("g/a", b"1"), ("b", b"2")]), "g/a=1 - -; b");
+        assert_eq!(shown(&[("g/a", b"1"), ("b", b"2")]), "g/a=1 text -; b");
     }
 
     #[test]
     fn wrong_files_are_refused_with_the_reason() {
         assert_eq!(
-            read(&Bytes::from("hello"), 9).err().unwrap().to_string(),
+            read(&Bytes::from("hello"), 9, 90).err().unwrap().to_string(),
             "the file is no zip file"
         );
         assert_eq!(
@@ -272,6 +281,6 @@ mod tests {
             .iter()
             .map(|name| (name.as_str(), &[b'x'; 1_000][..]))
             .collect();
-        assert_eq!(shown(&many), "all texts together are larger than 10000 bytes");
+        assert_eq!(shown(&many), "all texts together are too large");
     }
 }

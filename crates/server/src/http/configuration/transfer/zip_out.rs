@@ -15,7 +15,7 @@ use tracing::warn;
 use zip::ZipWriter;
 use zip::write::SimpleFileOptions;
 
-use super::zip_in::{METADATA, OLD_METADATA};
+use super::zip_in::{KEYS, METADATA, OLD_METADATA};
 
 /// Number of pieces that wait for the reader.
 const PIECES: usize = 4;
@@ -54,13 +54,15 @@ fn write(rows: &dyn ReadRows, chosen: &Chosen, is_old: bool, pieces: Pieces) -> 
         file.start_file(format!("{}/{}", key.group(), key.data_id()), options)?;
         file.write_all(&text(rows, release.version)?.unwrap_or_default())?;
     }
-    let (name, metadata) = match is_old {
+    let metadata = match is_old {
         true => (OLD_METADATA, applications(chosen)),
         false => (METADATA, metadata(chosen)),
     };
-    if !is_old || !metadata.is_empty() {
-        file.start_file(name, options)?;
-        file.write_all(metadata.as_bytes())?;
+    for (name, text) in [metadata, (KEYS, encrypted_keys(chosen))] {
+        if !text.is_empty() {
+            file.start_file(name, options)?;
+            file.write_all(text.as_bytes())?;
+        }
     }
     file.finish()?.into_inner().flush()?;
     Ok(())
@@ -100,6 +102,24 @@ fn applications(chosen: &Chosen) -> String {
             "{}.{}.app={app}\r\n",
             key.group(),
             key.data_id().replace('.', "~")
+        ))
+    });
+    lines.collect()
+}
+
+/// One line for each encrypted text, with its key.
+fn encrypted_keys(chosen: &Chosen) -> String {
+    let lines = chosen.iter().filter_map(|(name, release)| {
+        let key = release
+            .attributes
+            .encrypted_key
+            .as_deref()
+            .filter(|key| !key.is_empty())?;
+        Some(format!(
+            "{}/{}={}\n",
+            name.group(),
+            name.data_id(),
+            serde_json::Value::from(key)
         ))
     });
     lines.collect()
