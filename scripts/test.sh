@@ -150,9 +150,11 @@ run_tools() {
 # Tests with real processes, except those in separate layers. Most of them wait, so two programs run at a time.
 heavy='many_clients|memory|overload|.*_load'
 run_cluster() {
-  build_tests
-  with_binary both light_tests_a_to_n light_tests_o_to_z
+  local status=0
+  with_binary build_tests
+  both light_tests_a_to_n light_tests_o_to_z || status=1
   run_tests "cluster-tests/($heavy)" --test-threads 4
+  return $status
 }
 light_tests() { run_tests "cluster-tests/(?!(lib|bin|hostile|golden|clients|ecosystem|soak|$heavy)\$)$1.*" --test-threads 4; }
 light_tests_a_to_n() { light_tests '[a-n]'; }

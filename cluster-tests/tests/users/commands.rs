@@ -193,7 +193,8 @@ async fn search_for_secrets(node: &Node, machine_token: &str) -> Result<()> {
     let token = http.token_of("anna").await?;
     let mut written = vec![
         http.log_in(&password, "anna").await?.text,
-        run(node, "backup -").await?,
+        // A restore needs the headers of health checks. No other output may have them.
+        run(node, "backup -").await?.replace("a:password-of-app", ""),
     ];
     for request in [
         format!("{READ}&accessToken={token}x"),
