@@ -192,6 +192,9 @@ impl Store {
 
     /// Reads rows of this moment, on a thread for blocking work. [`parts`](crate::parts) has the functions for `read`.
     ///
+    /// Do no other I/O in `read`: its error would count as a fault of the disk, and its wait can hold up writes. Use
+    /// [`Store::contents`] for such work.
+    ///
     /// # Errors
     /// The reason why the file cannot be read, or is not open yet.
     pub async fn read<T: Send + 'static>(
@@ -227,7 +230,7 @@ impl Store {
         Changes::new(self.clone())
     }
 
-    /// Everything that the store of this node holds at this moment, for a backup. Never holds up writes.
+    /// Everything that the store of this node holds at this moment, for a backup or an export. Never holds up writes.
     ///
     /// # Errors
     /// The reason why the file cannot be read, or is not open yet.
@@ -290,7 +293,7 @@ impl Store {
         if leader == group.id() {
             return membership::remove(group, id).await;
         }
-        match group.peers.ask(leader, Question::Remove(id), REMOVE_LIMIT).await {
+        match group.ask_leader(leader, Question::Remove(id), REMOVE_LIMIT).await {
             Ok(Answer::Yes) => Ok(()),
             Ok(_) => Err("the leader has changed; try again".into()),
             Err(error) => Err(error.to_string()),

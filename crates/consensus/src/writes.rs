@@ -116,7 +116,7 @@ impl Writes {
     }
 
     async fn write_now(&self, command: &Command) -> Result<Outcome, StoreError> {
-        let deadline = Instant::now() + LIMIT;
+        let mut deadline = Instant::now() + LIMIT;
         let command =
             postcard::to_stdvec(command).map_err(|error| StoreError::NoLeader(error.to_string()))?;
         let command = Bytes::from(command);
@@ -131,7 +131,12 @@ impl Writes {
                     limit: COMMAND_MAX,
                 });
             }
-            size if size > ENTRY_MAX - ROOM => self.write_large(write, deadline).await?,
+            size if size > ENTRY_MAX - ROOM => {
+                let done = self.write_large(write, deadline).await?;
+                // The pieces may have used all the time, and this node must still apply the write.
+                deadline = Instant::now() + LIMIT;
+                done
+            }
             // An attempt may last beyond the deadline.
             _ => match timeout_at(deadline, self.enqueue(write, deadline)?).await {
                 Ok(Ok(done)) => done,

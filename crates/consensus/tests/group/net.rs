@@ -30,6 +30,8 @@ pub(crate) struct Net {
     pub(crate) random: Mutex<Option<fastrand::Rng>>,
     /// Of 100 messages, so many are lost, so many are late, and so many come twice.
     pub(crate) unlucky: Mutex<u8>,
+    /// Time that each message needs for each kibibyte.
+    pub(crate) slowness: Mutex<Duration>,
     pub(crate) forger: Mutex<Option<Forger>>,
 }
 
@@ -74,6 +76,10 @@ impl Net {
         mut message: Bytes,
     ) -> Option<Result<Bytes, String>> {
         let forged = self.forger.lock().and_then(|forge| forge(&mut message));
+        let sending = *self.slowness.lock() * (message.len() >> 10) as u32;
+        if !sending.is_zero() {
+            sleep(sending).await;
+        }
         self.travel(&from, &to).await?;
         let target = self.nodes.lock().get(&to).cloned();
         let answer = match (forged, target) {

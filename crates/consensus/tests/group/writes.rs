@@ -152,6 +152,23 @@ async fn large_writes_travel_in_pieces() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_large_write_that_takes_long_is_acknowledged() {
+    let cluster = Cluster::start(3).await;
+    cluster.settled(&[0, 1, 2]).await;
+    *cluster.net.slowness.lock() = Duration::from_micros(400);
+    for node in 0..3 {
+        let began = Instant::now();
+        put_once(&cluster.store(node), "large", &vec![7; 8 << 20])
+            .await
+            .unwrap();
+        assert!(
+            began.elapsed() > Duration::from_millis(2_500),
+            "the network is too fast for this test"
+        );
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn of_two_conditional_writes_one_wins() {
     let cluster = Cluster::start(3).await;
     cluster.settled(&[0, 1, 2]).await;

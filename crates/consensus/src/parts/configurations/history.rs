@@ -19,7 +19,7 @@ use crate::tables::Tables;
 const BYTES: &[u8] = b"history bytes";
 /// Largest number of old entries that one change removes, so that no change takes long.
 const REMOVED_AT_A_TIME: usize = 16;
-/// Bytes that an entry takes beside its text.
+/// Bytes that an entry takes at least, beside its text.
 const ENTRY_BYTES: u64 = 256;
 
 /// How much history stays.
@@ -89,9 +89,10 @@ pub(super) fn add(
     let Ok(row) = postcard::to_stdvec(&entry) else {
         return;
     };
+    let added = size(&entry, &row);
     tables.put(CONFIGURATION_HISTORY, &number.to_be_bytes(), row);
     tables.put(CONFIGURATION_HISTORY_OF, &key_of(key, number), Vec::new());
-    let bytes = n_bytes(tables) + size(&entry);
+    let bytes = n_bytes(tables) + added;
     let bytes = remove_old(tables, bytes, origin.kept);
     tables.put(CONFIGURATION_STATE, BYTES, bytes.to_be_bytes().to_vec());
 }
@@ -103,10 +104,11 @@ fn n_bytes(tables: &mut Tables<'_>) -> u64 {
 }
 
 /// Bytes that go with an entry.
-fn size(entry: &Entry) -> u64 {
+fn size(entry: &Entry, row: &[u8]) -> u64 {
+    let own = ENTRY_BYTES.max(row.len() as u64);
     match entry.what {
-        What::Created => ENTRY_BYTES,
-        What::Changed | What::Removed => ENTRY_BYTES + entry.release.size,
+        What::Created => own,
+        What::Changed | What::Removed => own + entry.release.size,
     }
 }
 
@@ -121,7 +123,7 @@ fn remove_old(tables: &mut Tables<'_>, mut bytes: u64, kept: Kept) -> u64 {
         if (entry.time >= kept.since && bytes <= kept.bytes) || oldest.len() == REMOVED_AT_A_TIME {
             return ControlFlow::Break(());
         }
-        bytes = bytes.saturating_sub(size(&entry));
+        bytes = bytes.saturating_sub(size(&entry, row));
         oldest.push((number, entry));
         ControlFlow::Continue(())
     });

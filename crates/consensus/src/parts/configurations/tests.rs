@@ -175,6 +175,21 @@ fn the_history_has_the_text_before_each_change_and_after_each_creation() {
 }
 
 #[test]
+fn long_attributes_count_in_the_size_of_the_history() {
+    let mut world = World::new();
+    let kept = Kept {
+        since: 0,
+        bytes: 100_000,
+    };
+    for time in 0..10 {
+        world.publish_at("1", time, kept, |p| {
+            p.attributes.schema = Some("s".repeat(30_000).into())
+        });
+    }
+    assert_eq!(world.history("a").len(), 3);
+}
+
+#[test]
 fn old_entries_go_with_their_texts_and_present_texts_stay() {
     let mut world = World::new();
     for time in 0..20 {
