@@ -48,14 +48,17 @@ pub enum Verdict {
     Refused,
     /// Nobody probes this instance: its cluster has no checks, or its address may not be probed.
     Unchecked,
+    /// The node had no thread to look up the name of the instance. The health stays as it is.
+    Skipped,
 }
 
 impl Verdict {
-    const ALL: [(Verdict, &str); 4] = [
+    const ALL: [(Verdict, &str); 5] = [
         (Verdict::Healthy, "healthy"),
         (Verdict::Unhealthy, "unhealthy"),
         (Verdict::Refused, "refused"),
         (Verdict::Unchecked, "unchecked"),
+        (Verdict::Skipped, "skipped"),
     ];
 }
 
@@ -71,7 +74,7 @@ pub(super) struct Probes {
     /// Number of running probes by IP address.
     running: BTreeMap<SmolStr, usize>,
     n_running: usize,
-    results: [Count; 4],
+    results: [Count; 5],
     flips: Count,
 }
 
@@ -188,6 +191,7 @@ impl Probes {
         let flips = match verdict {
             // An instance whose checks were switched off would stay unhealthy for ever.
             Verdict::Unchecked => std::mem::take(&mut target.was_checked) && !is_healthy,
+            Verdict::Skipped => false,
             verdict => {
                 target.was_checked = true;
                 if (verdict == Verdict::Healthy) == is_healthy {
@@ -320,6 +324,15 @@ mod tests {
             !probe(&mut probes, &mut now, Verdict::Unchecked, false),
             "set by hand"
         );
+    }
+
+    #[test]
+    fn skipped_probes_change_no_health() {
+        let (mut probes, mut now) = with_one();
+        assert!(probe(&mut probes, &mut now, Verdict::Refused, true));
+        for is_healthy in [false, true, true, true, true] {
+            assert!(!probe(&mut probes, &mut now, Verdict::Skipped, is_healthy));
+        }
     }
 
     #[test]

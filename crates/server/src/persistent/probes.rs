@@ -3,7 +3,8 @@
 //! A caller chooses the addresses. So some addresses are never probed, and the setting `health_check_networks` says which
 //! others are.
 
-use std::net::{IpAddr, SocketAddr};
+use std::net::{IpAddr, SocketAddr, ToSocketAddrs};
+use std::sync::Arc;
 use std::time::Duration;
 
 use http::header::{HOST, HeaderMap, HeaderName, HeaderValue};
@@ -11,13 +12,18 @@ use reqwest::redirect::Policy;
 use rollcall_core::registry::ClusterSettings;
 use rollcall_node::persistent::probes::{Probe, Verdict};
 use serde::Deserialize;
-use tokio::net::{TcpStream, lookup_host};
+use tokio::net::TcpStream;
+use tokio::sync::Semaphore;
+use tokio::time::timeout;
 
+use crate::blocking_work::on_another_thread;
 use crate::config::Config;
 use crate::config::network::Network;
 use crate::executor::Executor;
 
-/// Longest time of a probe.
+/// Largest number of names that are looked up at a time. Each takes a thread until its name server answers.
+const LOOKUPS: usize = 64;
+/// Longest time of a probe, and of the lookup before it.
 const TIMEOUT: Duration = Duration::from_secs(2);
 /// Addresses at which machines in clouds get their secrets. Link-local addresses are excluded anyway.
 const METADATA_ADDRESSES: [&str; 3] = ["100.100.100.200", "192.0.0.192", "fd00:ec2::254"];
@@ -30,6 +36,7 @@ pub struct Prober {
     /// True when loopback addresses are probed although no network names them.
     probes_loopback: bool,
     client: Option<reqwest::Client>,
+    lookups: Arc<Semaphore>,
 }
 
 /// Health check of a cluster, as operators set it.
@@ -61,6 +68,7 @@ impl Prober {
             networks,
             probes_loopback,
             client: client.ok(),
+            lookups: Arc::new(Semaphore::new(LOOKUPS)),
         }
     }
 
@@ -83,24 +91,34 @@ impl Prober {
         };
         let other_port = settings.filter(|s| !s.uses_instance_port).map(|s| s.check_port);
         let port = other_port.unwrap_or(probe.row.port);
+        let address = match self.look_up(&probe.row.ip).await {
+            Ok(ip) if self.may_probe(ip) => SocketAddr::new(ip, port),
+            Ok(_) => return Verdict::Unchecked,
+            Err(verdict) => return verdict,
+        };
         let probing = async {
-            let Ok(mut found) = lookup_host((probe.row.ip.as_str(), port)).await else {
-                return Verdict::Unhealthy;
-            };
-            let Some(address) = found.next() else {
-                return Verdict::Unhealthy;
-            };
-            if !self.may_probe(address.ip()) {
-                return Verdict::Unchecked;
-            }
             match way {
                 Way::Http => self.ask(address, &checker, &probe.row.ip).await,
                 Way::Tcp => connect(address).await,
             }
         };
-        tokio::time::timeout(TIMEOUT, probing)
-            .await
-            .unwrap_or(Verdict::Unhealthy)
+        timeout(TIMEOUT, probing).await.unwrap_or(Verdict::Unhealthy)
+    }
+
+    /// Finds the address of a host. Without an address, returns the result of the probe.
+    async fn look_up(&self, host: &str) -> Result<IpAddr, Verdict> {
+        if let Some(ip) = as_ip(host) {
+            return Ok(ip);
+        }
+        let place = timeout(TIMEOUT, self.lookups.clone().acquire_owned()).await;
+        let (place, host) = (place.map_err(|_| Verdict::Skipped)?, host.to_owned());
+        let lookup = on_another_thread(move || {
+            // No timeout ends a lookup, so the lookup owns the place.
+            let _place = place;
+            (host, 0).to_socket_addrs().ok()?.next()
+        });
+        let found = timeout(TIMEOUT, lookup).await.ok().flatten();
+        found.map(|address| address.ip()).ok_or(Verdict::Unhealthy)
     }
 
     fn may_probe(&self, ip: IpAddr) -> bool {
@@ -125,7 +143,11 @@ impl Prober {
         };
         let path = checker.path.trim_start_matches('/');
         let mut headers = checker.headers();
-        if let Ok(host) = HeaderValue::from_str(&format!("{host}:{}", address.port())) {
+        let host = match as_ip(host) {
+            Some(_) => address.to_string(),
+            None => format!("{host}:{}", address.port()),
+        };
+        if let Ok(host) = HeaderValue::from_str(&host) {
             headers.entry(HOST).or_insert(host);
         }
         let request = client.get(format!("http://{address}/{path}")).headers(headers);
@@ -192,6 +214,11 @@ impl Checker {
     }
 }
 
+/// Reads an IP address. Clients may write an IPv6 address in brackets.
+fn as_ip(host: &str) -> Option<IpAddr> {
+    host.trim_matches(['[', ']']).parse().ok()
+}
+
 async fn connect(address: SocketAddr) -> Verdict {
     match TcpStream::connect(address).await {
         Ok(_) => Verdict::Healthy,
@@ -202,8 +229,6 @@ async fn connect(address: SocketAddr) -> Verdict {
 
 #[cfg(test)]
 mod tests {
-    use std::sync::Arc;
-
     use rollcall_core::{Metadata, RowKey, ServiceKey};
     use tokio::io::{AsyncReadExt, AsyncWriteExt};
     use tokio::net::TcpListener;
@@ -290,6 +315,17 @@ mod tests {
             everywhere().probe(&probe(port, Some(expects))).await,
             Verdict::Healthy
         );
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn silent_name_servers_hold_up_only_other_names() {
+        let prober = everywhere();
+        assert!(prober.look_up("localhost").await.unwrap().is_loopback());
+        let _all = prober.lookups.acquire_many(LOOKUPS as u32).await;
+        assert_eq!(prober.look_up("localhost").await, Err(Verdict::Skipped));
+        for host in ["127.0.0.1", "::1", "[::1]"] {
+            assert!(prober.look_up(host).await.unwrap().is_loopback(), "{host}");
+        }
     }
 
     #[test]
