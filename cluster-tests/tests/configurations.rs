@@ -153,7 +153,7 @@ async fn a_removed_configuration_is_missing_at_every_node_at_once() -> Result<()
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_text_of_ten_megabytes_is_kept_to_the_byte() -> Result<()> {
-    let cluster = CLUSTER.get().await;
+    let cluster = Cluster::start(3).await;
     let data_id = unique("large");
     // All characters that forms and JSON escape, over and over.
     let piece: String = (1..0x250).filter_map(char::from_u32).collect();
@@ -163,7 +163,10 @@ async fn a_text_of_ten_megabytes_is_kept_to_the_byte() -> Result<()> {
     publish(&http, &data_id, "small").await;
     let request = json!({"dataId": data_id, "group": GROUP, "tenant": "", "content": text});
     let client = cluster.node(0).client().await?;
-    client.send("ConfigPublishRequest", &request).await?.accepted()?;
+    eventually("the store takes the text", WHOLE, || async {
+        client.send("ConfigPublishRequest", &request).await?.accepted()
+    })
+    .await;
     let query = json!({"dataId": data_id, "group": GROUP, "tenant": ""});
     eventually("all nodes have the text", SOON * 3, || async {
         for node in cluster.nodes() {
@@ -372,9 +375,11 @@ async fn whatever_fails_every_listener_ends_with_the_newest_text() -> Result<()>
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn nobody_hears_that_a_text_is_missing_before_the_former_server_is_taken_over() -> Result<()> {
-    let former = CLUSTER.get().await;
+    // Other tests must not change the former server during an import.
+    let former = Cluster::start(1).await;
+    let there = former.node(0).http();
     let data_id = unique("former");
-    publish(&former.node(0).http(), &data_id, "{\"a\": 1}").await;
+    publish(&there, &data_id, "{\"a\": 1}").await;
     let cluster = Cluster::builder(1)
         .flag("--awaits-import", "true")
         .flag("--operator-token-file", TOKEN)
@@ -404,7 +409,7 @@ async fn nobody_hears_that_a_text_is_missing_before_the_former_server_is_taken_o
         "an import from the node itself has ended the wait"
     );
 
-    let from = format!("{}/nacos", former.node(1).http().base());
+    let from = format!("{}/nacos", there.base());
     let import = ["config", "import", "--from", &from];
     let checked = rollcall(node, &[&import[..], &["--check"]].concat())
         .await?
@@ -423,10 +428,10 @@ async fn nobody_hears_that_a_text_is_missing_before_the_former_server_is_taken_o
 
     // A second time brings what is new there, but replaces no text that was changed here.
     let other = unique("former");
-    publish(&former.node(0).http(), &other, "1").await;
+    publish(&there, &other, "1").await;
     rollcall(node, &import).await?.ok()?;
-    publish(&former.node(0).http(), &other, "2").await;
-    publish(&former.node(0).http(), &data_id, "{}").await;
+    publish(&there, &other, "2").await;
+    publish(&there, &data_id, "{}").await;
     publish(&http, &data_id, "changed here").await;
     let again = rollcall(node, &import).await?.ok()?;
     ensure!(
@@ -439,6 +444,19 @@ async fn nobody_hears_that_a_text_is_missing_before_the_former_server_is_taken_o
     );
     ensure!(read(&http, &other).await?.text == "2");
     ensure!(read(&http, &data_id).await?.text == "changed here");
+
+    // The text stays, and only an attribute changes there.
+    let described = there
+        .publication(GROUP, &other, "2")
+        .query(&[("desc", "two"), ("config_tags", "b,a")]);
+    there.send(described).await?.with_status(200)?;
+    for is_updated in [true, false] {
+        let again = rollcall(node, &import).await?.ok()?;
+        ensure!(
+            again.contains(&format!("updated: public {GROUP} {other}\n")) == is_updated,
+            "{again}"
+        );
+    }
     removed(&http, &other).await?;
     rollcall(node, &import).await?.ok()?;
     read(&http, &other).await?.with_status(404)?;
@@ -487,6 +505,9 @@ async fn operators_work_with_configurations_on_the_command_line() -> Result<()> 
     run(&["put", "nowhere", "file", "--md5", "00"])
         .await?
         .refused("there is no configuration")?;
+    run(&["put", "app.yaml", "file", "--namespace", "typo"])
+        .await?
+        .refused("there is no namespace typo")?;
     run(&["export", "none.zip", "--namespace", "typo"])
         .await?
         .refused("there is no namespace typo")?;

@@ -94,8 +94,15 @@ pub enum Job {
 pub async fn run(config: &Config, command: &Command) -> Result<Vec<u8>, String> {
     let client = OperatorClient::to(config, command.node.as_deref())?;
     let (server, name) = (Server::new(client, &config.context_path), &command.name);
-    if matches!(command.job, Job::List | Job::Export(_)) && is_unknown(&server, &name.namespace).await {
-        return Err(format!("there is no namespace {}", name.namespace));
+    let needs_namespace = matches!(
+        command.job,
+        Job::List | Job::Export(_) | Job::Put { .. } | Job::Edit
+    );
+    if needs_namespace && is_unknown(&server, &name.namespace).await {
+        return Err(format!(
+            "there is no namespace {}. Check the id, or create the namespace with POST {}/v3/admin/core/namespace",
+            name.namespace, config.context_path
+        ));
     }
     let text = match &command.job {
         Job::List => list(&server, name).await?,

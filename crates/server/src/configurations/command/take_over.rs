@@ -5,15 +5,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 
 use futures_util::{StreamExt, stream};
-use md5::{Digest, Md5};
 use reqwest::Method;
-use rollcall_consensus::parts::configurations::hex;
 use rollcall_core::model::configuration_key::namespace_of;
 use serde::Deserialize;
 use serde_json::Value;
 
 use super::server::{Configuration, Name, Namespace, Server};
 use crate::ask_as_operator::OperatorClient;
+use crate::configurations::draft::{KINDS, TEXT};
 use crate::tls::trust::CommandTls;
 
 /// The author of all texts that are taken over. A text with this author can be replaced by a newer one from there.
@@ -182,44 +181,66 @@ async fn compare(
     namespace: &str,
 ) -> Result<(BTreeMap<Name, Found>, usize), String> {
     let (ours, theirs) = (here.list(namespace).await?, there.list(namespace).await?);
-    let with_names = |list: Vec<Configuration>| -> BTreeMap<Name, Option<String>> {
-        let name = |configuration: &Configuration| Name {
+    let names = |list: Vec<Configuration>| -> BTreeSet<Name> {
+        let name = |configuration: Configuration| Name {
             namespace: namespace.to_owned(),
-            group: configuration.group.clone().unwrap_or_default(),
-            data_id: configuration.data_id.clone().unwrap_or_default(),
+            group: configuration.group.unwrap_or_default(),
+            data_id: configuration.data_id.unwrap_or_default(),
         };
-        list.into_iter().map(|one| (name(&one), md5_of(&one))).collect()
+        list.into_iter().map(name).collect()
     };
-    let (mut ours, theirs) = (with_names(ours), with_names(theirs));
-    let (mut found, mut n_same) = (BTreeMap::new(), 0);
-    for (name, mut md5) in theirs {
-        if md5.is_none() {
-            md5 = there.find(&name).await?.as_ref().and_then(md5_of);
-        }
-        match ours.remove(&name) {
-            None => drop(found.insert(name, Found::New)),
-            Some(own) if own == md5 => n_same += 1,
-            Some(_) => {
-                let author = here.find(&name).await?.and_then(|own| own.create_user);
-                let found_here = match author.as_deref() == Some(AUTHOR) {
-                    true => Found::Changed,
-                    false => Found::ChangedHere,
-                };
-                found.insert(name, found_here);
+    let (ours, theirs) = (names(ours), names(theirs));
+    let new = theirs.difference(&ours).map(|name| (name.clone(), Found::New));
+    let only_here = ours
+        .difference(&theirs)
+        .map(|name| (name.clone(), Found::OnlyHere));
+    let (mut found, mut n_same) = (BTreeMap::from_iter(new.chain(only_here)), 0);
+    // Lists lack most attributes, so read each configuration.
+    let read = async |name| (name, here.find(name).await, there.find(name).await);
+    let mut pairs = stream::iter(ours.intersection(&theirs))
+        .map(read)
+        .buffered(AT_A_TIME);
+    while let Some((name, own, other)) = pairs.next().await {
+        let difference = match (own?, other?) {
+            (Some(own), Some(other)) if is_copy(&own, &other) => {
+                n_same += 1;
+                continue;
             }
-        }
+            (_, None) => Found::OnlyHere,
+            (Some(own), _) if own.create_user.as_deref() == Some(AUTHOR) => Found::Changed,
+            _ => Found::ChangedHere,
+        };
+        found.insert(name.clone(), difference);
     }
-    found.extend(ours.into_keys().map(|name| (name, Found::OnlyHere)));
     Ok((found, n_same))
 }
 
-/// The MD5 of the text, if the answer has one of the two.
-fn md5_of(configuration: &Configuration) -> Option<String> {
-    let said = configuration.md5.clone().filter(|md5| !md5.is_empty());
-    said.or_else(|| {
-        let text = configuration.content.as_ref()?;
-        Some(hex(&Md5::digest(text.as_bytes())))
-    })
+/// True when a publication of `other` would change neither the text nor an attribute of `own`.
+fn is_copy(own: &Configuration, other: &Configuration) -> bool {
+    fn replaced(of: &Configuration) -> (&str, [&str; 6]) {
+        let kind = of.r#type.as_deref().filter(|kind| KINDS.contains(kind));
+        let fields = [
+            &of.content,
+            &of.desc,
+            &of.encrypted_data_key,
+            &of.r#use,
+            &of.effect,
+            &of.schema,
+        ];
+        (
+            kind.unwrap_or(TEXT),
+            fields.map(|field| field.as_deref().unwrap_or_default()),
+        )
+    }
+    // The application and the tags stay when a publication has none.
+    let kept = [
+        (&own.app_name, &other.app_name),
+        (&own.config_tags, &other.config_tags),
+    ];
+    replaced(own) == replaced(other)
+        && kept
+            .iter()
+            .all(|(own, other)| own == other || other.as_deref().is_none_or(str::is_empty))
 }
 
 /// Takes over one configuration if it is newer there. Returns what it was.
