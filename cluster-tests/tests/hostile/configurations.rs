@@ -4,15 +4,18 @@ use std::io::{Cursor, Write};
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
-use cluster_tests::{Cluster, Http, Reply, attack, eventually};
+use cluster_tests::{Cluster, Http, Node, Reply, attack, eventually};
 use futures_util::future::try_join_all;
 use reqwest::Method;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::{TcpSocket, TcpStream};
 use zip::write::SimpleFileOptions;
-use zip::{CompressionMethod, ZipWriter};
+use zip::{CompressionMethod, ZipArchive, ZipWriter};
 
 use crate::MIB;
 
 const PATIENCE: Duration = Duration::from_secs(60);
+const EXPORT: &str = "/nacos/v3/admin/cs/config/export";
 
 async fn publish(http: &Http, data_id: &str, text: &str) -> Result<Reply> {
     let request = http.publication("g", data_id, text);
@@ -140,6 +143,48 @@ async fn searches_in_all_texts_hold_up_nobody() -> Result<()> {
     Ok(())
 }
 
+/// Sends a request on a connection that takes few bytes.
+async fn get_unread(node: &Node, path: &str) -> Result<TcpStream> {
+    let socket = TcpSocket::new_v4()?;
+    socket.set_recv_buffer_size(4 << 10)?;
+    let mut stream = socket.connect(node.http_address()).await?;
+    let request = format!("GET {path} HTTP/1.1\r\nHost: {}\r\n\r\n", node.http_address());
+    stream.write_all(request.as_bytes()).await?;
+    Ok(stream)
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn exports_that_nobody_reads_stop_neither_searches_nor_writes() -> Result<()> {
+    let cluster = Cluster::start(1).await;
+    let (node, http) = (cluster.node(0), cluster.node(0).http());
+    // The zip file must be larger than the buffers of a socket.
+    let text: String = std::iter::repeat_with(fastrand::alphanumeric)
+        .take(1 << 20)
+        .collect();
+    for n in 0..12 {
+        eventually_publish(&http, &format!("text-{n}"), &text).await;
+    }
+    attack(node, 96 * MIB, async || {
+        let mut first = get_unread(node, EXPORT).await?;
+        first.read_exact(&mut [0; 1024]).await?;
+        let _others = try_join_all((0..8).map(|_| get_unread(node, EXPORT))).await?;
+        let search = "/nacos/v3/admin/cs/config/list?dataId=&groupName=&search=blur&configDetail=*-*";
+        http.get_json(search).await?;
+        drop(first);
+        eventually("the first export ends", PATIENCE, || async {
+            ensure!(node.log().contains("the reader has gone"));
+            Ok(())
+        })
+        .await;
+        publish(&http, "small", "2").await?.with_status(200)
+    })
+    .await?;
+    let whole = http.request(Method::GET, EXPORT).timeout(PATIENCE).send().await?;
+    let n_files = ZipArchive::new(Cursor::new(whole.bytes().await?))?.len();
+    ensure!(n_files == 14, "{n_files} files");
+    Ok(())
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn checks_of_the_syntax_take_a_bounded_memory() -> Result<()> {
     let cluster = Cluster::start(1).await;
@@ -177,4 +222,96 @@ async fn a_thousand_copies_of_a_large_text_are_refused() -> Result<()> {
         try_join_all((0..8).map(copy)).await.map(drop)
     })
     .await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn large_texts_take_a_bounded_memory_in_backups_and_unread_answers() -> Result<()> {
+    let cluster = Cluster::builder(1).flag("--memory-limit", "512MiB").start().await;
+    let (node, http) = (cluster.node(0), cluster.node(0).http());
+    let text = "x".repeat(8 << 20);
+    for n in 0..16 {
+        eventually_publish(&http, &format!("large-{n}"), &text).await;
+    }
+    node.restart();
+    node.ready().await;
+    attack(node, 120 * MIB, async || {
+        let mut backup = http
+            .request(Method::GET, "/rollcall/backup")
+            .timeout(PATIENCE)
+            .send()
+            .await?;
+        let mut n_bytes = 0;
+        while let Some(piece) = backup.chunk().await? {
+            n_bytes += piece.len();
+        }
+        ensure!(n_bytes > 16 * text.len(), "{n_bytes} bytes");
+        Ok(())
+    })
+    .await?;
+    attack(node, 256 * MIB, async || {
+        let mut unread = Vec::new();
+        for n in 0..48 {
+            let path = format!("/nacos/v2/cs/config?group=g&dataId=large-{}", n % 16);
+            let mut stream = get_unread(node, &path).await?;
+            stream.read_u8().await?;
+            unread.push(stream);
+        }
+        Ok(())
+    })
+    .await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn long_parameters_beside_the_text_are_refused_or_cut() -> Result<()> {
+    let cluster = Cluster::start(1).await;
+    let http = cluster.node(0).http();
+    eventually_publish(&http, "first", "1").await;
+    let (stars, ones) = ("*".repeat(30_000), "1,".repeat(15_000));
+    for (query, limit) in [
+        (
+            format!("list?search=blur&groupName=&dataId={stars}"),
+            "pattern_bytes",
+        ),
+        (
+            format!("list?search=blur&groupName=&dataId=&configDetail={stars}"),
+            "pattern_bytes",
+        ),
+        (
+            format!("list?search=blur&groupName=&dataId=&type={ones}"),
+            "pattern_bytes",
+        ),
+        (format!("export?ids={ones}"), "batch"),
+    ] {
+        http.call(&format!("GET /nacos/v3/admin/cs/config/{query}"))
+            .await?
+            .refused(400, limit)?;
+    }
+    let request = http.publication("g", "first", "2").header("casMd5", &stars);
+    http.send(request).await?.refused(400, "casMd5")?;
+    let log_bytes = async || anyhow::Ok(http.get_json("/rollcall/store").await?["logBytes"].as_u64());
+    let before = log_bytes().await?;
+    let removal = serde_json::json!({"dataId": "first", "group": "g", "tag": "t".repeat(1 << 20)});
+    cluster
+        .node(0)
+        .client()
+        .await?
+        .send("ConfigRemoveRequest", &removal)
+        .await?
+        .accepted()?;
+    ensure!(
+        log_bytes().await? < before.map(|before| before + MIB),
+        "the tag is in the log"
+    );
+    let signed = http
+        .publication("g", "signed", "1")
+        .query(&[("src_user", &stars)]);
+    http.send(signed).await?.with_status(200)?;
+    let shown = http
+        .get_json("/nacos/v1/cs/configs?show=all&group=g&dataId=signed")
+        .await?;
+    ensure!(
+        shown["createUser"] == stars[..256],
+        "the name of the author is not cut"
+    );
+    Ok(())
 }

@@ -11,6 +11,7 @@ mod mixed;
 mod monitoring;
 mod names;
 mod operators;
+mod passwords;
 mod peer_port;
 mod publishers;
 mod raw_http;

@@ -131,8 +131,8 @@ async fn hundreds_of_large_instances_that_change_at_once_hold_up_no_small_one() 
 async fn large_changes_for_a_member_that_stands_still_take_a_bounded_log() -> Result<()> {
     let cluster = for_large_instances().await;
     let provider = cluster.node(0).client().await?;
-    cluster.node(2).freeze();
     let attacked = attack(cluster.node(0), 256 * MIB, async || {
+        cluster.node(2).freeze();
         for change in 0..60 {
             let service = Service::new(format!("lag-{}", change % 4));
             provider.batch(&service, &large_instances(100)).await?;

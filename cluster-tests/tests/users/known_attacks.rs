@@ -1,10 +1,8 @@
 //! Attacks that have worked against other servers. `docs/security.md` lists them, also those that other layers test.
 
 use anyhow::{Result, ensure};
-use cluster_tests::cluster::SOON;
+use cluster_tests::Cluster;
 use cluster_tests::users::{ADMIN_PASSWORD, signed_token, unsigned_token};
-use cluster_tests::{Cluster, Http, attack, eventually};
-use futures_util::future::try_join_all;
 use reqwest::Method;
 use serde_json::json;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -136,24 +134,4 @@ async fn each_way_to_log_in_works_alike() -> Result<()> {
         http.call(&format!("{WRITE}&accessToken={token}")).await?.ok()?;
     }
     Ok(())
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn whoever_guesses_passwords_is_delayed_and_locks_nobody_out() -> Result<()> {
-    let cluster = Cluster::builder(1)
-        .flag("--admin-password", ADMIN_PASSWORD)
-        .start()
-        .await;
-    let (node, honest) = (cluster.node(0), cluster.node(0).http());
-    eventually("the administrator exists", SOON, || honest.token_of("nacos")).await;
-    let stranger = &Http::from_address(node.http_address(), Some([127, 0, 0, 9].into()));
-    let guesses = (0..100).map(|n| async move { stranger.log_in("nacos", &format!("guess{n}")).await });
-    let answers = attack(node, 32 << 20, async || try_join_all(guesses).await).await?;
-    let n_delayed = answers.iter().filter(|answer| answer.status == 429).count();
-    ensure!(n_delayed >= 90, "{n_delayed} of 100 guesses were delayed");
-    // A neighbour that repeats an old password causes no delay either.
-    for _ in 0..30 {
-        honest.log_in("nacos", "old").await?.with_status(403)?;
-    }
-    honest.token_of("nacos").await.map(drop)
 }

@@ -25,6 +25,8 @@ pub struct Document {
     /// What comes before `text`.
     before: VecDeque<Part>,
     text: Vec<u8>,
+    /// The data from which the later parts are written.
+    kept: WrittenWhileSent,
 }
 
 enum Part {
@@ -63,6 +65,11 @@ impl Document {
         self.before.push_back(Part::Text(written.into()));
         let pieces = Box::new(pieces);
         self.before.push_back(Part::Later(Later { n_bytes, pieces }));
+    }
+
+    /// Notes that the document keeps `n_bytes` in memory until it is sent.
+    pub fn keeps(&mut self, n_bytes: usize) {
+        self.kept.n_bytes += n_bytes;
     }
 
     /// Appends a list. `write` appends one element. The elements of a long list are written while it is sent.
@@ -104,6 +111,7 @@ impl Document {
         if text.len() < LONG {
             json::escaped(self, &text);
         } else {
+            self.kept.texts.push(text.clone());
             let n_bytes = json::escaped_length(&text);
             let pieces = (0..text.len()).step_by(LONG / 2).map(move |start| {
                 let end = text.len().min(start + LONG / 2);
@@ -123,6 +131,8 @@ impl Document {
             self.before.push_back(Part::Text(written.into()));
             self.before.append(&mut other.before);
         }
+        self.keeps(other.kept.n_bytes);
+        self.kept.texts.append(&mut other.kept.texts);
         self.text.append(&mut other.text);
     }
 
@@ -145,8 +155,8 @@ impl Document {
     }
 
     /// An answer with this document and then, on HTTP/2, `trailers`.
-    pub fn into_response(self, trailers: Option<HeaderMap>) -> Response<Body> {
-        let is_long = self.is_long();
+    pub fn into_response(mut self, trailers: Option<HeaderMap>) -> Response<Body> {
+        let (is_long, kept) = (self.is_long(), std::mem::take(&mut self.kept));
         let mut response = Response::new(Body::new(Sending {
             rest: self.n_bytes(),
             pieces: self.into_pieces(),
@@ -154,7 +164,7 @@ impl Document {
             pauses: Pauses::default(),
         }));
         if is_long {
-            response.extensions_mut().insert(WrittenWhileSent);
+            response.extensions_mut().insert(kept);
         }
         response
     }
@@ -208,8 +218,8 @@ impl DerefMut for Document {
 impl From<Vec<u8>> for Document {
     fn from(text: Vec<u8>) -> Self {
         Document {
-            before: VecDeque::new(),
             text,
+            ..Document::default()
         }
     }
 }
@@ -218,7 +228,7 @@ impl From<Bytes> for Document {
     fn from(text: Bytes) -> Self {
         Document {
             before: [Part::Text(text)].into(),
-            text: Vec::new(),
+            ..Document::default()
         }
     }
 }

@@ -1,5 +1,6 @@
 //! The Rollcall process: sockets, files, clocks and wire formats. The node (`rollcall-node`) makes all decisions.
 
+mod address_queues;
 pub mod address_server;
 pub mod ask_as_operator;
 pub mod ask_health;

@@ -30,6 +30,8 @@ const TAGS: usize = 5;
 const TAG: usize = 64;
 /// Longest tag of a gray release.
 const GRAY_TAG: usize = 16;
+/// Longest MD5 in a condition. A wrong MD5 up to this length is an ordinary conflict.
+const CONDITION: usize = 128;
 /// Longest list of addresses of a gray release.
 const ADDRESSES: usize = 4 << 10;
 
@@ -71,6 +73,11 @@ pub fn key(namespace: &str, group: &str, data_id: &str) -> Result<ConfigurationK
         }
     }
     Ok(ConfigurationKey::new(namespace, group, data_id))
+}
+
+/// False for a release whose tag is too long to be published.
+pub fn may_exist(which: &Which) -> bool {
+    !matches!(which, Which::Tag(tag) if tag.len() > GRAY_TAG)
 }
 
 /// The type that the end of a data id stands for.
@@ -118,6 +125,9 @@ impl Draft {
             return Err(Refusal::NoText(self.text));
         }
         limits.check(Limit::Message, self.text.len())?;
+        if let Condition::Md5(md5) = &self.condition {
+            check_length("casMd5", Some(md5), CONDITION)?;
+        }
         let mut attributes = self.attributes;
         let audience = check_attributes(&attributes).and_then(|()| audience(self.addresses, self.tag));
         if matches!(audience, Err(Refusal::TooLong { .. } | Refusal::TooManyTags(_))) {

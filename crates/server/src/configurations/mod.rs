@@ -4,12 +4,14 @@
 //! |---|---|
 //! | `table.rs` | all configurations of this member's copy of the store, without their texts |
 //! | `texts.rs` | the texts that were read last |
+//! | `disk_reads.rs` | limits the reads of texts and of the history |
 //! | `draft.rs` | the rules for what clients publish |
 //! | `syntax.rs` | checks whether a text is what its type says |
 //! | `refusal.rs` | reasons why a request is refused |
 //! | `command/` | `rollcall config` |
 
 pub mod command;
+mod disk_reads;
 pub mod draft;
 pub mod refusal;
 pub mod syntax;
@@ -25,12 +27,13 @@ use rollcall_consensus::parts::configurations::{
 };
 use rollcall_consensus::{Command as StoreCommand, Outcome as StoreOutcome, Store, StoreError};
 use rollcall_core::model::configuration_key::namespace_of;
-use rollcall_core::{ConfigurationKey, Metrics};
+use rollcall_core::{ConfigurationKey, Metrics, limits};
 use rollcall_node::{Node, Turn};
 use smol_str::SmolStr;
-use tokio::sync::{Mutex, MutexGuard, Semaphore};
+use tokio::sync::{Mutex, OwnedMutexGuard, Semaphore};
 use tracing::warn;
 
+use self::disk_reads::DiskReads;
 use self::draft::Draft;
 pub use self::refusal::Refusal;
 use self::syntax::{Mode, Modes};
@@ -90,8 +93,9 @@ pub struct Configurations {
     rules: Rules,
     table: Arc<Table>,
     texts: Texts,
+    history: DiskReads,
     checks: Arc<Semaphore>,
-    transfer: Mutex<()>,
+    transfer: Arc<Mutex<()>>,
     counts: Counts,
 }
 
@@ -106,11 +110,12 @@ impl Configurations {
     /// The configurations in `store`.
     pub fn new(store: Store, rules: Rules) -> Self {
         Configurations {
-            store,
             table: Arc::default(),
-            texts: Texts::new(rules.cache_bytes),
+            texts: Texts::new(&store, rules.cache_bytes),
+            history: DiskReads::new(&store),
+            store,
             checks: Arc::new(Semaphore::new(CHECKS)),
-            transfer: Mutex::default(),
+            transfer: Arc::default(),
             counts: Counts::default(),
             rules,
         }
@@ -165,7 +170,7 @@ impl Configurations {
             let release = self.table.release(key, reader);
             if let Some(release) = release {
                 // The text is gone if the configuration has changed in this moment. Then there is another one.
-                if let Some(text) = self.texts.read(&self.store, release.version).await? {
+                if let Some(text) = self.texts.read(release.version).await? {
                     return Ok(Some(self.found(key, release, text)));
                 }
                 if is_newest && missing == Some(release.version) {
@@ -224,9 +229,10 @@ impl Configurations {
     /// The text of a version, also of a former one.
     ///
     /// # Errors
-    /// [`Refusal::Store`].
-    pub async fn text(&self, version: u64) -> Result<Option<Bytes>, Refusal> {
-        Ok(self.texts.read(&self.store, version).await?)
+    /// [`Refusal::Store`], also when the history has just dropped the text.
+    pub async fn text(&self, version: u64) -> Result<Bytes, Refusal> {
+        let gone = || StoreError::Unreadable("the text has just been removed; try again".into());
+        Ok(self.texts.read(version).await?.ok_or_else(gone)?)
     }
 
     /// Publishes a text. All later reads at this member see the text.
@@ -262,8 +268,8 @@ impl Configurations {
     }
 
     /// Waits until no other import or copy runs. Each has all its texts in memory.
-    pub async fn may_transfer(&self) -> MutexGuard<'_, ()> {
-        self.transfer.lock().await
+    pub async fn may_transfer(&self) -> OwnedMutexGuard<()> {
+        self.transfer.clone().lock_owned().await
     }
 
     /// Refuses a text with a wrong syntax, or warns, as the setting for its namespace says.
@@ -324,6 +330,9 @@ impl Configurations {
         author: Author,
         exec: &Executor,
     ) -> Result<bool, Refusal> {
+        if !draft::may_exist(&which) {
+            return Ok(false);
+        }
         let command = Command::Remove(store_key(key), which, self.origin(author, exec));
         Ok(self.write(command).await? == Outcome::Removed)
     }
@@ -342,6 +351,9 @@ impl Configurations {
         author: Author,
         exec: &Executor,
     ) -> Result<bool, Refusal> {
+        if !draft::may_exist(&which) {
+            return Ok(false);
+        }
         let command = Command::Promote(store_key(key), which, self.origin(author, exec));
         Ok(self.write(command).await? != Outcome::Missing)
     }
@@ -371,7 +383,7 @@ impl Configurations {
     /// [`Refusal::Store`].
     pub async fn history(&self, key: &ConfigurationKey) -> Result<Vec<u64>, Refusal> {
         let key = store_key(key);
-        Ok(self.store.read(move |rows| part::entries(rows, &key)).await?)
+        Ok(self.history.read(move |rows| part::entries(rows, &key)).await?)
     }
 
     /// Entries of the history, in the order of their numbers. Leaves out those that are gone.
@@ -386,7 +398,7 @@ impl Configurations {
             }
             Ok(found)
         };
-        Ok(self.store.read(read).await?)
+        Ok(self.history.read(read).await?)
     }
 
     /// Finds the releases whose text has what `matches` looks for.
@@ -411,7 +423,8 @@ impl Configurations {
         Ok(self.store.read(read).await?)
     }
 
-    fn origin(&self, author: Author, exec: &Executor) -> Origin {
+    fn origin(&self, mut author: Author, exec: &Executor) -> Origin {
+        author.user = author.user.map(|user| limits::clipped(&user).into());
         let now = exec.now().wall;
         let life = u64::try_from(self.rules.history_life.as_millis()).unwrap_or(u64::MAX);
         Origin {

@@ -93,6 +93,9 @@ impl Releases {
     }
 }
 
+/// Number of configurations that a search reads under one lock.
+const STEP: usize = 256;
+
 type All = BTreeMap<ConfigurationKey, Releases>;
 
 /// The table.
@@ -115,12 +118,6 @@ struct State {
 }
 
 impl State {
-    /// The configurations of a namespace.
-    fn of(&self, namespace: &str) -> impl Iterator<Item = (&ConfigurationKey, &Releases)> {
-        let from_here = self.all.range(ConfigurationKey::first_of(namespace)..);
-        from_here.take_while(move |(key, _)| key.namespace() == namespace)
-    }
-
     fn index(&mut self) {
         self.by_id = { self.all.iter() }
             .filter_map(|(key, releases)| Some((releases.formal()?.id, key.clone())))
@@ -201,25 +198,38 @@ impl Table {
         namespace: &str,
         matches: impl Fn(&ConfigurationKey, &Release) -> bool,
     ) -> Vec<(ConfigurationKey, Arc<Release>)> {
-        let state = self.state.read();
-        let formal = state
-            .of(namespace)
-            .filter_map(|(key, releases)| Some((key, releases.formal()?)));
-        let mut found: Vec<_> = formal
-            .filter(|(key, release)| matches(key, release))
-            .map(|(key, release)| (key.clone(), release.clone()))
-            .collect();
+        let mut found = Vec::new();
+        self.scan(namespace, |key, releases| {
+            let formal = releases.formal().filter(|release| matches(key, release));
+            found.extend(formal.map(|release| (key.clone(), release.clone())));
+        });
         found.sort_unstable_by_key(|(_, release)| release.id);
         found
     }
 
     /// All gray releases of a namespace.
     pub fn gray(&self, namespace: &str) -> Vec<(ConfigurationKey, Arc<Release>)> {
-        let state = self.state.read();
-        let gray = state
-            .of(namespace)
-            .flat_map(|(key, all)| all.gray().map(|release| (key.clone(), release.clone())));
-        gray.collect()
+        let mut found = Vec::new();
+        self.scan(namespace, |key, releases| {
+            found.extend(releases.gray().map(|release| (key.clone(), release.clone())));
+        });
+        found
+    }
+
+    /// Visits the configurations of a namespace. Holds the lock for few at a time, because a waiting change stops all readers.
+    fn scan(&self, namespace: &str, mut visit: impl FnMut(&ConfigurationKey, &Releases)) {
+        let mut next = Some(ConfigurationKey::first_of(namespace));
+        while let Some(first) = next {
+            let state = self.state.read();
+            let mut rest = state
+                .all
+                .range(first..)
+                .take_while(|(key, _)| key.namespace() == namespace);
+            for (key, releases) in rest.by_ref().take(STEP) {
+                visit(key, releases);
+            }
+            next = rest.next().map(|(key, _)| key.clone());
+        }
     }
 
     /// Number of configurations in each namespace that has one.
@@ -237,7 +247,9 @@ impl Table {
 
     /// True when the namespace has a configuration.
     pub fn has_namespace(&self, namespace: &str) -> bool {
-        self.state.read().of(namespace).next().is_some()
+        let state = self.state.read();
+        let first = state.all.range(ConfigurationKey::first_of(namespace)..).next();
+        first.is_some_and(|(key, _)| key.namespace() == namespace)
     }
 
     /// Number of configurations.

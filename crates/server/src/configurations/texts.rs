@@ -7,6 +7,8 @@ use quick_cache::sync::Cache;
 use rollcall_consensus::parts::configurations as part;
 use rollcall_consensus::{Store, StoreError};
 
+use super::disk_reads::DiskReads;
+
 /// Length of a text for which the cache makes room at the start.
 const USUAL: usize = 4 << 10;
 /// Bytes that the cache needs for each text beside it.
@@ -14,7 +16,10 @@ const OVERHEAD: u64 = 100;
 
 /// Texts by their version.
 #[derive(Debug)]
-pub struct Texts(Cache<u64, Bytes, Weigh>);
+pub struct Texts {
+    cache: Cache<u64, Bytes, Weigh>,
+    disk: DiskReads,
+}
 
 #[derive(Clone, Debug)]
 struct Weigh;
@@ -27,32 +32,35 @@ impl Weighter<u64, Bytes> for Weigh {
 
 impl Texts {
     /// An empty cache for this number of bytes.
-    pub fn new(bytes: usize) -> Self {
-        Texts(Cache::with_weighter(bytes / USUAL, bytes as u64, Weigh))
+    pub fn new(store: &Store, bytes: usize) -> Self {
+        Texts {
+            cache: Cache::with_weighter(bytes / USUAL, bytes as u64, Weigh),
+            disk: DiskReads::new(store),
+        }
     }
 
     /// The text of a version, if it is in memory.
     pub fn cached(&self, version: u64) -> Option<Bytes> {
-        self.0.get(&version)
+        self.cache.get(&version)
     }
 
     /// The text of a version. Requests that come at the same moment share one read. `None` when the store no longer has it.
     ///
     /// # Errors
     /// The store cannot be read.
-    pub async fn read(&self, store: &Store, version: u64) -> Result<Option<Bytes>, StoreError> {
+    pub async fn read(&self, version: u64) -> Result<Option<Bytes>, StoreError> {
         enum Missing {
             Gone,
             Unread(StoreError),
         }
         let read = async {
-            let text = store.read(move |rows| part::text(rows, version)).await;
+            let text = self.disk.read(move |rows| part::text(rows, version)).await;
             match text.map_err(Missing::Unread)? {
                 Some(text) => Ok(Bytes::from(text)),
                 None => Err(Missing::Gone),
             }
         };
-        match self.0.get_or_insert_async(&version, read).await {
+        match self.cache.get_or_insert_async(&version, read).await {
             Ok(text) => Ok(Some(text)),
             Err(Missing::Gone) => Ok(None),
             Err(Missing::Unread(error)) => Err(error),
@@ -61,6 +69,6 @@ impl Texts {
 
     /// Number of bytes in the cache.
     pub fn n_bytes(&self) -> u64 {
-        self.0.weight()
+        self.cache.weight()
     }
 }

@@ -1,6 +1,7 @@
 //! Data and functions for all HTTP handlers: the node, the settings, and functions to write, to read much data, and to
 //! ask other members.
 
+use std::net::IpAddr;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -10,6 +11,7 @@ use rollcall_node::request::{HttpWrite, WriteDone};
 use serde::de::DeserializeOwned;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit};
 
+use crate::address_queues::AddressQueues;
 use crate::ask_members::{Asker, Question};
 use crate::blocking_work::on_another_thread;
 use crate::config::network::Network;
@@ -32,8 +34,11 @@ const ASK_LIMIT: Duration = Duration::from_secs(2);
 /// Largest number of requests that read all rows or services at a time. Further ones wait.
 const LOOKS: usize = 4;
 
-/// Largest number of requests that read the texts of many configurations at a time. Further ones wait.
+/// Largest number of searches in the texts of configurations at a time. Further ones wait.
 const SEARCHES: usize = 2;
+
+/// Largest number of exports at a time. Further ones wait.
+const EXPORTS: usize = 8;
 
 /// The HTTP service. Clones are cheap.
 #[derive(Clone)]
@@ -62,8 +67,12 @@ struct Shared {
     backing_up: Arc<Semaphore>,
     /// Limits requests that read all rows or services.
     looking: Arc<Semaphore>,
-    /// Limits requests that read the texts of many configurations.
+    /// Limits searches in the texts of configurations.
     searching: Arc<Semaphore>,
+    /// Limits exports.
+    exporting: Arc<Semaphore>,
+    /// The reader decides how long an export takes, so one caller must not get all places.
+    exporters: AddressQueues,
     /// Created by the first request to another member; `None` if that has failed.
     asker: OnceLock<Option<Asker>>,
 }
@@ -106,6 +115,8 @@ impl HttpApp {
                 backing_up: Arc::new(Semaphore::new(1)),
                 looking: Arc::new(Semaphore::new(LOOKS)),
                 searching: Arc::new(Semaphore::new(SEARCHES)),
+                exporting: Arc::new(Semaphore::new(EXPORTS)),
+                exporters: AddressQueues::new(),
                 asker: OnceLock::new(),
             }),
             entrance: Entrance::Clients,
@@ -158,7 +169,13 @@ impl HttpApp {
         permit.map_err(|_| NodeError::OverLimit("backups").into())
     }
 
-    /// Waits for a place to read the texts of many configurations. Keep the permit until they are read.
+    /// Waits for a place to export configurations. Keep the place until the export ends.
+    pub async fn may_export(&self, caller: IpAddr) -> impl Send + use<> {
+        let turn = self.shared.exporters.wait(caller).await;
+        (turn, self.shared.exporting.clone().acquire_owned().await)
+    }
+
+    /// Waits for a place to search in the texts of configurations. Keep the permit until they are read.
     pub async fn may_search(&self) -> OwnedSemaphorePermit {
         match self.shared.searching.clone().acquire_owned().await {
             Ok(permit) => permit,

@@ -54,6 +54,8 @@ struct Shared {
     memory: Option<Arc<Memory>>,
     n_bytes: AtomicUsize,
     connections: Mutex<HashMap<u64, Weak<Held>, foldhash::fast::RandomState>>,
+    /// Number of answers that keep each long text, by the address and length of the text.
+    texts: Mutex<HashMap<(usize, usize), usize>>,
     next: AtomicU64,
     last_search: AtomicU64,
     refused: Count,
@@ -87,6 +89,7 @@ impl InFlight {
             memory,
             n_bytes: AtomicUsize::new(0),
             connections: Mutex::default(),
+            texts: Mutex::default(),
             next: AtomicU64::new(0),
             last_search: AtomicU64::new(0),
             refused: Count::default(),
@@ -333,6 +336,24 @@ impl Hold {
         self.of.remove(n_bytes);
     }
 
+    /// Counts a text, also above the budget, unless another answer has counted the same text.
+    pub fn share(&self, text: Bytes) -> SharedText {
+        let shared = SharedText {
+            of: self.of.of.clone(),
+            text,
+        };
+        let mut texts = self.of.of.0.texts.lock();
+        *texts.entry(shared.key()).or_insert_with(|| {
+            shared
+                .of
+                .0
+                .n_bytes
+                .fetch_add(shared.text.len(), Ordering::Relaxed);
+            0
+        }) += 1;
+        shared
+    }
+
     /// Counts the answer instead of the request. Returns false when the request or the answer is above the budget.
     pub fn answer(&self, n_bytes: usize) -> bool {
         if self.is_refused.load(Ordering::Relaxed) {
@@ -352,6 +373,31 @@ impl Hold {
 impl Drop for Hold {
     fn drop(&mut self) {
         self.of.remove(*self.n_bytes.get_mut());
+    }
+}
+
+/// A long text that counts once in the budget, until the last answer with this text has ended.
+pub struct SharedText {
+    of: InFlight,
+    text: Bytes,
+}
+
+impl SharedText {
+    fn key(&self) -> (usize, usize) {
+        (self.text.as_ptr().addr(), self.text.len())
+    }
+}
+
+impl Drop for SharedText {
+    fn drop(&mut self) {
+        let mut texts = self.of.0.texts.lock();
+        match texts.get_mut(&self.key()) {
+            Some(n_answers @ 2..) => *n_answers -= 1,
+            _ => {
+                texts.remove(&self.key());
+                self.of.0.n_bytes.fetch_sub(self.text.len(), Ordering::Relaxed);
+            }
+        }
     }
 }
 
@@ -463,6 +509,19 @@ mod tests {
         assert!(honest.has_room(1));
         drop(small);
         assert_eq!(honest.n_bytes.load(Ordering::Relaxed), 0);
+    }
+
+    #[test]
+    fn a_text_counts_once_until_its_last_answer_has_ended() {
+        let (budget, text) = (budget(), Bytes::from(vec![0; 1_000]));
+        let copy = Bytes::copy_from_slice(&text);
+        let [first, second, copy] =
+            [text.clone(), text, copy].map(|text| request(&budget.connection()).share(text));
+        assert_eq!(n_bytes(&budget), 2_000);
+        drop((first, copy));
+        assert_eq!(n_bytes(&budget), 1_000);
+        drop(second);
+        assert_eq!(n_bytes(&budget), 0);
     }
 
     #[test]

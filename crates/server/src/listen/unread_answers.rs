@@ -18,7 +18,7 @@ use axum::body::{Body, Bytes};
 use http::Response;
 use http_body::{Frame, SizeHint};
 
-use crate::listen::bytes_in_flight::Hold;
+use crate::listen::bytes_in_flight::{Hold, SharedText};
 
 /// Longest part of an answer, in bytes.
 const PART: usize = 16 << 10;
@@ -32,8 +32,13 @@ const PATIENCE: usize = 6;
 pub struct Lasting;
 
 /// Marks a response whose text is written while it is sent.
-#[derive(Clone, Copy, Debug)]
-pub struct WrittenWhileSent;
+#[derive(Clone, Debug, Default)]
+pub struct WrittenWhileSent {
+    /// Memory that this response alone keeps until its end, in bytes.
+    pub n_bytes: usize,
+    /// Long texts that the response keeps until its end. Other responses may keep the same texts.
+    pub texts: Vec<Bytes>,
+}
 
 /// Number of bytes that count for such a text until its end: a piece of the text, and the buffer of the socket.
 pub const OF_PIECE: usize = 128 << 10;
@@ -75,17 +80,23 @@ struct Open {
     hold: Arc<Hold>,
     /// The whole text is in memory, so sent bytes free memory.
     is_whole: bool,
+    _texts: Vec<SharedText>,
 }
 
 impl Open {
-    fn begin(of: &Unread, hold: &Arc<Hold>, is_whole: bool) -> Self {
+    fn begin(of: &Unread, hold: &Arc<Hold>, later: Option<WrittenWhileSent>) -> Self {
         let at = of.count.period.load(Ordering::Relaxed);
         of.count.of(at).fetch_add(1, Ordering::Relaxed);
         Open {
             of: of.clone(),
             at: Some(at),
             hold: hold.clone(),
-            is_whole,
+            is_whole: later.is_none(),
+            _texts: later
+                .into_iter()
+                .flat_map(|later| later.texts)
+                .map(|text| hold.share(text))
+                .collect(),
         }
     }
 
@@ -128,19 +139,19 @@ impl Drop for Open {
 impl Unread {
     /// Watches a response, unless it is [`Lasting`]. The bytes of the response replace those of the request in `hold`.
     /// Returns `None` when too many bytes are in flight.
-    pub fn watch(&self, response: Response<Body>, hold: &Arc<Hold>) -> Option<Response<Watched>> {
-        let extensions = response.extensions();
+    pub fn watch(&self, mut response: Response<Body>, hold: &Arc<Hold>) -> Option<Response<Watched>> {
+        let extensions = response.extensions_mut();
         if extensions.get::<Lasting>().is_some() {
             hold.answer(0);
             return Some(watched(response, None));
         }
-        let is_whole = extensions.get::<WrittenWhileSent>().is_none();
+        let later = extensions.remove::<WrittenWhileSent>();
         let n_bytes = http_body::Body::size_hint(response.body()).lower();
-        let n_bytes = match is_whole {
-            true => usize::try_from(n_bytes).unwrap_or(usize::MAX),
-            false => OF_PIECE,
+        let n_bytes = match &later {
+            None => usize::try_from(n_bytes).unwrap_or(usize::MAX),
+            Some(later) => OF_PIECE + later.n_bytes,
         };
-        let open = hold.answer(n_bytes).then(|| Open::begin(self, hold, is_whole))?;
+        let open = hold.answer(n_bytes).then(|| Open::begin(self, hold, later))?;
         Some(watched(response, Some(open)))
     }
 

@@ -4,11 +4,13 @@
 //! milliseconds for its handshake, so silent strangers cannot keep it out.
 
 use std::collections::{BTreeMap, HashMap};
-use std::net::{IpAddr, Ipv6Addr};
+use std::net::IpAddr;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
+
+use crate::address_queues::network_of;
 
 /// Number of places.
 const PLACES: usize = 128;
@@ -41,7 +43,7 @@ impl HandshakePlaces {
         }
         places.n_given += 1;
         let (number, is_lost) = (places.n_given, CancellationToken::new());
-        places.taken.insert(number, (network(from), is_lost.clone()));
+        places.taken.insert(number, (network_of(from), is_lost.clone()));
         drop(places);
         Place {
             all: self.clone(),
@@ -75,16 +77,10 @@ impl Drop for Place {
     }
 }
 
-/// The network that counts as one sender. A machine usually has 2^64 IPv6 addresses.
-fn network(address: IpAddr) -> IpAddr {
-    match address.to_canonical() {
-        IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() >> 64 << 64).into(),
-        address => address,
-    }
-}
-
 #[cfg(test)]
 mod tests {
+    use std::net::Ipv6Addr;
+
     use super::*;
 
     fn ip(text: &str) -> IpAddr {

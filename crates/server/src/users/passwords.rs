@@ -1,7 +1,7 @@
 //! Checks and hashes passwords with bcrypt. This takes long on purpose, so only few threads do it, and addresses take turns.
 
 use std::hash::{BuildHasher, RandomState};
-use std::net::{IpAddr, Ipv6Addr};
+use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -13,6 +13,7 @@ use sha2::{Digest, Sha256};
 use tokio::sync::{Mutex, Semaphore};
 use tokio::time::{Instant, timeout_at};
 
+use crate::address_queues::{AddressQueues, network_of};
 use crate::blocking_work::on_another_thread;
 use crate::clock::Clock;
 use crate::users::login_delays::LoginDelays;
@@ -22,8 +23,6 @@ use crate::users::rules::{self, UserError};
 const COST: u32 = 10;
 /// Number of results that a node remembers.
 const REMEMBERED: usize = 4_096;
-/// Number of queues. Each address has one, and one caller of each queue waits for a thread.
-const QUEUES: usize = 256;
 /// Longest wait for a thread. Clients give up after 3 s.
 const WAIT: Duration = Duration::from_millis(2_500);
 
@@ -31,7 +30,10 @@ const WAIT: Duration = Duration::from_millis(2_500);
 pub(super) struct Passwords {
     clock: Clock,
     threads: Arc<Semaphore>,
-    queues: Vec<Arc<Mutex<()>>>,
+    /// One login of each queue waits for a thread.
+    queues: AddressQueues,
+    /// One new password waits for a thread, so that changes of passwords cannot keep logins out.
+    hashing: Mutex<()>,
     random: RandomState,
     /// Results by a salted hash of user, stored hash and password. A thousand clients of one user cost one check. A client
     /// that repeats an old password costs one too, and causes no delay.
@@ -47,7 +49,8 @@ impl Passwords {
         Arc::new(Passwords {
             clock,
             threads: Arc::new(Semaphore::new(n_cores.div_ceil(2))),
-            queues: (0..QUEUES).map(|_| Arc::default()).collect(),
+            queues: AddressQueues::new(),
+            hashing: Mutex::default(),
             random: RandomState::new(),
             results: Cache::new(REMEMBERED),
             delays: LoginDelays::new(),
@@ -59,6 +62,7 @@ impl Passwords {
     /// Hashes a new password.
     pub(super) async fn hash(&self, password: &str) -> Result<Secret, UserError> {
         let password = rules::password(password)?;
+        let _turn = self.hashing.lock().await;
         let thread = self.threads.clone().acquire_owned().await;
         let hash = on_another_thread(move || {
             let _thread = thread;
@@ -96,8 +100,7 @@ impl Passwords {
         from: IpAddr,
     ) -> Option<bool> {
         let until = Instant::now() + WAIT;
-        let queue = self.queues[self.random.hash_one(from) as usize % QUEUES].clone();
-        let turn = timeout_at(until, queue.lock_owned()).await.ok()?;
+        let turn = timeout_at(until, self.queues.wait(from)).await.ok()?;
         if self.delays.is_delayed(user, from, self.clock.now().mono) {
             return None;
         }
@@ -164,13 +167,5 @@ impl Passwords {
             "Logins refused without a check, after too many others",
             &self.delayed,
         );
-    }
-}
-
-/// One machine may have all addresses of a /64 network of IPv6.
-fn network_of(ip: IpAddr) -> IpAddr {
-    match ip {
-        IpAddr::V4(_) => ip,
-        IpAddr::V6(ip) => Ipv6Addr::from_bits(ip.to_bits() >> 64 << 64).into(),
     }
 }

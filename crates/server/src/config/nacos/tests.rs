@@ -117,6 +117,14 @@ fn a_single_node_needs_its_mode() {
 }
 
 #[test]
+fn a_server_for_one_address_listens_on_no_other() {
+    let home = Home::new(&[("conf/application.properties", "server.address=127.0.0.7\n")]);
+    let settings = home.read(&[("MODE", "standalone")]).unwrap().settings;
+    let bind = settings.iter().rfind(|setting| setting.key == "bind").unwrap();
+    assert_eq!(bind.text, "127.0.0.7");
+}
+
+#[test]
 fn files_count_more_than_variables() {
     let home = Home::new(&[
         (

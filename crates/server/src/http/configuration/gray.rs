@@ -20,11 +20,7 @@ pub async fn get(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (key, api) = (key(&as_read(params))?, params.api());
     let configurations = app.exec().configurations();
     let release = configurations.table().releases(&key).get(&Which::Beta).cloned();
-    let text = match &release {
-        Some(release) => configurations.text(release.version).await?,
-        None => None,
-    };
-    let (Some(release), Some(text)) = (release, text) else {
+    let Some(release) = release else {
         return match api {
             Api::V3 => Err(HttpFailure::not_found("Config is not in beta.").with(Code::NOT_FOUND)),
             _ => Ok(Reply::bare(
@@ -38,7 +34,7 @@ pub async fn get(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let shown = Shown {
         key: &key,
         release: &release,
-        text: Some(text),
+        text: Some(configurations.text(release.version).await?),
         has_md5: true,
     };
     if api == Api::V3 {
@@ -120,15 +116,14 @@ pub async fn promote(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailur
 ///
 /// # Errors
 /// 503 when this node has no store.
-pub fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
-    let mut found = app
-        .exec()
-        .configurations()
-        .table()
-        .gray(namespace_of(namespace(params)));
+pub async fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+    let table = app.exec().configurations().table().clone();
+    let namespace = namespace_of(namespace(params)).to_owned();
+    let mut found = app.look(move |_| table.gray(&namespace)).await;
     super::check_store(app)?;
     found.retain(|(key, _)| params.sender().scope.shows(key));
     Ok(Reply::data(params.api(), |out| {
+        out.keeps(size_of_val(&found[..]));
         out.list(found, |out, (key, release)| {
             let readers = match &release.audience {
                 Some(Audience::Addresses(addresses)) => ("betaIps", Some(addresses.as_str())),

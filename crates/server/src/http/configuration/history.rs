@@ -12,7 +12,7 @@ use crate::configurations::table::Releases;
 use crate::document::Document;
 use crate::http::api::Api;
 use crate::http::app::HttpApp;
-use crate::http::configuration::search::{page, write_page};
+use crate::http::configuration::search::{find, page, write_page};
 use crate::http::paging;
 use crate::http::params::Params;
 use crate::http::reply::Reply;
@@ -104,36 +104,41 @@ pub async fn both_texts(app: &HttpApp, params: &Params) -> Result<Reply, HttpFai
         ),
         What::Removed => (Some(entry.release.clone()), None),
     };
-    let side = async |release: &Option<Release>, missing: Value| {
-        let Some(release) = release else {
-            return Ok::<_, HttpFailure>([missing.clone(), missing.clone(), missing.clone(), missing]);
-        };
-        let text = configurations.text(release.version).await?.unwrap_or_default();
-        let encrypted = release.attributes.encrypted_key.as_deref().unwrap_or_default();
-        Ok([
-            release.md5_text().into(),
-            String::from_utf8_lossy(&text).into(),
-            encrypted.into(),
-            extra(release).into(),
-        ])
+    let side = |release: &Option<Release>, missing: Value| match release {
+        Some(release) => {
+            let encrypted = release.attributes.encrypted_key.as_deref().unwrap_or_default();
+            [release.md5_text().into(), encrypted.into(), extra(release).into()]
+        }
+        None => [missing.clone(), missing.clone(), missing],
     };
-    let [old_md5, old_text, old_key, old_extra] = side(&before, "".into()).await?;
-    let [new_md5, new_text, new_key, new_extra] = side(&after, Value::Null).await?;
+    let [old_md5, old_key, old_extra] = side(&before, "".into());
+    let [new_md5, new_key, new_extra] = side(&after, Value::Null);
     let (publish_type, gray) = release_kind(&entry.release);
-    Ok(Reply::value(
-        params.api(),
-        &json!({
-            "id": nid, "lastId": -1, "dataId": key.data_id(), "group": key.group(), "tenant": tenant(&key),
-            "opType": letter(entry.what), "publishType": publish_type, "grayName": gray,
-            "appName": entry.release.attributes.app.as_deref().unwrap_or_default(),
-            "srcIp": entry.by.ip, "srcUser": entry.by.user,
-            "originalMd5": old_md5, "originalContent": old_text, "originalEncryptedDataKey": old_key,
-            "originalExtInfo": old_extra,
-            "updatedMd5": new_md5, "updatedContent": new_text, "updatedEncryptedDataKey": new_key,
-            "updateExtInfo": new_extra,
-            "createdTime": timestamp(Millis(entry.time)), "lastModifiedTime": timestamp(Millis(entry.time)),
-        }),
-    ))
+    let fields = json!({
+        "id": nid, "lastId": -1, "dataId": key.data_id(), "group": key.group(), "tenant": tenant(&key),
+        "opType": letter(entry.what), "publishType": publish_type, "grayName": gray,
+        "appName": entry.release.attributes.app.as_deref().unwrap_or_default(),
+        "srcIp": entry.by.ip, "srcUser": entry.by.user,
+        "originalMd5": old_md5, "originalEncryptedDataKey": old_key,
+        "originalExtInfo": old_extra,
+        "updatedMd5": new_md5, "updatedEncryptedDataKey": new_key,
+        "updateExtInfo": new_extra,
+        "createdTime": timestamp(Millis(entry.time)), "lastModifiedTime": timestamp(Millis(entry.time)),
+    });
+    let mut data = Document::from(fields.to_string().into_bytes());
+    data.pop(); // Opens the object again for the texts, which are written while they are sent.
+    for (name, release, missing) in [
+        ("originalContent", before, "\"\""),
+        ("updatedContent", after, "null"),
+    ] {
+        json::member(&mut data, name);
+        match release {
+            Some(release) => data.string(configurations.text(release.version).await?),
+            None => data.extend_from_slice(missing.as_bytes()),
+        }
+    }
+    data.push(b'}');
+    Ok(Reply::data(params.api(), |out| out.append(data)))
 }
 
 /// The release after a change: what the next entry about the same release shows, or the present one.
@@ -163,7 +168,7 @@ async fn after(
 ///
 /// # Errors
 /// 400 when no namespace is named.
-pub fn configurations(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+pub async fn configurations(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let api = params.api();
     let name = names(api).namespace;
     if !params.has(name) {
@@ -172,13 +177,10 @@ pub fn configurations(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailu
             _ => HttpFailure::missing(as_read(params).missing_text(), name, "String"),
         });
     }
-    let namespace = rollcall_core::model::configuration_key::namespace_of(namespace(params));
-    let found = app
-        .exec()
-        .configurations()
-        .table()
-        .find(namespace, |key, _| params.sender().scope.shows(key));
+    let scope = params.sender().scope.clone();
+    let found = find(app, namespace(params), move |key, _| scope.shows(key)).await;
     Ok(Reply::data(api, |out| {
+        out.keeps(size_of_val(&found[..]));
         out.list(found, move |out, (key, release)| {
             let shown = super::Shown {
                 key: &key,
@@ -213,10 +215,7 @@ pub async fn undo(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> 
         configurations.remove(&key, last.which, author, exec).await?;
         return Ok(Reply::done(params.api()));
     }
-    let text = configurations
-        .text(last.release.version)
-        .await?
-        .unwrap_or_default();
+    let text = configurations.text(last.release.version).await?;
     let (addresses, tag) = match last.release.audience {
         Some(Audience::Addresses(addresses)) => (Some(addresses), None),
         Some(Audience::Tag(tag)) => (None, Some(tag)),
@@ -282,10 +281,7 @@ async fn reply_with(
         return none(params.api());
     };
     check_key(&entry, key)?;
-    let text = configurations
-        .text(entry.release.version)
-        .await?
-        .unwrap_or_default();
+    let text = configurations.text(entry.release.version).await?;
     Ok(Reply::data(params.api(), |out| {
         write(out, params.api(), (number, &entry), Some(text));
     }))

@@ -5,7 +5,7 @@ use std::time::Duration;
 use axum::body::Body;
 use http::{HeaderName, HeaderValue, Response, StatusCode};
 use percent_encoding::percent_decode_str;
-use rollcall_core::{ConfigurationKey, Limit};
+use rollcall_core::ConfigurationKey;
 use rollcall_node::{Heard, ListenerStatus};
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
@@ -45,7 +45,7 @@ struct Known<'a> {
 impl<'a> Known<'a> {
     /// Reads `dataId%02group%02md5%02namespace`, without the escapes. The namespace may be missing.
     fn read(text: &'a str) -> Result<Self, HttpFailure> {
-        let fields: Vec<&str> = text.split(FIELD).collect();
+        let fields: Vec<&str> = text.splitn(5, FIELD).collect();
         let (data_id, group, md5, namespace) = match fields.as_slice() {
             [data_id, group, md5] => (*data_id, *group, *md5, None),
             [data_id, group, md5, namespace] => (*data_id, *group, *md5, Some(*namespace)),
@@ -84,12 +84,11 @@ pub async fn poll(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> 
     let sent = required(params, "Listening-Configs")?;
     // Clients escape the list once more than forms need.
     let list = percent_decode_str(sent).decode_utf8().map_err(|_| invalid())?;
-    let texts: Vec<&str> = list.split(END).filter(|text| !text.is_empty()).collect();
+    let texts = super::batch(app, &list, END)?;
     if texts.is_empty() {
         return Err(invalid());
     }
     let exec = app.exec();
-    exec.node().limits().check(Limit::Batch, texts.len())?;
     let mut known: Vec<Known<'_>> = texts.into_iter().map(Known::read).collect::<Result<_, _>>()?;
     params.sender().keep_allowed(&mut known, |known| &known.key)?;
     let configurations = exec.configurations();

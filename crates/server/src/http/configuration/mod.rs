@@ -24,7 +24,7 @@ use bytes::Bytes;
 use http::header::CONTENT_TYPE;
 use http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
 use rollcall_consensus::parts::configurations::{Author, Release, Which};
-use rollcall_core::ConfigurationKey;
+use rollcall_core::{ConfigurationKey, Limit};
 use rollcall_node::Subject;
 use serde_json::Value;
 use smol_str::SmolStr;
@@ -332,4 +332,17 @@ fn as_read(params: &Params) -> Params {
 fn check_store(app: &HttpApp) -> Result<(), HttpFailure> {
     let checked = app.exec().persistent_store().check();
     Ok(checked.map_err(crate::configurations::Refusal::from)?)
+}
+
+/// Splits a list that has at most [`Limit::Batch`] items. Leaves out empty items.
+fn batch<'a>(app: &HttpApp, list: &'a str, separator: char) -> Result<Vec<&'a str>, HttpFailure> {
+    let limits = app.exec().node().limits();
+    let items: Vec<_> = list
+        .split_terminator(separator)
+        .take(limits.max(Limit::Batch) + 1)
+        .collect();
+    if items.len() > limits.max(Limit::Batch) {
+        return Err(limits.refuse(Limit::Batch).into());
+    }
+    Ok(items.into_iter().filter(|item| !item.trim().is_empty()).collect())
 }

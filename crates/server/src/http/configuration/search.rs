@@ -72,6 +72,7 @@ fn list(text: Option<&str>) -> Vec<String> {
 impl Wanted {
     /// Reads a search. `text` names the parameter with the text to look for, if there is one. Without `search=blur`, names must not have a `*`.
     fn read(
+        app: &HttpApp,
         params: &Params,
         (kinds, text): (&str, Option<&str>),
         is_blur: bool,
@@ -82,6 +83,17 @@ impl Wanted {
         if params.get("search") != Some("blur") {
             limits::check_data_id(data_id)?;
             limits::check_group(group)?;
+        }
+        let patterns = ["dataId", names.group, "appName", names.tags, "config_tags", kinds];
+        for pattern in patterns
+            .into_iter()
+            .chain(text)
+            .filter_map(|name| params.get(name))
+        {
+            app.exec()
+                .node()
+                .limits()
+                .check(Limit::PatternBytes, pattern.len())?;
         }
         let pattern = |text| Pattern::new(text, is_blur);
         Ok(Wanted {
@@ -111,26 +123,36 @@ impl Wanted {
     }
 
     async fn find(self, app: &HttpApp, namespace: &str) -> Result<Found, HttpFailure> {
-        let namespace = namespace_of(namespace).to_owned();
         let text = self.text.clone();
-        let exec = app.exec().clone();
-        let found = app
-            .look(move |_| {
-                exec.configurations()
-                    .table()
-                    .find(&namespace, |key, release| self.matches(key, release))
-            })
-            .await;
-        if text.text.is_empty() {
+        // Wait before the list is made, so that a waiting search takes no memory.
+        let place = match text.text.is_empty() {
+            true => None,
+            false => Some(app.may_search().await),
+        };
+        let found = find(app, namespace, move |key, release| self.matches(key, release)).await;
+        let Some(place) = place else {
             return Ok(found);
-        }
-        let _place = app.may_search().await;
-        Ok(app
-            .exec()
-            .configurations()
-            .with_text(found, move |of| text.matches(of))
-            .await?)
+        };
+        let matches = move |of: &str| {
+            // The search goes on when its caller has gone, so the search owns the place.
+            let _place = &place;
+            text.matches(of)
+        };
+        Ok(app.exec().configurations().with_text(found, matches).await?)
     }
+}
+
+/// Finds the configurations of a namespace that `matches` picks, on a thread for blocking work.
+pub(super) async fn find(
+    app: &HttpApp,
+    namespace: &str,
+    matches: impl Fn(&ConfigurationKey, &Release) -> bool + Send + 'static,
+) -> Found {
+    let (table, namespace) = (
+        app.exec().configurations().table().clone(),
+        namespace_of(namespace).to_owned(),
+    );
+    app.look(move |_| table.find(&namespace, matches)).await
 }
 
 /// GET of v1 with `search`: a page of configurations with their texts.
@@ -143,7 +165,7 @@ pub async fn v1(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     }
     let page = page(params, PAGE)?;
     let is_blur = params.get("search") == Some("blur");
-    let wanted = Wanted::read(params, ("types", None), is_blur)?;
+    let wanted = Wanted::read(app, params, ("types", None), is_blur)?;
     let found = wanted.find(app, namespace(params)).await?;
     reply_with_texts(app, &found, page).await
 }
@@ -160,7 +182,7 @@ pub async fn v2(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     }
     let page = page(params, PAGE)?;
     let is_blur = params.get("search") != Some("accurate");
-    let wanted = Wanted::read(params, ("types", Some("config_detail")), is_blur)?;
+    let wanted = Wanted::read(app, params, ("types", Some("config_detail")), is_blur)?;
     // This path has the name of v1 for the namespace.
     let found = wanted.find(app, params.get("tenant").unwrap_or_default()).await?;
     reply_with_texts(app, &found, page).await
@@ -173,7 +195,7 @@ pub async fn v2(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 pub async fn v3(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let page = paging::Page::read(params)?;
     let is_blur = params.get("search") != Some("accurate");
-    let wanted = Wanted::read(params, ("type", Some("configDetail")), is_blur)?;
+    let wanted = Wanted::read(app, params, ("type", Some("configDetail")), is_blur)?;
     let found = wanted.find(app, namespace(params)).await?;
     Ok(Reply::data(Api::V3, |out| {
         write_page(
@@ -228,7 +250,7 @@ async fn reply_with_texts(
     let mut shown: Vec<(&ConfigurationKey, &Arc<Release>, Bytes)> = Vec::with_capacity(page.len());
     for (key, release) in page {
         let text = app.exec().configurations().text(release.version).await?;
-        shown.push((key, release, text.unwrap_or_default()));
+        shown.push((key, release, text));
     }
     let mut out = Document::default();
     write_page(

@@ -1,5 +1,7 @@
 //! One configuration: read, publish and remove.
 
+use std::collections::BTreeSet;
+
 use axum::body::Body;
 use http::header::{CACHE_CONTROL, CONTENT_TYPE, LAST_MODIFIED};
 use http::{HeaderName, HeaderValue, Response};
@@ -309,10 +311,10 @@ pub(super) fn with_ids(
     ids: &str,
 ) -> Result<Vec<rollcall_core::ConfigurationKey>, HttpFailure> {
     let table = app.exec().configurations().table();
-    let mut keys = Vec::new();
-    for id in ids.split(',').map(str::trim).filter(|id| !id.is_empty()) {
+    let (mut keys, mut seen) = (Vec::new(), BTreeSet::new());
+    for id in super::batch(app, ids, ',')?.into_iter().map(str::trim) {
         let id = id.parse().map_err(|_| HttpFailure::no_number(id))?;
-        keys.extend(table.with_id(id));
+        keys.extend(table.with_id(id).filter(|_| seen.insert(id)));
     }
     keys.iter().try_for_each(|key| params.sender().check(key))?;
     Ok(keys)

@@ -9,6 +9,7 @@ mod zip_out;
 use axum::body::Body;
 use http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use http::{HeaderValue, Response};
+use rollcall_consensus::StoreError;
 use rollcall_consensus::parts::configurations::{Attributes, Author, Condition, Release};
 use rollcall_core::model::configuration_key::namespace_of;
 use rollcall_core::model::service_key::DEFAULT_NAMESPACE;
@@ -19,7 +20,7 @@ use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
 use self::zip_in::{Item, Unknown};
-use super::{author, names, namespace, text};
+use super::{author, names, namespace, search, text};
 use crate::audit::Target;
 use crate::configurations::Refusal;
 use crate::configurations::draft::Draft;
@@ -78,6 +79,8 @@ fn refuse(api: Api, code: Code) -> Result<Reply, HttpFailure> {
 /// 400 for a wrong parameter, 503 when the store cannot be read.
 pub async fn export(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let is_old = params.api() == Api::V1 && !params.choice("exportV2", false)?;
+    super::check_store(app)?;
+    let place = app.may_export(params.sender().from).await;
     let (table, ids) = (app.exec().configurations().table(), params.get("ids"));
     let found = match ids {
         Some(ids) => {
@@ -86,21 +89,27 @@ pub async fn export(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure
             chosen.collect()
         }
         None => {
-            let group = params.get(names(params.api()).group);
-            let (data_id, of_app) = (params.get("dataId"), params.get("appName"));
-            let fits = |wanted: Option<&str>, text: &str| wanted.is_none_or(|wanted| wanted == text);
-            let matches = |key: &ConfigurationKey, release: &Release| {
-                fits(data_id, key.data_id())
-                    && params.sender().scope.shows(key)
-                    && fits(group, key.group())
-                    && fits(of_app, release.attributes.app.as_deref().unwrap_or_default())
+            let wanted = ["dataId", names(params.api()).group, "appName"]
+                .map(|name| params.get(name).map(str::to_owned));
+            let scope = params.sender().scope.clone();
+            let matches = move |key: &ConfigurationKey, release: &Release| {
+                let own = [
+                    key.data_id(),
+                    key.group(),
+                    release.attributes.app.as_deref().unwrap_or_default(),
+                ];
+                scope.shows(key)
+                    && wanted
+                        .iter()
+                        .zip(own)
+                        .all(|(wanted, own)| wanted.as_deref().is_none_or(|wanted| wanted == own))
             };
-            table.find(namespace_of(namespace(params)), matches)
+            search::find(app, namespace(params), matches).await
         }
     };
-    super::check_store(app)?;
-    let place = app.may_search().await;
-    let body = zip_out::stream(app.exec().persistent_store().clone(), found, is_old, place);
+    let contents = app.exec().persistent_store().contents().await;
+    let contents = contents.map_err(|reason| Refusal::from(StoreError::Unreadable(reason)))?;
+    let body = zip_out::stream(contents, found, is_old, place);
     let digits: String = timestamp(app.exec().now().wall)
         .chars()
         .filter(char::is_ascii_digit)
@@ -134,8 +143,9 @@ pub async fn import(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure
         return refuse(api, EMPTY);
     };
     let limit = app.exec().node().limits().max(Limit::Message);
-    let (_alone, all) = (app.exec().configurations().may_transfer().await, largest(app));
-    let read = app.look(move |_| zip_in::read(&file, limit, all)).await;
+    let (alone, all) = (app.exec().configurations().may_transfer().await, largest(app));
+    // The reading goes on when its caller has gone, so the reading owns the place.
+    let (read, _alone) = app.look(move |_| (zip_in::read(&file, limit, all), alone)).await;
     let (items, unknown) = match read {
         Ok((items, unknown)) if items.is_empty() && unknown.is_empty() => return refuse(api, EMPTY),
         Ok(read) => read,
@@ -200,8 +210,11 @@ pub async fn clone(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure>
         let Some(release) = configurations.table().releases(&key).formal().cloned() else {
             continue;
         };
-        let text = configurations.text(release.version).await?.unwrap_or_default();
-        rest = rest.checked_sub(text.len()).ok_or_else(|| too_large(app))?;
+        let text = configurations.text(release.version).await?;
+        let schema = release.attributes.schema.as_deref().unwrap_or_default();
+        rest = rest
+            .checked_sub(text.len() + schema.len())
+            .ok_or_else(|| too_large(app))?;
         items.push(Item {
             data_id: copied.data_id.unwrap_or_else(|| key.data_id().to_owned()),
             group: copied.group.unwrap_or_else(|| key.group().to_owned()),
@@ -323,6 +336,9 @@ async fn write_all(
         if !done.failed.is_empty() {
             done.skipped.push(name);
             continue;
+        }
+        if exec.node().memory.is_full() {
+            return Err(NodeError::Full.into());
         }
         let target = vec![Target::Configuration(key(&draft))];
         let (published, changed) = Target::around(target, exec, configurations.publish(draft, exec)).await;

@@ -1,6 +1,7 @@
 //! `/rollcall/backup`: gives out the replicated store and all operator data as the lines of a backup, and takes such
 //! lines back. `crate::backup` has the form and the commands that use this path.
 
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 use axum::body::Body;
@@ -18,6 +19,7 @@ use tracing::warn;
 use crate::backup::configuration_item::ConfigurationItem;
 use crate::backup::item::{Item, Known};
 use crate::backup::whole_file::Writer;
+use crate::document::LONG;
 use crate::executor::Executor;
 use crate::http::app::HttpApp;
 use crate::http::params::Params;
@@ -61,6 +63,7 @@ pub async fn save(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> 
         app: app.clone(),
         writer: Writer::default(),
         contents: store.contents().await.map_err(unavailable)?,
+        rows: VecDeque::new(),
         user_item,
         step: Step::Head,
         _place: place,
@@ -116,6 +119,8 @@ struct Parts {
     app: HttpApp,
     writer: Writer,
     contents: Contents,
+    /// Rows of `contents` that are read, but not written yet.
+    rows: VecDeque<Change>,
     /// Makes the item for a row about users, if the caller wants the row.
     user_item: fn(Row) -> Option<UserItem>,
     step: Step,
@@ -149,14 +154,19 @@ impl Parts {
                     }
                     self.step = Step::OperatorData(bucket + 1);
                 }
-                Step::Store => {
-                    let changes = self.contents.next().await?;
-                    if changes.is_empty() {
+                Step::Store if self.rows.is_empty() => {
+                    self.rows = self.contents.next().await?.into();
+                    if self.rows.is_empty() {
                         out = self.writer.end();
                         self.step = Step::Done;
                     }
-                    for change in changes {
-                        if let Some(item) = self.persistent(change).await? {
+                }
+                Step::Store => {
+                    // A row may stand for a text of megabytes.
+                    while out.len() < LONG
+                        && let Some(row) = self.rows.pop_front()
+                    {
+                        if let Some(item) = self.persistent(row).await? {
                             self.writer.item(&mut out, &item);
                         }
                     }

@@ -2,14 +2,17 @@
 
 use std::io::{self, Write};
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::Stream;
-use rollcall_consensus::Store;
+use rollcall_consensus::Contents;
 use rollcall_consensus::parts::configurations::{Release, text};
 use rollcall_consensus::tables::{ReadRows, RowsError};
 use rollcall_core::ConfigurationKey;
-use tokio::sync::{OwnedSemaphorePermit, mpsc};
+use tokio::runtime::Handle;
+use tokio::sync::mpsc;
+use tokio::time::{Instant, timeout_at};
 use tokio_stream::wrappers::ReceiverStream;
 use tracing::warn;
 use zip::ZipWriter;
@@ -21,27 +24,32 @@ use super::zip_in::{KEYS, METADATA, OLD_METADATA};
 const PIECES: usize = 4;
 /// Size of a piece, in bytes.
 const PIECE: usize = 64 << 10;
+/// Longest time for an export. Meanwhile the store cannot use the disk space of removed texts again.
+const LIMIT: Duration = Duration::from_secs(600);
 
 type Chosen = Vec<(ConfigurationKey, Arc<Release>)>;
 
 /// The bytes of the file. Breaks off with an error when a text cannot be read. `place` is free when the file ends.
 pub(super) fn stream(
-    store: Store,
+    contents: Contents,
     chosen: Chosen,
     is_old: bool,
-    place: OwnedSemaphorePermit,
+    place: impl Send + 'static,
 ) -> impl Stream<Item = io::Result<Bytes>> {
     let (sender, receiver) = mpsc::channel(PIECES);
     tokio::spawn(async move {
-        let _place = place;
         let pieces = Pieces {
             sender: sender.clone(),
             piece: Vec::with_capacity(PIECE),
+            deadline: Instant::now() + LIMIT,
         };
-        let written = store.read(move |rows| write(rows, &chosen, is_old, pieces)).await;
+        let written = contents
+            .read(move |rows| write(rows, &chosen, is_old, pieces))
+            .await;
+        drop((contents, place));
         if let Err(error) = written {
             warn!(%error, "an export of configurations has broken off");
-            let _ = sender.send(Err(io::Error::other(error.to_string()))).await; // The reader may have gone.
+            let _ = sender.send(Err(io::Error::other(error))).await; // The reader may have gone.
         }
     });
     ReceiverStream::new(receiver)
@@ -52,7 +60,9 @@ fn write(rows: &dyn ReadRows, chosen: &Chosen, is_old: bool, pieces: Pieces) -> 
     let options = SimpleFileOptions::default();
     for (key, release) in chosen {
         file.start_file(format!("{}/{}", key.group(), key.data_id()), options)?;
-        file.write_all(&text(rows, release.version)?.unwrap_or_default())?;
+        let text =
+            text(rows, release.version)?.ok_or_else(|| format!("the text of {key} is gone; export again"))?;
+        file.write_all(&text)?;
     }
     let metadata = match is_old {
         true => (OLD_METADATA, applications(chosen)),
@@ -129,6 +139,7 @@ fn encrypted_keys(chosen: &Chosen) -> String {
 struct Pieces {
     sender: mpsc::Sender<io::Result<Bytes>>,
     piece: Vec<u8>,
+    deadline: Instant,
 }
 
 impl Write for Pieces {
@@ -145,7 +156,9 @@ impl Write for Pieces {
         if piece.is_empty() {
             return Ok(());
         }
-        let sent = self.sender.blocking_send(Ok(piece.into()));
-        sent.map_err(|_| io::Error::new(io::ErrorKind::BrokenPipe, "the reader has gone"))
+        match Handle::current().block_on(timeout_at(self.deadline, self.sender.send(Ok(piece.into())))) {
+            Ok(sent) => sent.map_err(|_| io::Error::other("the reader has gone")),
+            Err(_) => Err(io::Error::other(format!("the reader needs more than {LIMIT:?}"))),
+        }
     }
 }
