@@ -168,7 +168,10 @@ run_hostile-full() { with_binary run_tests 'cluster-tests/hostile' --ignored --n
 # The long tests mostly wait, so they run at the same time. Those that measure run alone.
 run_soak() {
   with_binary run_tests 'cluster-tests/soak' --ignored --nocapture --test-threads 6
-  with_binary run_tests 'cluster-tests/(many_clients|overload|persistent_load|configuration_load|tls)' --ignored --nocapture --test-threads 1
+  with_binary run_tests 'cluster-tests/(many_clients|overload|tls)' --ignored --nocapture --test-threads 1
+  # Optimise the clients too. Otherwise these tests measure the clients instead of the nodes.
+  cargo test --locked --profile soak -p cluster-tests --test persistent_load --test configuration_load -- \
+    --ignored --nocapture --test-threads 1
   # Twenty rounds of all crashes instead of two, and ten times the power cuts.
   STORE_ROUNDS=20 STORE_CUTS=400 run_tests 'crates/consensus/(processes|disk_faults)'
 }

@@ -62,7 +62,8 @@ def runs_in_an_empty_directory(program, root):
         for name, host in MEMBERS.items():
             settings = ["--bind", host, "--advertise", name, "--members", members, "--data-dir", f"/{name}"]
             with open(root / f"{name}.log", "w") as log:
-                nodes.append(subprocess.Popen(["chroot", str(root), "/rollcall", *settings], stdout=log, stderr=log))
+                command = [shutil.which("chroot"), str(root), "/rollcall", *settings]
+                nodes.append(subprocess.Popen(command, env={}, stdout=log, stderr=log))
         end = time.monotonic() + PATIENCE
         while not all(map(knows_all, MEMBERS.values())):
             if time.monotonic() > end or any(node.poll() is not None for node in nodes):

@@ -1,10 +1,12 @@
 //! Measures what an attack on a node costs everybody else: the response times of an innocent caller, and the memory of
 //! the node.
 
-use std::time::Duration;
+use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
 use tokio::sync::Mutex;
+use tokio::task::spawn_blocking;
 use tokio::time::sleep;
 
 use crate::latency_probe::LatencyProbe;
@@ -37,19 +39,24 @@ pub async fn attack<T>(node: &Node, memory: u64, hostile: impl AsyncFnOnce() -> 
     sleep(MEASURED).await;
     let alone = alone.stop().context("without the attack")?.longest();
 
-    let resident = node.resident_memory()?;
+    // The preparation of a test may need more memory than its attack.
+    let resident = node.reset_peak_memory()?;
     let beside = LatencyProbe::of_everybody(&[node], &service);
+    let (running, has_ended) = mpsc::channel();
+    let stall = spawn_blocking(move || longest_stall(&has_ended));
     let (done, ()) = tokio::join!(hostile(), sleep(MEASURED));
     let beside = beside.stop().map(|took| took.longest());
+    drop(running);
+    let stall = stall.await?;
     node.check()?;
     let grown = node.peak_memory()?.saturating_sub(resident);
     println!(
-        "longest answer without the attack {alone:?}, beside it {beside:?}; memory + {} MiB of {}",
+        "longest answer without the attack {alone:?}, beside it {beside:?}; stall {stall:?}; memory + {} MiB of {}",
         grown >> 20,
         memory >> 20
     );
     let (done, beside) = (done?, beside.context("beside the attack")?);
-    let allowed = alone * TIMES_SLOWER + LATER;
+    let allowed = alone * TIMES_SLOWER + LATER + stall;
     ensure!(
         beside <= allowed,
         "an innocent caller waited {beside:?} beside the attack, {alone:?} without it; {allowed:?} are allowed"
@@ -59,4 +66,17 @@ pub async fn attack<T>(node: &Node, memory: u64, hostile: impl AsyncFnOnce() -> 
         "the memory grew by {grown} bytes, {memory} are allowed"
     );
     Ok(done)
+}
+
+/// Measures the longest time for which the machine does not run a waiting thread. The node is not the cause of such a delay.
+fn longest_stall(has_ended: &Receiver<()>) -> Duration {
+    let mut longest = Duration::ZERO;
+    loop {
+        let began = Instant::now();
+        let received = has_ended.recv_timeout(Duration::from_millis(10));
+        longest = longest.max(began.elapsed());
+        if received != Err(RecvTimeoutError::Timeout) {
+            return longest;
+        }
+    }
 }

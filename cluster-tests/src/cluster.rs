@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result, ensure};
 use futures_util::future::try_join_all;
 
 use crate::address_server::AddressServer;
@@ -360,6 +360,28 @@ impl Cluster {
             )
             .await;
         }
+    }
+
+    /// Waits until all nodes vote in the store. A majority may found the store alone, so call this before a fault.
+    ///
+    /// # Panics
+    /// The condition is not true in time.
+    pub async fn all_vote(&self) {
+        eventually("all nodes vote in the store", 6 * SOON, || async {
+            for node in &self.nodes {
+                let store = node.operator().get_json("/rollcall/store").await?;
+                let members = store["members"].as_array().context("no members")?;
+                let vote = members.iter().all(|m| m["votes"] == true && m["answers"] == true);
+                ensure!(vote && members.len() == self.nodes.len(), "{store}");
+                ensure!(
+                    store["role"] == "follower" || store["role"] == "leader",
+                    "{store}"
+                );
+                ensure!(store["applied"] == store["last"], "{store}");
+            }
+            Ok(())
+        })
+        .await;
     }
 
     /// Waits until all running nodes have the same data, shown by their digests.

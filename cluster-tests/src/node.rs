@@ -294,6 +294,16 @@ impl Node {
         self.memory("VmHWM:")
     }
 
+    /// Forgets the highest memory so far. Returns the resident memory, from which [`Node::peak_memory`] starts again.
+    ///
+    /// # Errors
+    /// The process does not run.
+    pub fn reset_peak_memory(&self) -> Result<u64> {
+        let pid = self.pid().context("the node does not run")?;
+        std::fs::write(format!("/proc/{pid}/clear_refs"), "5").context("cannot reset the peak memory")?;
+        self.peak_memory()
+    }
+
     fn memory(&self, field: &str) -> Result<u64> {
         let pid = self.pid().context("the node does not run")?;
         let status = std::fs::read_to_string(format!("/proc/{pid}/status"))?;

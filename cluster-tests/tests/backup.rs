@@ -280,6 +280,7 @@ async fn a_store_that_has_lost_most_disks_begins_anew_with_the_data_of_one_node(
         })
         .await;
     }
+    cluster.all_vote().await;
     cluster.equal(FOUNDED).await;
     for lost in &cluster.nodes()[1..] {
         lost.kill();

@@ -178,6 +178,16 @@ async fn return_at_once(n_clients: usize) -> Result<()> {
     const EACH: usize = 20;
     let cluster = Cluster::start(3).await;
     publish_many(&cluster, 1_000, 100).await?;
+    eventually("a search finds each configuration once", PATIENCE, || async {
+        let found = cluster
+            .node(0)
+            .http()
+            .get_json("/nacos/v1/cs/configs?search=blur&dataId=config-*&group=")
+            .await?;
+        ensure!(found["totalCount"] == 1_000, "{}", found["totalCount"]);
+        Ok(())
+    })
+    .await;
     let (service, provider) = (Service::unique("innocent"), cluster.node(0).client().await?);
     provider.register(&service, &Instance::at("10.1.0.1", 80)).await?;
     cluster.eventually_listed(&service, &["10.1.0.1:80"]).await;

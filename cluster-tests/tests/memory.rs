@@ -57,7 +57,7 @@ async fn a_full_node_refuses_data_and_keeps_its_clients() -> Result<()> {
     let (node, service) = (cluster.node(0), Service::unique("kept"));
     let (http, kept) = (node.http(), providers(node, &service).await?);
     let greedy = node.client().await?;
-    let mut n_services = 0;
+    let (instance, mut n_services) = (Instance::at("10.19.1.3", 1), 0);
     loop {
         let more = Service::unique("greedy");
         let hosts: Vec<_> = heavy(500, &more).iter().map(Instance::to_json).collect();
@@ -65,7 +65,10 @@ async fn a_full_node_refuses_data_and_keeps_its_clients() -> Result<()> {
         let answer = greedy.send_on("BatchInstanceRequest", &more, hosts).await?;
         if answer.error_code() != 0 {
             answer.refused(NO_SERVER)?;
-            break;
+            // The allocator may give memory back at any moment. Then the node has room again.
+            if http.register(&more, &instance).await?.status == 503 {
+                break;
+            }
         }
         n_services += 1;
         ensure!(n_services < 1_000, "nothing is refused");
@@ -75,8 +78,6 @@ async fn a_full_node_refuses_data_and_keeps_its_clients() -> Result<()> {
         "refused after {n_services} services of half a megabyte, {} MiB at most",
         node.peak_memory()? / MIB
     );
-    let instance = Instance::at("10.19.1.3", 1);
-    http.register(&service, &instance).await?.with_status(503)?;
     let newcomer = Connection::open(node.grpc_address()).await?;
     newcomer
         .send("ServerCheckRequest", &json!({}))
@@ -116,7 +117,10 @@ async fn what_all_connections_hold_together_is_limited() -> Result<()> {
     let ask = async || -> Result<()> {
         loop {
             // The node closes such connections when others need the memory.
-            let client = node.client_with(unreading.clone()).await?;
+            let Ok(client) = node.client_with(unreading.clone()).await else {
+                tokio::time::sleep(Duration::from_millis(50)).await;
+                continue;
+            };
             let mut answers = Vec::new();
             while let Ok(answer) = client.connection().call_unread(question.clone()).await {
                 answers.push(answer);
@@ -130,7 +134,7 @@ async fn what_all_connections_hold_together_is_limited() -> Result<()> {
         loop {
             let mut socket = TcpStream::connect(node.http_address()).await?;
             let head = "POST /nacos/v1/ns/instance HTTP/1.1\r\nhost: a\r\ncontent-length: 9000000\r\n\r\n";
-            socket.write_all(head.as_bytes()).await?;
+            let _ = socket.write_all(head.as_bytes()).await;
             let _ = socket.write_all(&[b'a'; 4 << 20]).await;
             let _ = socket.read_to_end(&mut Vec::new()).await;
         }
@@ -154,12 +158,13 @@ async fn what_all_connections_hold_together_is_limited() -> Result<()> {
         ended = try_join_all((0..20).map(|_| ask())) => bail!("the load ended too early: {ended:?}"),
         ended = try_join_all((0..40).map(|_| send())) => bail!("the load ended too early: {ended:?}"),
     };
+    let n_closed = http.metric("rollcall_slow_connections_closed_total").await?;
+    let n_refused = http.metric("rollcall_in_flight_refused_total").await?;
     println!(
-        "{} MiB at most; slowest round {slowest:?}; {} connections closed, {} requests refused",
-        node.peak_memory()? / MIB,
-        http.metric("rollcall_slow_connections_closed_total").await?,
-        http.metric("rollcall_in_flight_refused_total").await?,
+        "{} MiB at most; slowest round {slowest:?}; {n_closed} connections closed, {n_refused} requests refused",
+        node.peak_memory()? / MIB
     );
+    ensure!(n_closed + n_refused > 0.0, "the load has reached no limit");
     ensure!(node.peak_memory()? < LIMIT, "{} bytes", node.peak_memory()?);
     ensure!(!kept.iter().any(Client::is_closed), "a client was closed");
     Ok(())

@@ -114,7 +114,7 @@ async fn pushes_to_those_who_do_not_read_are_bounded(
     let reading = come(n_reading, ClientOptions::default()).await?;
     let silent = come(n_silent, ClientOptions::default().acks(Acks::None)).await?;
     let shut = come(n_shut, ClientOptions::default().unreading()).await?;
-    let before = node.resident_memory()?;
+    let before = node.reset_peak_memory()?;
 
     let others: Vec<Client> = silent.into_iter().chain(shut).collect();
     let mut waiting = Waiting::default();
@@ -299,7 +299,7 @@ async fn a_client_that_never_reads_costs_its_answers_only(until_cut: bool) -> Re
     provider.batch(&service, &state(600, 0)).await?;
     let list_bytes = http.list_reply(&service, &[]).await?.text.len() as u64;
     let client = node.client_with(ClientOptions::default().unreading()).await?;
-    let before = node.resident_memory()?;
+    let before = node.reset_peak_memory()?;
     let question = payload("ServiceQueryRequest", &service.to_json());
     // One call is for the stream, one for health checks.
     let answers = (2..N_CALLS).map(|_| client.connection().call_unread(question.clone()));

@@ -180,6 +180,7 @@ async fn a_node_with_an_empty_disk_serves_no_list_without_persistent_instances()
     let cluster = Cluster::start(3).await;
     let (service, instance) = (Service::unique("complete"), Instance::at("10.40.0.9", 80));
     register(&cluster.node(0).http(), &service, &instance).await;
+    cluster.all_vote().await;
     let node = cluster.node(2);
     for _ in 0..3 {
         node.kill();
@@ -188,15 +189,7 @@ async fn a_node_with_an_empty_disk_serves_no_list_without_persistent_instances()
         node.ready().await;
         node.http().list(&service).await?.expect(&["10.40.0.9:80"])?;
         cluster.ready().await;
-        eventually("the node is a member of the store", JUDGED, || async {
-            let state = node.http().get_json("/rollcall/store").await?;
-            ensure!(
-                state["role"] == "follower" || state["role"] == "leader",
-                "{state}"
-            );
-            Ok(())
-        })
-        .await;
+        cluster.all_vote().await;
     }
     Ok(())
 }
@@ -208,6 +201,7 @@ async fn without_a_majority_only_changes_of_persistent_instances_fail() -> Resul
     let (stored, other) = (Service::unique("stored"), Service::unique("other"));
     let http = cluster.node(0).http();
     register(&http, &stored, &Instance::at("10.40.2.1", 1)).await;
+    cluster.all_vote().await;
     cluster.node(1).kill();
     cluster.node(2).kill();
     for method in [Method::POST, Method::DELETE] {
@@ -234,12 +228,7 @@ async fn both_kinds_from_two_sides_of_a_cut_stay_and_the_younger_one_gets_no_mor
     for node in cluster.nodes() {
         register(&node.http(), &Service::unique("first"), &at(1)).await;
     }
-    eventually("all members vote", JUDGED, || async {
-        let state = http.get_json("/rollcall/store").await?;
-        ensure!((0..3).all(|n| state["members"][n]["votes"] == true), "{state}");
-        Ok(())
-    })
-    .await;
+    cluster.all_vote().await;
     cluster.links().set_around(2, LinkState::Paused);
     register(&http, &service, &at(1)).await;
     client.register(&service, &at(2)).await?;

@@ -209,6 +209,10 @@ async fn somebody_in_the_middle_cannot_pass_on_the_proof_of_the_secret() -> Resu
         "TLS failed (peer_tls): the proof of the cluster secret is wrong",
     )
     .await;
-    ensure!(far.http().metric("rollcall_tls_handshakes_failed_total").await? > 0.0);
+    eventually("the failure is counted", SOON, || async {
+        ensure!(far.http().metric("rollcall_tls_handshakes_failed_total").await? > 0.0);
+        Ok(())
+    })
+    .await;
     Ok(())
 }

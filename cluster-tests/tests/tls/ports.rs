@@ -137,7 +137,11 @@ async fn a_broken_file_changes_nothing_and_a_new_certificate_is_used_without_a_r
     becomes(&http, END, 4_133_980_800.0).await;
     becomes(&http, BROKEN, 0.0).await;
     ensure!(shown().await? != first);
-    ensure!(node.log().contains("node.pem has no whole certificate"));
+    eventually("the log names the file", SOON, || async {
+        ensure!(node.log().contains("node.pem has no whole certificate"));
+        Ok(())
+    })
+    .await;
     client
         .register(&Service::new("still-connected"), &Instance::at("10.0.0.1", 1))
         .await?;

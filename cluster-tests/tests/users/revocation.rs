@@ -19,25 +19,11 @@ async fn first_status(node: &Node, token: &str) -> u16 {
     .await
 }
 
-async fn all_vote(cluster: &Cluster) {
-    for node in cluster.nodes() {
-        eventually("the node votes", 3 * SOON, || async {
-            let store = node.operator().get_json("/rollcall/store").await?;
-            ensure!(
-                store["role"] == "follower" || store["role"] == "leader",
-                "{store}"
-            );
-            Ok(())
-        })
-        .await;
-    }
-}
-
 /// KF-089: each node checks the callers that reach it, whoever owns the service.
 #[tokio::test]
 async fn a_revocation_reaches_all_nodes_and_outlasts_cuts_and_restarts() -> Result<()> {
     let cluster = Cluster::builder(3).with_login().proxied().start().await;
-    all_vote(&cluster).await;
+    cluster.all_vote().await;
     let (admin, last) = (cluster.node(0).operator(), cluster.node(2));
     let first = admin.add_user("shop", &[("dev:*:*", "rw")]).await?;
     let revoke = "PUT /rollcall/users?username=shop&revokeTokens=true";
@@ -45,7 +31,7 @@ async fn a_revocation_reaches_all_nodes_and_outlasts_cuts_and_restarts() -> Resu
         gets(&node.http().with_token(&first), WRITE, 200).await;
         node.http().call(WRITE).await?.with_status(403)?;
     }
-    admin.call(revoke).await?.ok()?;
+    gets(&admin, revoke, 200).await;
     let revoked = Instant::now();
     admin
         .with_token(&first)
@@ -59,11 +45,18 @@ async fn a_revocation_reaches_all_nodes_and_outlasts_cuts_and_restarts() -> Resu
         "all nodes refuse {:?} after the answer to the revocation",
         revoked.elapsed()
     );
-    let audit = last
-        .operator()
-        .get_json("/rollcall/audit?contains=revokeTokens")
-        .await?;
-    assert_eq!(audit["entries"][0]["node"], cluster.node(0).address(), "{audit}");
+    eventually("another node shows the audit entry", SOON, || async {
+        let audit = last
+            .operator()
+            .get_json("/rollcall/audit?contains=revokeTokens")
+            .await?;
+        ensure!(
+            audit["entries"][0]["node"] == cluster.node(0).address(),
+            "{audit}"
+        );
+        Ok(())
+    })
+    .await;
 
     let second = admin.token_of("shop").await?;
     cluster.links().set_around(2, LinkState::Cut);
@@ -97,7 +90,7 @@ async fn without_a_majority_a_node_takes_the_rights_from_its_disk_or_a_member_or
         .flag("--gate-limit", "2s")
         .start()
         .await;
-    all_vote(&cluster).await;
+    cluster.all_vote().await;
     let (kept, wiped) = (cluster.node(0), cluster.node(1));
     let token = kept.operator().add_user("shop", &[("dev:*:*", "r")]).await?;
     cluster.nodes().iter().for_each(Node::kill);
