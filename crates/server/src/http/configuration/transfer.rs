@@ -79,7 +79,6 @@ fn refuse(api: Api, code: Code) -> Result<Reply, HttpFailure> {
 /// 400 for a wrong parameter, 503 when the store cannot be read.
 pub async fn export(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let is_old = params.api() == Api::V1 && !params.choice("exportV2", false)?;
-    super::check_store(app)?;
     let place = app.may_export(params.sender().from).await;
     let (table, ids) = (app.exec().configurations().table(), params.get("ids"));
     let found = match ids {
@@ -107,6 +106,7 @@ pub async fn export(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure
             search::find(app, namespace(params), matches).await
         }
     };
+    super::check_store(app)?;
     let contents = app.exec().persistent_store().contents().await;
     let contents = contents.map_err(|reason| Refusal::from(StoreError::Unreadable(reason)))?;
     let body = zip_out::stream(contents, found, is_old, place);
