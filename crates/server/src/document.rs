@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use std::convert::Infallible;
 use std::fmt;
 use std::ops::{Deref, DerefMut};
-use std::pin::Pin;
+use std::pin::{Pin, pin};
 use std::task::{Context, Poll, ready};
 
 use axum::body::Body;
@@ -262,8 +262,8 @@ impl Pauses {
             return Poll::Ready(());
         }
         self.n_bytes = 0;
-        context.waker().wake_by_ref();
-        Poll::Pending
+        // Unlike a plain wake, this lets the runtime look at the sockets of other callers first.
+        pin!(tokio::task::yield_now()).poll(context)
     }
 }
 
