@@ -35,6 +35,7 @@ VALUES = {
         "clusterSecretKeys": ["new", "old"],
     },
     "everything set": {
+        "enabled": True,
         "replicaCount": 5,
         "image": {"repository": "registry.example.test/rollcall", "tag": "1.2.3"},
         "imagePullSecrets": [{"name": "pull"}],
@@ -55,6 +56,8 @@ VALUES = {
 }
 REFUSED = {
     "replicaCount": ({"replicaCount": 0}, "replicaCount"),
+    "off without quotes": ({"settings": {"tls": False}}, "settings.tls: write the value in quotes"),
+    "a key that no secret has": ({"clusterSecretKeys": ["new", "cluster-secret"]}, "need existingSecret"),
     "an unknown value": ({"replicas": 3}, "replicas"),
     "a setting of the chart": ({"settings": {"members": "a:1"}}, "settings.members: the chart sets this itself"),
 }
@@ -82,7 +85,7 @@ def fits_the_schemas_of_kubernetes():
         code, text = helm("lint", values, "--strict")
         assert code == 0, f"{name}: {text}"
         for version in ("1.27", "1.30", "1.37"):
-            for found in objects(values, version=version):
+            for found in objects(values, "--namespace=2024", version=version):
                 # Not a part of Kubernetes.
                 if found["kind"] != "ServiceMonitor":
                     kubernetes_validate.validate(found, version, strict=True)

@@ -17,7 +17,7 @@
 {{/* The labels that select the pods. They never change. */}}
 {{- define "rollcall.selector" -}}
 app.kubernetes.io/name: {{ .Chart.Name }}
-app.kubernetes.io/instance: {{ .Release.Name }}
+app.kubernetes.io/instance: {{ .Release.Name | toYaml }}
 {{- end }}
 
 {{- define "rollcall.labels" -}}
@@ -49,6 +49,12 @@ tls
   "operator_token_file" "/etc/rollcall/operator-token"
   "data_dir" "/home/nacos/data/rollcall"
 }}
+{{- if and (not .Values.existingSecret) (without .Values.clusterSecretKeys "cluster-secret") }}
+{{- fail "clusterSecretKeys: other keys than cluster-secret need existingSecret" }}
+{{- end }}
+{{- range list "tls" "peer_tls" "tls_client_certificates" }}
+{{- if kindIs "bool" (get $.Values.settings .) }}{{ fail (printf "settings.%s: write the value in quotes, such as \"off\"" .) }}{{ end }}
+{{- end }}
 {{- range rest .Values.clusterSecretKeys }}
 {{- $_ := set $own "second_cluster_secret_file" (print "/etc/rollcall/" .) }}
 {{- end }}
