@@ -446,16 +446,18 @@ async fn nobody_hears_that_a_text_is_missing_before_the_former_server_is_taken_o
     ensure!(read(&http, &data_id).await?.text == "changed here");
 
     // The text stays, and only an attribute changes there.
-    let described = there
-        .publication(GROUP, &other, "2")
-        .query(&[("desc", "two"), ("config_tags", "b,a")]);
-    there.send(described).await?.with_status(200)?;
-    for is_updated in [true, false] {
-        let again = rollcall(node, &import).await?.ok()?;
-        ensure!(
-            again.contains(&format!("updated: public {GROUP} {other}\n")) == is_updated,
-            "{again}"
-        );
+    for tags in ["b,a", ""] {
+        let described = there
+            .publication(GROUP, &other, "2")
+            .query(&[("desc", "two"), ("config_tags", tags)]);
+        there.send(described).await?.with_status(200)?;
+        for is_updated in [true, false] {
+            let again = rollcall(node, &import).await?.ok()?;
+            ensure!(
+                again.contains(&format!("updated: public {GROUP} {other}\n")) == is_updated,
+                "{again}"
+            );
+        }
     }
     removed(&http, &other).await?;
     rollcall(node, &import).await?.ok()?;

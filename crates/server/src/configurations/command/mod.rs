@@ -19,6 +19,7 @@ use std::process::Command as Program;
 use reqwest::Method;
 use rollcall_core::Millis;
 use rollcall_core::model::configuration_key::namespace_of;
+use rollcall_core::model::service_key::DEFAULT_NAMESPACE;
 use serde_json::Value;
 use similar::TextDiff;
 
@@ -126,6 +127,9 @@ pub async fn run(config: &Config, command: &Command) -> Result<Vec<u8>, String> 
             String::new()
         }
         Job::Import { file, policy } => import(&server, &name.namespace, file, policy).await?,
+        Job::TakeOver(_) if namespace_of(&name.namespace) != DEFAULT_NAMESPACE => {
+            return Err("--from takes over all namespaces, so remove --namespace".into());
+        }
         Job::TakeOver(source) => take_over::run(&server, source, &config.tls.commands).await?,
         Job::Export(file) => export(&server, &name.namespace, file).await?,
         Job::Complete => {

@@ -202,7 +202,7 @@ async fn compare(
         .buffered(AT_A_TIME);
     while let Some((name, own, other)) = pairs.next().await {
         let difference = match (own?, other?) {
-            (Some(own), Some(other)) if is_copy(&own, &other) => {
+            (Some(own), Some(other)) if compared(&own) == compared(&other) => {
                 n_same += 1;
                 continue;
             }
@@ -215,32 +215,20 @@ async fn compare(
     Ok((found, n_same))
 }
 
-/// True when a publication of `other` would change neither the text nor an attribute of `own`.
-fn is_copy(own: &Configuration, other: &Configuration) -> bool {
-    fn replaced(of: &Configuration) -> (&str, [&str; 6]) {
-        let kind = of.r#type.as_deref().filter(|kind| KINDS.contains(kind));
-        let fields = [
-            &of.content,
-            &of.desc,
-            &of.encrypted_data_key,
-            &of.r#use,
-            &of.effect,
-            &of.schema,
-        ];
-        (
-            kind.unwrap_or(TEXT),
-            fields.map(|field| field.as_deref().unwrap_or_default()),
-        )
-    }
-    // The application and the tags stay when a publication has none.
-    let kept = [
-        (&own.app_name, &other.app_name),
-        (&own.config_tags, &other.config_tags),
+/// The type, the text, and the attributes that servers of all versions show.
+fn compared(of: &Configuration) -> (&str, [&str; 5]) {
+    let kind = of.r#type.as_deref().filter(|kind| KINDS.contains(kind));
+    let fields = [
+        &of.content,
+        &of.desc,
+        &of.encrypted_data_key,
+        &of.app_name,
+        &of.config_tags,
     ];
-    replaced(own) == replaced(other)
-        && kept
-            .iter()
-            .all(|(own, other)| own == other || other.as_deref().is_none_or(str::is_empty))
+    (
+        kind.unwrap_or(TEXT),
+        fields.map(|field| field.as_deref().unwrap_or_default()),
+    )
 }
 
 /// Takes over one configuration if it is newer there. Returns what it was.
@@ -269,7 +257,10 @@ async fn take(
         return Ok((name, found));
     }
     // A configuration that was removed there in this moment is not missed.
-    if let Some(theirs) = there.find(&name).await? {
+    if let Some(mut theirs) = there.find(&name).await? {
+        // A publication without these two would keep the former values.
+        theirs.app_name.get_or_insert_default();
+        theirs.config_tags.get_or_insert_default();
         here.publish(&name, &theirs, AUTHOR, None)
             .await
             .map_err(|refusal| {
