@@ -221,3 +221,70 @@ async fn a_damaged_log_stops_the_start_and_the_error_says_what_to_do() -> Result
     settled(&cluster, &[0]).await;
     Ok(())
 }
+
+/// Runs three single nodes, as a package starts them. Those in `used` get a text. Then restarts each as a member of a cluster.
+async fn single_nodes_become_a_cluster(used: &[usize]) -> Result<Cluster> {
+    let alone = (0..3).fold(Cluster::builder(3).member_file(), |builder, n| {
+        builder.members_of(n, &[n])
+    });
+    let cluster = alone.launch();
+    for (n, node) in cluster.nodes().iter().enumerate() {
+        settled(&cluster, &[n]).await;
+        if used.contains(&n) {
+            publish(node, &format!("of-{n}")).await;
+        }
+        node.kill();
+    }
+    for (n, node) in cluster.nodes().iter().enumerate() {
+        fs::write(cluster.member_file(n), cluster.member_text(&[0, 1, 2]))?;
+        node.start();
+        eventually("the store is open", AGREED, || async {
+            ensure!(store(node).await?["id"] != "");
+            Ok(())
+        })
+        .await;
+    }
+    Ok(cluster)
+}
+
+async fn publish(node: &Node, data_id: &str) {
+    let http = node.http();
+    eventually("the store takes a text", AGREED, || async {
+        http.send(http.publication("g", data_id, "1"))
+            .await?
+            .with_status(200)
+    })
+    .await;
+}
+
+const READ_OF_0: &str = "GET /nacos/v1/cs/configs?group=g&dataId=of-0";
+
+#[tokio::test]
+async fn nodes_that_ran_alone_share_one_store_and_lose_nothing() -> Result<()> {
+    for (used, status) in [(&[][..], 404), (&[0], 200)] {
+        let cluster = single_nodes_become_a_cluster(used).await?;
+        settled(&cluster, &[0, 1, 2]).await;
+        eventually("the last node knows the texts", AGREED, || async {
+            cluster.node(2).http().call(READ_OF_0).await?.with_status(status)
+        })
+        .await;
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn with_two_stores_in_a_cluster_nobody_hears_that_a_text_is_missing() -> Result<()> {
+    let cluster = single_nodes_become_a_cluster(&[0, 1]).await?;
+    eventually("the node reports the other store", AGREED, || async {
+        ensure!(cluster.node(1).log().contains("a member has another store"));
+        cluster.node(0).http().call(READ_OF_0).await?.with_status(200)?;
+        cluster
+            .node(1)
+            .http()
+            .call(READ_OF_0)
+            .await?
+            .refused(503, "has another store")
+    })
+    .await;
+    Ok(())
+}

@@ -12,7 +12,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use openraft::BasicNode;
 use tokio::time::sleep;
-use tracing::{info, warn};
+use tracing::{error, info, warn};
 
 use crate::group::Group;
 use crate::identity::GroupId;
@@ -35,12 +35,21 @@ const SUBJECT: &str = "group";
 /// Introduces this node again and again, as long as the store runs.
 pub(crate) async fn run(group: Arc<Group>, mut random: fastrand::Rng) {
     let (mut before, mut n_calm) = (BTreeMap::new(), 0);
+    let mut reported = Vec::new();
     give_up(&group).await; // An earlier process may have ended while it founded a group.
     loop {
         introduce(&group).await;
         group.has_asked.store(true, Ordering::Relaxed);
         if !group.log.is_pristine() {
             group.trouble.clear(SUBJECT);
+            let others = group.members_of_other_groups();
+            for member in others.iter().filter(|member| !reported.contains(*member)) {
+                error!(
+                    member,
+                    "a member has another store, with other persistent data; `rollcall store` says what to do"
+                );
+            }
+            reported = others;
             sleep(PAUSE).await;
             continue;
         }

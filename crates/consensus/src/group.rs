@@ -159,6 +159,18 @@ impl Group {
         is_quorum(self.metrics().membership_config.membership(), &here)
     }
 
+    /// The addresses of the members that answer, but belong to another group than this node.
+    pub(crate) fn members_of_other_groups(&self) -> Vec<String> {
+        if self.log.is_pristine() {
+            return Vec::new();
+        }
+        let mut seen = self.peers.seen();
+        seen.retain(|_, seen| {
+            seen.is_present() && !seen.hello.is_new && seen.hello.group != self.identity.group()
+        });
+        seen.into_keys().collect()
+    }
+
     /// True when this node hears no leader and no majority of the members. Then waiting does not help.
     pub(crate) fn is_cut_off(&self) -> bool {
         self.leader().is_none() && !self.sees_majority()
@@ -212,8 +224,9 @@ impl Group {
         Hello {
             id: self.id(),
             address: self.address.clone(),
-            group: self.identity.group(),
+            // Read in this order: the group of a node that is not new never changes.
             is_new: self.log.is_pristine(),
+            group: self.identity.group(),
             members,
             listed: self.listed.borrow().members.iter().cloned().collect(),
         }

@@ -18,6 +18,7 @@ mod catching_up;
 mod changes;
 mod compaction;
 mod damage;
+mod directory;
 mod elections;
 mod error;
 #[cfg(test)]

@@ -191,16 +191,12 @@ fn problems_of_members(
             ),
         });
     }
-    for (address, seen) in seen {
-        let is_strange =
-            seen.is_present() && !seen.hello.is_new && seen.hello.group != group.identity.group();
-        if is_strange && !group.log.is_pristine() {
-            problems.push(format!(
-                "{address} belongs to another group, and has other persistent data. Decide which group stays. At each node \
-                 of the other one, run `rollcall backup FILE`, stop the node, move its directory of the store away, and \
-                 start it"
-            ));
-        }
+    for address in group.members_of_other_groups() {
+        problems.push(format!(
+            "{address} belongs to another group, and has other persistent data. Decide which group stays. At each node \
+             of the other one, run `rollcall backup FILE`, stop the node, move its directory of the store away, and \
+             start it"
+        ));
     }
     problems
 }

@@ -1,7 +1,5 @@
 //! What the rest of the program calls.
 
-use std::fs::DirBuilder;
-use std::os::unix::fs::DirBuilderExt;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -19,18 +17,16 @@ use crate::changes::Changes;
 use crate::damage::OpenError;
 use crate::error::StoreError;
 use crate::group::{Group, Listed, raft_config};
-use crate::identity::Identity;
-use crate::log::RaftLog;
 use crate::messages::{Answer, Question, decode, encode};
 use crate::parts::{Command, Outcome, users};
 use crate::peers::{Peers, Transport};
 use crate::raft_types::{NodeId, Raft};
-use crate::state::{Contents, RaftState, Reader};
+use crate::state::{Contents, Reader};
 use crate::status::{self, Status};
 use crate::tables::{ReadRows, RowsError};
 use crate::trouble::Trouble;
 use crate::writes::Writes;
-use crate::{answers, compaction, elections, founding, membership, newer_users};
+use crate::{answers, compaction, directory, elections, founding, membership, newer_users};
 
 /// Longest time for the leader to remove a member.
 const REMOVE_LIMIT: Duration = Duration::from_secs(20);
@@ -105,24 +101,7 @@ impl Store {
         let mut random = fastrand::Rng::with_seed(settings.seed);
         let new_id = random.u64(1..);
         let trouble = Trouble::default();
-        let (dir, kept) = (settings.dir.clone(), trouble.clone());
-        let open = move || {
-            let made = DirBuilder::new().recursive(true).mode(0o700).create(&dir);
-            made.map_err(|error| OpenError::io(&dir, error))?;
-            // The state comes first, because its lock keeps other processes away.
-            let state = RaftState::open(&dir, settings.log_growth / 8, kept.clone())?;
-            let log = RaftLog::open(&dir.join("log"), kept)?;
-            if log.is_pristine() && state.feed().applied() > 0 {
-                return Err(OpenError::damaged(
-                    &dir.join("log"),
-                    "the files of the log are missing",
-                ));
-            }
-            let identity = Identity::open(&dir, log.is_pristine().then_some(new_id))?;
-            Ok((identity, log, state))
-        };
-        let opened = tokio::task::spawn_blocking(open).await;
-        let (identity, log, state) = opened.map_err(|panic| OpenError::Raft(panic.to_string()))??;
+        let (identity, log, state) = directory::open(&settings, new_id, &trouble).await?;
         let identity = Arc::new(identity);
         let peers = Peers::new(transport, identity.clone());
         let config = Arc::new(raft_config());
@@ -250,6 +229,11 @@ impl Store {
         let group = &running.group;
         let others_have = || group.peers.seen().values().any(|seen| !seen.hello.is_new);
         !group.log.is_pristine() || !group.has_asked.load(Ordering::Relaxed) || others_have()
+    }
+
+    /// The address of a member that belongs to another group. That member may have data that this node never gets.
+    pub fn member_of_other_group(&self) -> Option<String> {
+        self.running()?.group.members_of_other_groups().pop()
     }
 
     /// All rows about users of another member, if one has a newer version than `known`. Needs no leader.

@@ -13,7 +13,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use openraft::storage::{LogFlushed, RaftLogStorage};
-use openraft::{LogIdOptionExt, LogState, OptionalSend, RaftLogReader};
+use openraft::{EntryPayload, LogIdOptionExt, LogState, OptionalSend, RaftLogReader};
 use parking_lot::{Mutex, RwLock};
 use tracing::error;
 
@@ -22,7 +22,7 @@ use super::files::{Files, Place};
 use super::index::Index;
 use super::{Record, open, write};
 use crate::damage::OpenError;
-use crate::raft_types::{Entry, Position, StorageError, Types, Vote, fatal, size_of};
+use crate::raft_types::{Entry, NodeId, Position, StorageError, Types, Vote, fatal, size_of};
 use crate::trouble::Trouble;
 
 /// Pause after a failed write.
@@ -75,6 +75,22 @@ impl RaftLog {
     pub(crate) fn is_pristine(&self) -> bool {
         let index = self.index.read();
         index.vote.unwrap_or_default() == Vote::default() && index.last().is_none()
+    }
+
+    /// True when the log proves that its group never had a write, nor another member than `own`. May read the disk.
+    pub(crate) fn is_unused(&self, own: NodeId) -> bool {
+        let n_entries = self.last().next_index();
+        if n_entries == 0 || self.index.read().purged.is_some() {
+            return false;
+        }
+        let is_own = |entry: &Entry| match &entry.payload {
+            EntryPayload::Blank => true,
+            EntryPayload::Membership(members) => members.nodes().all(|(id, _)| *id == own),
+            EntryPayload::Normal(_) => false,
+        };
+        let found = self.index.read().entries(0, n_entries);
+        let entries = found.or_else(|reading| reading.read(MESSAGE));
+        entries.is_ok_and(|entries| entries.len() as u64 == n_entries && entries.iter().all(is_own))
     }
 
     /// Position of the last entry, also if it is removed.

@@ -203,6 +203,10 @@ impl Configurations {
     /// As [`Configurations::find`].
     pub async fn catch_up(&self) -> Result<(), Refusal> {
         self.check_imported()?;
+        if let Some(member) = self.store.member_of_other_group() {
+            let text = format!("{member} has another store; `rollcall store` says what to do");
+            return Err(StoreError::Unreadable(text).into());
+        }
         Ok(self.store.catch_up().await?)
     }
 

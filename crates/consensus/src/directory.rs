@@ -1,0 +1,68 @@
+//! Opens the files of this node.
+//!
+//! A node that runs alone founds a group of its own, for example right after its installation. Two groups never join. So
+//! when such a node starts as a member of a cluster, the node gives up its group, unless somebody has written to the group.
+
+use std::fs::{self, DirBuilder};
+use std::io;
+use std::os::unix::fs::DirBuilderExt;
+use std::path::Path;
+
+use tokio::task::spawn_blocking;
+use tracing::{info, warn};
+
+use crate::damage::OpenError;
+use crate::identity::Identity;
+use crate::log::RaftLog;
+use crate::raft_types::NodeId;
+use crate::state::RaftState;
+use crate::store::Settings;
+use crate::trouble::Trouble;
+
+type Files = (Identity, RaftLog, RaftState);
+
+/// Opens the files, or makes them for a node with the number `new_id`.
+pub(crate) async fn open(settings: &Settings, new_id: NodeId, trouble: &Trouble) -> Result<Files, OpenError> {
+    let (settings, trouble) = (settings.clone(), trouble.clone());
+    let open = move || {
+        let (identity, log, state) = open_files(&settings, new_id, &trouble)?;
+        if settings.listed.members.len() > 1 && log.is_unused(identity.id()) {
+            match remove(&settings.dir) {
+                Ok(()) => {
+                    info!("gave up the empty store of a single node, to join the store of the cluster");
+                    return open_files(&settings, new_id, &trouble);
+                }
+                Err(error) => warn!(%error, "cannot remove the empty store of a single node"),
+            }
+        }
+        Ok((identity, log, state))
+    };
+    spawn_blocking(open)
+        .await
+        .map_err(|panic| OpenError::Raft(panic.to_string()))?
+}
+
+fn open_files(settings: &Settings, new_id: NodeId, trouble: &Trouble) -> Result<Files, OpenError> {
+    let dir = &settings.dir;
+    let made = DirBuilder::new().recursive(true).mode(0o700).create(dir);
+    made.map_err(|error| OpenError::io(dir, error))?;
+    // The state comes first, because its lock keeps other processes away.
+    let state = RaftState::open(dir, settings.log_growth / 8, trouble.clone())?;
+    let log = RaftLog::open(&dir.join("log"), trouble.clone())?;
+    if log.is_pristine() && state.feed().applied() > 0 {
+        return Err(OpenError::damaged(
+            &dir.join("log"),
+            "the files of the log are missing",
+        ));
+    }
+    let identity = Identity::open(dir, log.is_pristine().then_some(new_id))?;
+    Ok((identity, log, state))
+}
+
+/// Renames the directory first, so that a crash leaves all its files or none.
+fn remove(dir: &Path) -> io::Result<()> {
+    let unused = dir.with_added_extension("unused");
+    fs::rename(dir, &unused)?;
+    let _ = fs::remove_dir_all(unused); // Nobody reads what is left.
+    Ok(())
+}
