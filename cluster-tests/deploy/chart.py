@@ -33,6 +33,7 @@ VALUES = {
         "tls": {"secret": "a", "clientAuthoritySecret": "b", "peerSecret": "c"},
         "existingSecret": "own",
         "clusterSecretKeys": ["new", "old"],
+        "secretSettings": ["admin_password", "token_keys"],
     },
     "everything set": {
         "enabled": True,
@@ -58,6 +59,8 @@ REFUSED = {
     "replicaCount": ({"replicaCount": 0}, "replicaCount"),
     "off without quotes": ({"settings": {"tls": False}}, "settings.tls: write the value in quotes"),
     "a key that no secret has": ({"clusterSecretKeys": ["new", "cluster-secret"]}, "need existingSecret"),
+    "a password in the settings": ({"settings": {"admin_password": "a"}}, "use secretSettings"),
+    "a password that no secret has": ({"secretSettings": ["admin_password"]}, "needs existingSecret"),
     "an unknown value": ({"replicas": 3}, "replicas"),
     "a setting of the chart": ({"settings": {"members": "a:1"}}, "settings.members: the chart sets this itself"),
 }
@@ -145,12 +148,15 @@ class Pods:
             (folder / "settings").mkdir(exist_ok=True)
             for source in settings:
                 for kind, reference in source.items():
-                    self.write(folder, found[("ConfigMap" if kind == "configMap" else "Secret"), reference["name"]])
+                    whole = found[("ConfigMap" if kind == "configMap" else "Secret"), reference["name"]]
+                    self.write(folder, whole, reference.get("items"))
             if number >= len(self.running):
                 self.start(folder, name, number, container)
 
-    def write(self, folder, source):
-        for file, text in source["data"].items():
+    def write(self, folder, source, items):
+        """Writes the keys of a ConfigMap or Secret that `items` names, or all keys."""
+        for item in items or [{"key": key, "path": key} for key in source["data"]]:
+            file, text = item["path"], source["data"][item["key"]]
             if source["kind"] == "Secret":
                 text = base64.b64decode(text).decode()
             new = folder / "settings" / f".{file}"
@@ -192,11 +198,11 @@ class Pods:
             pod.wait()
 
 
-def get(host, path):
-    """Returns the text of an answer, or nothing."""
+def get(host, path, form=None):
+    """Returns the text of an answer, or nothing. With a form, the request is a POST."""
     try:
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        with opener.open(f"http://{host}:8848{path}", timeout=5) as answer:
+        with opener.open(f"http://{host}:8848{path}", data=form, timeout=5) as answer:
             return answer.read().decode()
     except (OSError, urllib.error.URLError):
         return ""
@@ -218,6 +224,21 @@ def starts_a_cluster_and_adds_nodes_to_it():
             pods.end()
 
 
+def takes_the_password_of_the_first_administrator_from_a_secret():
+    texts = {"cluster-secret": "secret-of-the-cluster", "operator-token": "token-of-the-operators", "admin_password": "chosen-password"}
+    data = {key: base64.b64encode(text.encode()).decode() for key, text in texts.items()}
+    found = objects({"replicaCount": 1, "existingSecret": "own", "secretSettings": ["admin_password"], "settings": {"auth": "on"}})
+    with tempfile.TemporaryDirectory(prefix="rollcall-chart.") as scratch:
+        pods = Pods(scratch)
+        try:
+            pods.apply([*found, {"kind": "Secret", "metadata": {"name": "own"}, "data": data}])
+            pods.until_ready(found)
+            answer = get("127.0.1.1", "/nacos/v1/auth/login", b"username=nacos&password=chosen-password")
+            assert "accessToken" in answer, "the login is refused"
+        finally:
+            pods.end()
+
+
 def main():
     # Names of pods are found in this file. Only this process and its children see it.
     with tempfile.NamedTemporaryFile() as hosts:
@@ -226,6 +247,7 @@ def main():
         tests = [
             fits_the_schemas_of_kubernetes, refuses_wrong_values, has_the_version_of_the_workspace,
             is_the_source_of_the_plain_manifests, keeps_its_secret_when_upgraded, starts_a_cluster_and_adds_nodes_to_it,
+            takes_the_password_of_the_first_administrator_from_a_secret,
         ]  # fmt: skip
         failed = 0
         for test in tests:

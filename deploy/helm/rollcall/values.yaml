@@ -26,6 +26,9 @@ existingSecret: ""
 # Keys of `existingSecret`. To change the cluster secret, add the new one under another key, and upgrade three times: with
 # [old, new], [new, old] and [new].
 clusterSecretKeys: [cluster-secret]
+# Settings that `existingSecret` has under their own names: `admin_password`, `token_keys`. The chart refuses these two in
+# `settings`, because a ConfigMap would show them.
+secretSettings: []
 
 # Names of secrets with certificates (docs/tls.md). The modes are settings: `tls`, `tls_client_certificates`, `peer_tls`.
 tls:

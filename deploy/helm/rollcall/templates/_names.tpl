@@ -67,6 +67,13 @@ tls
 {{- if .Values.tls.peerSecret }}
 {{- $_ := merge $own (dict "peer_certificate" "/etc/rollcall/peer.crt" "peer_key" "/etc/rollcall/peer.key" "peer_authority" "/etc/rollcall/peer-ca.crt") }}
 {{- end }}
+{{- range $key := .Values.secretSettings }}
+{{- if not $.Values.existingSecret }}{{ fail "secretSettings: needs existingSecret" }}{{ end }}
+{{- $_ := set $own (print $key "_file") (print "/etc/rollcall/" $key) }}
+{{- end }}
+{{- range list "admin_password" "token_keys" }}
+{{- if hasKey $.Values.settings . }}{{ fail (printf "settings.%s: a ConfigMap would show this secret, use secretSettings" .) }}{{ end }}
+{{- end }}
 {{- range list "port" "grpc_port" "peer_port" "advertise" "members" "address_server" "member_dns" "cluster_secret" "second_cluster_secret" }}
 {{- if hasKey $.Values.settings . }}{{ fail (printf "settings.%s: the chart sets this itself, remove the key" .) }}{{ end }}
 {{- end }}

@@ -126,7 +126,7 @@ spec:
               - secret:
                   name: {{ include "rollcall.secret" . }}
                   items:
-                    {{- range .Values.clusterSecretKeys }}
+                    {{- range concat .Values.clusterSecretKeys .Values.secretSettings }}
                     - { key: {{ . }}, path: {{ . }} }
                     {{- end }}
                     - { key: operator-token, path: operator-token }
