@@ -17,7 +17,7 @@ use tokio_util::task::TaskTracker;
 use tracing::{info, warn};
 
 use crate::clock::Clock;
-use crate::config::{Config, TokenPlace};
+use crate::config::{Config, TokenPlace, address};
 use crate::disk::ephemeral_copy::EphemeralCopy;
 use crate::disk::file_names::{FileNames, StrangeData};
 use crate::disk::operator_data::Store;
@@ -416,8 +416,7 @@ fn client_app(config: &Config, exec: &Executor, log_levels: LogLevels) -> Client
 
 /// The host in `host:port` or `[v6]:port`, without brackets.
 fn host(address: &str) -> &str {
-    let host = address.rsplit_once(':').map_or(address, |(host, _)| host);
-    host.trim_start_matches('[').trim_end_matches(']')
+    address::split(address).map_or(address, |(host, _)| host)
 }
 
 /// The files of this node in the data directory.

@@ -76,6 +76,17 @@ pub fn join(host: &str, port: u16) -> SmolStr {
     }
 }
 
+/// Splits an address at its last colon. Returns the host without brackets, and the port.
+pub fn split(address: &str) -> Option<(&str, &str)> {
+    let (host, port) = address.rsplit_once(':')?;
+    Some((without_brackets(host), port))
+}
+
+/// Removes the brackets around an IPv6 address.
+pub fn without_brackets(host: &str) -> &str {
+    host.trim_start_matches('[').trim_end_matches(']')
+}
+
 /// Reads the address of a node for a command: `host:port`, after `https://` for TLS.
 ///
 /// # Errors

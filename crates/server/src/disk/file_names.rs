@@ -9,6 +9,8 @@ use std::path::{Path, PathBuf};
 
 use smol_str::SmolStr;
 
+use crate::config::address;
+
 /// Start and end of the name of the file with operator data.
 const OPERATOR_DATA: (&str, &str) = ("operator-", ".redb");
 /// Start and end of the name of the file with the copy of ephemeral instances.
@@ -76,8 +78,7 @@ impl<'a> FileNames<'a> {
     /// Operator data and replicated stores that neither this node nor one of these members reads.
     pub fn strange_data(&self, members: &[SmolStr]) -> Vec<StrangeData> {
         let of_member = |member: &SmolStr| {
-            let (host, port) = member.rsplit_once(':')?;
-            let host = host.trim_start_matches('[').trim_end_matches(']');
+            let (host, port) = address::split(member)?;
             let ip = host.parse().unwrap_or(IpAddr::from([0; 4])); // A name counts as an address that others reach.
             Some(part_of_name(ip, port.parse().ok()?))
         };

@@ -8,6 +8,7 @@ use rollcall_node::{AskedClient, FuzzyMessage};
 use smol_str::SmolStr;
 
 use crate::client_connection::{Generation, Transport};
+use crate::config::address;
 use crate::document::Document;
 use crate::grpc::message::Message;
 use crate::json;
@@ -288,13 +289,9 @@ fn push_body(push: &Push, generation: Generation) -> Document {
 
 fn reset_body(request_id: u64, to: Option<&str>, transport: &Transport) -> Vec<u8> {
     let mut body = head(request_id);
-    // Split at the last colon, because IPv6 addresses have more colons.
-    if let Some((host, port)) = to.and_then(|to| to.rsplit_once(':')) {
+    if let Some((host, port)) = to.and_then(address::split) {
         for (field, value) in [
-            (
-                &b",\"serverIp\":"[..],
-                host.trim_start_matches('[').trim_end_matches(']'),
-            ),
+            (&b",\"serverIp\":"[..], host),
             (b",\"serverPort\":", port),
             (b",\"connectionId\":", transport.text_id()),
         ] {

@@ -6,6 +6,7 @@ use http::StatusCode;
 use rollcall_core::Millis;
 use rollcall_node::MemberStatus;
 
+use crate::config::address;
 use crate::http::api::Api;
 use crate::http::app::HttpApp;
 use crate::http::params::Params;
@@ -102,9 +103,9 @@ fn write_members(out: &mut Vec<u8>, app: &HttpApp, api: Api, is_meant: impl Fn(&
 }
 
 fn write_member(out: &mut Vec<u8>, member: &MemberStatus, api: Api, now: Millis) {
-    let (host, port) = member.address.rsplit_once(':').unwrap_or((&member.address, "0"));
+    let (host, port) = address::split(&member.address).unwrap_or((&member.address, "0"));
     out.extend_from_slice(b"{\"ip\":");
-    json::string(out, host.trim_start_matches('[').trim_end_matches(']'));
+    json::string(out, host);
     out.extend_from_slice(b",\"port\":");
     json::unsigned(out, port.parse().unwrap_or(0));
     out.extend_from_slice(b",\"state\":");

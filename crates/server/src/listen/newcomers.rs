@@ -5,13 +5,14 @@
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashMap};
-use std::net::{IpAddr, Ipv6Addr};
+use std::net::IpAddr;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
 use rollcall_core::Count;
 use tokio::sync::Notify;
 
+use crate::address_queues::network_of;
 use crate::metrics_page::Sources;
 use crate::sockets::n_open_files;
 
@@ -109,7 +110,7 @@ impl Places {
 
     /// Takes a place for a caller from this address. If all places are taken, another caller loses its place.
     pub(super) fn place(&self, from: IpAddr) -> Place {
-        let address = network(from);
+        let address = network_of(from);
         let lost = Arc::new(Notify::new());
         let mut taken = self.0.taken.lock();
         if taken.n_places >= self.0.limit
@@ -166,14 +167,6 @@ impl Drop for Place {
     }
 }
 
-/// The address that counts as one caller: one IPv4 address, or one IPv6 network of 64 bits, which one host can own.
-pub(super) fn network(address: IpAddr) -> IpAddr {
-    match address.to_canonical() {
-        IpAddr::V6(address) => IpAddr::V6(Ipv6Addr::from_bits(address.to_bits() & (u128::MAX << 64))),
-        address => address,
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use futures_util::FutureExt;
@@ -215,7 +208,7 @@ mod tests {
 
     #[test]
     fn one_network_of_ipv6_counts_as_one_address() {
-        let of = |text: &str| network(text.parse().unwrap());
+        let of = |text: &str| network_of(text.parse().unwrap());
         assert_eq!(of("2001:db8::1"), of("2001:db8::ffff:1"));
         assert_ne!(of("2001:db8::1"), of("2001:db8:0:1::1"));
         assert_eq!(of("::ffff:10.0.0.1"), address(1));

@@ -8,7 +8,7 @@ use parking_lot::Mutex;
 use rollcall_core::Limit;
 use rollcall_node::Node;
 
-use super::newcomers::network;
+use crate::address_queues::network_of;
 
 /// The open sockets of a process, by address. Clones are cheap and share the numbers.
 #[derive(Clone, Default)]
@@ -46,7 +46,7 @@ impl Sockets {
 
     /// Counts a new socket. Returns `None` when its address has too many; then close the socket.
     pub fn open(&self, ip: IpAddr) -> Option<Socket> {
-        let from = network(ip);
+        let from = network_of(ip);
         let mut open = self.0.open.lock();
         let count = open.entry(from).or_insert(0);
         if let Some(node) = &self.0.node {

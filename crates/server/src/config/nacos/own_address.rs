@@ -8,7 +8,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use crate::config::ConfigError;
-use crate::config::address::{address, join};
+use crate::config::address::{address, join, split};
 use crate::config::cluster_conf::Entry;
 use crate::config::defaults_and_checks::DEFAULT_PORT;
 use crate::config::draft::Draft;
@@ -76,8 +76,8 @@ pub fn find(
     let mut own_port = Vec::new();
     for entry in entries {
         let member = address(&entry.text, Some(port))?;
-        if let Some((host, _)) = member.rsplit_once(':').filter(|(_, at)| at.parse() == Ok(port)) {
-            let host = host.trim_start_matches('[').trim_end_matches(']').to_owned();
+        if let Some((host, _)) = split(&member).filter(|(_, at)| at.parse() == Ok(port)) {
+            let host = host.to_owned();
             if own_host.is_some_and(|own| own.eq_ignore_ascii_case(&host)) {
                 return Ok(member.to_string());
             }
