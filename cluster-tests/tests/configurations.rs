@@ -598,6 +598,21 @@ async fn a_text_without_a_type_is_checked_too() -> Result<()> {
 }
 
 #[tokio::test]
+async fn the_command_line_replaces_no_encrypted_text() -> Result<()> {
+    let cluster = strict_node().await;
+    let (node, http) = (cluster.node(0), cluster.node(0).http());
+    post(&http, "dataId=cipher-a&content=x&encryptedDataKey=K")
+        .await?
+        .with_status(200)?;
+    std::fs::write(node.dir().join("file"), "clear text")?;
+    rollcall(node, &["config", "put", "cipher-a", "file", "--group", GROUP])
+        .await?
+        .refused("the text is encrypted")?;
+    ensure!(read(&http, "cipher-a").await?.text == "x");
+    Ok(())
+}
+
+#[tokio::test]
 async fn an_export_keeps_the_keys_of_encrypted_texts() -> Result<()> {
     let cluster = strict_node().await;
     let (node, http) = (cluster.node(0), cluster.node(0).http());

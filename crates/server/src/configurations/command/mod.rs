@@ -201,6 +201,7 @@ async fn put(
         Some(_) => present(server, name).await?,
         None => server.find(name).await?.unwrap_or_default(),
     };
+    refuse_encrypted(&now)?;
     if let Some(kind) = kind.or_else(|| now.r#type.is_none().then(|| kind_of(&name.data_id))) {
         now.r#type = Some(kind.to_owned());
     }
@@ -216,8 +217,19 @@ async fn put(
     })
 }
 
+/// Refuses to replace an encrypted text. Clients would decrypt the new text with the former key, and fail.
+fn refuse_encrypted(now: &Configuration) -> Result<(), String> {
+    match now.encrypted_data_key.as_deref() {
+        None | Some("") => Ok(()),
+        Some(_) => {
+            Err("the text is encrypted. Publish it with a client that has the plug-in for encryption".into())
+        }
+    }
+}
+
 async fn edit(server: &Server, name: &Name) -> Result<String, String> {
     let now = server.find(name).await?.unwrap_or_default();
+    refuse_encrypted(&now)?;
     let text = now.content.unwrap_or_default();
     // The name helps editors to choose their colours.
     let end = Path::new(&name.data_id)
