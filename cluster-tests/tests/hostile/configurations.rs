@@ -168,6 +168,14 @@ async fn exports_that_nobody_reads_stop_neither_searches_nor_writes() -> Result<
         let mut first = get_unread(node, EXPORT).await?;
         first.read_exact(&mut [0; 1024]).await?;
         let _others = try_join_all((0..8).map(|_| get_unread(node, EXPORT))).await?;
+        eventually("a metric counts the exports that wait", PATIENCE, || async {
+            let n_waiting = http
+                .metric("rollcall_slow_requests_waiting{kind=\"export\"}")
+                .await?;
+            ensure!(n_waiting == 8.0, "{n_waiting} wait");
+            Ok(())
+        })
+        .await;
         let search = "/nacos/v3/admin/cs/config/list?dataId=&groupName=&search=blur&configDetail=*-*";
         http.get_json(search).await?;
         drop(first);

@@ -120,7 +120,7 @@ impl Memory {
     ///
     /// # Errors
     /// [`NodeError::Full`].
-    pub(crate) fn check_growth(&self) -> Result<(), NodeError> {
+    pub fn check_growth(&self) -> Result<(), NodeError> {
         self.refuse_if(self.is_full())
     }
 

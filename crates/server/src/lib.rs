@@ -52,6 +52,7 @@ pub mod task_wait;
 pub mod tls;
 pub mod udp;
 pub mod users;
+pub mod work_limit;
 
 /// Generated code of `proto/nacos_grpc_service.proto`.
 #[allow(

@@ -1,27 +1,30 @@
 //! Limits reads of the store. Each read takes a thread and memory, also after its caller has gone.
 
-use std::sync::Arc;
-
 use rollcall_consensus::tables::{ReadRows, RowsError};
 use rollcall_consensus::{Store, StoreError};
-use tokio::sync::Semaphore;
+
+use crate::work_limit::WorkLimit;
 
 /// Largest number of reads of one kind at a time. Further reads wait.
-const AT_A_TIME: usize = 2;
+const AT_A_TIME: u32 = 2;
 
 /// Runs the reads of one kind.
 #[derive(Debug)]
 pub(super) struct DiskReads {
     store: Store,
-    places: Arc<Semaphore>,
+    places: WorkLimit,
 }
 
 impl DiskReads {
     pub(super) fn new(store: &Store) -> Self {
         DiskReads {
             store: store.clone(),
-            places: Arc::new(Semaphore::new(AT_A_TIME)),
+            places: WorkLimit::new(AT_A_TIME),
         }
+    }
+
+    pub(super) fn places(&self) -> &WorkLimit {
+        &self.places
     }
 
     /// Waits for a place, and calls [`Store::read`].
@@ -29,7 +32,7 @@ impl DiskReads {
         &self,
         read: impl FnOnce(&dyn ReadRows) -> Result<T, RowsError> + Send + 'static,
     ) -> Result<T, StoreError> {
-        let place = self.places.clone().acquire_owned().await; // Never closed.
+        let place = self.places.take().await;
         self.store.read(move |rows| (read(rows), place).0).await
     }
 }

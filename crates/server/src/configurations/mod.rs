@@ -30,7 +30,6 @@ use rollcall_core::model::configuration_key::namespace_of;
 use rollcall_core::{ConfigurationKey, Metrics, limits};
 use rollcall_node::{Node, Turn};
 use smol_str::SmolStr;
-use tokio::sync::{Mutex, OwnedMutexGuard, Semaphore};
 use tracing::warn;
 
 use self::disk_reads::DiskReads;
@@ -39,14 +38,14 @@ pub use self::refusal::Refusal;
 use self::syntax::{Mode, Modes};
 use self::table::{Reader, Table};
 use self::texts::Texts;
-use crate::blocking_work::on_another_thread;
 use crate::executor::Executor;
 use crate::metrics_page::{Sources, counters};
+use crate::work_limit::{Place, WorkLimit};
 
 /// Length of a text whose syntax is checked at once. Longer texts are checked on another thread.
 const QUICK: usize = 4 << 10;
 /// Number of longer texts that are checked at a time. A check needs many times the memory of its text.
-const CHECKS: usize = 2;
+const CHECKS: u32 = 2;
 
 /// Settings for configurations.
 #[derive(Clone, Debug)]
@@ -94,8 +93,8 @@ pub struct Configurations {
     table: Arc<Table>,
     texts: Texts,
     history: DiskReads,
-    checks: Arc<Semaphore>,
-    transfer: Arc<Mutex<()>>,
+    checks: WorkLimit,
+    transfer: WorkLimit,
     counts: Counts,
 }
 
@@ -114,8 +113,8 @@ impl Configurations {
             texts: Texts::new(&store, rules.cache_bytes),
             history: DiskReads::new(&store),
             store,
-            checks: Arc::new(Semaphore::new(CHECKS)),
-            transfer: Arc::default(),
+            checks: WorkLimit::new(CHECKS),
+            transfer: WorkLimit::new(1),
             counts: Counts::default(),
             rules,
         }
@@ -227,6 +226,17 @@ impl Configurations {
             "Memory for the configurations that were read last",
             usize::try_from(self.texts.n_bytes()).unwrap_or(usize::MAX),
         );
+        out.labelled(
+            "rollcall_configuration_requests_waiting",
+            "Requests about configurations that wait because enough work of their kind runs",
+            "kind",
+            [
+                self.texts.reads().waiting("text"),
+                self.history.places().waiting("history"),
+                self.checks.waiting("syntax"),
+                self.transfer.waiting("import"),
+            ],
+        );
         self.counts.metrics(out);
     }
 
@@ -272,8 +282,8 @@ impl Configurations {
     }
 
     /// Waits until no other import or copy runs. Each has all its texts in memory.
-    pub async fn may_transfer(&self) -> OwnedMutexGuard<()> {
-        self.transfer.clone().lock_owned().await
+    pub async fn may_transfer(&self) -> Place {
+        self.transfer.take().await
     }
 
     /// Refuses a text with a wrong syntax, or warns, as the setting for its namespace says.
@@ -295,11 +305,7 @@ impl Configurations {
         let is_long = draft.text.len() > QUICK;
         let check = move || (syntax::check(kind, &draft.text), draft);
         let (checked, draft) = match is_long {
-            true => {
-                let place = self.checks.clone().acquire_owned().await;
-                // The check keeps its place when the caller leaves.
-                on_another_thread(move || (check(), place).0).await
-            }
+            true => self.checks.take().await.run(check).await,
             false => check(),
         };
         let Err(reason) = checked else {

@@ -8,6 +8,7 @@ use rollcall_consensus::parts::configurations as part;
 use rollcall_consensus::{Store, StoreError};
 
 use super::disk_reads::DiskReads;
+use crate::work_limit::WorkLimit;
 
 /// Length of a text for which the cache makes room at the start.
 const USUAL: usize = 4 << 10;
@@ -65,6 +66,11 @@ impl Texts {
             Err(Missing::Gone) => Ok(None),
             Err(Missing::Unread(error)) => Err(error),
         }
+    }
+
+    /// The places for reads from the disk.
+    pub(super) fn reads(&self) -> &WorkLimit {
+        self.disk.places()
     }
 
     /// Number of bytes in the cache.

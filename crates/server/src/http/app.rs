@@ -13,7 +13,6 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit};
 
 use crate::address_queues::AddressQueues;
 use crate::ask_members::{Asker, Question};
-use crate::blocking_work::on_another_thread;
 use crate::config::network::Network;
 use crate::config::tls::TlsSettings;
 use crate::executor::Executor;
@@ -23,7 +22,9 @@ use crate::http::params::Params;
 use crate::http::request_metrics::HttpCalls;
 use crate::log_levels::LogLevels;
 use crate::machine_load::Machine;
+use crate::metrics_page::Sources;
 use crate::status_codes::HttpFailure;
+use crate::work_limit::{Place, WorkLimit};
 
 /// Longest wait for the answer to a write. Normally the node answers much sooner.
 const WRITE_LIMIT: Duration = Duration::from_secs(5);
@@ -32,13 +33,13 @@ const WRITE_LIMIT: Duration = Duration::from_secs(5);
 const ASK_LIMIT: Duration = Duration::from_secs(2);
 
 /// Largest number of requests that read all rows or services at a time. Further ones wait.
-const LOOKS: usize = 4;
+const LOOKS: u32 = 4;
 
 /// Largest number of searches in the texts of configurations at a time. Further ones wait.
-const SEARCHES: usize = 2;
+const SEARCHES: u32 = 2;
 
 /// Largest number of exports at a time. Further ones wait.
-const EXPORTS: usize = 8;
+const EXPORTS: u32 = 8;
 
 /// The HTTP service. Clones are cheap.
 #[derive(Clone)]
@@ -65,16 +66,44 @@ struct Shared {
     comparing: Semaphore,
     /// Limits backups to one at a time.
     backing_up: Arc<Semaphore>,
-    /// Limits requests that read all rows or services.
-    looking: Arc<Semaphore>,
-    /// Limits searches in the texts of configurations.
-    searching: Arc<Semaphore>,
-    /// Limits exports.
-    exporting: Arc<Semaphore>,
+    slow: Arc<SlowRequests>,
     /// The reader decides how long an export takes, so one caller must not get all places.
     exporters: AddressQueues,
     /// Created by the first request to another member; `None` if that has failed.
     asker: OnceLock<Option<Asker>>,
+}
+
+/// Limits of the requests that take long.
+struct SlowRequests {
+    /// For requests that read all rows or services.
+    looking: WorkLimit,
+    /// For searches in the texts of configurations.
+    searching: WorkLimit,
+    exporting: WorkLimit,
+}
+
+impl SlowRequests {
+    fn start(sources: &Sources) -> Arc<Self> {
+        let slow = Arc::new(SlowRequests {
+            looking: WorkLimit::new(LOOKS),
+            searching: WorkLimit::new(SEARCHES),
+            exporting: WorkLimit::new(EXPORTS),
+        });
+        let shown = slow.clone();
+        sources.add(move |_, out| {
+            out.labelled(
+                "rollcall_slow_requests_waiting",
+                "HTTP requests that wait because enough requests of their kind run",
+                "kind",
+                [
+                    shown.looking.waiting("report"),
+                    shown.searching.waiting("search"),
+                    shown.exporting.waiting("export"),
+                ],
+            );
+        });
+        slow
+    }
 }
 
 /// Settings of the HTTP service.
@@ -108,14 +137,12 @@ impl HttpApp {
         HttpApp {
             shared: Arc::new(Shared {
                 calls: HttpCalls::start(exec.sources()),
+                slow: SlowRequests::start(exec.sources()),
                 exec,
                 settings,
                 machine: Machine::new(),
                 comparing: Semaphore::new(1),
                 backing_up: Arc::new(Semaphore::new(1)),
-                looking: Arc::new(Semaphore::new(LOOKS)),
-                searching: Arc::new(Semaphore::new(SEARCHES)),
-                exporting: Arc::new(Semaphore::new(EXPORTS)),
                 exporters: AddressQueues::new(),
                 asker: OnceLock::new(),
             }),
@@ -171,16 +198,13 @@ impl HttpApp {
 
     /// Waits for a place to export configurations. Keep the place until the export ends.
     pub async fn may_export(&self, caller: IpAddr) -> impl Send + use<> {
-        let turn = self.shared.exporters.wait(caller).await;
-        (turn, self.shared.exporting.clone().acquire_owned().await)
+        let turn = self.shared.exporters.wait(caller);
+        self.shared.slow.exporting.take_after(turn).await
     }
 
-    /// Waits for a place to search in the texts of configurations. Keep the permit until they are read.
-    pub async fn may_search(&self) -> OwnedSemaphorePermit {
-        match self.shared.searching.clone().acquire_owned().await {
-            Ok(permit) => permit,
-            Err(_) => std::future::pending().await, // Never closed.
-        }
+    /// Waits for a place to search in the texts of configurations. Keep the place until they are read.
+    pub async fn may_search(&self) -> Place {
+        self.shared.slow.searching.take().await
     }
 
     /// Creates an asker for the members, this node included, that waits at most `limit` for each answer.
@@ -280,14 +304,10 @@ impl HttpApp {
     pub async fn look<T: Send + 'static>(&self, look: impl FnOnce(&Node) -> T + Send + 'static) -> T {
         let node = self.exec().node().clone();
         // While memory is short, only one runs at a time.
-        let n_places = if node.memory.is_short() { LOOKS } else { 1 };
-        let looking = self.shared.looking.clone();
-        let place = looking.acquire_many_owned(n_places as u32).await; // Never closed.
-        let looking = move || {
-            // The work goes on when its caller has gone, so the place is not free before.
-            let _place = place;
-            look(&node)
+        let place = match node.memory.is_short() {
+            true => self.shared.slow.looking.take_all().await,
+            false => self.shared.slow.looking.take().await,
         };
-        on_another_thread(looking).await
+        place.run(move || look(&node)).await
     }
 }

@@ -13,16 +13,16 @@ use rollcall_core::registry::ClusterSettings;
 use rollcall_node::persistent::probes::{Probe, Verdict};
 use serde::Deserialize;
 use tokio::net::TcpStream;
-use tokio::sync::Semaphore;
 use tokio::time::timeout;
 
-use crate::blocking_work::on_another_thread;
 use crate::config::Config;
+use crate::config::address::without_brackets;
 use crate::config::network::Network;
 use crate::executor::Executor;
+use crate::work_limit::WorkLimit;
 
 /// Largest number of names that are looked up at a time. Each takes a thread until its name server answers.
-const LOOKUPS: usize = 64;
+const LOOKUPS: u32 = 64;
 /// Longest time of a probe, and of the lookup before it.
 const TIMEOUT: Duration = Duration::from_secs(2);
 /// Addresses at which machines in clouds get their secrets. Link-local addresses are excluded anyway.
@@ -36,7 +36,7 @@ pub struct Prober {
     /// True when loopback addresses are probed although no network names them.
     probes_loopback: bool,
     client: Option<reqwest::Client>,
-    lookups: Arc<Semaphore>,
+    lookups: Arc<WorkLimit>,
 }
 
 /// Health check of a cluster, as operators set it.
@@ -68,7 +68,7 @@ impl Prober {
             networks,
             probes_loopback,
             client: client.ok(),
-            lookups: Arc::new(Semaphore::new(LOOKUPS)),
+            lookups: Arc::new(WorkLimit::new(LOOKUPS)),
         }
     }
 
@@ -110,13 +110,9 @@ impl Prober {
         if let Some(ip) = as_ip(host) {
             return Ok(ip);
         }
-        let place = timeout(TIMEOUT, self.lookups.clone().acquire_owned()).await;
+        let place = timeout(TIMEOUT, self.lookups.take()).await;
         let (place, host) = (place.map_err(|_| Verdict::Skipped)?, host.to_owned());
-        let lookup = on_another_thread(move || {
-            // No timeout ends a lookup, so the lookup owns the place.
-            let _place = place;
-            (host, 0).to_socket_addrs().ok()?.next()
-        });
+        let lookup = place.run(move || (host, 0).to_socket_addrs().ok()?.next());
         let found = timeout(TIMEOUT, lookup).await.ok().flatten();
         found.map(|address| address.ip()).ok_or(Verdict::Unhealthy)
     }
@@ -216,7 +212,7 @@ impl Checker {
 
 /// Reads an IP address. Clients may write an IPv6 address in brackets.
 fn as_ip(host: &str) -> Option<IpAddr> {
-    host.trim_matches(['[', ']']).parse().ok()
+    without_brackets(host).parse().ok()
 }
 
 async fn connect(address: SocketAddr) -> Verdict {
@@ -321,7 +317,7 @@ mod tests {
     async fn silent_name_servers_hold_up_only_other_names() {
         let prober = everywhere();
         assert!(prober.look_up("localhost").await.unwrap().is_loopback());
-        let _all = prober.lookups.acquire_many(LOOKUPS as u32).await;
+        let _all = prober.lookups.take_all().await;
         assert_eq!(prober.look_up("localhost").await, Err(Verdict::Skipped));
         for host in ["127.0.0.1", "::1", "[::1]"] {
             assert!(prober.look_up(host).await.unwrap().is_loopback(), "{host}");

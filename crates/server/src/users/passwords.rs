@@ -10,7 +10,7 @@ use rollcall_consensus::parts::users::Secret;
 use rollcall_core::{Count, Metrics};
 use rollcall_node::rights::Denial;
 use sha2::{Digest, Sha256};
-use tokio::sync::{Mutex, Semaphore};
+use tokio::sync::Mutex;
 use tokio::time::{Instant, timeout_at};
 
 use crate::address_queues::{AddressQueues, network_of};
@@ -18,6 +18,7 @@ use crate::blocking_work::on_another_thread;
 use crate::clock::Clock;
 use crate::users::login_delays::LoginDelays;
 use crate::users::rules::{self, UserError};
+use crate::work_limit::WorkLimit;
 
 /// Cost of new hashes, as in Nacos.
 const COST: u32 = 10;
@@ -29,7 +30,7 @@ const WAIT: Duration = Duration::from_millis(2_500);
 /// Checks passwords.
 pub(super) struct Passwords {
     clock: Clock,
-    threads: Arc<Semaphore>,
+    threads: WorkLimit,
     /// One login of each queue waits for a thread.
     queues: AddressQueues,
     /// One new password waits for a thread, so that changes of passwords cannot keep logins out.
@@ -48,7 +49,7 @@ impl Passwords {
         let n_cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
         Arc::new(Passwords {
             clock,
-            threads: Arc::new(Semaphore::new(n_cores.div_ceil(2))),
+            threads: WorkLimit::new(u32::try_from(n_cores.div_ceil(2)).unwrap_or(1)),
             queues: AddressQueues::new(),
             hashing: Mutex::default(),
             random: RandomState::new(),
@@ -62,12 +63,8 @@ impl Passwords {
     /// Hashes a new password.
     pub(super) async fn hash(&self, password: &str) -> Result<Secret, UserError> {
         let password = rules::password(password)?;
-        let _turn = self.hashing.lock().await;
-        let thread = self.threads.clone().acquire_owned().await;
-        let hash = on_another_thread(move || {
-            let _thread = thread;
-            bcrypt::hash(password.0, COST)
-        });
+        let (_turn, thread) = self.threads.take_after(self.hashing.lock()).await;
+        let hash = thread.run(move || bcrypt::hash(password.0, COST));
         hash.await.map(Secret).map_err(|_| UserError::Random)
     }
 
@@ -140,7 +137,8 @@ impl Passwords {
         hash: Option<Secret>,
         until: Instant,
     ) -> Option<bool> {
-        let _thread = timeout_at(until, self.threads.acquire()).await.ok()?;
+        // Keep the place until the result is remembered, so that the next caller finds the result.
+        let _thread = timeout_at(until, self.threads.take()).await.ok()?;
         if let Some(is_right) = self.results.get(&key) {
             return Some(is_right);
         }
@@ -166,6 +164,11 @@ impl Passwords {
             "rollcall_logins_delayed",
             "Logins refused without a check, after too many others",
             &self.delayed,
+        );
+        out.gauge(
+            "rollcall_passwords_waiting",
+            "Logins and new passwords that wait for a thread",
+            self.threads.n_waiting(),
         );
     }
 }

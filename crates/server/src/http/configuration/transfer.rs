@@ -337,9 +337,7 @@ async fn write_all(
             done.skipped.push(name);
             continue;
         }
-        if exec.node().memory.is_full() {
-            return Err(NodeError::Full.into());
-        }
+        exec.node().memory.check_growth()?;
         let target = vec![Target::Configuration(key(&draft))];
         let (published, changed) = Target::around(target, exec, configurations.publish(draft, exec)).await;
         params.note(changed);
