@@ -15,8 +15,7 @@ use crate::config::Config;
 use crate::new_file::NewFile;
 use crate::status_codes::root_cause;
 
-/// Length of a request up to which it gets another line, in bytes. The longest line still fits into the limit
-/// `long_form_bytes`.
+/// Largest length of a request with several lines, in bytes. A longer line travels alone.
 const REQUEST: usize = 400 << 10;
 /// Longest time for which the cluster may refuse a part, for example while it has no leader.
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -148,7 +147,7 @@ async fn send_all(
     for line in BufReader::new(file).split(b'\n').skip(1) {
         let line = line.map_err(unread)?;
         let is_last = is_end(&line);
-        if n_lines > 0 && (is_last || body.len() > REQUEST) {
+        if n_lines > 0 && (is_last || body.len() + line.len() > REQUEST) {
             send(client, &body, is_check).await?;
             *n_sent += n_lines;
             (body, n_lines) = (Vec::new(), 0);

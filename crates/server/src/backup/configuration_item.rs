@@ -1,7 +1,10 @@
 //! A configuration as a line of a backup. Its history is not in the backup.
 
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use rollcall_consensus::parts::configurations::{Attributes, Audience, Author, Condition, Key, Release};
-use serde::{Deserialize, Serialize};
+use serde::de::Error;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use smol_str::SmolStr;
 
 use crate::configurations::draft::Draft;
@@ -13,6 +16,7 @@ pub struct ConfigurationItem {
     namespace: SmolStr,
     group: SmolStr,
     data_id: SmolStr,
+    #[serde(serialize_with = "write_text", deserialize_with = "read_text")]
     content: String,
     /// Addresses that read a gray release.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -38,6 +42,36 @@ pub struct ConfigurationItem {
     encrypted_data_key: Option<SmolStr>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     src_user: Option<SmolStr>,
+}
+
+/// The forms of a text in a line.
+#[derive(Serialize, Deserialize)]
+#[serde(untagged)]
+enum Text {
+    Plain(String),
+    Encoded { base64: String },
+}
+
+/// JSON needs up to six bytes for a control character. So write a text with many of them in Base64. Then each text grows to 2.5
+/// times its length at most, and fits into a request that restores it.
+fn write_text<S: Serializer>(text: &str, to: S) -> Result<S::Ok, S::Error> {
+    let is_long_in_json = |byte: &u8| *byte < b' ' && !b"\n\r\t".contains(byte);
+    if text.bytes().filter(is_long_in_json).count() <= text.len() / 8 {
+        return to.serialize_str(text);
+    }
+    let base64 = STANDARD.encode(text);
+    Text::Encoded { base64 }.serialize(to)
+}
+
+fn read_text<'de, D: Deserializer<'de>>(from: D) -> Result<String, D::Error> {
+    let wrong = || D::Error::custom("content is no text in UTF-8, neither plain nor as {\"base64\":\"...\"}");
+    match Text::deserialize(from).map_err(|_| wrong())? {
+        Text::Plain(text) => Ok(text),
+        Text::Encoded { base64 } => {
+            let bytes = STANDARD.decode(base64).map_err(|_| wrong())?;
+            String::from_utf8(bytes).map_err(|_| wrong())
+        }
+    }
 }
 
 impl ConfigurationItem {

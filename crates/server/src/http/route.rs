@@ -97,6 +97,11 @@ impl Route {
         self.path.contains("/cs/") || self.path.starts_with("/rollcall/configuration")
     }
 
+    /// True when a body may have whole texts of configurations.
+    fn has_whole_texts(&self) -> bool {
+        self.is_about_configurations() || self.path == backup::PATH
+    }
+
     /// The form of a body with this content type.
     pub fn body_kind(&self, content_type: Option<&str>) -> BodyKind {
         let is_json = content_type.is_some_and(|kind| kind.starts_with("application/json"));
@@ -113,8 +118,8 @@ impl Route {
 
     /// The limit for the bytes of query and form.
     pub fn form_limit(&self) -> Limit {
-        if self.is_about_configurations() || self.path == backup::PATH {
-            Limit::Message // The body has whole texts.
+        if self.has_whole_texts() {
+            Limit::Message
         } else if self.path.ends_with("/instance/metadata/batch") {
             Limit::LongFormBytes // Names instances one by one.
         } else {
@@ -122,10 +127,10 @@ impl Route {
         }
     }
 
-    /// Bytes that a form may need for each byte of its values. Only texts of configurations are long enough to matter.
+    /// Bytes that a body may need for each byte of its values. Only texts of configurations are long enough to matter.
     pub fn form_growth(&self) -> usize {
-        match self.is_about_configurations() {
-            true => 3, // `%20` for a blank.
+        match self.has_whole_texts() {
+            true => 3, // A form has `%20` for a blank. A line of a backup needs less.
             false => 1,
         }
     }
