@@ -7,7 +7,7 @@ use cluster_tests::connection::payload;
 use cluster_tests::udp::UdpReceiver;
 use cluster_tests::{Client, Cluster, Http, Instance, Service, eventually};
 use reqwest::Method;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::send;
 
@@ -113,7 +113,25 @@ async fn listeners_hear_only_of_configurations_that_they_may_read() -> Result<()
     }
     let heard = heard_until(&client, "kept").await? + &poll.await??.error_for_status()?.text().await?;
     ensure!(!heard.contains("never") && !heard.contains("lost"), "{heard}");
+    admin.call(&format!("POST {LOST}")).await?.ok()?;
+    let missed = heard_until(&client, "lost").await?;
+    ensure!(!missed.contains("never"), "{missed}");
     Ok(())
+}
+
+#[tokio::test]
+async fn a_second_token_on_a_connection_saves_no_instance_of_a_locked_user() -> Result<()> {
+    let (cluster, admin, token) = start().await?;
+    let other = admin.add_user("other", &[(":*:*/elsewhere", "r")]).await?;
+    let client = cluster.node(0).client().await?;
+    send(&client, &token, "InstanceRequest", registration())
+        .await?
+        .accepted()?;
+    let query = json!({"groupName": "DEFAULT_GROUP", "serviceName": "elsewhere"});
+    send(&client, &other, "ServiceQueryRequest", query)
+        .await?
+        .accepted()?;
+    lock_ends_connection(&admin, &client).await
 }
 
 #[tokio::test]
@@ -140,25 +158,34 @@ async fn a_watch_by_a_pattern_follows_the_rights() -> Result<()> {
 async fn instances_outlive_a_new_password_but_not_a_lock() -> Result<()> {
     let (cluster, admin, token) = start().await?;
     let (client, service) = (cluster.node(0).client().await?, Service::new("kept"));
-    let body = json!({"groupName": "DEFAULT_GROUP", "serviceName": "kept", "type": "registerInstance", "instance": {"ip": "10.0.0.1", "port": 1}});
-    send(&client, &token, "InstanceRequest", body.clone())
+    send(&client, &token, "InstanceRequest", registration())
         .await?
         .accepted()?;
     admin
         .call("PUT /rollcall/users?username=shop&password=another")
         .await?
         .ok()?;
-    send(&client, &token, "InstanceRequest", body)
+    send(&client, &token, "InstanceRequest", registration())
         .await?
         .refused(403)?;
     admin.list(&service).await?.expect(&["10.0.0.1:1"])?;
+    lock_ends_connection(&admin, &client).await
+}
+
+/// The body of a request that registers an instance of `kept`.
+fn registration() -> Value {
+    json!({"groupName": "DEFAULT_GROUP", "serviceName": "kept", "type": "registerInstance", "instance": {"ip": "10.0.0.1", "port": 1}})
+}
+
+/// Locks the user, and waits until the connection and its instance are gone.
+async fn lock_ends_connection(admin: &Http, client: &Client) -> Result<()> {
     admin
         .call("PUT /rollcall/users?username=shop&locked=true")
         .await?
         .ok()?;
     client.stream_end(SOON).await?;
     eventually("the instance is gone", SOON, || async {
-        admin.list(&service).await?.expect(&[""; 0])
+        admin.list(&Service::new("kept")).await?.expect(&[""; 0])
     })
     .await;
     Ok(())

@@ -329,8 +329,11 @@ impl Node {
         if rights.login() != Login::On {
             return;
         }
+        let now = turn.now;
+        let has_ended =
+            |identity: &Identity| rights.scope_with_login(identity, now).err() == Some(Denial::NoAccount);
         for connection in self.connections.all() {
-            if rights.scope_with_login(&connection.identity(), turn.now).err() == Some(Denial::NoAccount) {
+            if connection.identities().iter().any(has_ended) {
                 let connection = connection.id;
                 turn.close(connection);
                 turn.ask(Action::Close { connection });
@@ -340,11 +343,14 @@ impl Node {
 
     /// Notes who has sent an admitted request over a connection. The rights of this caller decide about its pushes.
     pub fn identify(&self, id: ConnectionId, identity: &Identity) {
-        let former = self
-            .connections
-            .get(id)
-            .and_then(|connection| connection.identify(identity));
-        if former.is_some() && (self.watches.has(id) || self.configuration_watches.has(id)) {
+        let connection = self.connections.get(id);
+        let is_other = connection.is_some_and(|connection| connection.identify(identity));
+        let follows_rights = || {
+            self.watches.has(id)
+                || self.configuration_watches.has(id)
+                || self.configurations.withholds_from(id)
+        };
+        if is_other && follows_rights() {
             self.base.rights.note_change();
         }
     }

@@ -46,7 +46,8 @@ pub(crate) struct Connection {
     /// The number of silent connections of the node.
     n_silent: Arc<AtomicUsize>,
     asked_to_move: Mutex<Option<Millis>>,
-    identity: Mutex<Identity>,
+    /// The last identity of each account that has sent requests. The newest one is at the end.
+    identities: Mutex<Vec<Identity>>,
 }
 
 #[derive(Debug)]
@@ -83,19 +84,30 @@ impl Connection {
             is_silent: AtomicBool::new(false),
             n_silent,
             asked_to_move: Mutex::new(None),
-            identity: Mutex::default(),
+            identities: Mutex::default(),
         }
     }
 
     /// Who has sent the last request that needed a right.
     pub(crate) fn identity(&self) -> Identity {
-        self.identity.lock().clone()
+        self.identities.lock().last().cloned().unwrap_or_default()
     }
 
-    /// Notes who has sent a request. Returns the former identity if it was another one.
-    pub(crate) fn identify(&self, identity: &Identity) -> Option<Identity> {
-        let mut known = self.identity.lock();
-        (*known != *identity).then(|| std::mem::replace(&mut *known, identity.clone()))
+    /// All who have sent requests that needed a right. The instances of the connection may belong to each of them.
+    pub(crate) fn identities(&self) -> Vec<Identity> {
+        self.identities.lock().clone()
+    }
+
+    /// Notes who has sent a request. Returns true when the last request had another identity.
+    pub(crate) fn identify(&self, identity: &Identity) -> bool {
+        let mut known = self.identities.lock();
+        if known.last() == Some(identity) {
+            return false;
+        }
+        known.retain(|former| !former.has_account_of(identity));
+        known.reserve_exact(1); // Most connections have one account only.
+        known.push(identity.clone());
+        true
     }
 
     /// Notes that the client lives.

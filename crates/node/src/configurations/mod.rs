@@ -42,6 +42,10 @@ struct State {
     by_key: BTreeMap<ConfigurationKey, BTreeSet<Who>>,
     /// Times at which messages must be repeated, at most one for each connection.
     due: BTreeSet<(Millis, ConnectionId)>,
+    /// Changes of which a client is not told, because the client may not read the configuration now.
+    withheld: BTreeMap<ConnectionId, BTreeSet<ConfigurationKey>>,
+    /// The version of the rights with which `withheld` was last checked.
+    rights_version: u64,
 }
 
 /// A request that waits for a change.
@@ -81,6 +85,13 @@ pub struct AskedClient {
 
 impl State {
     fn forget(&mut self, key: &ConfigurationKey, who: Who) {
+        if let Who::Connection(id) = who
+            && let Some(keys) = self.withheld.get_mut(&id)
+            && keys.remove(key)
+            && keys.is_empty()
+        {
+            self.withheld.remove(&id);
+        }
         if let Some(listeners) = self.by_key.get_mut(key) {
             listeners.remove(&who);
             if listeners.is_empty() {
@@ -239,17 +250,40 @@ impl Configurations {
                     let key = key.clone();
                     turn.ask(Action::ConfigurationChanged { ticket, key });
                 }
-                Who::Connection(id)
-                    if !self.connections.scope(id, &self.base.rights, turn.now).shows(key) => {}
-                Who::Connection(id) => {
-                    state.with(id, |listener| {
-                        listener.changed(key);
-                        self.send_next(id, listener, turn);
-                    });
-                }
+                Who::Connection(id) => self.tell(&mut state, id, key, turn),
             }
         }
         turn.wake();
+    }
+
+    /// Tells a client of a change. Withholds the change while the client may not read the configuration.
+    fn tell(&self, state: &mut State, id: ConnectionId, key: &ConfigurationKey, turn: &mut Turn<'_>) {
+        if !self.connections.scope(id, &self.base.rights, turn.now).shows(key) {
+            state.withheld.entry(id).or_default().insert(key.clone());
+            return;
+        }
+        state.with(id, |listener| {
+            listener.changed(key);
+            self.send_next(id, listener, turn);
+        });
+    }
+
+    /// Tells the withheld changes to the clients that have got the right meanwhile.
+    fn follow_rights(&self, state: &mut State, turn: &mut Turn<'_>) {
+        let version = self.base.rights.version();
+        if std::mem::replace(&mut state.rights_version, version) == version {
+            return;
+        }
+        for (id, keys) in std::mem::take(&mut state.withheld) {
+            for key in keys {
+                self.tell(state, id, &key, turn);
+            }
+        }
+    }
+
+    /// True when a client has not been told of a change, because the client lacked the right.
+    pub(crate) fn withholds_from(&self, id: ConnectionId) -> bool {
+        self.state.lock().withheld.contains_key(&id)
     }
 
     /// Takes the answer of a client to a message about a configuration.
@@ -365,6 +399,7 @@ impl Configurations {
 impl Room for Configurations {
     fn tick(&self, turn: &mut Turn<'_>) -> Option<Millis> {
         let mut state = self.state.lock();
+        self.follow_rights(&mut state, turn);
         while let Some((at, id)) = state.due.first().copied()
             && at <= turn.now.mono
         {

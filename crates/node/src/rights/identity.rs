@@ -24,6 +24,17 @@ pub enum Identity {
 /// A caller who has shown nothing.
 pub static ANONYMOUS: Identity = Identity::Unknown(Denial::NoUser);
 
+impl Identity {
+    /// True when both are the same caller, however each has logged in. All unknown callers count as one.
+    pub(crate) fn has_account_of(&self, other: &Identity) -> bool {
+        match (self, other) {
+            (Identity::User(one, _), Identity::User(other, _)) => one == other,
+            (Identity::Unknown(_), Identity::Unknown(_)) => true,
+            _ => self == other,
+        }
+    }
+}
+
 impl Default for Identity {
     fn default() -> Self {
         ANONYMOUS.clone()
