@@ -212,6 +212,9 @@ async fn a_certificate_names_a_user_who_needs_no_password() -> Result<()> {
     assert_eq!(is_served("orders", "orders").await?, [true; 2]);
     assert_eq!(is_served("orders", "payments").await?, [false; 2]);
     assert_eq!(is_served("nobody", "orders").await?, [false; 2]);
+    // The certificate of the node has this name.
+    run("users add node --roles shop").await?;
+    assert_eq!(is_served("node", "orders").await?, [false; 2]);
     run("users lock orders").await?;
     assert_eq!(is_served("orders", "orders").await?, [false; 2]);
     Ok(())

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use rustls::ServerConfig;
-use rustls::pki_types::CertificateDer;
 use rustls::server::{NoServerSessionStorage, WebPkiClientVerifier};
 use rustls::sign::SingleCertAndKey;
 use rustls::version::{TLS12, TLS13};
+use smol_str::SmolStr;
 use tokio_rustls::TlsAcceptor;
 
 use super::files::{Contents, TlsError};
@@ -23,7 +23,8 @@ const SEND_BUFFER: usize = 32 << 10;
 /// What a handshake with a client needs.
 pub(super) struct ForClients {
     acceptor: TlsAcceptor,
-    own: CertificateDer<'static>,
+    /// The common name in the certificate of this node.
+    own_name: Option<SmolStr>,
 }
 
 pub(super) fn config(settings: &TlsSettings, contents: &Contents) -> Result<ForClients, TlsError> {
@@ -58,7 +59,7 @@ pub(super) fn config(settings: &TlsSettings, contents: &Contents) -> Result<ForC
     }
     Ok(ForClients {
         acceptor: Arc::new(config).into(),
-        own,
+        own_name: certificate::common_name(&own),
     })
 }
 
@@ -76,10 +77,10 @@ impl Acceptor for Renewed<ForClients> {
             let (_, connection) = stream.get_mut();
             connection.set_buffer_limit(Some(SEND_BUFFER));
             let shown = connection.peer_certificates().and_then(<[_]>::first);
-            // No authority of clients has vouched for the name in the certificate of this node.
-            let shown = shown.filter(|shown| **shown != current.own);
             let user = shown
                 .and_then(|shown| certificate::common_name(shown))
+                // The name of this node is no user. Its former certificates and those of other members may have this name too.
+                .filter(|name| Some(name) != current.own_name.as_ref())
                 .map(CertifiedUser);
             Ok((Box::new(stream) as Dialed, user))
         })
