@@ -74,6 +74,11 @@ for ((i = 0; i < nodes; i++)); do
     start "$i"
 done
 
+# is_ready PORT: asks the node with its own flags, which may change the address, the paths and TLS
+is_ready() {
+    "$binary" health --port "$1" --members "$members" "${flags[@]}" >/dev/null 2>&1
+}
+
 # Prints the status of a GET on 127.0.0.1, or nothing without an answer.
 status() {
     local port="$1" path="$2" line=""
@@ -98,7 +103,7 @@ for ((i = 0; i < nodes; i++)); do
         tail -n 20 "$logs/node-$port.log" >&2
         exit 1
     fi
-    until [ "$(status "$port" /nacos/v1/console/health/readiness)" = 200 ]; do
+    until is_ready "$port"; do
         if ! kill -0 "${pids[$i]}" 2>/dev/null; then
             echo "the node on port $port has ended:" >&2
             tail -n 20 "$logs/node-$port.log" >&2
@@ -120,7 +125,10 @@ for ((i = 0; i < nodes; i++)); do
 done
 echo "logs: $logs"
 echo "try:  curl -X POST 'http://127.0.0.1:8848/nacos/v1/ns/instance?serviceName=demo&ip=10.0.0.1&port=8080' && curl 'http://127.0.0.1:$((8848 + 10 * (nodes - 1)))/nacos/v1/ns/instance/list?serviceName=demo'"
-[ "$(status 8848 '/nacos/v1/ns/instance/list?serviceName=demo')" != 403 ] || echo "      Each call needs a token: see docs/users.md."
+case "$(status 8848 '/nacos/v1/ns/instance/list?serviceName=demo')" in
+    400) echo "      The nodes take only TLS, so write https://: see docs/tls.md." ;;
+    403) echo "      Each call needs a token: see docs/users.md." ;;
+esac
 echo "Ctrl-C ends all nodes. When you kill one of them, the others go on, and it starts again after $pause s."
 
 # Starts nodes again that have ended. Gives up when a node ends several times without having been ready.
@@ -142,7 +150,7 @@ while sleep 0.5; do
             fi
             echo "the node on port $port has ended (exit code $code). It starts again in $pause s, the others go on."
             due[$i]=$((SECONDS + pause))
-        elif [ "${failures[$i]:-0}" -gt 0 ] && [ "$(status "$port" /nacos/v1/console/health/readiness)" = 200 ]; then
+        elif [ "${failures[$i]:-0}" -gt 0 ] && is_ready "$port"; then
             echo "the node on port $port is ready again, pid ${pids[$i]}"
             failures[$i]=0
         fi
