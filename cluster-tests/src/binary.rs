@@ -1,7 +1,7 @@
 //! Finds or builds the program under test.
 
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command};
+use std::process::{Child, Command, Output, Stdio};
 use std::sync::OnceLock;
 
 use anyhow::{Context, Result, ensure};
@@ -56,6 +56,19 @@ fn without_settings(mut command: Command) -> Command {
 /// The process cannot be started.
 pub fn spawn(command: &mut Command) -> std::io::Result<Child> {
     while_nothing_starts(|| command.spawn())
+}
+
+/// Starts a process with [`spawn`], and waits for its end. Returns what the process has printed.
+///
+/// # Errors
+/// The process cannot be started.
+pub async fn output(mut command: Command) -> Result<Output> {
+    command
+        .stdin(Stdio::null())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::piped());
+    let child = spawn(&mut command)?;
+    Ok(tokio::task::spawn_blocking(move || child.wait_with_output()).await??)
 }
 
 /// Runs an action while no process is being started.

@@ -68,7 +68,7 @@ pub async fn rollcall_with(node: &Node, token_file: &str, arguments: &[&str]) ->
         ])
         .args(["--operator-token-file", token_file])
         .current_dir(node.dir());
-    let output = tokio::task::spawn_blocking(move || command.output()).await??;
+    let output = binary::output(command).await?;
     Ok(Printed {
         code: output.status.code().context("ended by a signal")?,
         output: String::from_utf8(output.stdout)?,

@@ -9,6 +9,7 @@ use serde_json::Value;
 
 use crate::client::names_of;
 use crate::model::{Instance, List, Service};
+use crate::wait::eventually;
 
 /// Parameters of a request.
 pub type Params = Vec<(String, String)>;
@@ -261,6 +262,21 @@ impl Http {
     pub fn publication(&self, group: &str, data_id: &str, text: &str) -> reqwest::RequestBuilder {
         let form = [("dataId", data_id), ("group", group), ("content", text)];
         self.request(Method::POST, "/nacos/v1/cs/configs").form(&form)
+    }
+
+    /// Publishes a configuration as soon as the store takes writes.
+    ///
+    /// # Panics
+    /// The store takes no write within a minute.
+    pub async fn eventually_publish(&self, group: &str, data_id: &str, text: &str) {
+        const PATIENCE: Duration = Duration::from_secs(60);
+        eventually("the store takes a text", PATIENCE, || async {
+            let request = self.publication(group, data_id, text).timeout(PATIENCE);
+            let reply = self.send(request).await?;
+            ensure!(reply.status == 200 && reply.text == "true", "{reply:?}");
+            Ok(())
+        })
+        .await;
     }
 
     // === Instances ===

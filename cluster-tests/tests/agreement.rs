@@ -23,7 +23,7 @@ async fn verify_addresses(addresses: &[String], patience: &str) -> Result<(i32, 
         .arg("verify")
         .args(["--patience", patience])
         .args(addresses);
-    let output = tokio::task::spawn_blocking(move || command.output()).await??;
+    let output = binary::output(command).await?;
     let code = output.status.code().context("ended by a signal")?;
     Ok((
         code,

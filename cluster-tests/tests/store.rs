@@ -56,7 +56,7 @@ async fn command(node: &Node, arguments: &[&str]) -> Result<(i32, String)> {
         .arg("store")
         .args(arguments)
         .args(["--bind", &host, "--port", &port]);
-    let output = tokio::task::spawn_blocking(move || command.output()).await??;
+    let output = binary::output(command).await?;
     let text = String::from_utf8([output.stdout, output.stderr].concat())?;
     Ok((output.status.code().context("ended by a signal")?, text))
 }
@@ -231,7 +231,7 @@ async fn single_nodes_become_a_cluster(used: &[usize]) -> Result<Cluster> {
     for (n, node) in cluster.nodes().iter().enumerate() {
         settled(&cluster, &[n]).await;
         if used.contains(&n) {
-            publish(node, &format!("of-{n}")).await;
+            node.http().eventually_publish("g", &format!("of-{n}"), "1").await;
         }
         node.kill();
     }
@@ -245,16 +245,6 @@ async fn single_nodes_become_a_cluster(used: &[usize]) -> Result<Cluster> {
         .await;
     }
     Ok(cluster)
-}
-
-async fn publish(node: &Node, data_id: &str) {
-    let http = node.http();
-    eventually("the store takes a text", AGREED, || async {
-        http.send(http.publication("g", data_id, "1"))
-            .await?
-            .with_status(200)
-    })
-    .await;
 }
 
 const READ_OF_0: &str = "GET /nacos/v1/cs/configs?group=g&dataId=of-0";

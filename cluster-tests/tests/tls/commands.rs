@@ -73,12 +73,13 @@ async fn nodes_that_want_certificates_are_compared_by_the_command_and_by_each_ot
     let clients = Authority::new()?;
     let own = clients.issue("operator", &[])?;
     let tls = TlsCluster::start(2, &[("--tls-client-authority", &clients.file())]).await?;
-    let output = binary::command()
+    let mut command = binary::command();
+    command
         .arg("verify")
         .args([0, 1].map(|i| format!("https://{}", tls.node(i).address())))
         .args(["--tls-authority", &tls.authority.file()])
-        .args(["--tls-certificate", &own.certificate, "--tls-key", &own.key])
-        .output()?;
+        .args(["--tls-certificate", &own.certificate, "--tls-key", &own.key]);
+    let output = binary::output(command).await?;
     ensure!(output.status.success(), "{output:?}");
     let http = Caller::new(&tls.authority, Some(&own))?.http(tls.node(0)).await?;
     members_agree(&http).await;

@@ -62,12 +62,7 @@ async fn works_together(cluster: &Cluster) -> Result<()> {
         })
         .await;
         cluster.eventually_listed(&service, &["10.0.0.1:1"]).await;
-        eventually("the store takes a write", SOON, || async {
-            http.send(http.publication("tls", &unique("text"), "a"))
-                .await?
-                .with_status(200)
-        })
-        .await;
+        http.eventually_publish("tls", &unique("text"), "a").await;
         members_agree(&http).await;
     }
     Ok(())

@@ -71,7 +71,8 @@ async fn manage_users(node: &Node) -> Result<()> {
     // The token of this machine goes to no address unasked.
     let mut command = cluster_tests::binary::command();
     command.args(["users", "--node", &node.http_address().to_string()]);
-    let error = String::from_utf8(command.current_dir(node.dir()).output()?.stderr)?;
+    command.current_dir(node.dir());
+    let error = String::from_utf8(cluster_tests::binary::output(command).await?.stderr)?;
     ensure!(error.contains("this command has no token"), "{error}");
     for (command, status) in [("users lock reader", 403), ("users unlock reader", 200)] {
         run(node, command).await?;
