@@ -271,7 +271,8 @@ async fn what_cannot_be_restored_is_refused_in_one_line_and_changes_nothing() ->
 /// The way out that `docs/operating.md` describes, step by step as the messages say.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_store_that_has_lost_most_disks_begins_anew_with_the_data_of_one_node() -> Result<()> {
-    let cluster = cluster(3).await;
+    let cluster = Cluster::builder(3).flag("--operator-token-file", TOKEN);
+    let cluster = cluster.flag("--awaits-import", "true").start().await;
     let (service, survivor) = (Service::unique("kept"), cluster.node(0));
     let ips: Vec<String> = (1..=20).map(|last| format!("10.63.0.{last}")).collect();
     for ip in &ips {
@@ -280,6 +281,7 @@ async fn a_store_that_has_lost_most_disks_begins_anew_with_the_data_of_one_node(
         })
         .await;
     }
+    publish(survivor, "kept", "text").await;
     cluster.all_vote().await;
     cluster.equal(FOUNDED).await;
     for lost in &cluster.nodes()[1..] {
@@ -293,10 +295,7 @@ async fn a_store_that_has_lost_most_disks_begins_anew_with_the_data_of_one_node(
 
     eventually("the survivor says what to do", FOUNDED, || async {
         let printed = rollcall(survivor, &["store"]).await?.ok()?;
-        ensure!(
-            printed.contains("run `rollcall backup FILE` here, stop"),
-            "{printed}"
-        );
+        ensure!(printed.contains("run `rollcall backup FILE` here"), "{printed}");
         Ok(())
     })
     .await;
@@ -315,9 +314,12 @@ async fn a_store_that_has_lost_most_disks_begins_anew_with_the_data_of_one_node(
         node.start();
         cluster.ready().await;
     }
+    cluster.all_vote().await;
+    read(survivor, "kept").await?.with_status(503)?;
     rollcall(survivor, &["restore", "--merge", "saved.jsonl"])
         .await?
         .ok()?;
+    rollcall(survivor, &["config", "complete"]).await?.ok()?;
 
     eventually(
         "all nodes are in one store and have all instances",
@@ -328,12 +330,46 @@ async fn a_store_that_has_lost_most_disks_begins_anew_with_the_data_of_one_node(
                 let n_members = printed.lines().filter(|line| line.starts_with("member ")).count();
                 ensure!(n_members == 3 && printed.ends_with("all is well\n"), "{printed}");
                 node.http().list(&service).await?.expect(&addresses(&ips))?;
+                read(node, "kept").await?.with_status(200)?;
+                read(node, "never").await?.with_status(404)?;
             }
             Ok(())
         },
     )
     .await;
     Ok(())
+}
+
+#[tokio::test]
+async fn the_longest_texts_come_back_however_long_their_lines_are() -> Result<()> {
+    const LONGEST: usize = 1 << 20;
+    let start = || {
+        let cluster = Cluster::builder(1).flag("--operator-token-file", TOKEN);
+        cluster.flag("--message-limit", "1MiB").start()
+    };
+    let (old, new) = tokio::join!(start(), start());
+    // The last pattern is the worst one that is written without Base64.
+    let patterns = ["x", "\"", "x\u{1}", "\"\"\"\"\"\"\"\u{1}"];
+    let texts = patterns.map(|pattern| pattern.repeat((LONGEST - 1024) / pattern.len()));
+    for (n, text) in texts.iter().enumerate() {
+        publish(old.node(0), &format!("text-{n}"), text).await;
+    }
+    fs::write(new.node(0).dir().join("saved"), backup_of(old.node(0)).await?)?;
+    rollcall(new.node(0), &["restore", "saved"]).await?.ok()?;
+    for (n, text) in texts.iter().enumerate() {
+        let restored = read(new.node(0), &format!("text-{n}")).await?;
+        ensure!(restored.text == *text, "text {n} differs");
+    }
+    Ok(())
+}
+
+async fn publish(node: &Node, data_id: &str, text: &str) {
+    node.http().eventually_publish("g", data_id, text).await;
+}
+
+async fn read(node: &Node, data_id: &str) -> Result<Reply> {
+    let request = format!("GET /nacos/v1/cs/configs?group=g&dataId={data_id}");
+    node.http().call(&request).await
 }
 
 fn addresses(ips: &[String]) -> Vec<String> {

@@ -182,8 +182,9 @@ fn problems_of_members(
         let end = "too many members have lost their data, so this store can never change again";
         problems.push(match left.contains(&group.id()) {
             true => format!(
-                "{end}. Begin a new one with the data of this node: run `rollcall backup FILE` here, stop this node, move \
-                 its directory {dir} away, start it, and run `rollcall restore --merge FILE`"
+                "{end}. Begin a new one with the data of this node: run `rollcall backup FILE` here, restart all nodes \
+                 with awaits_import = true, stop this node, move its directory {dir} away, start it, and run \
+                 `rollcall restore --merge FILE` and `rollcall config complete`"
             ),
             false => format!(
                 "{end}. This node has no vote, and may lack data. When the data of a member that votes are saved, stop this \
