@@ -10,7 +10,7 @@ use anyhow::{Context, Result, ensure};
 use cluster_tests::cluster::SOON;
 use cluster_tests::command_line::{TOKEN, rollcall};
 use cluster_tests::{
-    Cluster, ConfigurationListener, Http, LinkState, Reply, SharedCluster, eventually, unique,
+    Cluster, ConfigurationListener, Http, LinkState, Reply, SharedCluster, binary, eventually, unique,
 };
 use reqwest::Method;
 use serde_json::json;
@@ -30,12 +30,7 @@ async fn publish_if(http: &Http, data_id: &str, text: &str, md5: &str) -> Result
 
 /// Publishes a text as soon as the store takes writes.
 async fn publish(http: &Http, data_id: &str, text: &str) {
-    eventually("the store takes a write", WHOLE, || async {
-        let reply = publish_if(http, data_id, text, "").await?;
-        ensure!(reply.status == 200 && reply.text == "true", "{reply:?}");
-        Ok(())
-    })
-    .await;
+    http.eventually_publish(GROUP, data_id, text).await;
 }
 
 async fn read(http: &Http, data_id: &str) -> Result<Reply> {
@@ -594,6 +589,42 @@ async fn a_text_without_a_type_is_checked_too() -> Result<()> {
     post(&http, "dataId=b.json&type=text&content=x")
         .await?
         .with_status(200)?;
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_command_line_changes_only_the_text() -> Result<()> {
+    let cluster = strict_node().await;
+    let (node, http) = (cluster.node(0), cluster.node(0).http());
+    post(&http, "dataId=b&content=x&use=u&effect=e&schema=s&desc=d")
+        .await?
+        .with_status(200)?;
+    std::fs::write(node.dir().join("file"), "y")?;
+    rollcall(node, &["config", "put", "b", "file"]).await?.ok()?;
+    let shown = http
+        .get_json(&format!("{V1}?show=all&group={GROUP}&dataId=b"))
+        .await?;
+    let found = ["content", "use", "effect", "schema", "desc"].map(|name| &shown[name]);
+    ensure!(found == ["y", "u", "e", "s", "d"], "{shown}");
+    Ok(())
+}
+
+#[tokio::test]
+async fn an_editor_replaces_no_text_that_was_created_meanwhile() -> Result<()> {
+    let cluster = strict_node().await;
+    let node = cluster.node(0);
+    let (address, program) = (node.http_address(), binary::rollcall().display());
+    let flags = format!("--bind {} --operator-token-file {TOKEN}", address.ip());
+    let editor = format!("echo theirs | '{program}' config put new - {flags}; echo ours >");
+    let mut command = binary::command();
+    command.args(["config", "edit", "new"]).args(flags.split(' '));
+    command
+        .current_dir(node.dir())
+        .env("TMPDIR", node.dir())
+        .env("VISUAL", editor);
+    let error = String::from_utf8(binary::output(command).await?.stderr)?;
+    ensure!(error.contains("your text is in"), "{error}");
+    ensure!(read(&node.http(), "new").await?.text == "theirs\n");
     Ok(())
 }
 

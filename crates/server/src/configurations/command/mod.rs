@@ -34,6 +34,8 @@ use crate::new_file::NewFile;
 
 /// Name of the file for standard input and output.
 const STANDARD: &str = "-";
+/// No text has this MD5. So a publication with this condition can only create a configuration.
+const NO_MD5: &str = "none";
 /// Largest number of entries of a history that are shown.
 const ENTRIES: &str = "500";
 
@@ -151,15 +153,16 @@ async fn is_unknown(server: &Server, namespace: &str) -> bool {
 }
 
 async fn present(server: &Server, name: &Name) -> Result<Configuration, String> {
-    let found = server.find(name).await?;
-    found.ok_or_else(|| {
-        let Name {
-            namespace,
-            group,
-            data_id,
-        } = name;
-        format!("there is no configuration {data_id} in group {group} of namespace {namespace}")
-    })
+    server.find(name).await?.ok_or_else(|| missing(name))
+}
+
+fn missing(name: &Name) -> String {
+    let Name {
+        namespace,
+        group,
+        data_id,
+    } = name;
+    format!("there is no configuration {data_id} in group {group} of namespace {namespace}")
 }
 
 async fn list(server: &Server, name: &Name) -> Result<String, String> {
@@ -196,10 +199,11 @@ async fn put(
     kind: Option<&str>,
     md5: Option<&str>,
 ) -> Result<String, String> {
-    let mut now = match md5 {
+    let mut now = match (server.find_whole(name).await?, md5) {
+        (Some(now), _) => now,
+        (None, None | Some(NO_MD5)) => Configuration::default(),
         // The server would create a missing configuration, because clients rely on that.
-        Some(_) => present(server, name).await?,
-        None => server.find(name).await?.unwrap_or_default(),
+        (None, Some(_)) => return Err(missing(name)),
     };
     refuse_encrypted(&now)?;
     if let Some(kind) = kind.or_else(|| now.r#type.is_none().then(|| kind_of(&name.data_id))) {
@@ -245,7 +249,8 @@ async fn edit(server: &Server, name: &Name) -> Result<String, String> {
     if edited == text {
         return Ok("nothing has changed\n".into());
     }
-    match put(server, name, edited, None, now.md5.as_deref()).await {
+    let md5 = now.md5.as_deref().unwrap_or(NO_MD5);
+    match put(server, name, edited, None, Some(md5)).await {
         Ok(done) => Ok(done),
         Err(reason) => {
             // Nobody wants to write the text again.

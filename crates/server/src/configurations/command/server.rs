@@ -272,6 +272,18 @@ impl Server {
         }
     }
 
+    /// As [`Server::find`], also with the attributes that only v1 shows.
+    ///
+    /// # Errors
+    /// As [`Server::send`].
+    pub async fn find_whole(&self, name: &Name) -> Result<Option<Configuration>, Refusal> {
+        let over_v1 = Server {
+            is_old: true,
+            ..self.clone()
+        };
+        over_v1.find(name).await
+    }
+
     /// Publishes the text and the attributes in `now`. With `md5`, only if the present text has this MD5.
     ///
     /// # Errors
