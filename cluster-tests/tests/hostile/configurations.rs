@@ -22,13 +22,6 @@ async fn publish(http: &Http, data_id: &str, text: &str) -> Result<Reply> {
     http.send(request.timeout(PATIENCE)).await
 }
 
-async fn eventually_publish(http: &Http, data_id: &str, text: &str) {
-    eventually("the store takes a text", PATIENCE, || async {
-        publish(http, data_id, text).await?.with_status(200)
-    })
-    .await;
-}
-
 /// A zip file with these files.
 fn zip(files: &[(&str, &[u8])]) -> Result<Vec<u8>> {
     let mut zip = ZipWriter::new(Cursor::new(Vec::new()));
@@ -56,7 +49,7 @@ async fn import(http: &Http, file: &[u8]) -> Result<Reply> {
 async fn large_texts_from_many_callers_take_a_bounded_memory() -> Result<()> {
     let cluster = Cluster::builder(1).flag("--memory-limit", "256MiB").start().await;
     let (node, http) = (cluster.node(0), cluster.node(0).http());
-    eventually_publish(&http, "first", "1").await;
+    http.eventually_publish("g", "first", "1").await;
     let text = "x".repeat(8 << 20);
     attack(node, 190 * MIB, async || {
         let write = async |caller: usize| {
@@ -72,7 +65,7 @@ async fn large_texts_from_many_callers_take_a_bounded_memory() -> Result<()> {
         try_join_all((0..24).map(write)).await
     })
     .await?;
-    eventually_publish(&http, "first", "2").await;
+    http.eventually_publish("g", "first", "2").await;
     Ok(())
 }
 
@@ -96,7 +89,7 @@ async fn a_zip_file_that_grows_without_end_is_refused() -> Result<()> {
 async fn a_zip_file_with_a_wrong_name_changes_nothing() -> Result<()> {
     let cluster = Cluster::start(1).await;
     let http = cluster.node(0).http();
-    eventually_publish(&http, "first", "1").await;
+    http.eventually_publish("g", "first", "1").await;
     for name in ["g/../../etc/passwd", "g/a b", "/etc/passwd", "g/\u{1}"] {
         let reply = import(&http, &zip(&[("g/good", b"1"), (name, b"2")])?).await?;
         // Files that are no configurations are named in the answer, and configurations with wrong names are refused.
@@ -116,11 +109,26 @@ async fn a_zip_file_with_a_wrong_name_changes_nothing() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn no_path_of_an_export_leaves_its_folder() -> Result<()> {
+    let cluster = Cluster::start(1).await;
+    let http = cluster.node(0).http();
+    http.eventually_publish("..", "profile", "1").await;
+    let file = http.request(Method::GET, EXPORT).send().await?.bytes().await?;
+    let mut archive = ZipArchive::new(Cursor::new(&file))?;
+    ensure!(archive.by_index(0)?.name()? == "%2E%2E/profile");
+    let path = "/nacos/v1/cs/configs?group=..&dataId=profile";
+    http.call(&format!("DELETE {path}")).await?.with_status(200)?;
+    import(&http, &file).await?.with_status(200)?;
+    ensure!(http.call(&format!("GET {path}")).await?.text == "1");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn searches_in_all_texts_hold_up_nobody() -> Result<()> {
     let cluster = Cluster::start(1).await;
     let (node, http) = (cluster.node(0), cluster.node(0).http());
     let text = "abcdefgh".repeat(12 << 10);
-    eventually_publish(&http, "text-0", &text).await;
+    http.eventually_publish("g", "text-0", &text).await;
     try_join_all((1..200).map(async |n| publish(&http, &format!("text-{n}"), &text).await)).await?;
     attack(node, 64 * MIB, async || {
         let search = async |_: usize| {
@@ -162,7 +170,7 @@ async fn exports_that_nobody_reads_stop_neither_searches_nor_writes() -> Result<
         .take(1 << 20)
         .collect();
     for n in 0..12 {
-        eventually_publish(&http, &format!("text-{n}"), &text).await;
+        http.eventually_publish("g", &format!("text-{n}"), &text).await;
     }
     attack(node, 96 * MIB, async || {
         let mut first = get_unread(node, EXPORT).await?;
@@ -197,7 +205,7 @@ async fn exports_that_nobody_reads_stop_neither_searches_nor_writes() -> Result<
 async fn checks_of_the_syntax_take_a_bounded_memory() -> Result<()> {
     let cluster = Cluster::start(1).await;
     let (node, http) = (cluster.node(0), cluster.node(0).http());
-    eventually_publish(&http, "first", "1").await;
+    http.eventually_publish("g", "first", "1").await;
     let tables = |n| format!("a=[{}]", "{a.a.a.a.a.a.a.a=0},".repeat(n));
     // One text that is too large for a check, and many that are just small enough.
     let texts = [vec![tables(50_000)], vec![tables(950); 24]].concat();
@@ -215,7 +223,7 @@ async fn checks_of_the_syntax_take_a_bounded_memory() -> Result<()> {
 async fn a_thousand_copies_of_a_large_text_are_refused() -> Result<()> {
     let cluster = Cluster::builder(1).flag("--memory-limit", "256MiB").start().await;
     let (node, http) = (cluster.node(0), cluster.node(0).http());
-    eventually_publish(&http, "large", &"x".repeat(1 << 20)).await;
+    http.eventually_publish("g", "large", &"x".repeat(1 << 20)).await;
     let shown = http
         .get_json("/nacos/v1/cs/configs?show=all&group=g&dataId=large")
         .await?;
@@ -238,7 +246,7 @@ async fn large_texts_take_a_bounded_memory_in_backups_and_unread_answers() -> Re
     let (node, http) = (cluster.node(0), cluster.node(0).http());
     let text = "x".repeat(8 << 20);
     for n in 0..16 {
-        eventually_publish(&http, &format!("large-{n}"), &text).await;
+        http.eventually_publish("g", &format!("large-{n}"), &text).await;
     }
     node.restart();
     node.ready().await;
@@ -273,7 +281,7 @@ async fn large_texts_take_a_bounded_memory_in_backups_and_unread_answers() -> Re
 async fn long_parameters_beside_the_text_are_refused_or_cut() -> Result<()> {
     let cluster = Cluster::start(1).await;
     let http = cluster.node(0).http();
-    eventually_publish(&http, "first", "1").await;
+    http.eventually_publish("g", "first", "1").await;
     let (stars, ones) = ("*".repeat(30_000), "1,".repeat(15_000));
     for (query, limit) in [
         (

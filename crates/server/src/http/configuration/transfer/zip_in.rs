@@ -18,6 +18,8 @@ pub(super) const METADATA: &str = ".metadata.yml";
 pub(super) const OLD_METADATA: &str = ".meta.yml";
 /// Name of the file with the keys of encrypted texts, by the names of the texts. The metadata of Nacos have no field for them.
 pub(super) const KEYS: &str = ".encrypted-keys";
+/// Stands for a dot in a path that would otherwise leave its folder. No name of a configuration has a percent sign.
+pub(super) const DOT: &str = "%2E";
 /// Largest number of files.
 const FILES: usize = 10_000;
 
@@ -100,7 +102,7 @@ pub fn read(file: &Bytes, limit: usize, all: usize) -> Result<(Vec<Item>, Vec<Un
         if file.is_dir() {
             continue;
         }
-        let name = file.name().map_err(|_| Fault::NoZip)?.into_owned();
+        let name = file.name().map_err(|_| Fault::NoZip)?.replace(DOT, ".");
         let mut text = Vec::new();
         // The sizes in the file may be wrong, so count what comes out.
         let read = file.take(limit as u64 + 1).read_to_end(&mut text);

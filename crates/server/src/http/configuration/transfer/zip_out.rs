@@ -18,7 +18,7 @@ use tracing::warn;
 use zip::ZipWriter;
 use zip::write::SimpleFileOptions;
 
-use super::zip_in::{KEYS, METADATA, OLD_METADATA};
+use super::zip_in::{DOT, KEYS, METADATA, OLD_METADATA};
 
 /// Number of pieces that wait for the reader.
 const PIECES: usize = 4;
@@ -59,7 +59,7 @@ fn write(rows: &dyn ReadRows, chosen: &Chosen, is_old: bool, pieces: Pieces) -> 
     let mut file = ZipWriter::new_stream(pieces);
     let options = SimpleFileOptions::default();
     for (key, release) in chosen {
-        file.start_file(format!("{}/{}", key.group(), key.data_id()), options)?;
+        file.start_file(path_of(key), options)?;
         let text =
             text(rows, release.version)?.ok_or_else(|| format!("the text of {key} is gone; export again"))?;
         file.write_all(&text)?;
@@ -76,6 +76,15 @@ fn write(rows: &dyn ReadRows, chosen: &Chosen, is_old: bool, pieces: Pieces) -> 
     }
     file.finish()?.into_inner().flush()?;
     Ok(())
+}
+
+/// The path of a text in the file. Escapes the names `.` and `..`, so that no text leaves the folder in which the file is unpacked.
+fn path_of(key: &ConfigurationKey) -> String {
+    let escaped = |name: &str| match name {
+        "." | ".." => DOT.repeat(name.len()),
+        name => name.to_owned(),
+    };
+    format!("{}/{}", escaped(key.group()), escaped(key.data_id()))
 }
 
 /// All attributes, in YAML.
