@@ -147,13 +147,14 @@ run_tools() {
   debian_system >/dev/null
 }
 
-# Tests with real processes, except those in separate layers. Most of them wait, so two programs run at a time.
+# Tests with real processes, except those in separate layers. Most of them wait, so two programs run at a time. Each heavy test
+# keeps the processors busy and has limits of time, so the heavy tests run one after the other.
 heavy='many_clients|memory|overload|.*_load'
 run_cluster() {
   local status=0
   with_binary build_tests
   both light_tests_a_to_n light_tests_o_to_z || status=1
-  run_tests "cluster-tests/($heavy)" --test-threads 4
+  run_tests "cluster-tests/($heavy)" --test-threads 1
   return $status
 }
 light_tests() { run_tests "cluster-tests/(?!(lib|bin|hostile|golden|clients|ecosystem|soak|$heavy)\$)$1.*" --test-threads 4; }

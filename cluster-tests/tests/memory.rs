@@ -185,7 +185,13 @@ async fn long_lists_for_many_readers_need_little_memory() -> Result<()> {
         provider.batch(&long, &hosts).await?;
     }
     let before = node.peak_memory()?;
-    let length = http.list_reply(&long, &[]).await?.text.len();
+    // Twelve readers share one thread of this test, so an answer of 16 MB may take long.
+    let length_of = async |path: &str| {
+        let request = http.request(Method::GET, path).timeout(12 * SOON);
+        anyhow::Ok(http.send(request).await?.text.len())
+    };
+    let list = format!("/nacos/v1/ns/instance/list?serviceName={}", long.name);
+    let length = length_of(&list).await?;
     ensure!(length > 15 << 20, "{length} bytes");
     let read = async |at: usize| -> Result<()> {
         let client = node.client().await?;
@@ -198,13 +204,9 @@ async fn long_lists_for_many_readers_need_little_memory() -> Result<()> {
         };
         for round in 0..4 {
             let n_bytes = match (at + round) % 4 {
-                0 => http.list_reply(&long, &[]).await?.text.len(),
+                0 => length_of(&list).await?,
                 1 => ask("ServiceQueryRequest").await?,
-                2 => http
-                    .query(Method::GET, "/nacos/prometheus", &vec![])
-                    .await?
-                    .text
-                    .len(),
+                2 => length_of("/nacos/prometheus").await?,
                 _ => ask("SubscribeServiceRequest").await?,
             };
             ensure!(
