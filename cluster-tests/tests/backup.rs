@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicBool, AtomicU16, Ordering};
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
+use cluster_tests::cluster::ClusterBuilder;
 use cluster_tests::command_line::{TOKEN, rollcall, rollcall_with};
 use cluster_tests::http::{Params, joined};
 use cluster_tests::{Cluster, Http, Instance, Node, Reply, Service, eventually};
@@ -15,12 +16,14 @@ use serde_json::{Value, json};
 /// Time in which a new cluster takes its first write.
 const FOUNDED: Duration = Duration::from_secs(60);
 
-async fn cluster(n_nodes: usize) -> Cluster {
-    let settings = Cluster::builder(n_nodes).flag("--operator-token-file", TOKEN);
-    settings
+fn settings(n_nodes: usize) -> ClusterBuilder {
+    Cluster::builder(n_nodes)
+        .flag("--operator-token-file", TOKEN)
         .flag("--cluster-secret", "a secret that all members of this test share")
-        .start()
-        .await
+}
+
+async fn cluster(n_nodes: usize) -> Cluster {
+    settings(n_nodes).start().await
 }
 
 /// All lines but the first and the last one, which depend on the time.
@@ -271,8 +274,7 @@ async fn what_cannot_be_restored_is_refused_in_one_line_and_changes_nothing() ->
 /// The way out that `docs/operating.md` describes, step by step as the messages say.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_store_that_has_lost_most_disks_begins_anew_with_the_data_of_one_node() -> Result<()> {
-    let cluster = Cluster::builder(3).flag("--operator-token-file", TOKEN);
-    let cluster = cluster.flag("--awaits-import", "true").start().await;
+    let cluster = settings(3).flag("--awaits-import", "true").start().await;
     let (service, survivor) = (Service::unique("kept"), cluster.node(0));
     let ips: Vec<String> = (1..=20).map(|last| format!("10.63.0.{last}")).collect();
     for ip in &ips {
@@ -343,10 +345,7 @@ async fn a_store_that_has_lost_most_disks_begins_anew_with_the_data_of_one_node(
 #[tokio::test]
 async fn the_longest_texts_come_back_however_long_their_lines_are() -> Result<()> {
     const LONGEST: usize = 1 << 20;
-    let start = || {
-        let cluster = Cluster::builder(1).flag("--operator-token-file", TOKEN);
-        cluster.flag("--message-limit", "1MiB").start()
-    };
+    let start = || settings(1).flag("--message-limit", "1MiB").start();
     let (old, new) = tokio::join!(start(), start());
     // The last pattern is the worst one that is written without Base64.
     let patterns = ["x", "\"", "x\u{1}", "\"\"\"\"\"\"\"\u{1}"];
