@@ -183,7 +183,8 @@ run_sim() {
   ROLLCALL_FUZZ_RUNS=1000000 run_tests 'crates/fuzz/mutate' --nocapture
 }
 
-run_golden() { with_binary run_tests 'cluster-tests/golden' --nocapture; }
+# The replay has limits of time, so the tests that compute do not run beside it.
+run_golden() { with_binary run_tests 'cluster-tests/golden' --nocapture --test-threads 1; }
 
 run_clients() {
   scripts/clients.sh >/dev/null

@@ -33,9 +33,15 @@ const OTHER_SERVER: (&str, &str, [&str; 2]) = (
     ["--connection-limit", "2"],
 );
 
-/// Networks of the persistent instances that nodes check. The instances of `grpc_push` are outside, because a change of
-/// their health would cause a push at any moment.
-const CHECKED: &str = "127.0.0.0/11";
+/// The only persistent instance that nodes check, because a case waits for the result. Nobody listens at the recorded addresses,
+/// and the first check comes at any moment. So a checked instance may be unhealthy in any answer.
+const CHECKED: &str = "127.5.0.7/32";
+/// The only other answer with the health of this instance: file, case and pointer.
+const BEFORE_OR_AFTER_CHECK: [&str; 3] = [
+    "http_v1_persistent",
+    "persistent register twice: detail",
+    "/response/body/healthy",
+];
 
 /// Returns the answers to all cases of a file, with the recorded ones.
 ///
@@ -52,6 +58,7 @@ pub(crate) async fn replay(file: &'static str) -> Result<Vec<(Case, Comparison)>
         .flag("--health-check-networks", CHECKED)
         .start()
         .await;
+    cluster.all_vote().await;
     let mut run = Run {
         file: files::script(file),
         client: if files::is_later_release(file) {
@@ -72,7 +79,10 @@ pub(crate) async fn replay(file: &'static str) -> Result<Vec<(Case, Comparison)>
         run.connection("B").await?;
     }
     let mut out = Vec::new();
-    for case in cases {
+    for mut case in cases {
+        if [file, case.name.as_str()] == BEFORE_OR_AFTER_CHECK[..2] {
+            case.volatile.push(BEFORE_OR_AFTER_CHECK[2].into());
+        }
         if (file, case.name.as_str()) == (OTHER_SERVER.0, OTHER_SERVER.1) {
             let [flag, value] = OTHER_SERVER.2;
             run.connections.clear();
