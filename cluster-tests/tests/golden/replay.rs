@@ -162,7 +162,7 @@ impl Run {
             Call::Udp { listened, agents } => {
                 let mut answer = json!({});
                 if !case.request.is_null() {
-                    self.ports.forget();
+                    self.ports.forget_before(case);
                     answer = self.http(case).await?;
                 }
                 if agents.is_empty() {

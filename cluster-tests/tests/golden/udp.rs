@@ -186,9 +186,10 @@ impl Ports {
         }
     }
 
-    /// Removes all datagrams that have arrived.
-    pub(crate) fn forget(&mut self) {
-        while self.came.try_recv().is_ok() {}
+    /// Removes all datagrams that have arrived before this case. Keeps them while instances expire, because an instance may
+    /// expire just between two cases.
+    pub(crate) fn forget_before(&mut self, case: &Case) {
+        while !case.name.starts_with(AGEING) && self.came.try_recv().is_ok() {}
     }
 
     /// Returns the datagrams for the services of the case that arrive within this time, sorted by port. If time does
@@ -358,6 +359,25 @@ mod tests {
             Some(("127.0.0.1:", "QQ", "#true"))
         );
         assert_eq!(marked("8080"), None);
+    }
+
+    #[tokio::test]
+    async fn a_datagram_about_an_expiry_is_not_lost_between_two_cases() {
+        let cases = crate::files::load("udp_push").unwrap();
+        let case = |name| cases.iter().find(|case| case.name == name).unwrap();
+        let (between, recorded) = (
+            case("health: poll and watch, 1"),
+            case("health: poll and watch, 2"),
+        );
+        let mut ports = Ports::new();
+        ports
+            .coming
+            .send(recorded.answer["received"]["0"].clone())
+            .unwrap();
+        for case in [between, recorded] {
+            ports.forget_before(case);
+            assert_eq!(ports.listen(case, Duration::ZERO).await, case.answer["received"]);
+        }
     }
 
     #[test]
