@@ -37,7 +37,7 @@ struct Shared {
     lists: Mutex<BTreeMap<Service, List>>,
     current: watch::Sender<Option<Session>>,
     sessions: AtomicU64,
-    shrinks: AtomicU64,
+    lost: Mutex<BTreeSet<String>>,
     last_end: Mutex<Option<String>>,
     pause: Duration,
 }
@@ -70,7 +70,7 @@ impl SdkClient {
             lists: Mutex::default(),
             current: watch::channel(None).0,
             sessions: AtomicU64::new(0),
-            shrinks: AtomicU64::new(0),
+            lost: Mutex::default(),
             last_end: Mutex::default(),
             pause,
         });
@@ -131,9 +131,9 @@ impl SdkClient {
         self.shared.sessions.load(Ordering::Relaxed)
     }
 
-    /// Number of lists in which an address of the list before was missing.
-    pub fn shrinks(&self) -> u64 {
-        self.shared.shrinks.load(Ordering::Relaxed)
+    /// The addresses that were missing in some list, although the list before had them.
+    pub fn lost(&self) -> BTreeSet<String> {
+        self.shared.lost.lock().clone()
     }
 
     /// The reason why the last session ended, or could not begin.
@@ -263,12 +263,15 @@ impl Shared {
     /// `lastRefTime`, also between servers.
     fn learn(&self, service: &Service, list: List) {
         let mut lists = self.lists.lock();
-        if lists
-            .get(service)
-            .is_none_or(|known| known.last_ref_time() <= list.last_ref_time())
-        {
-            lists.insert(service.clone(), list);
+        if let Some(known) = lists.get(service) {
+            if known.last_ref_time() > list.last_ref_time() {
+                return;
+            }
+            let (listed, mut lost) = (list.addresses(), known.addresses());
+            lost.retain(|address| listed.binary_search(address).is_err());
+            self.lost.lock().extend(lost);
         }
+        lists.insert(service.clone(), list);
     }
 }
 

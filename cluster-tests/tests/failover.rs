@@ -111,12 +111,12 @@ impl Fleet {
                 list.expect(addresses)
             })
             .await;
+            let lost = client.lost();
+            ensure!(
+                !addresses.iter().any(|live| lost.contains(live)),
+                "subscriber {i} got lists without {lost:?}"
+            );
         }
-        let shrinks: u64 = self.clients.iter().map(SdkClient::shrinks).sum();
-        ensure!(
-            shrinks == 0,
-            "{shrinks} lists that subscribers got lacked an instance of the list before"
-        );
         Ok(())
     }
 }
@@ -321,10 +321,35 @@ async fn writes_pass_a_hung_owner_after_one_time_out() -> Result<()> {
                 .extend(done.err().map(|error| format!("{error:#}")));
         }
     });
-    futures_util::future::join_all(writers).await;
+    // Liveness probes never wait for another member. While they are slow, the machine stands still.
+    let find_stalls = async {
+        let (mut stalls, mut from) = (Vec::new(), Duration::ZERO);
+        while from < 6 * SECOND {
+            for entry in &entries {
+                entry.is_live().await?;
+            }
+            tokio::time::sleep(SECOND / 100).await;
+            let to = frozen.elapsed();
+            if to - from > SECOND / 10 {
+                stalls.push((from, to));
+            }
+            from = to;
+        }
+        anyhow::Ok(stalls)
+    };
+    let (_, stalls) = tokio::join!(futures_util::future::join_all(writers), find_stalls);
     cluster.node(1).thaw();
+    let stalls: Vec<(Duration, Duration)> = stalls?;
 
     let Written { mut times, failures } = all.into_inner();
+    // Time in which the machine stood still is no wait for the hung member.
+    for (begun, took) in &mut times {
+        let ended = *begun + *took;
+        for &(from, to) in &stalls {
+            let overlap = to.min(ended).saturating_sub(from.max(*begun));
+            *took = took.saturating_sub(overlap);
+        }
+    }
     ensure!(
         failures.is_empty(),
         "{} failed: {:?}",

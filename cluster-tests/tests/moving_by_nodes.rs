@@ -54,8 +54,8 @@ impl Fleet {
             seen.gaps.first(),
             seen.failures.first()
         );
-        let shrinks: u64 = self.clients.iter().map(SdkClient::shrinks).sum();
-        ensure!(shrinks == 0, "subscribers got {shrinks} incomplete lists");
+        let lost: Vec<_> = self.clients.iter().flat_map(SdkClient::lost).collect();
+        ensure!(lost.is_empty(), "subscribers got lists without {lost:?}");
         Ok(())
     }
 }

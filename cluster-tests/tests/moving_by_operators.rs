@@ -154,9 +154,10 @@ async fn kf_061_connections_even_out_and_no_instance_is_missing_meanwhile() -> R
         let states = try_join_all(https.iter().map(Http::state)).await?;
         Ok(states.iter().map(|state| state.connections).collect())
     };
+    // With this factor no member keeps more than 21, so none is left with fewer than 18.
     eventually("connections even out", SOON * 3, || async {
         for http in &https {
-            get(http, "smartReloadCluster", &[("loaderFactor", "0.1")])
+            get(http, "smartReloadCluster", &[("loaderFactor", "0.04")])
                 .await?
                 .with_status(200)?;
         }
@@ -169,6 +170,11 @@ async fn kf_061_connections_even_out_and_no_instance_is_missing_meanwhile() -> R
     for (service, addresses) in &live {
         cluster.eventually_listed(service, addresses).await;
     }
+    eventually("the watch has enough answers", SOON, || async {
+        ensure!(watch.seen().answers > 100);
+        Ok(())
+    })
+    .await;
     let seen = watch.seen();
     ensure!(
         seen.answers > 100 && seen.gaps.is_empty() && seen.failures.is_empty(),
@@ -180,7 +186,8 @@ async fn kf_061_connections_even_out_and_no_instance_is_missing_meanwhile() -> R
             client.latest(service).context("no list")?.expect(addresses)
         })
         .await;
-        ensure!(client.shrinks() == 0, "client {n} got an incomplete list");
+        let lost = client.lost();
+        ensure!(lost.is_empty(), "client {n} got lists without {lost:?}");
     }
     Ok(())
 }

@@ -6,7 +6,9 @@ use anyhow::{Context, Result, ensure};
 use cluster_tests::cluster::SOON;
 use cluster_tests::http::joined;
 use cluster_tests::udp::UdpReceiver;
-use cluster_tests::{Acks, Client, ClientOptions, Instance, Service, SharedCluster, eventually};
+use cluster_tests::{
+    Acks, Client, ClientOptions, Cluster, Instance, SdkClient, Service, SharedCluster, eventually,
+};
 use futures_util::future::try_join_all;
 use reqwest::Method;
 use tokio::time::{Instant as Clock, interval};
@@ -398,5 +400,24 @@ async fn kf_051_every_subscriber_on_every_node_has_every_change_within_two_secon
         tokio::try_join!(try_join_all(grpc), try_join_all(udp))
             .with_context(|| format!("change {change}"))?;
     }
+    Ok(())
+}
+
+/// Other tests rely on this note to show that no subscriber has got a short list.
+#[tokio::test]
+async fn a_reconnecting_client_notes_the_instances_that_its_lists_lose() -> Result<()> {
+    let cluster = Cluster::start(1).await;
+    let (service, instance) = (Service::unique("noted"), Instance::at("10.4.9.1", 80));
+    let provider = cluster.node(0).client().await?;
+    provider.register(&service, &instance).await?;
+    let subscriber = SdkClient::start(vec![cluster.node(0).grpc_address()], 0).await;
+    subscriber.subscribe(&service).await?;
+    ensure!(subscriber.lost().is_empty());
+    provider.deregister(&service, &instance).await?;
+    eventually("the loss is noted", SOON, || async {
+        ensure!(subscriber.lost() == [instance.address()].into());
+        Ok(())
+    })
+    .await;
     Ok(())
 }

@@ -147,8 +147,8 @@ impl Fleet {
             lost.len(),
             &lost[..lost.len().min(5)]
         );
-        let shrinks: u64 = self.clients.iter().map(SdkClient::shrinks).sum();
-        ensure!(shrinks == 0, "{shrinks} short lists were pushed");
+        let missing: Vec<_> = self.clients.iter().flat_map(SdkClient::lost).collect();
+        ensure!(missing.is_empty(), "lists were pushed without {missing:?}");
         Ok(())
     }
 
