@@ -82,8 +82,10 @@ async fn kf_038_an_instance_declines_by_its_own_times_on_every_node() -> Result<
     let instance = Instance::at("10.3.0.1", 80).beat_times(2_000, 6_000, 9_000);
     cluster.node(0).http().register(&service, &instance).await?.ok()?;
     cluster.eventually_listed(&service, &["10.3.0.1:80"]).await;
-    let reply = cluster.node(1).http().light_beat(&service, &instance).await?;
+    let http = cluster.node(1).http();
+    // Takes the time before the beat, so that a late answer does not make the instance seem to expire early.
     let last_beat = Clock::now();
+    let reply = http.light_beat(&service, &instance).await?;
     assert_eq!((reply.code, reply.interval), (10200, 2000));
 
     declines(
@@ -163,9 +165,10 @@ async fn kf_004_host_names_decline_and_deregister_as_addresses_do() -> Result<()
     let http = cluster.node(0).http();
     let silent = Instance::at("node-1.example.test", 8091).beat_times(1_000, 3_000, 6_000);
     let leaving = Instance::at("localhost", 8091).patient();
-    http.register(&service, &silent).await?.ok()?;
     http.register(&service, &leaving).await?.ok()?;
+    // Takes the time before the request, so that a late answer does not make the instance seem to expire early.
     let last_beat = Clock::now();
+    http.register(&service, &silent).await?.ok()?;
     cluster
         .eventually_listed(&service, &["localhost:8091", "node-1.example.test:8091"])
         .await;

@@ -211,6 +211,9 @@ async fn a_beat_through_every_node_keeps_the_instance_alive() -> Result<()> {
             .register(&route.service, &instance)
             .await?
             .ok()?;
+    }
+    // Waits only after the last registration, because the first instance needs a beat within 3 s.
+    for route in &routes {
         cluster.eventually_listed(&route.service, &["10.2.0.4:80"]).await;
     }
     // Twice the time after which a silent instance is removed.

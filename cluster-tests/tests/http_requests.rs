@@ -440,6 +440,8 @@ async fn kf_105_parameters_in_the_body_mean_what_they_mean_in_the_query() -> Res
 #[tokio::test]
 async fn kf_106_truth_values_of_python_mean_true_and_false() -> Result<()> {
     let cluster = CLUSTER.get().await;
+    // Persistent instances need the store, which begins some time after the nodes serve.
+    cluster.all_vote().await;
     let http = cluster.node(0).http();
     for path in &INSTANCES[..2] {
         let service = Service::unique("python");

@@ -97,14 +97,13 @@ async fn a_fourth_node_joins_by_edited_files_and_nothing_flaps() -> Result<()> {
     }
     unbroken(&watch)?;
     for i in 0..4 {
-        ensure!(
-            cluster
-                .node(i)
-                .http()
-                .metric("rollcall_member_lists_differ")
-                .await?
-                == 0.0
-        );
+        // A node learns the lists of the others from its next probes.
+        let http = cluster.node(i).http();
+        eventually("the node knows that all lists agree", AGREED, || async {
+            ensure!(http.metric("rollcall_member_lists_differ").await? == 0.0);
+            Ok(())
+        })
+        .await;
     }
     Ok(())
 }

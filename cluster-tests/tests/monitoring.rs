@@ -154,6 +154,8 @@ async fn metrics_tell_what_has_happened() -> Result<()> {
     let service = Service::unique("told");
     let subscriber = cluster.node(1).client().await?;
     subscriber.subscribe(&service, "").await?;
+    // The push that follows a subscription is not measured, so it must not carry the first change.
+    subscriber.pushed_exactly(&service, &[], SOON).await?;
     let provider = cluster.node(0).client().await?;
     provider.register(&service, &Instance::at("10.9.2.1", 80)).await?;
     subscriber

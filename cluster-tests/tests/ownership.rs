@@ -13,7 +13,7 @@ async fn http_clients_register_and_beat_through_any_node_with_rendezvous() -> Re
     let https: Vec<Http> = cluster.nodes().iter().map(|node| node.http()).collect();
     let mut owned = [0; 3];
     for n in 0..12u16 {
-        let service = Service::unique("ranked");
+        let service = cluster.service_owned_by(usize::from(n % 3), "ranked").await?;
         let mut addresses = Vec::new();
         for (at, http) in https.iter().enumerate() {
             let instance = Instance::at("10.9.1.1", 1 + n * 3 + at as u16);
@@ -39,14 +39,14 @@ async fn http_clients_register_and_beat_through_any_node_with_rendezvous() -> Re
         https[2].deregister(&service, &first).await?.ok()?;
         cluster.eventually_listed(&service, &addresses[1..]).await;
     }
-    ensure!(owned.iter().all(|n| *n > 0), "owned by each: {owned:?}");
+    ensure!(owned == [4; 3], "owned by each: {owned:?}");
 
     // The owner marks silent instances. It gets the beats from all nodes.
     let service = Service::unique("beating");
-    let lively = Instance::at("10.9.1.2", 1).beat_times(300, 1_500, 3_000);
+    let lively = Instance::at("10.9.1.2", 1).beat_times(1_000, 4_000, 5_000);
     let beats =
-        BeatingInstance::start(https.clone(), service.clone(), lively, Duration::from_millis(300)).await?;
-    let silent = Instance::at("10.9.1.2", 2).beat_times(300, 1_500, 3_000);
+        BeatingInstance::start(https.clone(), service.clone(), lively, Duration::from_secs(1)).await?;
+    let silent = Instance::at("10.9.1.2", 2).beat_times(1_000, 4_000, 5_000);
     https[1].register(&service, &silent).await?.ok()?;
     cluster
         .eventually_listed(&service, &["10.9.1.2:1", "10.9.1.2:2"])

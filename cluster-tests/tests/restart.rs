@@ -327,10 +327,15 @@ async fn a_whole_cluster_that_starts_again_takes_its_clients_back() -> Result<()
 
     cluster.ready().await;
     cluster.eventually_listed(&service, &all).await;
-    ensure!(
-        clients.iter().all(|client| client.sessions() >= 2),
-        "a client did not reconnect"
-    );
+    // The lists may come from a copy on disk, before the clients are back.
+    eventually("all clients are back", SOON, || async {
+        ensure!(
+            clients.iter().all(|client| client.sessions() >= 2),
+            "a client did not reconnect"
+        );
+        Ok(())
+    })
+    .await;
     cluster.equal(SOON).await;
     Ok(())
 }

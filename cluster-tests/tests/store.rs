@@ -158,8 +158,10 @@ async fn a_store_grows_from_one_node_to_three_and_back_by_member_files() -> Resu
 #[tokio::test]
 async fn an_operator_removes_a_member_that_is_gone_for_ever() -> Result<()> {
     let cluster = Cluster::start(3).await;
-    settled(&cluster, &[0, 1, 2]).await;
-    let gone = store(cluster.node(2)).await?["id"]
+    // The leader is refused with other words, so another member goes.
+    let leader = settled(&cluster, &[0, 1, 2]).await;
+    let (stays, goes) = if leader == 2 { (2, 1) } else { (1, 2) };
+    let gone = store(cluster.node(goes)).await?["id"]
         .as_str()
         .context("no id")?
         .to_owned();
@@ -168,14 +170,14 @@ async fn an_operator_removes_a_member_that_is_gone_for_ever() -> Result<()> {
         code == 1 && text.contains("take it off the list first"),
         "{code}: {text}"
     );
-    cluster.node(2).kill();
+    cluster.node(goes).kill();
     eventually("the member is removed", AGREED, || async {
         let (code, text) = command(cluster.node(0), &["remove", &gone]).await?;
         ensure!(code == 0, "{code}: {text}");
         Ok(())
     })
     .await;
-    settled(&cluster, &[0, 1]).await;
+    settled(&cluster, &[0, stays]).await;
     let reply = cluster.node(0).http();
     let reply = reply
         .query(

@@ -197,6 +197,7 @@ async fn nobody_is_judged_by_beats_while_checks_are_off() -> Result<()> {
     heeded(&cluster, "healthCheckEnabled", json!(false)).await;
     let silent = Instance::at("10.7.0.4", 80).beat_times(500, 1_000, 2_000);
     cluster.node(0).http().register(&service, &silent).await?.ok()?;
+    cluster.eventually_listed(&service, &["10.7.0.4:80"]).await;
     always("the instance stays healthy", UNJUDGED, || async {
         for node in cluster.nodes() {
             let list = node
@@ -317,7 +318,13 @@ async fn the_level_of_the_log_is_set_over_http_and_has_an_effect_at_once() -> Re
     let client = node.client().await?;
     let unknown = || cluster_tests::connection::payload("NoSuchRequest", &json!({}));
     client.send_up(unknown())?;
-    client.send("HealthCheckRequest", &json!({})).await?.accepted()?;
+    // The node reads a stream in order. So it has read the message when it has the acknowledgement of a later push.
+    client.subscribe(&Service::unique("logged"), "").await?;
+    eventually("the node has read the first message", SOON, || async {
+        ensure!(http.metric("rollcall_pushes_acked_total").await? >= 1.0);
+        Ok(())
+    })
+    .await;
     set_level(v1, "naming-main", "DEBUG").await?.ok()?;
     client.send_up(unknown())?;
     let logged = || async {
