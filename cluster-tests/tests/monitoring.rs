@@ -151,6 +151,14 @@ async fn a_disabled_instance_is_no_target() -> Result<()> {
 #[tokio::test]
 async fn metrics_tell_what_has_happened() -> Result<()> {
     let cluster = Cluster::start(3).await;
+    // A member may serve before its own links to the others are up.
+    for http in cluster.nodes().iter().map(|node| node.http()) {
+        eventually("both links are up", SOON, || async {
+            ensure!(http.metric("rollcall_peer_link_up").await? == 2.0);
+            Ok(())
+        })
+        .await;
+    }
     let service = Service::unique("told");
     let subscriber = cluster.node(1).client().await?;
     subscriber.subscribe(&service, "").await?;
