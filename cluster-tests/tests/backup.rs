@@ -297,7 +297,8 @@ async fn a_store_that_has_lost_most_disks_begins_anew_with_the_data_of_one_node(
 
     eventually("the survivor says what to do", FOUNDED, || async {
         let printed = rollcall(survivor, &["store"]).await?.ok()?;
-        ensure!(printed.contains("run `rollcall backup FILE` here"), "{printed}");
+        let steps = "run `rollcall backup FILE` here, restart all nodes with awaits_import = true, stop";
+        ensure!(printed.contains(steps), "{printed}");
         Ok(())
     })
     .await;
