@@ -1,0 +1,1 @@
+//! The event journal: what changed, when and why.
