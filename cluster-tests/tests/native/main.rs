@@ -1,0 +1,1 @@
+//! Tests of the native API and of the commands that use it, with real nodes.
