@@ -3,6 +3,7 @@
 pub mod log;
 #[cfg(test)]
 mod metrics_tests;
+mod ports;
 pub mod process;
 pub mod service_manager;
 pub mod shutdown;

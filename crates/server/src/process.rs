@@ -1,7 +1,5 @@
 //! Starts all parts of the process in order, connects them, and ends them.
 
-use std::io;
-use std::net::SocketAddr;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,7 +14,7 @@ use rollcall_core::registry::RowOp;
 use rollcall_net::listen::bytes_in_flight::InFlight;
 use rollcall_net::listen::newcomers::Newcomers;
 use rollcall_net::listen::{self, Port, sockets_per_address};
-use rollcall_net::sockets::{self, Dialer, Listener, Tcp, n_open_files, raise_file_limit};
+use rollcall_net::sockets::{Listener, n_open_files, raise_file_limit};
 use rollcall_net::tls::Tls;
 use rollcall_node::Node;
 use rollcall_peer::{AddressTaken, DiscoveryCounts, MemberList, PeerConfig, Peers, ReplicatedStore};
@@ -28,17 +26,18 @@ use rollcall_runtime::disk::operator_data::OperatorDataFile;
 use rollcall_runtime::executor::{Executor, Stores};
 use rollcall_runtime::health_checks::Prober;
 use rollcall_runtime::task_wait;
-use rollcall_runtime::udp_push::{self, Udp};
+use rollcall_runtime::udp_push::Udp;
 use rollcall_settings::data_dir_names::{FileNames, StrangeData};
 use rollcall_settings::{Config, TokenPlace, address, operator_token};
 use smol_str::SmolStr;
-use tokio::net::{TcpListener, UdpSocket};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use tracing::{error, info, warn};
 
 use crate::log::Log;
+use crate::ports;
+pub use crate::ports::Sockets;
 use crate::service_manager;
 use crate::shutdown::{self, Signals};
 use crate::start_error::StartError;
@@ -59,10 +58,11 @@ pub async fn run(mut config: Config, log: Log) -> Result<(), StartError> {
     for note in &config.notes {
         info!("{note}");
     }
-    fit_to_memory(&mut config);
     // Do everything that can fail first.
     let mut signals = Signals::listen().map_err(StartError::Signals)?;
-    let sockets = open_sockets(&config)?;
+    let takes_free_ports = config.port == 0;
+    let sockets = ports::open(&mut config)?;
+    fit_to_memory(&mut config);
     let (store, kept) = match &config.data_dir {
         Some(dir) => {
             let (store, kept) = OperatorDataFile::open(file_names(&config, dir).operator_data())?;
@@ -89,6 +89,9 @@ pub async fn run(mut config: Config, log: Log) -> Result<(), StartError> {
     // Measure this only in a real process, because a simulated one has no machine that could be busy.
     task_wait::watch(exec.clone(), process.stop.clone());
     service_manager::report(exec.clone(), process.stop.clone());
+    if takes_free_ports {
+        ports::print_when_ready(&config, exec.clone());
+    }
     let following = list.map(|list| list.follow(exec.clone(), counts));
     let following = following.map(|task| tokio::spawn(SUPERVISOR.service("the member list", task)));
 
@@ -163,22 +166,6 @@ async fn taken(app: &Application) -> AddressTaken {
         Some(peers) => peers.taken().await,
         None => std::future::pending().await,
     }
-}
-
-/// The sockets and the network of a process.
-pub struct Sockets<L> {
-    /// The main port.
-    pub main: L,
-    /// The port for gRPC of clients.
-    pub grpc: L,
-    /// The port for consoles, if it is wanted.
-    pub console: Option<L>,
-    /// The port for other members, if there can be any.
-    pub peer: Option<L>,
-    /// The socket for pushes over UDP. Without it, polls get no pushes.
-    pub udp: Option<UdpSocket>,
-    /// The network for connections to other members.
-    pub network: Arc<dyn Dialer>,
 }
 
 /// A running node with its ports, in the network of this machine or in a simulated one.
@@ -294,54 +281,6 @@ fn limit_port(port: &mut Port<ClientApp>, config: &Config, exec: &Executor) {
     port.sockets = sockets_per_address::Sockets::new(exec.node().clone(), n_open_files());
     port.newcomers = Newcomers::new(config.newcomer_limit);
     port.newcomers.add_metrics(exec.sources());
-}
-
-/// Binds all ports of the settings.
-fn open_sockets(config: &Config) -> Result<Sockets<TcpListener>, StartError> {
-    let main = bind(config.address(config.port), "the main port (port)")?;
-    let grpc = bind(
-        config.address(config.grpc_port),
-        "the gRPC port (grpc_port, by default port + 1000)",
-    )?;
-    let console = match &config.console {
-        Some(console) => bind_console(config.address(console.port), console.is_optional)?,
-        None => None,
-    };
-    let peer = match config.is_cluster() {
-        true => Some(bind(
-            config.address(config.peer_port),
-            "the peer port (peer_port, by default port + 1001)",
-        )?),
-        false => None,
-    };
-    let udp = udp_push::bind(config.address(config.udp_port)).map_err(|error| StartError::Bind {
-        address: config.address(config.udp_port),
-        role: "the port for pushes over UDP (udp_port)",
-        error,
-    })?;
-    Ok(Sockets {
-        main,
-        grpc,
-        console,
-        peer,
-        udp: Some(udp),
-        network: Arc::new(Tcp),
-    })
-}
-
-fn bind(address: SocketAddr, role: &'static str) -> Result<TcpListener, StartError> {
-    sockets::bind(address).map_err(|error| StartError::Bind { address, role, error })
-}
-
-/// Binds the port for consoles. A port that nobody has asked for may be in use: then the node runs without it.
-fn bind_console(address: SocketAddr, is_optional: bool) -> Result<Option<TcpListener>, StartError> {
-    match bind(address, "the port for consoles (console_port)") {
-        Err(StartError::Bind { error, .. }) if is_optional && error.kind() == io::ErrorKind::AddrInUse => {
-            warn!(%address, "another program uses the port for consoles (console_port), so this node has none");
-            Ok(None)
-        }
-        bound => bound.map(Some),
-    }
 }
 
 /// Creates the node with its data from the disk, and the executor of its actions. `members` replaces the member list of

@@ -11,7 +11,9 @@ use rollcall_platform::ip_network::Network;
 use rollcall_platform::memory_use::MemoryLimit;
 use smol_str::SmolStr;
 
+use crate::draft::Draft;
 use crate::features::{AuditPlace, Rules, UserSettings};
+use crate::log_format::LogFormat;
 use crate::member_rules::MemberRules;
 use crate::tls::TlsSettings;
 
@@ -25,6 +27,8 @@ pub struct Config {
     pub bind: IpAddr,
     /// Main port: HTTP, and gRPC as well.
     pub port: u16,
+    /// The given values, while `port` is 0. [`Config::on_port`] makes the settings from them again.
+    pub awaits_port: Option<Box<Draft>>,
     /// Port for gRPC of clients.
     pub grpc_port: u16,
     /// Port for members.
@@ -132,15 +136,6 @@ pub enum MemberSource {
         /// `host:port`. All members have this port.
         SmolStr,
     ),
-}
-
-/// Form of the log.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum LogFormat {
-    /// Text for people.
-    Text,
-    /// One JSON object in each line.
-    Json,
 }
 
 impl Config {

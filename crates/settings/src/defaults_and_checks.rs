@@ -13,10 +13,11 @@ use smol_str::SmolStr;
 
 use crate::address::{address, join};
 use crate::cluster_conf::{self, Entry};
-use crate::config::{Config, Console, DEFAULT_PORT, LogFormat, MemberSource};
+use crate::config::{Config, Console, DEFAULT_PORT, MemberSource};
 use crate::draft::Draft;
 use crate::error::ConfigError;
 use crate::features::Rules;
+use crate::log_format::LogFormat;
 use crate::member_rules::MemberRules;
 use crate::tls::TlsSettings;
 use crate::values::duration;
@@ -57,6 +58,12 @@ pub fn config(draft: Draft) -> Result<Config, ConfigError> {
     };
     let members = first_members(&draft, &source, &rules)?;
     let is_cluster = members.len() > 1 || source != MemberSource::Fixed;
+    if port == 0 && is_cluster {
+        return Err(draft.error(
+            "port",
+            "0 is only for a single node, because members must know each other's ports",
+        ));
+    }
     let (cluster_secret, only_listed_members) = cluster_secret::read(&draft, bind, is_cluster)?;
     let data_dir = match draft.data_dir.as_deref() {
         Some("none") => None,
@@ -69,6 +76,7 @@ pub fn config(draft: Draft) -> Result<Config, ConfigError> {
     Ok(Config {
         bind,
         port,
+        awaits_port: (port == 0).then(|| Box::new(draft.clone())),
         grpc_port,
         peer_port,
         console,

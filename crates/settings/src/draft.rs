@@ -14,8 +14,8 @@ use rollcall_node::Login;
 use rollcall_platform::ip_network::Network;
 use rollcall_platform::memory_use::MemoryLimit;
 
-use crate::config::LogFormat;
 use crate::error::ConfigError;
+use crate::log_format::LogFormat;
 use crate::setting::Setting;
 use crate::tls;
 

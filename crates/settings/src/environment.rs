@@ -7,6 +7,9 @@ use crate::error::ConfigError;
 use crate::keys::{KEYS, PREFIX};
 use crate::setting::Setting;
 
+/// The variables that only commands read, without their prefix.
+const FOR_COMMANDS: [&str; 6] = ["NAMESPACE", "NODE", "PASSWORD", "PROFILE", "TOKEN", "USER"];
+
 /// The settings in the environment.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Environment {
@@ -36,6 +39,7 @@ pub fn settings(variables: &BTreeMap<String, String>) -> Result<Environment, Con
             ("NACOS_HOME", _) => Some(&mut environment.nacos_home),
             (_, Some(_)) if name.ends_with("PORT") && is_service_link(text) => continue,
             (_, Some(_)) => None,
+            (_, None) if FOR_COMMANDS.contains(&name) => continue,
             (_, None) if is_from_orchestrator(name, text) || is_for_tests(name) => continue,
             (_, None) => return error("there is no such key"),
         };
@@ -126,6 +130,7 @@ mod tests {
             ("ROLLCALL_WEB_SERVICE_HOST", "10.0.0.1"),
             ("ROLLCALL_BIN", "target/debug/rollcall"),
             ("ROLLCALL_SIM_SEED", "1"),
+            ("ROLLCALL_NODE", "10.0.0.1:8848"),
             ("ROLLCALL_NACOS_HOME", ""),
             ("ROLLCALL_CONFIG", ""),
         ] {

@@ -106,8 +106,8 @@ mod tests {
     #[test]
     fn a_fraction_is_refused_by_the_rule_of_its_key() {
         for (line, rule) in [
-            ("port = 1.5", "\"1.5\" is no whole number from 1 to 65535"),
-            ("port = 8848.0", "\"8848.0\" is no whole number from 1 to 65535"),
+            ("port = 1.5", "\"1.5\" is no whole number from 0 to 65535"),
+            ("port = 8848.0", "\"8848.0\" is no whole number from 0 to 65535"),
             (
                 "gate_limit = 1.5",
                 "\"1.5\" is no time, want a whole number and a unit such as 500ms, 10s, 2m or 24h",

@@ -8,10 +8,10 @@ use rollcall_domain::configs::syntax::Modes;
 use rollcall_platform::ip_network::Network;
 use rollcall_platform::log::timestamps::time_zone;
 
-use crate::config::LogFormat;
 use crate::draft::Draft;
 use crate::error::{ConfigError, ValueError};
 use crate::features::FORWARD_TIMEOUT;
+use crate::log_format::LogFormat;
 use crate::values::{duration, is_one_machine, list, log_filter, memory, number, positive_time, size, time};
 use crate::{auth, secret_slips, tls};
 
@@ -137,7 +137,8 @@ keys! {
             Ok(_) => Err(ValueError::NotOneMachine(text.into(), "an address of this one, or 0.0.0.0 for all")),
             Err(_) => Err(ValueError::NoIpAddress(text.into())),
         };
-    port, "port", "8848", "main port, for HTTP and for gRPC", port;
+    port, "port", "8848", "main port, for HTTP and for gRPC. 0 takes free ports, and prints them as a line of JSON",
+        |text: &str| number(text, 0, 65_535).map(|port| port as u16);
     grpc_port, "port", "port + 1000", "gRPC port for clients. SDKs expect this port 1000 above `port`", port;
     peer_port, "port", "port + 1001",
         "port for the other members. All members need the same distance between `port` and `peer_port`",
@@ -476,8 +477,8 @@ mod tests {
     #[test]
     fn a_wrong_value_names_key_source_and_rule() {
         for (key, text, rule) in [
-            ("port", "0", "0 is not from 1 to 65535"),
-            ("port", "http", "\"http\" is no whole number from 1 to 65535"),
+            ("grpc_port", "0", "0 is not from 1 to 65535"),
+            ("port", "http", "\"http\" is no whole number from 0 to 65535"),
             ("bind", "localhost", "\"localhost\" is no IP address"),
             (
                 "bind",

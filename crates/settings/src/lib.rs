@@ -21,6 +21,7 @@ pub mod features;
 mod file;
 pub mod flags;
 pub mod keys;
+mod log_format;
 pub mod member_rules;
 mod nacos;
 pub mod operator_token;
@@ -32,6 +33,7 @@ mod tls_checks;
 pub mod values;
 
 pub use self::auth::TOKEN_FILE;
-pub use self::config::{Config, Console, LogFormat, MemberSource, TokenPlace};
+pub use self::config::{Config, Console, MemberSource, TokenPlace};
 pub use self::error::{ConfigError, ValueError};
+pub use self::log_format::LogFormat;
 pub use self::precedence::given;

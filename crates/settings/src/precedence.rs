@@ -27,6 +27,24 @@ impl Config {
         notes.extend(config.notes);
         Ok(Config { notes, ..config })
     }
+
+    /// The same settings with this port in place of the port 0, and all that follows from it.
+    ///
+    /// # Errors
+    /// The port does not fit the other settings.
+    pub fn on_port(&self, port: u16) -> Result<Self, ConfigError> {
+        let Some(draft) = &self.awaits_port else {
+            return Ok(self.clone());
+        };
+        let config = defaults_and_checks::config(Draft {
+            port: Some(port),
+            ..Draft::clone(draft)
+        })?;
+        Ok(Config {
+            notes: self.notes.clone(),
+            ..config
+        })
+    }
 }
 
 /// The home directory of a Nacos server, if its settings are taken over.

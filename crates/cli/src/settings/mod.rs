@@ -57,6 +57,7 @@ pub(crate) fn list(
 /// The value of a key whose default depends on other settings or on the machine.
 fn derived(key: &str, config: &Config) -> Option<String> {
     match key {
+        "grpc_port" | "peer_port" | "advertise" if config.port == 0 => None,
         "grpc_port" => Some(config.grpc_port.to_string()),
         "peer_port" => Some(config.peer_port.to_string()),
         "advertise" => Some(config.member_rules.advertise.to_string()),
