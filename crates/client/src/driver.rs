@@ -218,7 +218,9 @@ impl Driver {
                     return;
                 };
                 let send = async move { Finished::Input(Input::Response(id, link.send(&request).await)) };
-                self.requests.insert(id, self.tasks.spawn(send));
+                // Tokio aligns tasks to cache lines, and glibc before 2.38 does not reuse the hole of an aligned block for the
+                // next. So the 4 KiB of this future, if inline, would stay resident for each watched service.
+                self.requests.insert(id, self.tasks.spawn(Box::pin(send)));
             }
             Action::Cancel(id) => {
                 self.requests.remove(&id).inspect(AbortHandle::abort);

@@ -1,24 +1,21 @@
 //! One gRPC connection: its handshake, its unary requests and its stream of pushes.
 //!
-//! The server ties instances and subscriptions to the HTTP/2 connection. So this uses hyper's single connection, and no
-//! channel that would reconnect unnoticed.
+//! The server ties instances and subscriptions to the HTTP/2 connection. So this uses a single connection of `h2`, and no
+//! channel that would reconnect unnoticed. The client of hyper would also spawn a task for each request.
 
-use std::convert::Infallible;
+use std::future::poll_fn;
 use std::net::IpAddr;
 use std::time::Duration;
 
 use bytes::Bytes;
-use futures_util::stream;
+use h2::client::{ResponseFuture, SendRequest};
+use h2::{RecvStream, SendStream};
 use http::{Extensions, HeaderMap, Uri};
-use http_body_util::combinators::UnsyncBoxBody;
-use http_body_util::{BodyExt, Full, StreamBody};
-use hyper::body::Frame;
-use hyper::client::conn::http2::{self, SendRequest};
-use hyper::rt::Executor;
 use hyper_util::client::legacy::connect::{Connection, HttpInfo};
+use hyper_util::rt::TokioIo;
 use serde_json::{Value as Json, json};
 use tokio::sync::{mpsc, oneshot};
-use tokio_util::sync::{CancellationToken, DropGuard};
+use tokio_util::task::AbortOnDropHandle;
 use tower::ServiceExt;
 use tracing::warn;
 
@@ -26,39 +23,32 @@ use crate::error::{Error, Result};
 use crate::machine::{Input, LinkId, Request, Response, Server};
 use crate::transport::frames::{self, Decoder, PREFIX_BYTES, Received};
 use crate::transport::grpc_messages::{self, Abilities, Body};
-use crate::transport::network::{Network, broken, read_body};
+use crate::transport::network::{Network, broken, too_large};
 use crate::wire::{error_of, parse};
 
 const CLIENT_VERSION: &str = concat!("rollcall-client:v", env!("CARGO_PKG_VERSION"));
 const UNARY_PATH: &str = "/Request/request";
 const STREAM_PATH: &str = "/BiRequestStream/requestBiStream";
-/// Most acknowledgements that wait for a server that does not read them. Then the client stops reading pushes.
-const ACK_QUEUE: usize = 64;
+/// Bytes that the server may send ahead on one stream, and on all streams together.
+const STREAM_WINDOW: u32 = 2 << 20;
+const CONNECTION_WINDOW: u32 = 5 << 20;
+const MAX_HEADER_BYTES: u32 = 16 << 10;
+/// Most bytes of acknowledgements that wait for a server that does not read them. Then the client stops reading pushes.
+const MAX_ACK_BYTES: usize = 64 << 10;
 /// Pause between two questions whether a server without acknowledgements has processed the setup.
 const SETUP_POLL: Duration = Duration::from_millis(20);
 
-type RequestBody = UnsyncBoxBody<Bytes, Infallible>;
-
-/// Runs all tasks of one connection, those of hyper too, and ends them together.
-#[derive(Clone)]
-struct Tasks(CancellationToken);
-
-impl<F: Future<Output: Send> + Send + 'static> Executor<F> for Tasks {
-    fn execute(&self, task: F) {
-        tokio::spawn(self.0.clone().run_until_cancelled_owned(task));
-    }
-}
-
 /// A connection that the server has registered. Dropping it closes the socket.
 pub(crate) struct GrpcConnection {
-    sender: SendRequest<RequestBody>,
+    sender: SendRequest<Bytes>,
     base_url: String,
     namespace: String,
     app_name: String,
     local_ip: IpAddr,
     max_response_bytes: usize,
     abilities: Abilities,
-    _tasks: DropGuard,
+    /// The one that drives the socket, and the one that reads the pushes.
+    tasks: Vec<AbortOnDropHandle<()>>,
 }
 
 impl GrpcConnection {
@@ -80,12 +70,16 @@ impl GrpcConnection {
             .get::<HttpInfo>()
             .ok_or_else(|| Error::unreachable("the socket has no address"))?;
         let local_ip = addresses.local_addr().ip();
-        let tasks = Tasks(CancellationToken::new());
-        let guard = tasks.0.clone().drop_guard();
-        let (sender, driver) = http2::handshake(tasks.clone(), Box::new(socket))
-            .await
-            .map_err(|error| broken(&error))?;
-        tasks.execute(driver);
+        let handshake = h2::client::Builder::new()
+            .initial_window_size(STREAM_WINDOW)
+            .initial_connection_window_size(CONNECTION_WINDOW)
+            .max_header_list_size(MAX_HEADER_BYTES)
+            .max_send_buffer_size(MAX_ACK_BYTES)
+            .enable_push(false)
+            .handshake(TokioIo::new(Box::new(socket)));
+        let (sender, driver) = handshake.await.map_err(lost)?;
+        // Each open stream gets the error too.
+        let driver = tokio::spawn(async move { drop(driver.await) });
         let mut connection = GrpcConnection {
             sender,
             base_url,
@@ -94,11 +88,11 @@ impl GrpcConnection {
             local_ip,
             max_response_bytes: network.max_response_bytes,
             abilities: Abilities::default(),
-            _tasks: guard,
+            tasks: vec![AbortOnDropHandle::new(driver)],
         };
         let check =
             grpc_messages::successful(&connection.unary("ServerCheckRequest", &json!({}), None).await?)?;
-        let acknowledged = connection.open_stream(&tasks, id, inputs).await?;
+        let acknowledged = connection.open_stream(id, inputs).await?;
         if check.support_ability_negotiation == Some(true) {
             connection.abilities = acknowledged
                 .await
@@ -139,48 +133,42 @@ impl GrpcConnection {
         let mut headers = vec![("app", self.app_name.as_str())];
         headers.extend(token.map(|token| ("accessToken", token)));
         let frame = frames::encode(kind, json, &self.local_ip.to_string(), &headers);
-        let request = self.post(UNARY_PATH, Full::new(frame).boxed_unsync())?;
-        let response = self
-            .sender
-            .clone()
-            .send_request(request)
-            .await
-            .map_err(|error| broken(&error))?;
-        let (head, body) = response.into_parts();
+        let (response, mut request) = self.post(UNARY_PATH).await?;
+        request.send_data(frame, true).map_err(lost)?;
+        let (head, mut body) = response.await.map_err(lost)?.into_parts();
         if !head.status.is_success() {
             return Err(Error::unreachable(format!(
                 "HTTP status {} instead of gRPC",
                 head.status
             )));
         }
-        let body = read_body(body, self.max_response_bytes + PREFIX_BYTES).await?;
-        let failure = status_error(body.trailers().unwrap_or(&head.headers));
-        let mut decoder = Decoder::new(self.max_response_bytes);
-        decoder.push(&body.to_bytes());
-        decoder.pop().unwrap_or(Err(failure))
+        let (mut decoder, mut n_bytes) = (Decoder::new(self.max_response_bytes), 0);
+        while let Some(chunk) = next_chunk(&mut body).await? {
+            n_bytes += chunk.len();
+            if n_bytes > self.max_response_bytes + PREFIX_BYTES {
+                return Err(too_large(self.max_response_bytes));
+            }
+            decoder.push(&chunk);
+        }
+        let trailers = body.trailers().await.ok().flatten();
+        decoder
+            .pop()
+            .unwrap_or_else(|| Err(status_error(trailers.as_ref().unwrap_or(&head.headers))))
     }
 
     /// Opens the stream with the setup request. The receiver gets the server's acknowledgement, if it sends one.
     async fn open_stream(
-        &self,
-        tasks: &Tasks,
+        &mut self,
         id: LinkId,
         inputs: mpsc::Sender<Input>,
     ) -> Result<oneshot::Receiver<Abilities>> {
-        let (acks, mut queue) = mpsc::channel(ACK_QUEUE);
         let client_ip = self.local_ip.to_string();
         // Only a connection of the module `naming` may register. Configurations need no label.
         let labels = json!({"source": "sdk", "module": "naming", "AppName": self.app_name});
         let setup = json!({"clientVersion": CLIENT_VERSION, "tenant": self.namespace, "labels": labels, "abilityTable": {}});
         let setup = frames::encode("ConnectionSetupRequest", &setup, &client_ip, &[]);
-        acks.send(setup).await.map_err(Error::unreachable)?;
-        let frames = stream::poll_fn(move |cx| {
-            queue
-                .poll_recv(cx)
-                .map(|bytes| bytes.map(|bytes| Ok(Frame::data(bytes))))
-        });
-        let request = self.post(STREAM_PATH, StreamBody::new(frames).boxed_unsync())?;
-        let response = self.sender.clone().send_request(request);
+        let (response, mut acks) = self.post(STREAM_PATH).await?;
+        acks.send_data(setup, false).map_err(lost)?;
         let (abilities, acknowledged) = oneshot::channel();
         let mut reader = PushReader {
             id,
@@ -190,38 +178,59 @@ impl GrpcConnection {
             abilities: Some(abilities),
         };
         let mut decoder = Decoder::new(self.max_response_bytes);
-        tasks.execute(async move {
+        self.tasks.push(AbortOnDropHandle::new(tokio::spawn(async move {
             let read = async {
-                let mut body = response.await?.into_body();
-                while let Some(frame) = body.frame().await {
-                    decoder.push(&frame?.into_data().unwrap_or_default());
+                let mut body = response.await.map_err(lost)?.into_body();
+                while let Some(chunk) = next_chunk(&mut body).await? {
+                    decoder.push(&chunk);
                     while let Some(message) = decoder.pop() {
                         reader.take(message).await;
                     }
                 }
-                Ok::<_, hyper::Error>(Error::unreachable("the server has ended the stream"))
+                Ok(Error::unreachable("the server has ended the stream"))
             };
-            let error = read.await.unwrap_or_else(|error| broken(&error));
+            let (Ok(error) | Err(error)) = read.await;
             reader.inputs.send(Input::Disconnected(id, error)).await.ok();
-        });
+        })));
         Ok(acknowledged)
     }
 
-    fn post(&self, path: &str, body: RequestBody) -> Result<http::Request<RequestBody>> {
-        let request = http::Request::post(format!("{}{path}", self.base_url));
-        request
+    /// Opens an HTTP/2 stream.
+    async fn post(&self, path: &str) -> Result<(ResponseFuture, SendStream<Bytes>)> {
+        let head = http::Request::post(format!("{}{path}", self.base_url))
             .header("content-type", "application/grpc")
             .header("te", "trailers")
-            .body(body)
-            .map_err(Error::unreachable)
+            .body(())
+            .map_err(Error::unreachable)?;
+        let mut sender = self.sender.clone().ready().await.map_err(lost)?;
+        sender.send_request(head, false).map_err(lost)
     }
+}
+
+/// The next bytes of a body, or `None` at its end.
+async fn next_chunk(body: &mut RecvStream) -> Result<Option<Bytes>> {
+    match body.data().await {
+        Some(Ok(chunk)) => {
+            body.flow_control().release_capacity(chunk.len()).ok();
+            Ok(Some(chunk))
+        }
+        // With NO_ERROR a server that has responded only asks for no more of the request (RFC 9113, 8.1).
+        Some(Err(error)) if error.reason() != Some(h2::Reason::NO_ERROR) || !error.is_reset() => {
+            Err(lost(error))
+        }
+        _ => Ok(None),
+    }
+}
+
+fn lost(error: h2::Error) -> Error {
+    broken(&error)
 }
 
 /// Passes the messages of the stream on, and acknowledges them.
 struct PushReader {
     id: LinkId,
     inputs: mpsc::Sender<Input>,
-    acks: mpsc::Sender<Bytes>,
+    acks: SendStream<Bytes>,
     client_ip: String,
     abilities: Option<oneshot::Sender<Abilities>>,
 }
@@ -249,16 +258,25 @@ impl PushReader {
             && stem.len() + request_id.len() <= 256
         {
             let ack = json!({"resultCode": 200, "errorCode": 0, "success": true, "requestId": request_id});
-            self.acks
-                .send(frames::encode(
-                    &format!("{stem}Response"),
-                    &ack,
-                    &self.client_ip,
-                    &[],
-                ))
-                .await
-                .ok();
+            self.acknowledge(frames::encode(
+                &format!("{stem}Response"),
+                &ack,
+                &self.client_ip,
+                &[],
+            ))
+            .await;
         }
+    }
+
+    /// Waits until the server takes more. The reading side reports a stream that has failed.
+    async fn acknowledge(&mut self, frame: Bytes) {
+        self.acks.reserve_capacity(frame.len());
+        while self.acks.capacity() == 0 {
+            let Some(Ok(_)) = poll_fn(|cx| self.acks.poll_capacity(cx)).await else {
+                return;
+            };
+        }
+        self.acks.send_data(frame, false).ok();
     }
 }
 
