@@ -1,6 +1,7 @@
 //! The settings of a client, and their checks.
 
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::Duration;
 
 use crate::client::Client;
@@ -13,7 +14,7 @@ use crate::model::status::{EmptyProtection, Transport};
 use crate::servers::{Servers, Source};
 use crate::tls::Tls;
 use crate::transport::LinkSettings;
-use crate::transport::login::{Credentials, Login};
+use crate::transport::login::{Credentials, Login, trimmed};
 use crate::transport::network::Network;
 
 const MAX_TIME: Duration = Duration::from_secs(24 * 3600);
@@ -109,7 +110,13 @@ impl ClientBuilder {
 
     /// Presents a machine token, without white space around it. Replaces [`ClientBuilder::login`].
     pub fn token(mut self, token: &str) -> Self {
-        self.credentials = Credentials::Token(token.trim_start_matches('\u{feff}').trim().into());
+        self.credentials = Credentials::Token(trimmed(token));
+        self
+    }
+
+    /// As [`ClientBuilder::token`], for a token that changes. `source` is asked for each request, and must not block.
+    pub fn token_with(mut self, source: impl Fn() -> String + Send + Sync + 'static) -> Self {
+        self.credentials = Credentials::TokenSource(Arc::new(source));
         self
     }
 

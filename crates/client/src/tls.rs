@@ -55,12 +55,22 @@ pub struct Tls {
     authorities: Vec<Pem>,
     identity: Option<(Pem, Pem)>,
     server_name: Option<String>,
+    rustls: Option<Arc<ClientConfig>>,
 }
 
 impl Tls {
     /// TLS that trusts the CAs of the system.
     pub fn new() -> Self {
         Self::default()
+    }
+
+    /// TLS with your own settings of rustls 0.23, such as another verifier or certificates that rotate. The client sets
+    /// ALPN. Of the other methods, only [`Tls::server_name`] may be added.
+    pub fn from_rustls(config: ClientConfig) -> Self {
+        Tls {
+            rustls: Some(Arc::new(config)),
+            ..Tls::default()
+        }
     }
 
     /// Trusts the CAs in this PEM file, and no longer those of the system.
@@ -110,6 +120,13 @@ impl Tls {
     }
 
     pub(crate) fn client_config(&self) -> Result<ClientConfig> {
+        if let Some(config) = &self.rustls {
+            if !self.authorities.is_empty() || self.identity.is_some() {
+                let rule = "`Tls::from_rustls` takes no further CA and no identity";
+                return Err(Error::invalid("TLS settings", "", rule));
+            }
+            return Ok(ClientConfig::clone(config));
+        }
         let mut roots = RootCertStore::empty();
         if self.authorities.is_empty() {
             roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);

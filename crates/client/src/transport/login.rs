@@ -1,4 +1,4 @@
-//! The token of a client: a fixed one, or one that a login gives and that is renewed before it ends.
+//! The token of a client: one of the application, or one that a login gives and that is renewed before it ends.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,6 +22,8 @@ pub(crate) enum Credentials {
     #[default]
     None,
     Token(Arc<str>),
+    /// Asked for each request.
+    TokenSource(Arc<dyn Fn() -> String + Send + Sync>),
     Password {
         username: String,
         password: String,
@@ -31,11 +33,7 @@ pub(crate) enum Credentials {
 impl Credentials {
     pub(crate) fn check(&self) -> Result<()> {
         match self {
-            Credentials::Token(token) if !is_token(token) => Err(Error::invalid(
-                "token",
-                "",
-                "must have 1 to 8192 visible ASCII characters",
-            )),
+            Credentials::Token(token) => check_token(token),
             Credentials::Password { username, password } if username.is_empty() || password.is_empty() => {
                 Err(Error::invalid(
                     "login",
@@ -52,7 +50,7 @@ impl std::fmt::Debug for Credentials {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str(match self {
             Credentials::None => "None",
-            Credentials::Token(_) => "Token",
+            Credentials::Token(_) | Credentials::TokenSource(_) => "Token",
             Credentials::Password { .. } => "Password",
         })
     }
@@ -89,6 +87,10 @@ impl Login {
         let (username, password) = match &self.credentials {
             Credentials::None => return Ok(None),
             Credentials::Token(token) => return Ok(Some(token.clone())),
+            Credentials::TokenSource(source) => {
+                let token = trimmed(&source());
+                return check_token(&token).map(|()| Some(token));
+            }
             Credentials::Password { username, password } => (username, password),
         };
         let mut session = self.session.lock().await;
@@ -144,6 +146,18 @@ impl Login {
         (session.token, session.next_login, session.last_discard) = (None, None, Some(Instant::now()));
         true
     }
+}
+
+/// A token without what a file adds around it.
+pub(crate) fn trimmed(token: &str) -> Arc<str> {
+    token.trim_start_matches('\u{feff}').trim().into()
+}
+
+fn check_token(token: &str) -> Result<()> {
+    let rule = "must have 1 to 8192 visible ASCII characters";
+    is_token(token)
+        .then_some(())
+        .ok_or_else(|| Error::invalid("token", "", rule))
 }
 
 fn is_token(text: &str) -> bool {

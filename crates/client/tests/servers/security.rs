@@ -1,5 +1,6 @@
 //! Logins, tokens and TLS.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
@@ -10,7 +11,10 @@ use cluster_tests::tls_cluster::TlsCluster;
 use cluster_tests::users::{ADMIN_PASSWORD, TOKEN_FILE, password_of};
 use cluster_tests::wait::try_eventually;
 use cluster_tests::{Node, unique};
+use parking_lot::Mutex;
 use rollcall_client::{Client, ConnectionState, Error, Tls};
+use rustls::pki_types::CertificateDer;
+use rustls::pki_types::pem::PemObject;
 
 use crate::support::{PATIENCE, at, hears, in_both_transports, patient, sees, until};
 
@@ -57,6 +61,17 @@ async fn users_and_machines_work_within_their_rights_beyond_the_life_of_a_token(
         works(&user).await?;
         let probe = Probe::log_in(&cluster).await?;
         works(&builder().token(&token).build()?).await?;
+        let current = Arc::new(Mutex::new("wrong".to_owned()));
+        let source = current.clone();
+        let renewing = builder().token_with(move || source.lock().clone()).build()?;
+        is_denied(&renewing).await;
+        *current.lock() = "two words".into();
+        assert!(matches!(
+            renewing.config("any").await,
+            Err(Error::Invalid { item: "token", .. })
+        ));
+        current.lock().clone_from(&token);
+        works(&renewing).await?;
         is_denied(&builder().build()?).await;
         is_denied(&builder().token("wrong").build()?).await;
         is_denied(&builder().login(&unique("nobody"), "wrong").build()?).await;
@@ -69,6 +84,17 @@ async fn users_and_machines_work_within_their_rights_beyond_the_life_of_a_token(
         works(&user).await
     })
     .await
+}
+
+fn rustls_trusting(authority: &Authority) -> Result<rustls::ClientConfig> {
+    let mut roots = rustls::RootCertStore::empty();
+    roots.add(CertificateDer::from_pem_slice(&std::fs::read(authority.file())?)?)?;
+    let builder =
+        rustls::ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
+    Ok(builder
+        .with_safe_default_protocol_versions()?
+        .with_root_certificates(roots)
+        .with_no_client_auth())
 }
 
 #[tokio::test]
@@ -102,6 +128,9 @@ async fn tls_checks_the_server_and_a_certificate_stands_for_a_password() -> Resu
         works(&by_certificate).await?;
         works(&builder(trusting.clone()).login("nacos", ADMIN_PASSWORD).build()?).await?;
         is_denied(&builder(trusting.clone()).build()?).await;
+        let own = Tls::from_rustls(rustls_trusting(&cluster.authority)?);
+        works(&builder(own.clone()).login("nacos", ADMIN_PASSWORD).build()?).await?;
+        assert!(matches!(builder(own.ca_file(&saved)).build(), Err(Error::Invalid { item: "TLS settings", .. })));
         for tls in [Tls::new().ca_file(clients.file()), trusting.server_name("other.test")] {
             let client = builder(tls).call_timeout(Duration::from_millis(100)).build()?;
             let is_refused = || matches!(client.status().connection, ConnectionState::Offline { reason } if reason.contains("certificate"));
