@@ -140,10 +140,7 @@ impl Client {
     /// # Errors
     /// The name breaks a rule, the server refuses, or none has responded and there is no copy.
     pub async fn instances(&self, service: impl Into<ServiceName>) -> Result<Arc<InstanceList>> {
-        match self
-            .call(Request::Query(Topic::Service(service.into().checked()?)))
-            .await?
-        {
+        match self.query(Topic::Service(service.into().checked()?)).await? {
             Reply::Response(Response::Value(Value::List(list))) => Ok(list),
             other => Err(other.unexpected()),
         }
@@ -196,10 +193,7 @@ impl Client {
     /// # Errors
     /// The name breaks a rule, the server refuses, or none has responded and there is no copy.
     pub async fn config(&self, name: impl Into<ConfigName>) -> Result<Option<Config>> {
-        match self
-            .call(Request::Query(Topic::Config(name.into().checked()?)))
-            .await?
-        {
+        match self.query(Topic::Config(name.into().checked()?)).await? {
             Reply::Response(Response::Value(Value::Content(config))) => Ok(config),
             other => Err(other.unexpected()),
         }
@@ -273,14 +267,16 @@ impl Client {
 
     async fn call(&self, request: Request) -> Result<Reply> {
         let permit = self.handle.admit().await;
-        let copies = match &request {
-            Request::Query(topic) => self.handle.local_copies(topic).await,
-            _ => LocalCopies::default(),
-        };
-        self.handle
-            .submit(permit, |call| Command::Call(call, request, copies))
-            .result()
-            .await
+        let command = |call| Command::Call(call, request, LocalCopies::default());
+        self.handle.submit(permit, command).result().await
+    }
+
+    async fn query(&self, topic: Topic) -> Result<Reply> {
+        let permit = self.handle.admit().await;
+        let copies = self.handle.local_copies(&topic).await;
+        let command = |call| Command::Call(call, Request::Query(topic.clone()), copies);
+        let result = self.handle.submit(permit, command).result().await;
+        result.map_err(|error| self.handle.explain(&topic, error))
     }
 
     async fn subscribe(&self, topic: Topic) -> Result<(Reply, Arc<Lease>)> {
@@ -294,6 +290,10 @@ impl Client {
             handle: self.handle.clone(),
             topic,
         });
-        Ok((pending.result().await?, lease))
+        let result = pending.result().await;
+        Ok((
+            result.map_err(|error| self.handle.explain(&lease.topic, error))?,
+            lease,
+        ))
     }
 }

@@ -1,6 +1,6 @@
-//! The snapshot folder and the failover folder. All functions block.
+//! The snapshot folder and the failover folder. Reading and writing block.
 
-use std::collections::HashSet;
+use std::collections::HashMap;
 use std::io::{self, ErrorKind, Write};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -15,6 +15,7 @@ use tracing::warn;
 use crate::error::{Error, Result, excerpt};
 use crate::machine::{LocalCopies, Topic, Value};
 use crate::model::config::{Config, md5_hex};
+use crate::model::instance::Instance;
 use crate::model::list::InstanceList;
 use crate::model::status::Origin;
 use crate::saved_file::{self, invalid};
@@ -48,7 +49,8 @@ pub(crate) struct Disk {
     failover: Option<PathBuf>,
     max_file_bytes: usize,
     n_errors: AtomicU64,
-    reported: Mutex<HashSet<PathBuf>>,
+    /// Why each file could not be used.
+    reported: Mutex<HashMap<PathBuf, String>>,
 }
 
 impl Disk {
@@ -113,15 +115,30 @@ impl Disk {
     }
 
     pub(crate) fn load(&self, topic: &Topic) -> LocalCopies {
-        let snapshot = self.snapshots.as_ref().and_then(|folder| {
-            self.read(&folder.join(relative_path(topic, ".json")), |text| {
-                parse_snapshot(topic, text)
-            })?
-        });
+        let snapshot = self
+            .snapshot_path(topic)
+            .and_then(|path| self.read(&path, |text| parse_snapshot(topic, text))?);
         LocalCopies {
             failover: self.read_failover(topic).flatten(),
             snapshot,
         }
+    }
+
+    /// The error of a call that no server has answered, with the file that would have stood in. Does not block.
+    pub(crate) fn explain(&self, topic: &Topic, error: Error) -> Error {
+        let reported = self.reported.lock();
+        let mut paths = self
+            .failover_path(topic)
+            .into_iter()
+            .chain(self.snapshot_path(topic));
+        let damage =
+            paths.find_map(|path| Some(format!("cannot use {}: {}", path.display(), reported.get(&path)?)));
+        let reason = match (&error, damage) {
+            (Error::Unreachable { reason }, Some(damage)) => format!("{reason}; {damage}"),
+            (Error::Timeout, Some(damage)) => format!("{error}; {damage}"),
+            _ => return error,
+        };
+        Error::Unreachable { reason }
     }
 
     /// The failover file of each topic, or `None` if there is none. Leaves out topics whose file is damaged.
@@ -134,10 +151,11 @@ impl Disk {
 
     /// Replaces a snapshot atomically. Only the owner may read it.
     pub(crate) fn save(&self, topic: &Topic, value: &Value) {
-        let Some(folder) = &self.snapshots else { return };
-        let path = folder.join(relative_path(topic, ".json"));
+        let Some(path) = self.snapshot_path(topic) else {
+            return;
+        };
         let write = || -> io::Result<()> {
-            let parent = path.parent().unwrap_or(folder);
+            let parent = path.parent().unwrap_or(&path);
             std::fs::create_dir_all(parent)?;
             let mut file = tempfile::NamedTempFile::new_in(parent)?;
             file.write_all(&snapshot_json(topic, value)?)?;
@@ -148,25 +166,30 @@ impl Disk {
         self.note(&path, write());
     }
 
-    fn read_failover(&self, topic: &Topic) -> Option<Option<Value>> {
+    fn snapshot_path(&self, topic: &Topic) -> Option<PathBuf> {
+        Some(self.snapshots.as_ref()?.join(relative_path(topic, ".json")))
+    }
+
+    fn failover_path(&self, topic: &Topic) -> Option<PathBuf> {
         let suffix = if matches!(topic, Topic::Service(_)) {
             ".json"
         } else {
             ""
         };
-        self.read(
-            &self.failover.as_ref()?.join(relative_path(topic, suffix)),
-            |text| {
-                let value = match topic {
-                    Topic::Service(_) => parse_list(serde_json::from_str(text)?)?,
-                    Topic::Config(_) if text.trim().is_empty() => return Err(invalid("the file is empty")),
-                    Topic::Config(name) => {
-                        Value::Content(Some(Config::new(text, name.content_type().unwrap_or("text"))))
-                    }
-                };
-                Ok(value.with_origin(Origin::Failover))
-            },
-        )
+        Some(self.failover.as_ref()?.join(relative_path(topic, suffix)))
+    }
+
+    fn read_failover(&self, topic: &Topic) -> Option<Option<Value>> {
+        self.read(&self.failover_path(topic)?, |text| {
+            let value = match topic {
+                Topic::Service(_) => with_plain_clusters(parse_list(serde_json::from_str(text)?)?)?,
+                Topic::Config(_) if text.trim().is_empty() => return Err(invalid("the file is empty")),
+                Topic::Config(name) => {
+                    Value::Content(Some(Config::new(text, name.content_type().unwrap_or("text"))))
+                }
+            };
+            Ok(value.with_origin(Origin::Failover))
+        })
     }
 
     /// `None` for a damaged file, and `Some(None)` for a missing one.
@@ -188,8 +211,9 @@ impl Disk {
         if reported.len() == MAX_REPORTED {
             reported.clear();
         }
-        if reported.insert(path.to_owned()) {
-            warn!(path = %path.display(), error = excerpt(&error.to_string()), "cannot use a file");
+        let error = excerpt(&error.to_string());
+        if reported.insert(path.to_owned(), error.clone()).as_ref() != Some(&error) {
+            warn!(path = %path.display(), error, "cannot use a file");
         }
         None
     }
@@ -234,7 +258,7 @@ fn parse_snapshot(topic: &Topic, text: &str) -> io::Result<Value> {
             if info.service().as_ref() != Some(service) {
                 return Err(invalid("the snapshot is of another service"));
             }
-            parse_list(info)
+            Ok(Value::List(Arc::new(parse_list(info)?)))
         }
         Topic::Config(name) => {
             let snapshot: ConfigSnapshot = serde_json::from_str(text)?;
@@ -250,12 +274,21 @@ fn parse_snapshot(topic: &Topic, text: &str) -> io::Result<Value> {
 }
 
 /// Unlike a response, a file with one unusable instance is refused whole: its author has made a mistake.
-fn parse_list(info: ServiceInfo) -> io::Result<Value> {
+fn parse_list(info: ServiceInfo) -> io::Result<InstanceList> {
     let instances = info.hosts.0.into_iter().enumerate().map(|(at, host)| {
         host.into_instance()
             .ok_or_else(|| invalid(format!("host {} needs a valid `ip` and `port`", at + 1)))
     });
-    Ok(Value::List(Arc::new(InstanceList::new(
-        instances.collect::<io::Result<Vec<_>>>()?,
-    ))))
+    Ok(InstanceList::new(instances.collect::<io::Result<Vec<_>>>()?))
+}
+
+/// Refuses a cluster with characters that its author cannot see, because no filter would pass its instances.
+fn with_plain_clusters(list: InstanceList) -> io::Result<Value> {
+    let mut clusters = list.instances().iter().map(Instance::cluster);
+    match clusters.find(|name| name.contains(|c: char| c.is_whitespace() || c.is_control())) {
+        Some(name) => Err(invalid(format!(
+            "the cluster {name:?} has white space or a control character"
+        ))),
+        None => Ok(Value::List(Arc::new(list))),
+    }
 }

@@ -128,6 +128,11 @@ impl Handle {
         loaded.ok().and_then(Result::ok).unwrap_or_default()
     }
 
+    /// Adds to the error of a read why no local copy has stood in.
+    pub(crate) fn explain(&self, topic: &Topic, error: Error) -> Error {
+        self.disk.explain(topic, error)
+    }
+
     pub(crate) fn status(&self) -> Status {
         let mut status = self.status.lock().clone();
         status.counters.file_errors = self.disk.n_errors();

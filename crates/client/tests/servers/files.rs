@@ -113,7 +113,20 @@ async fn a_damaged_snapshot_is_not_used_and_is_replaced() -> Result<()> {
             .snapshot_dir(folder.path())
             .max_response_bytes(1024);
         let client = builder.call_timeout(Duration::from_millis(50)).build()?;
-        assert!(client.watch("orders").await.is_err() && client.config("text").await.is_err());
+        let errors = [
+            client.watch("orders").await.err(),
+            client.config("text").await.err(),
+        ];
+        for (error, path) in errors.into_iter().zip(&paths) {
+            let error = error.context("a damaged snapshot is in use")?;
+            assert!(error.is_retryable());
+            assert!(
+                error
+                    .to_string()
+                    .contains(&format!("cannot use {}: ", path.display())),
+                "{error}"
+            );
+        }
         assert_eq!(client.status().counters.file_errors, 2);
     }
     save().await?;
@@ -152,6 +165,36 @@ async fn failover_files_override_the_server_while_they_exist() -> Result<()> {
     std::fs::remove_file(text)?;
     assert_eq!(sees(&mut watch, &[1]).await?.list().origin(), Origin::Server);
     hears(&mut config, Some("of the server")).await
+}
+
+#[tokio::test]
+async fn a_call_without_a_server_says_what_is_wrong_with_its_failover_file() -> Result<()> {
+    let (folder, down) = (tempfile::tempdir()?, Mock::down().await?);
+    let builder = down.client(Transport::Http).failover_dir(folder.path());
+    let client = builder.call_timeout(Duration::from_millis(50)).build()?;
+    for (rest, cause) in [
+        (r#""port": 9,"#, "trailing comma at line 1"),
+        (r#""prot": 9"#, "host 1 needs a valid `ip` and `port`"),
+        (
+            r#""port": 9, "clusterName": "east ""#,
+            r#"the cluster "east " has white space"#,
+        ),
+    ] {
+        write(
+            &folder.path().join(LIST_FILE),
+            format!(r#"{{"hosts": [{{"ip": "127.0.0.1", {rest}}}]}}"#),
+        )?;
+        let error = client
+            .instances("orders")
+            .await
+            .err()
+            .context("the file is in use")?;
+        assert!(
+            error.to_string().contains(&format!("orders.json: {cause}")),
+            "{error}"
+        );
+    }
+    Ok(())
 }
 
 #[tokio::test]
