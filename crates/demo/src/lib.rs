@@ -1,0 +1,11 @@
+//! A small, living shop as demo data. It uses only `rollcall-client`, as the applications of a real shop would.
+//!
+//! All of it is in the group `DEMO`. Its instances are ephemeral, so no node checks their addresses.
+
+mod configurations;
+mod process;
+mod services;
+mod shop;
+
+pub use services::STAGING;
+pub use shop::Shop;
