@@ -1,1 +1,24 @@
-//! Requests and responses of the native API.
+//! Requests and responses of the native API, `/rollcall/v1/`.
+//!
+//! Each area declares its endpoints once, with [`endpoints!`]. The routes of the server, the OpenAPI document and the
+//! calls of the command line all follow from these declarations. Doc comments become the descriptions in the document.
+
+pub mod administration;
+pub mod configurations;
+pub mod endpoint;
+mod error;
+pub mod events;
+mod may;
+mod names;
+pub mod naming;
+pub mod openapi;
+mod page;
+pub mod query;
+mod scalars;
+
+pub use endpoint::{Endpoint, EventStream, Json, JsonLines, NoQuery, Nothing, Zip};
+pub use error::{ApiError, ErrorCode};
+pub use may::May;
+pub use names::{DEFAULT_GROUP, DEFAULT_NAMESPACE, InNamespace, Name, default_group, default_namespace};
+pub use page::{Cursor, Limit, MissingMember, MissingReason, Page, Paging};
+pub use scalars::{Span, Time, U64, ValueError};

@@ -1,0 +1,15 @@
+//! The session, the cluster, namespaces, users and their rights.
+
+mod audit;
+mod cluster;
+mod endpoints;
+mod namespaces;
+mod session;
+mod users;
+
+pub use self::audit::*;
+pub use self::cluster::*;
+pub use self::endpoints::*;
+pub use self::namespaces::*;
+pub use self::session::*;
+pub use self::users::*;

@@ -1,0 +1,104 @@
+//! Who the caller is, and how to sign in.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::users::Permission;
+use crate::may::May;
+
+/// The caller, and the node that responds.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Session {
+    /// Who has signed in; null for an anonymous caller.
+    pub caller: Option<Caller>,
+    /// Whether clients must log in.
+    pub mode: AuthMode,
+    /// What the caller may do with the cluster and with all its data.
+    pub may: May,
+    /// True when the caller may manage users, read the audit log and make backups.
+    pub may_administer: bool,
+    /// True while no administrator exists.
+    pub needs_administrator: bool,
+    /// The name of the cluster.
+    pub cluster: String,
+    /// The address of this node.
+    pub node: String,
+    /// The version of this node.
+    pub version: String,
+    /// The path before the paths of Nacos on the main port; empty for none.
+    pub context_path: String,
+    /// The hash in the paths of the console's files; null when this node serves no console.
+    pub console_build: Option<String>,
+}
+
+/// Somebody who has shown valid credentials.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Caller {
+    /// The kind of the credentials.
+    pub kind: CallerKind,
+    /// The name of the user or of the machine token, or `operator.token`.
+    pub name: String,
+    /// The roles.
+    pub roles: Vec<String>,
+    /// The permissions of all these roles.
+    pub permissions: Vec<Permission>,
+}
+
+/// A kind of credentials.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub enum CallerKind {
+    /// A user.
+    User,
+    /// A machine token.
+    Token,
+    /// The token in the file `operator.token` of a node.
+    OperatorToken,
+}
+
+/// The setting `auth`.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub enum AuthMode {
+    /// Only operators need credentials.
+    Off,
+    /// As `off`, but the audit log names the calls that `on` would refuse.
+    Warn,
+    /// Everybody needs credentials.
+    On,
+}
+
+/// A name with its password, or else a token.
+#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct SignInRequest {
+    /// The name of a user.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub username: Option<String>,
+    /// The password of the user.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub password: Option<String>,
+    /// A machine token, the token of a login, or the operator token of the node that gets the request.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub token: Option<String>,
+}
+
+/// A new password, with the proof of the present one.
+#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct PasswordChange {
+    /// The present password.
+    pub current_password: String,
+    /// The new password: 1 to 72 bytes.
+    pub new_password: String,
+}
+
+/// The password of the first administrator.
+#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct FirstPassword {
+    /// 1 to 72 bytes.
+    pub password: String,
+}

@@ -1,0 +1,3 @@
+//! Configurations, their versions and their listeners.
+
+crate::endpoints! {}

@@ -1,0 +1,3 @@
+//! Events, their live stream, and why an instance is in its state.
+
+crate::endpoints! {}

@@ -1,0 +1,3 @@
+//! Services, instances, overrides, subscribers and clients.
+
+crate::endpoints! {}
