@@ -1,0 +1,128 @@
+//! Why instances are in their states.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::event::{Cause, Event, EventAuthor};
+use super::list::Gap;
+use crate::{Limit, MissingMember, Name, Time};
+
+/// Which instances to explain. The query must have `name` or `ip`.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+pub struct WhyQuery {
+    /// The id of a namespace. Without it: all namespaces.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub namespace: Option<String>,
+    /// A group. Without it: all groups.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub group: Option<String>,
+    /// The name of a service.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
+    /// The IP address or host name of instances, as it was registered.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ip: Option<String>,
+    /// The port of instances.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub port: Option<u16>,
+    /// The most instances in the response.
+    #[serde(default)]
+    pub limit: Limit,
+}
+
+/// Why instances are in their states.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Explanation {
+    /// The instances: first those that clients cannot call, and among equals the latest change first. Empty when
+    /// nothing that matches is registered or in the history.
+    pub items: Vec<InstanceExplanation>,
+    /// The number of instances that were found. It may be above `limit`.
+    pub total: usize,
+    /// The services of these instances, and those that `name` matches; `limit` at most.
+    pub services: Vec<ServiceExplanation>,
+    /// The members that were asked to fill a gap, and have not responded.
+    pub missing: Vec<MissingMember>,
+    /// The times of which no member that responded has all events, the newest first.
+    pub gaps: Vec<Gap>,
+    /// The response knows no events before this time. Instances that went earlier are not in it.
+    pub searched_since: Time,
+    /// True when the history reaches further back than `searchedSince`. `events` has all of it.
+    pub has_older: bool,
+}
+
+/// The state of a service.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct ServiceExplanation {
+    /// The service.
+    pub service: Name,
+    /// The number of its registered instances.
+    pub registered: usize,
+    /// The number of those that are healthy, enabled and not in quarantine.
+    pub usable: usize,
+    /// Since when it has no usable instance, if that is known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub empty_since: Option<Time>,
+    /// While a guard shows readers the last list of the empty service: until when.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub kept_until: Option<Time>,
+}
+
+/// Why one instance is in its state.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct InstanceExplanation {
+    /// Its service.
+    pub service: Name,
+    /// Its IP address or host name.
+    pub ip: String,
+    /// Its port.
+    pub port: u16,
+    /// Its cluster.
+    pub cluster: String,
+    /// Its state.
+    pub state: ExplainedState,
+    /// Why it has come into this state.
+    pub cause: Cause,
+    /// Since when it is in this state; null when that is not known.
+    pub since: Option<Time>,
+    /// Who has brought it into this state.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub by: Option<EventAuthor>,
+    /// The reason that the author has given.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reason: Option<String>,
+    /// When the override or the quarantine that hides it ends.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub until: Option<Time>,
+    /// The member at which it came into this state; for `nodeLost` the lost one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub node: Option<String>,
+    /// Its latest events and those of its overrides, the newest first; 20 at most.
+    pub events: Vec<Event>,
+}
+
+/// The state of an instance. Of several that hold, the first one counts.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub enum ExplainedState {
+    /// It is not registered any more.
+    Gone,
+    /// A quarantine hides it from readers.
+    Quarantined,
+    /// Readers do not get it: an operator has disabled it, or its client has registered it so.
+    Disabled,
+    /// Its heartbeats have stopped, its health check fails, or its client has registered it so.
+    Unhealthy,
+    /// Readers get it with weight 0, and send it nothing.
+    Weightless,
+    /// Readers get it, but the member with its connection is lost. It goes soon unless its client registers again.
+    Orphaned,
+    /// Clients may call it.
+    Up,
+    /// A state of a later version.
+    #[serde(other)]
+    #[schemars(skip)]
+    Other,
+}
