@@ -1,3 +1,70 @@
 //! Configurations, their versions and their listeners.
 
-crate::endpoints! {}
+mod compare;
+mod configuration;
+mod list;
+mod listeners;
+mod transfer;
+mod writes;
+
+pub use self::compare::{CompareQuery, ComparedBy, ComparedSide, Comparison, ComparisonResult, Difference};
+pub use self::configuration::{
+    Configuration, ConfigurationAttributes, ConfigurationQuery, ConfigurationType, ConfigurationVersion,
+    GrayRelease, GrayReleaseQuery, GrayReleaseWithContent, Revision, VersionChange, VersionsQuery,
+};
+pub use self::list::{ConfigurationSummary, ConfigurationsQuery, MatchingLine};
+pub use self::listeners::{
+    ConfigurationListener, ListenerCounts, ListenerProtocol, ListenerState, ListenersPage, ListenersQuery,
+};
+pub use self::transfer::{
+    CloneBody, ClonedName, ExportQuery, ImportQuery, TransferOutcome, TransferPolicy, TransferReport,
+    TransferredItem,
+};
+pub use self::writes::{
+    CheckBody, CheckResult, GrayBody, PromoteBody, PublishBody, Published, RemoveQuery, RestoreBody,
+    SyntaxMistake, WithdrawQuery,
+};
+use crate::{Json, Name, Nothing, Page, Zip};
+
+crate::endpoints! {
+    /// Lists configurations, or searches their contents.
+    ///
+    /// The order is that of namespace, group and name. Removed ones come in the order of their removal, the newest first.
+    ListConfigurations: GET "configurations" (ConfigurationsQuery, Nothing) -> Json<Page<ConfigurationSummary>>;
+    /// Reads a configuration, or one of its versions.
+    GetConfiguration: GET "configuration" (ConfigurationQuery, Nothing) -> Json<Configuration>;
+    /// Creates or changes a configuration.
+    ///
+    /// Responds with 409 and `currentVersion` unless `baseVersion` is the present version.
+    PublishConfiguration: PUT "configuration" (Name, Json<PublishBody>) -> Json<Published>;
+    /// Removes a configuration with its gray releases. Its versions stay in the history.
+    RemoveConfiguration: DELETE "configuration" (RemoveQuery, Nothing) -> Nothing;
+    /// Lists the versions of a configuration, the newest first, also of a removed one.
+    ListConfigurationVersions: GET "configuration/versions" (VersionsQuery, Nothing) -> Json<Page<ConfigurationVersion>>;
+    /// Publishes a former version anew, with its attributes.
+    ///
+    /// This rolls back a change, or brings back a removed configuration. It never removes one.
+    RestoreConfiguration: POST "configuration/restore" (Name, Json<RestoreBody>) -> Json<Published>;
+    /// Lists the clients that listen to a configuration, at all members, and whether each has fetched it.
+    ListConfigurationListeners: GET "configuration/listeners" (ListenersQuery, Nothing) -> Json<ListenersPage>;
+    /// Checks the syntax of a content. Changes nothing.
+    CheckConfiguration: POST "configuration/check" (Name, Json<CheckBody>) -> Json<CheckResult>;
+    /// Reads a gray release with its content.
+    GetGrayRelease: GET "configuration/gray" (GrayReleaseQuery, Nothing) -> Json<GrayReleaseWithContent>;
+    /// Starts or changes a gray release: another content for some IP addresses, or for the clients with a tag.
+    PublishGrayRelease: PUT "configuration/gray" (GrayReleaseQuery, Json<GrayBody>) -> Json<Published>;
+    /// Withdraws a gray release. Its clients get the content for everybody again.
+    WithdrawGrayRelease: DELETE "configuration/gray" (WithdrawQuery, Nothing) -> Nothing;
+    /// Makes a gray release the content for everybody, and ends it.
+    PromoteGrayRelease: POST "configuration/gray/promote" (GrayReleaseQuery, Json<PromoteBody>) -> Json<Published>;
+    /// Compares the contents in two namespaces, or those of two configurations.
+    ///
+    /// Lists only what differs, and only names that the caller may read on both sides.
+    CompareConfigurations: GET "compare" (CompareQuery, Nothing) -> Json<Page<Comparison>>;
+    /// Exports configurations of a namespace as a zip file, in the form of Nacos.
+    ExportConfigurations: GET "configurations/export" (ExportQuery, Nothing) -> Zip;
+    /// Imports a zip file into a namespace.
+    ImportConfigurations: POST "configurations/import" (ImportQuery, Zip) -> Json<TransferReport>;
+    /// Copies configurations into a namespace.
+    CloneConfigurations: POST "configurations/clone" (ImportQuery, Json<CloneBody>) -> Json<TransferReport>;
+}

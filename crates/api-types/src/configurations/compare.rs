@@ -1,0 +1,116 @@
+//! The comparison of two namespaces, or of two configurations.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::{May, Name, Paging, U64, default_namespace};
+
+/// What to compare. The left side has `namespace`, `group` and `name`. For the right side, each part that is left out is
+/// the same as on the left.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct CompareQuery {
+    /// The id of the left namespace.
+    #[serde(default = "default_namespace")]
+    pub namespace: String,
+    /// The left group. Without it, all groups are compared, or with `name` the group `DEFAULT_GROUP`.
+    pub group: Option<String>,
+    /// The left configuration. Without it, all are compared.
+    pub name: Option<String>,
+    /// The id of the right namespace.
+    pub other_namespace: Option<String>,
+    /// The right group. Needs `group` or `name`.
+    pub other_group: Option<String>,
+    /// The right configuration. Needs `name`.
+    pub other_name: Option<String>,
+    /// The page.
+    #[serde(flatten)]
+    pub paging: Paging,
+}
+
+impl Default for CompareQuery {
+    fn default() -> Self {
+        CompareQuery {
+            namespace: default_namespace(),
+            group: None,
+            name: None,
+            other_namespace: None,
+            other_group: None,
+            other_name: None,
+            paging: Paging::default(),
+        }
+    }
+}
+
+/// One of two compared configurations.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct ComparedSide {
+    /// Its name.
+    #[serde(flatten)]
+    pub name: Name,
+    /// The version that was compared; 0 if it does not exist.
+    pub version: U64,
+    /// What the caller may do with it.
+    pub may: May,
+}
+
+/// How two configurations differ.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub enum ComparisonResult {
+    /// Only the left one exists.
+    OnlyLeft,
+    /// Only the right one exists.
+    OnlyRight,
+    /// The contents differ.
+    Different,
+    /// The contents differ only in comments, order, layout or line ends.
+    Equivalent,
+}
+
+/// What the differences of a comparison are.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub enum ComparedBy {
+    /// Key paths: both contents are valid YAML, JSON, properties or TOML.
+    Key,
+    /// Lines.
+    Line,
+    /// There are none, because a side is missing or encrypted.
+    Nothing,
+}
+
+/// Two configurations that differ.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Comparison {
+    /// The left one.
+    pub left: ComparedSide,
+    /// The right one.
+    pub right: ComparedSide,
+    /// How they differ.
+    pub result: ComparisonResult,
+    /// What the differences are.
+    pub by: ComparedBy,
+    /// The first 1,000 differences.
+    pub differences: Vec<Difference>,
+    /// The number of all differences.
+    pub difference_count: usize,
+}
+
+/// A key or a line that differs. Values and lines are cut after 1,000 characters, with `…`.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Difference {
+    /// The key path, such as `servers[0].port`; null in a comparison by line. Keys of a second YAML document begin with `#2.`.
+    pub path: Option<String>,
+    /// The left value or line; null if the left side lacks it.
+    pub left: Option<String>,
+    /// The number of its line, from 1.
+    pub left_line: Option<usize>,
+    /// The right value or line; null if the right side lacks it.
+    pub right: Option<String>,
+    /// The number of its line, from 1.
+    pub right_line: Option<usize>,
+}
