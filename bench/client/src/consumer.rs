@@ -16,13 +16,13 @@ use crate::{CHANGE, LIBRARIES, N_SERVICES, allocations, now, service};
 
 const N_CHOICES: usize = 200_000;
 /// Time for the first pushes and checks.
-const SETTLE: Duration = Duration::from_secs(3);
+pub const SETTLE: Duration = Duration::from_secs(3);
 
 /// The newest change of one service that was reported.
-struct Reporter(AtomicU64);
+pub struct Reporter(pub AtomicU64);
 
 impl Reporter {
-    fn report(&self, change: Option<&str>) {
+    pub fn report(&self, change: Option<&str>) {
         let (at, change) = (now(), change.and_then(|text| text.parse().ok()).unwrap_or(0));
         if self.0.fetch_max(change, Ordering::Relaxed) < change {
             println!("{change} {at}");

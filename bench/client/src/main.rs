@@ -1,9 +1,10 @@
 //! Compares `rollcall-client` with `nacos-sdk` at one running node: `client-bench 127.0.0.1:8848`.
 //!
 //! This process provides the services and changes them. Each library watches them in a child process, in turn, through a
-//! relay that notes when each push passes.
+//! relay that notes when each push passes. So does a bare subscriber, whose times are the floor for any library.
 
 mod allocations;
+mod bare;
 mod consumer;
 mod relay;
 
@@ -25,8 +26,9 @@ const N_INSTANCES: u16 = 10;
 const N_CHANGES: usize = 300;
 /// A longer time for a reconnect is shown as `inf`.
 const MAX_RECONNECT: Duration = Duration::from_secs(20);
-const N_ROUNDS: usize = 3;
-const LIBRARIES: [&str; 2] = ["rollcall-client", "nacos-sdk"];
+const N_ROUNDS: usize = 5;
+const BARE: &str = "bare";
+const LIBRARIES: [&str; 3] = ["rollcall-client", "nacos-sdk", BARE];
 /// Key of the metadata entry that each change sets to a new number.
 const CHANGE: &str = "change";
 const ROWS: [&str; 8] = [
@@ -125,6 +127,8 @@ async fn measure(
     let cut_at = now();
     guards[N_SERVICES / 2].update(instances(*change)).await?;
     let after_cut = match timeout(MAX_RECONNECT, read(&mut lines)).await {
+        // It ends with its connection.
+        _ if library == BARE => f64::NAN,
         Ok(seen) => (seen?[1] - cut_at) / 1000.0,
         Err(_) => f64::INFINITY,
     };
@@ -141,11 +145,50 @@ async fn measure(
     ])
 }
 
+/// Prints the median of the rounds for each library and row.
+fn print_table(rounds: &[Vec<[f64; 8]>; 3]) {
+    let print = |name: &str, figures @ [ours, theirs, _]: [f64; 3]| {
+        let cells = figures.map(|figure| {
+            if figure.is_nan() {
+                String::new()
+            } else {
+                format!("{figure:.0}")
+            }
+        });
+        println!(
+            "| {name} | {} | {} | {:.3} | {} |",
+            cells[0],
+            cells[1],
+            ours / theirs,
+            cells[2]
+        );
+    };
+    let [ours, theirs, _] = LIBRARIES;
+    println!("| median of {N_ROUNDS} rounds | `{ours}` | `{theirs}` | ratio | bare subscriber |");
+    println!("| --- | --- | --- | --- | --- |");
+    for (row, name) in ROWS.iter().enumerate() {
+        let figures = rounds
+            .each_ref()
+            .map(|rounds| quantile(rounds.iter().map(|round| round[row]).collect(), 0.5));
+        print(name, figures);
+        if name.ends_with("p50 us") {
+            let [ours, theirs, floor] = figures;
+            print(
+                "the same above the bare subscriber, us",
+                [ours - floor, theirs - floor, f64::NAN],
+            );
+        }
+    }
+}
+
 #[tokio::main]
 async fn main() -> Result<()> {
     let arguments: Vec<_> = std::env::args().skip(1).collect();
     let server: SocketAddr = match arguments.as_slice() {
         [server] => server.parse()?,
+        [server, library, change] if library == BARE => {
+            return bare::run(server.parse()?, change.parse()?).await;
+        }
         [server, library, change] => return consumer::run(server, library, change.parse()?).await,
         _ => anyhow::bail!("usage: client-bench IP:PORT"),
     };
@@ -155,21 +198,12 @@ async fn main() -> Result<()> {
     let mut guards =
         try_join_all((0..N_SERVICES).map(|n| provider.register_all(service(n), instances(0)))).await?;
     let relay = Relay::start(SocketAddr::new(server.ip(), server.port() + 1000)).await?;
-    let (mut change, mut rounds) = (0, [Vec::new(), Vec::new()]);
+    let (mut change, mut rounds) = (0, LIBRARIES.map(|_| Vec::new()));
     for _ in 0..N_ROUNDS {
         for (library, rounds) in LIBRARIES.iter().zip(&mut rounds) {
             rounds.push(measure(library, &relay, &mut guards, &mut change).await?);
         }
     }
-    println!(
-        "| median of {N_ROUNDS} rounds | `{}` | `{}` | ratio |\n| --- | --- | --- | --- |",
-        LIBRARIES[0], LIBRARIES[1]
-    );
-    for (row, name) in ROWS.iter().enumerate() {
-        let [ours, theirs] = rounds
-            .each_ref()
-            .map(|rounds| quantile(rounds.iter().map(|round| round[row]).collect(), 0.5));
-        println!("| {name} | {ours:.0} | {theirs:.0} | {:.3} |", ours / theirs);
-    }
+    print_table(&rounds);
     Ok(provider.shutdown().await?)
 }
