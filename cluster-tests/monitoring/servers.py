@@ -1,0 +1,81 @@
+"""Two real nodes, and a Prometheus that scrapes them with the example settings. All on a loopback network of their own."""
+
+import contextlib
+import json
+import os
+import random
+import re
+import shutil
+import subprocess
+import time
+import urllib.error
+import urllib.parse
+import urllib.request
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import Any
+
+PATIENCE = 90
+OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+
+
+def eventually(what: str, is_met: Callable[[], object]) -> None:
+    deadline = time.monotonic() + PATIENCE
+    while True:
+        with contextlib.suppress(OSError):
+            if is_met():
+                return
+        assert time.monotonic() < deadline, f"not within {PATIENCE} s: {what}"
+        time.sleep(0.1)
+
+
+class Prometheus:
+    def __init__(self, address: str) -> None:
+        self.address = address
+
+    def get(self, path: str, parameters: dict[str, str]) -> Any:
+        url = f"http://{self.address}/api/v1/{path}?{urllib.parse.urlencode(parameters)}"
+        try:
+            with OPENER.open(url, timeout=PATIENCE) as response:
+                return json.load(response)["data"]
+        except urllib.error.HTTPError as error:
+            raise OSError(error.read().decode()) from None
+
+    def query(self, query: str) -> list[dict[str, str]]:
+        """The labels of each series of the result."""
+        return [sample["metric"] for sample in self.get("query", {"query": query})["result"]]
+
+
+@contextlib.contextmanager
+def running(program: str, monitoring: Path, work: Path) -> Iterator[Prometheus]:
+    # The clusters of the library `cluster_tests` end at 127.254.
+    network = f"127.255.{random.randrange(255)}"
+    nodes = [f"{network}.{n}:8848" for n in (1, 2)]
+    prometheus = Prometheus(f"{network}.9:9090")
+    settings = (monitoring / "prometheus.yml").read_text().replace("15s", "500ms")
+    settings = re.sub(r"targets: .*", f"targets: {json.dumps(nodes)}", settings)
+    (work / "prometheus.yml").write_text(f"global: {{evaluation_interval: 500ms}}\n{settings}")
+    shutil.copy(monitoring / "alerts.yml", work)
+    # Only a node with a certificate has the metrics of TLS.
+    request = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=node -days 99"
+    subprocess.run([*request.split(), "-keyout", "key", "-out", "certificate"], cwd=work, check=True, capture_output=True)
+    flags = ["--members", ",".join(nodes), "--memory-limit", "4GiB"]
+    flags += ["--tls", "optional", "--tls-certificate", "certificate", "--tls-key", "key"]
+    commands = [[program, "--bind", node.split(":")[0], "--advertise", node, *flags] for node in nodes]
+    commands.append(["prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=tsdb"])
+    # By default Prometheus finds its targets only after 5 s.
+    commands[-1] += [f"--web.listen-address={prometheus.address}", "--scrape.discovery-reload-interval=100ms"]
+    environment = {name: value for name, value in os.environ.items() if not name.startswith("ROLLCALL_")}
+    with contextlib.ExitStack() as stack:
+        log = stack.enter_context((work / "log").open("w"))
+        for command in commands:
+            process = stack.enter_context(subprocess.Popen(command, cwd=work, env=environment, stdout=log, stderr=log))
+            stack.callback(process.kill)
+        try:
+            # A rate needs two samples.
+            settled = "rollcall_ready * rollcall_replicated_has_leader == 1 and on (instance) rate(rollcall_peer_log_behind[1m])"
+            eventually("two scraped nodes that serve", lambda: len(prometheus.query(settled)) == len(nodes))
+        except AssertionError:
+            print((work / "log").read_text())
+            raise
+        yield prometheus

@@ -1,0 +1,250 @@
+# Alert rules for Prometheus. They expect one job for each cluster, with `rollcall` in its name.
+#
+# `critical`: clients are affected now. `warning`: the cluster still serves, and needs attention today.
+groups:
+  - name: rollcall-nodes
+    rules:
+      - alert: RollcallNoNodeServes
+        expr: max by (job) (up{job=~".*rollcall.*"}) == 0 or max by (job) (rollcall_ready) == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: No node of {{ $labels.job }} serves. Clients live on their cached lists.
+          action: >-
+            Run `rollcall health` on a node, to rule out the network of Prometheus. Read the end of each node's log, and
+            start all nodes at once, so that the newest disk snapshot is found.
+
+      - alert: RollcallNodeDown
+        expr: up{job=~".*rollcall.*"} == 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} does not respond. Fewer nodes can fail now."
+          action: Read the last line of its log, which says why it has ended, and start it. Restart no other node meanwhile.
+
+      - alert: RollcallNodeNotReady
+        expr: rollcall_ready == 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} runs, but does not serve."
+          action: >-
+            Read its log for the reason: another secret, cluster name or clock, a closed peer port, or a missing entry in
+            a member list.
+
+      - alert: RollcallNotScraped
+        expr: absent(up{job=~".*rollcall.*"})
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Prometheus knows no node of Rollcall, so no other alert can fire.
+          action: Check the targets of Prometheus. The name of the job must contain `rollcall`.
+
+      - alert: RollcallMemoryHigh
+        expr: rollcall_memory_bytes / (rollcall_memory_limit_bytes > 0) > 0.7
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of `memory_limit`. At 75 % it refuses new clients."
+          action: >-
+            Compare connections and instances with last week. Stop a client that leaks them, or give the nodes more memory,
+            one at a time.
+
+      - alert: RollcallRefusesClients
+        expr: rate(rollcall_busy_refused_total[2m]) + rate(rollcall_memory_refused_total[2m]) > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} keeps refusing clients for lack of CPU or memory."
+          action: >-
+            Look at "Task wait" and "Memory" in the dashboard, for all nodes: short memory at one member counts at the others.
+            Stop the caller that floods the node, or add CPU, memory or nodes.
+
+      - alert: RollcallDiskFailing
+        expr: rollcall_store_waiting > 0 or rollcall_copy_failing == 1 or rollcall_impaired == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot write to `data_dir`."
+          action: Check whether the disk is full, slow or read-only. The log names the file. Writes are retried without a restart.
+
+  - name: rollcall-members
+    rules:
+      - alert: RollcallMemberUnreachable
+        expr: rollcall_peer_link_up == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has no link to {{ $labels.member }}."
+          action: >-
+            If that member runs, check its peer port (main port + 1001), both clocks and the cluster secret. If it is gone
+            for good, remove it from the member lists.
+
+      - alert: RollcallMemberBehind
+        expr: rollcall_peer_log_behind > 1000 and rollcall_peer_link_up == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.member }} is {{ $value }} changes behind {{ $labels.instance }}, and serves old lists."
+          action: Check the CPU of that member, and the network between the two.
+
+      - alert: RollcallMembersDisagree
+        expr: rate(rollcall_digests_differed_total[5m]) > 0.1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The lists of {{ $labels.instance }} differ from those of a member for longer than a repair takes.
+          action: Run `rollcall verify` with the addresses of all nodes, and restart the node that differs from the others.
+
+      - alert: RollcallMemberListsDiffer
+        expr: rollcall_member_lists_differ == 1 or rollcall_member_list_stale == 1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has another member list than a member, or cannot use the newest one."
+          action: Give all nodes the same list. The log says what is wrong with a file or an address server.
+
+      - alert: RollcallTwoClusters
+        expr: rollcall_strangers > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} hears from nodes that have the cluster secret, and that no member lists."
+          action: Add them to the member lists, or stop them. Their clients do not see the instances of this cluster.
+
+      - alert: RollcallIncompleteStart
+        expr: rollcall_gate_limit_reached == 1 and min without (member) (rollcall_peer_link_up) == 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has begun to serve without the data of all members."
+          action: Bring back the missing member, or the network to it. The node then loads what it lacks.
+
+  - name: rollcall-store
+    rules:
+      - alert: RollcallNoQuorum
+        expr: max by (job) (rollcall_replicated_has_leader) == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: The store of {{ $labels.job }} has no leader. Configurations, persistent instances and users cannot change.
+          action: >-
+            Run `rollcall store`, and start the members that it misses. If their disks are lost, follow "Most disks are lost"
+            in docs/operating.md.
+
+      - alert: RollcallStoreProblem
+        expr: rollcall_replicated_problems > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} sees a problem of the store: a member is away, a disk fails, or there are two stores."
+          action: Run `rollcall store` on this node. It names the problem and the remedy.
+
+      - alert: RollcallOldPersistentData
+        expr: rollcall_persistent_may_be_old == 1 or rollcall_replicated_has_leader == 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} may lack the last changes of configurations, persistent instances and users."
+          action: Run `rollcall store` on this node, and check its disk and the network to the leader.
+
+  - name: rollcall-clients
+    rules:
+      - alert: RollcallInstancesVanish
+        expr: >-
+          max by (job) (rollcall_instances) < 0.7 * (max by (job) (max_over_time(rollcall_instances[15m])) >= 20)
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.job }} has lost more than 30 % of its instances within 15 minutes."
+          action: >-
+            Open the timeline of the console. The causes tell a planned scale-down (deregistered) from a failure of machines
+            or of the network (connection closed or silent, heartbeats stopped).
+
+      - alert: RollcallMassExpiry
+        expr: rollcall_verdicts_held > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: Many clients of {{ $labels.instance }} fell silent at once. It still lists their instances, which may be dead.
+          action: Check the network and the load balancer between the clients and this node.
+
+      - alert: RollcallPushesSlow
+        expr: >-
+          histogram_quantile(0.99, sum by (job, instance, le) (rate(rollcall_push_sent_seconds_bucket[5m]))) > 2
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: One push in a hundred leaves {{ $labels.instance }} more than {{ $value | humanizeDuration }} after its change.
+          action: >-
+            If "Task wait" in the dashboard is high too, the node needs more CPU. Otherwise subscribers acknowledge late: find
+            them in the console, in the subscribers of a service that changes often.
+
+      - alert: RollcallPushesUnacknowledged
+        expr: rate(rollcall_pushes_timed_out_total[5m]) > 1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: Subscribers of {{ $labels.instance }} do not acknowledge new lists, and may call dead instances.
+          action: Find the failing subscribers in the console, and check these applications for long pauses.
+
+      - alert: RollcallQueuesOverflow
+        expr: >-
+          rate(rollcall_queue_overflows_total[5m]) + rate(rollcall_beats_dropped_total[5m])
+          + rate(rollcall_writes_over_limit_total[5m]) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: Queues of {{ $labels.instance }} keep overflowing.
+          action: >-
+            "Dropped from full queues" in the dashboard says which. For connections check the clients, for heartbeats the
+            network between the members, and for writes the CPU of all nodes.
+
+      - alert: RollcallLimitReached
+        expr: rate(rollcall_above_limit_total[2m]) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} keeps refusing calls above the limit `{{ $labels.limit }}`."
+          action: Look the limit up in docs/limits.md. Mend the caller, or raise the limit if it is a setting.
+
+  - name: rollcall-security
+    rules:
+      - alert: RollcallCertificateExpires
+        expr: rollcall_tls_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The certificate of {{ $labels.instance }} for {{ $labels.side }} ends in {{ $value | humanizeDuration }}.
+          action: Replace the files of the certificate and the key. The node takes them without a restart.
+
+      - alert: RollcallTlsFilesBroken
+        expr: rollcall_tls_files_broken == 1
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot use its TLS files for {{ $labels.side }}, and would not start again."
+          action: Do not restart the node. Run `rollcall settings`, which names the file and the reason, and mend the file.
+
+      - alert: RollcallLoginsDiffer
+        expr: min by (job) (rollcall_auth_enabled) < max by (job) (rollcall_auth_enabled)
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: Some nodes of {{ $labels.job }} ask for a login, and others serve everybody.
+          action: Set `auth` alike on all nodes, and restart those that differ, one at a time.
+
+      - alert: RollcallPeerPortOpen
+        expr: rollcall_peer_port_without_secret == 1
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} accepts members without a cluster secret."
+          action: Set `cluster_secret_file` on all nodes. See "Ports" in docs/security.md.
+
+      - alert: RollcallAuditLogFailing
+        expr: increase(rollcall_audit_diverted_total[15m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: Entries of the audit log of {{ $labels.instance }} went to the log of the process instead.
+          action: Check the disk of the audit log, and keep the log of the process for this time.
