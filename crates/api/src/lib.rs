@@ -3,6 +3,7 @@
 pub mod grpc;
 pub mod grpc_or_http;
 pub mod http;
+pub mod native;
 #[cfg(test)]
 mod spec_tests;
 pub mod status_codes;

@@ -2,6 +2,7 @@
 
 use std::io;
 
+use rollcall_api_types::administration::Namespace;
 use rollcall_core::registry::{NamespaceSettings, Record, RecordKey};
 use rollcall_domain::configs::table::Table;
 use rollcall_node::operators::services_and_namespaces::DEFAULT_NAMESPACE;
@@ -9,6 +10,8 @@ use rollcall_node::rights::Scope;
 use rollcall_node::{NamespaceStatus, NodeError, Subject};
 use rollcall_runtime::executor::Executor;
 use smol_str::SmolStr;
+
+use crate::sender::Sender;
 
 /// Why a namespace is not created.
 #[derive(Debug, thiserror::Error)]
@@ -57,6 +60,37 @@ impl<'a> Namespaces<'a> {
             (status, n)
         };
         all.into_iter().map(count).collect()
+    }
+
+    /// The same namespaces as the native API shows them.
+    pub fn shown(&self, sender: &Sender) -> Vec<Namespace> {
+        let shown = |(status, n_configurations): (NamespaceStatus, usize)| {
+            let (namespace, settings) = (status.id.as_str(), status.settings.as_deref());
+            // Only a permission for all names covers the name `*`.
+            let (group, name, data_id) = ("*", "*", "*");
+            let reads_services = sender.scope.shows(Subject::Service {
+                namespace,
+                group,
+                name,
+            });
+            let reads_configurations = sender.scope.shows(Subject::Configuration {
+                namespace,
+                group,
+                data_id,
+            });
+            Namespace {
+                id: namespace.to_owned(),
+                name: settings.map_or(namespace, |settings| &settings.name).to_owned(),
+                description: settings.map_or("", |settings| &settings.description).to_owned(),
+                created: settings.is_some() || namespace == DEFAULT_NAMESPACE,
+                services: reads_services.then_some(status.n_services),
+                configurations: reads_configurations.then_some(n_configurations),
+                may: sender.may(Subject::Namespace(namespace)),
+                may_services: sender.may(Subject::Services(Some(namespace))),
+                may_configurations: sender.may(Subject::Configurations(Some(namespace))),
+            }
+        };
+        self.list(&sender.scope).into_iter().map(shown).collect()
     }
 
     /// True when a namespace with this id was created or is in use.

@@ -2,6 +2,7 @@
 
 use std::net::{IpAddr, Ipv4Addr};
 
+use rollcall_api_types::May;
 use rollcall_core::ConfigurationKey;
 use rollcall_node::rights::{Access, Denial, Identity, Scope, access_of};
 use rollcall_node::{Call, NodeError, Subject};
@@ -21,6 +22,8 @@ pub struct Sender {
     pub scope: Scope,
     /// What the request does.
     pub access: Access,
+    /// True when the sender may operate the cluster. Only the native API finds this out.
+    pub may_operate: bool,
 }
 
 impl Default for Sender {
@@ -30,6 +33,7 @@ impl Default for Sender {
             from: Ipv4Addr::UNSPECIFIED.into(),
             scope: Scope::Nothing,
             access: Access::Read,
+            may_operate: false,
         }
     }
 }
@@ -60,12 +64,23 @@ impl Sender {
             identity: call.identity.clone(),
             from,
             access: access_of(call.verb),
+            may_operate: false,
         })
     }
 
     /// Begins an entry of the audit log for a call of this sender.
     pub fn entry(&self, call: String, subject: Option<Subject<'_>>) -> Entry {
         Entry::new(&self.identity, self.from, call, subject)
+    }
+
+    /// What the sender may do with `subject`. Of many things, some are enough.
+    pub fn may<'a>(&self, subject: impl Into<Subject<'a>>) -> May {
+        let subject = subject.into();
+        May {
+            read: self.scope.may(Access::Read, subject),
+            write: self.scope.may(Access::Write, subject),
+            operate: self.may_operate,
+        }
     }
 
     /// Checks one of the things in a request about many.

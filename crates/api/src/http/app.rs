@@ -300,6 +300,21 @@ impl HttpApp {
         &self.shared.settings.browser_rules
     }
 
+    /// True when `auth_console_api` asks for a login on the paths for consoles, the native API among them.
+    pub fn consoles_need_login(&self) -> bool {
+        self.users().settings.closed_paths.contains(&"/v3/console/")
+    }
+
+    /// True when operators need no credentials on the native API, because only this machine reaches the node.
+    pub fn is_open_to_operators(&self) -> bool {
+        self.browser_rules().checks_hosts && !self.consoles_need_login()
+    }
+
+    /// The context path of the main port, whatever the entrance.
+    pub fn main_context_path(&self) -> &str {
+        &self.shared.settings.context_path
+    }
+
     /// Name of the cluster.
     pub fn cluster_name(&self) -> &str {
         &self.shared.settings.cluster_name

@@ -25,6 +25,7 @@ use crate::http::request::params::{BodyKind, Params};
 use crate::http::request::{cors_and_csrf, headers};
 use crate::http::route::{Operation, Route};
 use crate::http::{audited, configs, router};
+use crate::native::{self, Failure};
 use crate::status_codes::{HttpFailure, HttpForm};
 
 impl HttpApp {
@@ -51,7 +52,7 @@ impl HttpApp {
             configs::complete_content_type(response.headers_mut());
         }
         let status = response.status();
-        let path = route.map_or("UNKNOWN", |route| route.path);
+        let path = route.unwrap_or("UNKNOWN");
         let method = method_name(&parts.method);
         self.calls().record(path, method, status, began, exec.now());
         if is_cut_short(status) && parts.version < Version::HTTP_2 {
@@ -65,13 +66,13 @@ impl HttpApp {
         }
     }
 
-    /// The answer, and the route if the path has one.
+    /// The answer, and the path of its route if it has one.
     async fn route(
         &self,
         parts: &Parts,
         body: impl RequestBody,
         accepted: AcceptedForm,
-    ) -> (Option<&'static Route>, Response<Body>) {
+    ) -> (Option<&'static str>, Response<Body>) {
         let path = parts.uri.path();
         let now = self.exec().now().wall;
         let trimmed = path.strip_suffix('/').unwrap_or(path);
@@ -83,7 +84,11 @@ impl HttpApp {
             Entrance::Consoles => below.and_then(router::for_consoles),
         };
         let Some((route, in_path)) = found else {
-            return (None, self.no_such_path(&parts.method, path, below, accepted));
+            return match native::serve::native_path(self, path) {
+                // Few requests are native, so the others need no room for this future.
+                Some(path) => Box::pin(native::serve::answer(self, path, parts, body)).await,
+                None => (None, self.no_such_path(&parts.method, path, below, accepted)),
+            };
         };
         let method = if parts.method == Method::HEAD {
             "GET"
@@ -94,7 +99,7 @@ impl HttpApp {
             let method = parts.method.as_str();
             let response =
                 reply::method_not_allowed(&route.methods(), method, route.api, accepted, path, now);
-            return (Some(route), response);
+            return (Some(route.path), response);
         };
         let response = match self.handle((route, operation), &in_path, parts, body).await {
             Ok(success) => reply::success(success, accepted),
@@ -105,12 +110,15 @@ impl HttpApp {
                 reply::failure(failure, route.api, accepted, path, now)
             }
         };
-        (Some(route), response)
+        (Some(route.path), response)
     }
 
     /// The answer to a request for `uri` that no handler has answered.
     pub fn failure(&self, uri: &Uri, failure: HttpFailure) -> Response<Body> {
         let path = uri.path();
+        if native::serve::native_path(self, path).is_some() {
+            return Failure::from(failure).into_response();
+        }
         let api = path.strip_prefix(self.context_path()).map_or(Api::V1, Api::of);
         reply::failure(failure, api, AcceptedForm::Plain, path, self.exec().now().wall)
     }

@@ -151,7 +151,26 @@ impl Directory {
 
     /// Checks a machine token that has come from this address at the wall time `now`.
     pub(super) fn machine(&self, token: &str, from: IpAddr, now: Millis) -> Result<Identity, Denial> {
-        let (machine, networks) = self.by_hash.get(&machine_hash(token).0).ok_or(Denial::Invalid)?;
+        self.machine_with(&machine_hash(token), from, now)
+    }
+
+    /// The same for a session that was begun with the machine token `name`, which was created at `created`.
+    pub(super) fn machine_of_session(
+        &self,
+        (name, created): (&str, u64),
+        from: IpAddr,
+        now: Millis,
+    ) -> Result<Identity, Denial> {
+        match self.rows.get(&Key::Machine(name.into())) {
+            Some(Row::Machine(machine)) if machine.created == created => {
+                self.machine_with(&machine.hash, from, now)
+            }
+            _ => Err(Denial::NoAccount),
+        }
+    }
+
+    fn machine_with(&self, hash: &Secret, from: IpAddr, now: Millis) -> Result<Identity, Denial> {
+        let (machine, networks) = self.by_hash.get(&hash.0).ok_or(Denial::Invalid)?;
         if !networks.is_empty() && !networks.iter().any(|network| network.has(from)) {
             return Err(Denial::Network);
         }

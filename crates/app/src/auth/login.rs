@@ -4,7 +4,7 @@ use std::net::IpAddr;
 
 use rollcall_domain::users::jwt::Claims;
 use rollcall_domain::users::rules::UserError;
-use rollcall_node::rights::{Access, Denial, Identity, Session};
+use rollcall_node::rights::{Access, Denial, Identity, Scope, Session};
 use rollcall_node::{Login, Subject};
 use rollcall_wire::credentials::Credentials;
 
@@ -36,6 +36,36 @@ pub enum LoginError {
 }
 
 impl Users {
+    /// Checks the credentials of a login, and notes a refusal in the audit log. Returns the caller, what the caller may do,
+    /// and the entry for a success.
+    pub(super) async fn check_login(
+        &self,
+        credentials: Credentials<'_>,
+        from: IpAddr,
+        audit: &Audit,
+    ) -> Result<(Identity, Scope, Entry), LoginError> {
+        let (exec, rights) = (&self.exec, self.exec.node().rights());
+        let is_operator = matches!(credentials, Credentials::Token(token) if rights.is_token_file(token));
+        let may_have_users = rights.login() == Login::On || !self.directory().rows.is_empty();
+        if !rights.has_accounts() && may_have_users && !is_operator {
+            return Err(LoginError::NotReady);
+        }
+        let identity = self.identify(Some(credentials), from).await;
+        // An unknown name may be a password in the wrong field.
+        let subject = match credentials {
+            Credentials::Password(name, _) => self.directory().user(name).map(|_| Subject::Password(name)),
+            Credentials::Token(_) | Credentials::Certificate(_) => None,
+        };
+        let entry = Entry::new(&identity, from, "login".into(), subject);
+        match rights.scope_with_login(&identity, exec.now()) {
+            Ok(scope) => Ok((identity, scope, entry)),
+            Err(denial) => {
+                audit.note(entry.because(denial), Verdict::Refused);
+                Err(LoginError::Denied(denial))
+            }
+        }
+    }
+
     /// Issues a token for a name and a password, and notes the attempt in the audit log.
     ///
     /// # Errors
@@ -47,28 +77,13 @@ impl Users {
         from: IpAddr,
         audit: &Audit,
     ) -> Result<IssuedToken, LoginError> {
-        let (exec, rights) = (&self.exec, self.exec.node().rights());
-        if !rights.has_accounts() && (rights.login() == Login::On || !self.directory().rows.is_empty()) {
-            return Err(LoginError::NotReady);
-        }
-        let identity = self
-            .identify(Some(Credentials::Password(name, password)), from)
-            .await;
-        // An unknown name may be a password in the wrong field.
-        let subject = self.directory().user(name).map(|_| Subject::Password(name));
-        let entry = Entry::new(&identity, from, "login".into(), subject);
-        let scope = match rights.scope_with_login(&identity, exec.now()) {
-            Ok(scope) => scope,
-            Err(denial) => {
-                audit.note(entry.because(denial), Verdict::Refused);
-                return Err(LoginError::Denied(denial));
-            }
-        };
+        let checked = self.check_login(Credentials::Password(name, password), from, audit);
+        let (identity, scope, entry) = checked.await?;
         let life = self.settings.token_life.0 / 1_000;
         let token = match identity {
             Identity::User(sub, Session::Own { since, .. }) => {
                 self.provide_key().await?;
-                let exp = exec.now().wall.0 / 1_000 + life;
+                let exp = self.exec.now().wall.0 / 1_000 + life;
                 let claims = Claims {
                     sub,
                     exp,

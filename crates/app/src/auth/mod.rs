@@ -4,12 +4,15 @@
 //! |---|---|
 //! | [`credentials`] | from a token, a password or a certificate to an identity |
 //! | [`login`] | issues a token for a name and a password; the lifetime of a token |
+//! | [`sessions`] | signed sessions for browsers |
 //! | `passwords.rs`, `login_delays.rs` | bcrypt, and delays after wrong passwords |
 //! | [`directory`], `copies.rs`, `follow.rs` | the copy of all rows in memory, and from when on the node may use it |
+//! | [`accounts`] | lists of users, roles and machine tokens; changes of a user |
 //! | [`changes`] | writes to the store |
 //! | [`first_administrator`], [`machine_tokens`] | how each is created |
 //! | [`warnings`] | changes that are valid, but probably a slip |
 
+pub mod accounts;
 pub mod changes;
 mod copies;
 pub mod credentials;
@@ -20,6 +23,7 @@ pub mod login;
 mod login_delays;
 pub mod machine_tokens;
 mod passwords;
+pub mod sessions;
 pub mod warnings;
 
 use std::sync::{Arc, OnceLock};
@@ -28,6 +32,7 @@ use arc_swap::ArcSwap;
 use parking_lot::Mutex;
 use rollcall_consensus::parts::users::Secret;
 use rollcall_core::Millis;
+use rollcall_domain::users::jwt::Tokens;
 use rollcall_domain::users::rules::UserError;
 use rollcall_node::OperatorToken;
 use rollcall_runtime::executor::Executor;
@@ -47,6 +52,8 @@ pub struct Users {
     passwords: Arc<Passwords>,
     /// The secret for the first administrator, and its end.
     setup_secret: OnceLock<(OperatorToken, Millis)>,
+    /// Signs sessions for this process alone, while the cluster has no key.
+    own_tokens: OnceLock<Tokens>,
 }
 
 impl Users {
@@ -62,6 +69,7 @@ impl Users {
             copies: Mutex::default(),
             passwords,
             setup_secret: OnceLock::new(),
+            own_tokens: OnceLock::new(),
         }
     }
 

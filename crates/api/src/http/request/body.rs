@@ -29,7 +29,7 @@ impl<B: http_body::Body<Data = Bytes, Error: Into<BoxError>> + Send> RequestBody
 type BoxError = Box<dyn std::error::Error + Send + Sync>;
 
 /// Reads a body without keeping it, for a short time. Most senders look for the answer only after they have sent all.
-async fn discard(body: impl RequestBody) {
+pub(crate) async fn discard(body: impl RequestBody) {
     let mut body = std::pin::pin!(body);
     let read = async { while let Some(Ok(_)) = body.frame().await {} };
     let _ = tokio::time::timeout(DISCARD_LIMIT, read).await;

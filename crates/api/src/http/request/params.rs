@@ -27,7 +27,7 @@ const LATER_TRUE: &[&str] = &["true", "on", "yes", "1"];
 const RECORDED: [&str; 2] = ["weight", "udpPort"];
 
 /// Largest number of changes in one entry of the audit log.
-const NOTED_CHANGES: usize = 200;
+pub(crate) const NOTED_CHANGES: usize = 200;
 
 /// Decoded parameters, the query first, with the rules of this kind of request.
 #[derive(Clone, Debug, Default)]
@@ -127,6 +127,13 @@ impl Params {
     /// Number of parameters.
     pub fn len(&self) -> usize {
         self.pairs.len()
+    }
+
+    /// All names with their values, as sent.
+    pub fn pairs(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.pairs
+            .iter()
+            .map(|(name, value)| (name.as_str(), value.as_str()))
     }
 
     /// True when there is no parameter.

@@ -23,10 +23,19 @@ const SHOWN: usize = 200;
 /// # Errors
 /// 503 during another backup, and while this node has not received all data.
 pub async fn save(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
-    let wanted = match (
+    let (with_users, with_hashes) = (
         params.choice("withUsers", true)?,
         params.choice("withHashes", false)?,
-    ) {
+    );
+    Ok(Reply::Lines(lines(app, with_users, with_hashes).await?))
+}
+
+/// Begins a backup whose lines are made while the caller reads.
+///
+/// # Errors
+/// As [`save`].
+pub(crate) async fn lines(app: &HttpApp, with_users: bool, with_hashes: bool) -> Result<Body, HttpFailure> {
+    let wanted = match (with_users, with_hashes) {
         (false, _) => SavedUsers::None,
         (true, false) => SavedUsers::WithoutHashes,
         (true, true) => SavedUsers::WithHashes,
@@ -43,7 +52,7 @@ pub async fn save(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> 
             }
         }
     });
-    Ok(Reply::Lines(Body::from_stream(parts)))
+    Ok(Body::from_stream(parts))
 }
 
 /// POST: takes items of a backup back, in `lines`. Replaces what has the same name, and keeps the rest. With

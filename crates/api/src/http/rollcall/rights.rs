@@ -1,14 +1,11 @@
 //! `/rollcall/roles`, `/rollcall/rights` and `/rollcall/whoCan`: who may do what.
 
-use std::collections::BTreeMap;
-
+use rollcall_app::auth::accounts::{self, ONE_RESOURCE};
 use rollcall_app::auth::warnings;
 use rollcall_consensus::parts::users::{Command, Edit, Grant, Key, Row};
-use rollcall_domain::users::rules::{self, RANKS, UserError};
-use rollcall_node::Subject;
-use rollcall_node::rights::{Access, subject_of};
+use rollcall_domain::users::rules::{self, UserError};
+use rollcall_node::rights::Access;
 use serde::Serialize;
-use serde_json::json;
 
 use super::users::warned;
 use crate::http::app::HttpApp;
@@ -17,11 +14,11 @@ use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
 
-#[derive(Default, Serialize)]
-struct Role<'a> {
-    role: &'a str,
-    users: Vec<&'a str>,
-    tokens: Vec<&'a str>,
+#[derive(Serialize)]
+struct Role {
+    role: String,
+    users: Vec<String>,
+    tokens: Vec<String>,
     rights: Vec<String>,
 }
 
@@ -40,36 +37,18 @@ fn grant(params: &Params) -> Result<Grant, HttpFailure> {
 /// # Errors
 /// None.
 pub fn roles(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
-    let directory = app.users().directory();
-    let mut roles = BTreeMap::from(RANKS.map(|(role, _)| (role, Role::default())));
-    for user in directory.users() {
-        for role in &user.roles {
-            roles.entry(role).or_default().users.push(&user.name);
+    let roles = app.users().roles().into_iter().map(|role| {
+        let grants = role.permissions.iter().map(accounts::grant);
+        Role {
+            rights: grants
+                .map(|grant| format!("{} {}", grant.resource, grant.action))
+                .collect(),
+            role: role.name,
+            users: role.users,
+            tokens: role.tokens,
         }
-    }
-    for machine in directory.machines() {
-        for role in &machine.roles {
-            roles.entry(role).or_default().tokens.push(&machine.name);
-        }
-    }
-    for Grant {
-        role,
-        resource,
-        action,
-    } in directory.grants()
-    {
-        roles
-            .entry(role)
-            .or_default()
-            .rights
-            .push(format!("{resource} {action}"));
-    }
-    Ok(Reply::bare(
-        &roles
-            .into_iter()
-            .map(|(role, rest)| Role { role, ..rest })
-            .collect::<Vec<_>>(),
-    ))
+    });
+    Ok(Reply::bare(&roles.collect::<Vec<_>>()))
 }
 
 /// POST: gives a role to a user.
@@ -159,22 +138,8 @@ pub fn who_can(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
         "w" | "write" => Access::Write,
         _ => return Err(HttpFailure::unfit("action", action, "read or write")),
     };
-    let wanted =
-        "namespace:group:naming/service or namespace:group:config/dataId without *, cluster, or users";
-    let subject = match resource {
-        "cluster" => Subject::Cluster,
-        "users" => Subject::Users,
-        _ => subject_of(resource)
-            .filter(|_| !resource.contains('*'))
-            .ok_or_else(|| HttpFailure::unfit("resource", resource, wanted))?,
-    };
-    let (accounts, now) = (app.users().directory().accounts.clone(), app.exec().now().wall);
-    let mut found = Vec::new();
-    for (kind, all) in [("user", &accounts.users), ("token", &accounts.machines)] {
-        let able = all
-            .iter()
-            .filter(|(_, account)| account.lasts(now) && account.may(access, subject));
-        found.extend(able.map(|(name, _)| json!({"kind": kind, "name": name})));
-    }
-    Ok(Reply::bare(&found))
+    let found = app.users().who_can(&[access], resource);
+    Ok(Reply::bare(&found.ok_or_else(|| {
+        HttpFailure::unfit("resource", resource, ONE_RESOURCE)
+    })?))
 }

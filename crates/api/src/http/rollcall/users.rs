@@ -1,7 +1,6 @@
 //! `/rollcall/users`: users with their roles, locks and revocations.
 
-use rollcall_app::auth::warnings;
-use rollcall_consensus::parts::users::{Command, Edit, Key, Row, Secret, User};
+use rollcall_consensus::parts::users::{Command, Key, Row, Secret};
 use rollcall_domain::users::item::UserItem;
 use rollcall_domain::users::rules;
 use rollcall_domain::users::warning::Warning;
@@ -61,17 +60,9 @@ pub fn list(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
 /// # Errors
 /// 400 for a wrong parameter, 409 for a user who exists. 503 when the store does not take the change.
 pub async fn add(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
-    let user = app
-        .users()
-        .new_user(params.required("username")?, hash(app, params).await?);
-    let roles = texts(params, "roles");
-    let mut warnings = warnings::about_roles(&app.users().directory(), &roles);
-    warnings.extend(
-        user.hash
-            .is_none()
-            .then(|| Warning::NoPassword(user.name.clone())),
-    );
-    write(app, params, Command::Add(Row::User(User { roles, ..user }))).await?;
+    let (name, hash) = (params.required("username")?, hash(app, params).await?);
+    let (changed, warnings) = app.users().add_user(name, hash, texts(params, "roles")).await?;
+    params.note(Some(changed));
     Ok(warned(Reply::done(params.api()), &warnings))
 }
 
@@ -82,14 +73,11 @@ pub async fn add(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 /// 400 for a wrong parameter, 404 for an unknown user, 409 for a lock of the last administrator.
 pub async fn change(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (name, locks) = (params.required("username")?, params.choice("locked", false)?);
-    let mut edits = Vec::from_iter(hash(app, params).await?.map(Edit::Password));
-    if params.choice("revokeTokens", !edits.is_empty())? {
-        edits.push(Edit::RevokeTokens {
-            time: app.exec().now().wall.0,
-            spared: None,
-        });
-    }
-    edits.extend(params.get("locked").map(|_| Edit::Lock(locks)));
+    let hash = hash(app, params).await?;
+    let revokes = params.choice("revokeTokens", hash.is_some())?;
+    let edits = app
+        .users()
+        .edits(hash, Some(revokes), params.get("locked").map(|_| locks));
     if edits.is_empty() {
         return Err(HttpFailure::invalid(
             "send one of 'password', 'passwordHash', 'locked' and 'revokeTokens'",

@@ -2,6 +2,7 @@
 
 mod admission;
 mod instances;
+mod native_rows;
 mod operator_token;
 mod operators;
 mod requests;

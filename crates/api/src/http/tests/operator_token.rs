@@ -74,6 +74,19 @@ async fn every_http_call_that_operates_needs_the_token_and_no_other_does() {
     }
 }
 
+#[tokio::test]
+async fn every_native_call_that_operates_needs_the_token_and_no_other_does() {
+    for call in native_rows::calls() {
+        let (app, operates) = (guarded(), call.operates || call.kind == native_rows::Kind::Users);
+        for wrong in [None, Some("Bearer 0123456789abcdeg")] {
+            let (status, error) = call.send(&app, wrong).await;
+            assert_eq!(status == 401, operates, "{call} with {wrong:?}: {status} {error}");
+        }
+        let (status, error) = call.send(&app, Some(&format!("Bearer {TOKEN}"))).await;
+        assert!(![401, 403, 500].contains(&status), "{call}: {status} {error}");
+    }
+}
+
 /// Parts of paths with which operators change the behaviour of the cluster, whatever the version of the API.
 const OPERATED: [&str; 13] = [
     "/switches",

@@ -10,6 +10,7 @@ use rollcall_node::{Login, OperatorAccess};
 use rollcall_wire::grpc::payload::{RequestType, envelope};
 use serde_json::json;
 
+use super::native_rows::{self, Kind};
 use super::operator_token::{all_operations, ask, connected};
 use super::*;
 use crate::grpc::unary::Unary;
@@ -201,6 +202,41 @@ async fn each_route_serves_those_who_have_the_right_and_nobody_else() {
         }
         if served != expected(allowed(method, &path, operates), &callers) {
             wrong.push(format!("{method} {path} serves {served:?}"));
+        }
+    }
+    assert!(wrong.is_empty(), "{wrong:#?}");
+}
+
+#[tokio::test]
+async fn each_native_row_serves_those_who_have_the_right_and_nobody_else() {
+    let ((app, callers), mut wrong) = (node(), Vec::new());
+    for call in native_rows::calls() {
+        let allowed = match (call.kind, call.reads) {
+            (Kind::Public, _) => None,
+            (Kind::Users, _) => Some("admin"),
+            _ if call.operates => Some("operator admin"),
+            (Kind::Data, true) => Some("reader viewer operator admin"),
+            (Kind::Data, false) => Some("writer operator admin"),
+            // The handler filters. The tests with real nodes look for what it lets through.
+            (Kind::AllData, true) => Some("other reader viewer operator admin"),
+            (Kind::AllData, false) => Some("other writer operator admin"),
+            (Kind::Namespaces, true) => Some("other reader writer viewer operator admin"),
+            (Kind::Cluster, true) => Some("viewer operator admin"),
+            (Kind::Cluster | Kind::Namespaces, false) => Some("operator admin"),
+        };
+        let mut served = Vec::new();
+        for (name, token) in &callers {
+            let (status, error) = call.send(&app, Some(&format!("Bearer {token}"))).await;
+            let is_known = USERS.iter().any(|(user, _)| user == name);
+            match status {
+                401 if !is_known => {}
+                403 if is_known && error.contains("this call needs the ") => {}
+                401 | 403 => wrong.push(format!("{call} refuses {name} with {status} {error}")),
+                _ => served.push(*name),
+            }
+        }
+        if served != expected(allowed, &callers) {
+            wrong.push(format!("{call} serves {served:?}"));
         }
     }
     assert!(wrong.is_empty(), "{wrong:#?}");

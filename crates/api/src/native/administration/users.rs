@@ -1,0 +1,196 @@
+//! Users, roles, permissions and machine tokens.
+
+use std::num::NonZeroU32;
+
+use rollcall_api_types::administration::{
+    Account, AccountKind, AddPermission, CreateToken, CreateUser, CreatedToken, ListRoles, ListTokens,
+    ListUsers, MachineToken, PermissionAction, RemovePermission, RemoveToken, RemoveUser, Role,
+    RotateTokenKey, UpdateUser, User, Warnings, WhoCan,
+};
+use rollcall_api_types::{ApiError, ErrorCode, Page, Span};
+use rollcall_app::auth::accounts::{self, ONE_RESOURCE};
+use rollcall_app::auth::warnings;
+use rollcall_consensus::parts::users::{self, Command, Key, Secret};
+use rollcall_domain::users::warning::Warning;
+use rollcall_node::rights::Access;
+use rollcall_node::{Subject, Verb};
+use smol_str::SmolStr;
+
+use crate::http::app::HttpApp;
+use crate::native::request::Notes;
+use crate::native::{Failure, Request, Row, row};
+
+pub(super) fn rows() -> Vec<Row> {
+    let rows = [
+        row::<ListUsers>(Verb::Read, |_| Subject::Users, list),
+        row::<CreateUser>(Verb::Operate, |_| Subject::Users, create),
+        row::<UpdateUser>(Verb::Operate, |_| Subject::Users, update),
+        row::<RemoveUser>(Verb::Operate, |_| Subject::Users, remove),
+        row::<ListRoles>(Verb::Read, |_| Subject::Users, roles),
+        row::<AddPermission>(Verb::Operate, |_| Subject::Users, add_permission),
+        row::<RemovePermission>(Verb::Operate, |_| Subject::Users, remove_permission),
+        row::<WhoCan>(Verb::Read, |_| Subject::Users, who_can),
+        row::<ListTokens>(Verb::Read, |_| Subject::Users, tokens),
+        row::<CreateToken>(Verb::Operate, |_| Subject::Users, create_token),
+        row::<RemoveToken>(Verb::Operate, |_| Subject::Users, remove_token),
+        row::<RotateTokenKey>(Verb::Operate, |_| Subject::Users, rotate_key),
+    ];
+    rows.map(Row::in_every_state).into()
+}
+
+async fn write(app: &HttpApp, notes: &Notes, command: Command) -> Result<(), Failure> {
+    notes.changed([app.users().write(command).await?]);
+    Ok(())
+}
+
+async fn hash(app: &HttpApp, password: Option<&str>) -> Result<Option<Secret>, Failure> {
+    match password {
+        Some(password) => Ok(Some(app.users().hash(password).await?)),
+        None => Ok(None),
+    }
+}
+
+fn in_words(warnings: &[Warning]) -> Vec<String> {
+    warnings.iter().map(Warning::to_string).collect()
+}
+
+fn warned(warnings: &[Warning]) -> Warnings {
+    Warnings {
+        warnings: in_words(warnings),
+    }
+}
+
+async fn list(request: Request<ListUsers>) -> Result<Page<User>, Failure> {
+    let all = request
+        .app
+        .users()
+        .directory()
+        .users()
+        .map(accounts::shown_user)
+        .collect();
+    Ok(Page::of(all, &request.query, |user: &User| user.name.clone())?)
+}
+
+async fn create(request: Request<CreateUser>) -> Result<Warnings, Failure> {
+    let Request {
+        app,
+        query,
+        body,
+        notes,
+        ..
+    } = request;
+    let hash = hash(&app, body.password.as_deref()).await?;
+    let roles = body.roles.iter().map(SmolStr::new).collect();
+    let (changed, warnings) = app.users().add_user(&query.name, hash, roles).await?;
+    notes.changed([changed]);
+    Ok(warned(&warnings))
+}
+
+async fn update(request: Request<UpdateUser>) -> Result<Warnings, Failure> {
+    let Request {
+        app,
+        query,
+        body,
+        notes,
+        ..
+    } = request;
+    let hash = hash(&app, body.password.as_deref()).await?;
+    if hash.is_some() {
+        notes.parameter("password", "(hidden)");
+    }
+    let mut edits = app.users().edits(hash, body.revoke_tokens, body.locked);
+    let (of_roles, warnings) = match &body.roles {
+        Some(roles) => app.users().edits_for_roles(&query.name, roles).await?,
+        None if edits.is_empty() => {
+            return Err(ApiError::new(
+                ErrorCode::Invalid,
+                "send one of password, roles, locked and revokeTokens",
+            )
+            .into());
+        }
+        None => Default::default(),
+    };
+    edits.extend(of_roles);
+    write(&app, &notes, Command::Edit(query.name.into(), edits)).await?;
+    Ok(warned(&warnings))
+}
+
+async fn remove(request: Request<RemoveUser>) -> Result<(), Failure> {
+    let command = Command::Remove(Key::User(request.query.name.into()));
+    write(&request.app, &request.notes, command).await
+}
+
+async fn roles(request: Request<ListRoles>) -> Result<Page<Role>, Failure> {
+    Ok(Page::of(request.app.users().roles(), &request.query, |role| {
+        role.name.clone()
+    })?)
+}
+
+async fn add_permission(request: Request<AddPermission>) -> Result<Warnings, Failure> {
+    let (app, grant) = (&request.app, accounts::grant(&request.query));
+    let warning = warnings::about_resource(app.exec().node(), app.configurations().table(), &grant.resource);
+    write(app, &request.notes, Command::Add(users::Row::Grant(grant, 0))).await?;
+    Ok(warned(warning.as_slice()))
+}
+
+async fn remove_permission(request: Request<RemovePermission>) -> Result<(), Failure> {
+    let command = Command::Remove(Key::Grant(accounts::grant(&request.query)));
+    write(&request.app, &request.notes, command).await
+}
+
+async fn who_can(request: Request<WhoCan>) -> Result<Page<Account>, Failure> {
+    let accesses: &[Access] = match request.query.action {
+        PermissionAction::R => &[Access::Read],
+        PermissionAction::W => &[Access::Write],
+        PermissionAction::Rw => &[Access::Read, Access::Write],
+    };
+    let found = request.app.users().who_can(accesses, &request.query.resource);
+    let found = found.ok_or_else(|| ApiError::invalid("resource", format_args!("want {ONE_RESOURCE}")))?;
+    let key = |account: &Account| (account.kind == AccountKind::Token, account.name.clone());
+    Ok(Page::of(found, &request.query.paging, key)?)
+}
+
+async fn tokens(request: Request<ListTokens>) -> Result<Page<MachineToken>, Failure> {
+    Ok(Page::of(
+        request.app.users().machine_tokens(),
+        &request.query,
+        |token| token.name.clone(),
+    )?)
+}
+
+async fn create_token(request: Request<CreateToken>) -> Result<CreatedToken, Failure> {
+    let Request {
+        app,
+        query,
+        body,
+        notes,
+        ..
+    } = request;
+    if body.roles.is_empty() {
+        return Err(ApiError::invalid("roles", "want at least one").into());
+    }
+    let seconds = body.life.map(|Span(millis)| {
+        let seconds = u32::try_from(millis / 1_000).ok().and_then(NonZeroU32::new);
+        seconds.ok_or_else(|| ApiError::invalid("life", "want at least 1s"))
+    });
+    let roles = body.roles.iter().map(SmolStr::new).collect();
+    let networks = body.networks.iter().map(SmolStr::new).collect();
+    let creating = app
+        .users()
+        .create_machine_token(query.name.into(), roles, networks, seconds.transpose()?);
+    let created = creating.await?;
+    notes.changed([created.changed]);
+    Ok(CreatedToken {
+        token: created.token,
+        warnings: in_words(&created.warnings),
+    })
+}
+
+async fn remove_token(request: Request<RemoveToken>) -> Result<(), Failure> {
+    let command = Command::Remove(Key::Machine(request.query.name.into()));
+    write(&request.app, &request.notes, command).await
+}
+
+async fn rotate_key(request: Request<RotateTokenKey>) -> Result<(), Failure> {
+    Ok(request.app.users().rotate_key().await?)
+}

@@ -1,0 +1,52 @@
+//! The cookie of a session.
+//!
+//! It has no `Path`, so browsers send it to the directory of `session`, whatever prefix a proxy adds.
+
+use http::header::{COOKIE, ORIGIN};
+use http::{HeaderMap, HeaderValue};
+
+use crate::http::request::headers;
+
+/// Browsers do not keep the cookies of different ports apart, so the name has that of the cluster.
+fn name(cluster: &str) -> String {
+    let plain = |c: char| {
+        if c.is_ascii_alphanumeric() || c == '-' {
+            c
+        } else {
+            '_'
+        }
+    };
+    "rollcall-session-"
+        .chars()
+        .chain(cluster.chars().map(plain))
+        .collect()
+}
+
+/// The value of the cookie in a request.
+pub(super) fn read<'a>(headers: &'a HeaderMap, cluster: &str) -> Option<&'a str> {
+    let start = name(cluster) + "=";
+    let lines = headers.get_all(COOKIE).iter();
+    // Other cookies of the host may have any bytes.
+    let mut cookies = lines.flat_map(|line| line.as_bytes().split(|byte| *byte == b';'));
+    let value = cookies.find_map(|cookie| cookie.trim_ascii().strip_prefix(start.as_bytes()))?;
+    str::from_utf8(value).ok().filter(|value| !value.is_empty())
+}
+
+/// The value of `Set-Cookie` that keeps `session` for `seconds`, in response to a request with these headers.
+pub(super) fn set(
+    cluster: &str,
+    (session, seconds): (&str, u64),
+    request: &HeaderMap,
+    has_tls: bool,
+) -> Option<HeaderValue> {
+    // A proxy may end TLS. Whoever forges these headers only restricts a cookie of their own.
+    let begins =
+        |name: &str| headers::compared(request, name).is_some_and(|value| value.starts_with("https"));
+    let is_secure = has_tls || begins(ORIGIN.as_str()) || begins("x-forwarded-proto");
+    let secure = if is_secure { "; Secure" } else { "" };
+    let name = name(cluster);
+    HeaderValue::try_from(format!(
+        "{name}={session}; Max-Age={seconds}; HttpOnly; SameSite=Strict{secure}"
+    ))
+    .ok()
+}

@@ -1,0 +1,8 @@
+//! Handlers for events, their stream, and `why`.
+
+use crate::native::Row;
+
+/// The rows of this area.
+pub(super) fn rows() -> Vec<Row> {
+    Vec::new()
+}

@@ -1,0 +1,28 @@
+//! The native API, `/rollcall/v1/`. `rollcall_api_types` declares its endpoints, and each area here has a row for each.
+//!
+//! | file | contents |
+//! |---|---|
+//! | `serve.rs` | the way of a request: route, query, door, audit log, handler |
+//! | `table.rs`, `row.rs` | the rows of all areas; the form of a row |
+//! | `request.rs`, `payload.rs` | what a handler gets; the bodies of requests and responses |
+//! | `failure.rs` | every error in the native form |
+//! | `identity.rs`, `cookie.rs` | who the caller is; the cookie of a session |
+//! | `naming/`, `events/`, `configurations/`, `administration/` | the handlers |
+
+mod administration;
+mod configurations;
+mod cookie;
+mod events;
+mod failure;
+mod identity;
+mod naming;
+pub mod payload;
+pub mod request;
+pub mod row;
+pub(crate) mod serve;
+pub(crate) mod table;
+
+pub use failure::Failure;
+pub use payload::{Download, Events, ServerEvent};
+pub use request::Request;
+pub use row::{Row, row};

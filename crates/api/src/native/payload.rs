@@ -1,0 +1,285 @@
+//! Decodes the bodies of requests, and encodes those of responses.
+
+use std::convert::Infallible;
+use std::time::Duration;
+
+use axum::body::Body;
+use bytes::Bytes;
+use futures_util::stream::{self, BoxStream, Stream, StreamExt};
+use http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
+use http::{HeaderValue, Response, StatusCode};
+use rollcall_api_types::endpoint::{Data, Payload};
+use rollcall_api_types::{ApiError, ErrorCode, EventStream, Json, JsonLines, Nothing, Zip};
+use serde::Serialize;
+
+use crate::native::failure::Failure;
+
+/// Longest silence of a stream of events. Proxies close idle connections, and readers notice a dead one.
+const HEARTBEAT: Duration = Duration::from_secs(15);
+
+/// A kind of body that a request may have.
+pub trait Incoming: Payload {
+    /// What the handler gets.
+    type Value: Send + Sync;
+    /// True for a body that may be as large as an import.
+    const IS_FILE: bool = false;
+
+    /// Reads the body.
+    ///
+    /// # Errors
+    /// 400 with the field that is wrong.
+    fn decode(body: Bytes) -> Result<Self::Value, ApiError>;
+}
+
+/// A kind of body that a response may have.
+pub trait Outgoing: Payload {
+    /// What the handler returns.
+    type Value: Send;
+
+    /// Makes the response.
+    ///
+    /// # Errors
+    /// 500 for a value that JSON cannot express.
+    fn encode(value: Self::Value) -> Result<Response<Body>, Failure>;
+}
+
+impl Incoming for Nothing {
+    type Value = ();
+
+    fn decode(_: Bytes) -> Result<(), ApiError> {
+        Ok(())
+    }
+}
+
+impl Incoming for Zip {
+    type Value = Bytes;
+    const IS_FILE: bool = true;
+
+    fn decode(body: Bytes) -> Result<Bytes, ApiError> {
+        Ok(body)
+    }
+}
+
+impl<T: Data> Incoming for Json<T> {
+    type Value = T;
+
+    /// Ignores `Content-Type`, because `curl -d` sends that of a form. No body counts as `{}`.
+    fn decode(body: Bytes) -> Result<T, ApiError> {
+        let mut reader = serde_json::Deserializer::from_slice(json_text(&body)?);
+        let value = serde_path_to_error::deserialize(&mut reader)
+            .map_err(|error| wrong_body(&error.path().to_string(), error.inner()))?;
+        reader.end().map_err(|error| wrong_body(".", &error))?;
+        Ok(value)
+    }
+}
+
+fn json_text(body: &[u8]) -> Result<&[u8], ApiError> {
+    match body {
+        [] => Ok(b"{}"),
+        [0xff, 0xfe, ..] | [0xfe, 0xff, ..] => Err(ApiError::new(
+            ErrorCode::Invalid,
+            "the body is UTF-16; send UTF-8",
+        )),
+        [0xef, 0xbb, 0xbf, text @ ..] | text => Ok(text),
+    }
+}
+
+/// `path` is `.` for the whole document.
+fn wrong_body(path: &str, error: &serde_json::Error) -> ApiError {
+    if !error.is_data() {
+        return ApiError::new(ErrorCode::Invalid, format_args!("the body is no JSON: {error}"));
+    }
+    let text = error.to_string();
+    let rule = text
+        .rsplit_once(" at line ")
+        .map_or(text.as_str(), |(rule, _)| rule);
+    let absent = rule
+        .strip_prefix("missing field `")
+        .and_then(|rest| rest.strip_suffix('`'));
+    match (path, absent) {
+        (".", Some(name)) => ApiError::invalid(name, "the body must have it"),
+        (_, Some(name)) => ApiError::invalid(&format!("{path}.{name}"), "the body must have it"),
+        (".", None) => ApiError::new(ErrorCode::Invalid, format_args!("the body is wrong: {rule}")),
+        (_, None) => ApiError::invalid(path, rule),
+    }
+}
+
+fn response<P: Payload>(body: Body) -> Response<Body> {
+    let mut response = Response::new(body);
+    match P::CONTENT {
+        Some(content) => drop(
+            response
+                .headers_mut()
+                .insert(CONTENT_TYPE, HeaderValue::from_static(content.media_type)),
+        ),
+        None => *response.status_mut() = StatusCode::NO_CONTENT,
+    }
+    response
+}
+
+impl Outgoing for Nothing {
+    type Value = ();
+
+    fn encode((): ()) -> Result<Response<Body>, Failure> {
+        Ok(response::<Self>(Body::empty()))
+    }
+}
+
+impl<T: Data> Outgoing for Json<T> {
+    type Value = T;
+
+    fn encode(value: T) -> Result<Response<Body>, Failure> {
+        let json = serde_json::to_vec(&value).map_err(|error| ApiError::new(ErrorCode::Internal, error))?;
+        Ok(response::<Self>(json.into()))
+    }
+}
+
+/// A file that is made while the caller reads it.
+pub struct Download {
+    /// The name under which a browser saves it.
+    pub file_name: String,
+    /// The bytes.
+    pub body: Body,
+}
+
+impl Download {
+    fn into_response<P: Payload>(self) -> Response<Body> {
+        let plain = |c: char| {
+            if c.is_ascii_alphanumeric() || ".-".contains(c) {
+                c
+            } else {
+                '_'
+            }
+        };
+        let name: String = self.file_name.chars().map(plain).collect();
+        let disposition = HeaderValue::try_from(format!("attachment; filename=\"{name}\""));
+        let mut response = response::<P>(self.body);
+        response
+            .headers_mut()
+            .extend(disposition.map(|value| (CONTENT_DISPOSITION, value)));
+        response
+    }
+}
+
+impl Outgoing for Zip {
+    type Value = Download;
+
+    fn encode(file: Download) -> Result<Response<Body>, Failure> {
+        Ok(file.into_response::<Self>())
+    }
+}
+
+impl Outgoing for JsonLines {
+    type Value = Download;
+
+    fn encode(file: Download) -> Result<Response<Body>, Failure> {
+        Ok(file.into_response::<Self>())
+    }
+}
+
+/// One server-sent event.
+pub struct ServerEvent<T> {
+    /// What the reader sends as `Last-Event-ID` to go on after this event. One line.
+    pub id: Option<String>,
+    /// The type of the event; `None` for `message`.
+    pub name: Option<&'static str>,
+    /// The data.
+    pub data: T,
+}
+
+impl<T: Serialize> ServerEvent<T> {
+    fn text(&self) -> String {
+        let field = |name: &str, value: Option<&str>| {
+            value.map_or_else(String::new, |value| format!("{name}: {value}\n"))
+        };
+        let data = serde_json::to_string(&self.data).unwrap_or_default();
+        format!(
+            "{}{}data: {data}\n\n",
+            field("id", self.id.as_deref()),
+            field("event", self.name)
+        )
+    }
+}
+
+/// A stream of server-sent events. It is polled only while the reader takes data, and dropped when the reader goes.
+pub struct Events<T>(BoxStream<'static, ServerEvent<T>>);
+
+impl<T> Events<T> {
+    /// Sends these events, and a comment as a heartbeat in each pause.
+    pub fn new(events: impl Stream<Item = ServerEvent<T>> + Send + 'static) -> Self {
+        Events(events.boxed())
+    }
+}
+
+impl<T: Data> Outgoing for EventStream<T> {
+    type Value = Events<T>;
+
+    fn encode(Events(events): Events<T>) -> Result<Response<Body>, Failure> {
+        const COMMENT: &str = ":\n\n";
+        let texts = stream::unfold(events, |mut events| async move {
+            let text = match tokio::time::timeout(HEARTBEAT, events.next()).await {
+                Ok(event) => event?.text(),
+                Err(_) => COMMENT.to_owned(),
+            };
+            Some((text, events))
+        });
+        // Some proxies hold back the head until the body begins.
+        let texts = stream::iter([COMMENT.to_owned()]).chain(texts);
+        let mut response = response::<Self>(Body::from_stream(texts.map(Ok::<_, Infallible>)));
+        response
+            .headers_mut()
+            .insert("x-accel-buffering", HeaderValue::from_static("no"));
+        Ok(response)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use http_body_util::BodyExt;
+    use rollcall_api_types::administration::{NewMachineToken, SwitchValue};
+
+    use super::*;
+
+    #[test]
+    fn a_wrong_body_names_its_field() {
+        for (body, field, text) in [
+            (&b""[..], Some("roles"), "roles: the body must have it"),
+            (br#"{"roles":["a",1]}"#, Some("roles[1]"), "expected a string"),
+            (br#"{"roles":[],"life":"1w"}"#, Some("life"), "such as 90s"),
+            (br#"{"roles":[],"lief":"1s"}"#, Some("lief"), "unknown field"),
+            (
+                br#"{"roles":[]} x"#,
+                None,
+                "no JSON: trailing characters at line 1",
+            ),
+            (b"\xff\xfe{\0}\0", None, "UTF-16"),
+            (b"7", None, "the body is wrong"),
+        ] {
+            let error = Json::<NewMachineToken>::decode(Bytes::from_static(body)).unwrap_err();
+            assert_eq!(error.field.as_deref(), field, "{error}");
+            assert!(error.message.contains(text), "{error}");
+        }
+    }
+
+    #[test]
+    fn a_body_may_have_a_byte_order_mark_and_crlf() {
+        let body = Bytes::from_static(b"\xef\xbb\xbf{\r\n\"value\": \"x\"\r\n}\r\n");
+        assert_eq!(Json::<SwitchValue>::decode(body).unwrap().value, "x");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_silent_stream_sends_heartbeats() {
+        let event = ServerEvent {
+            id: Some("7".into()),
+            name: Some("reset"),
+            data: "a\nb".to_owned(),
+        };
+        let events = Events::new(stream::iter([event]).chain(stream::pending()));
+        let mut body = EventStream::<String>::encode(events).unwrap().into_body();
+        let began = tokio::time::Instant::now();
+        for text in [":\n\n", "id: 7\nevent: reset\ndata: \"a\\nb\"\n\n", ":\n\n"] {
+            assert_eq!(body.frame().await.unwrap().unwrap().into_data().unwrap(), text);
+        }
+        assert_eq!(began.elapsed(), HEARTBEAT);
+    }
+}

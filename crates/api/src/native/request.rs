@@ -1,0 +1,117 @@
+//! What a handler gets.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use http::request::Parts;
+use http::{HeaderMap, HeaderName, HeaderValue};
+use parking_lot::Mutex;
+use rollcall_api_types::{Endpoint, May};
+use rollcall_app::audit::{Changed, short};
+use rollcall_app::sender::Sender;
+use rollcall_net::client_connection::Transport;
+use rollcall_node::Subject;
+
+use crate::http::app::HttpApp;
+use crate::http::request::params::NOTED_CHANGES;
+use crate::native::payload::Incoming;
+
+/// A request that the door has admitted, decoded.
+pub struct Request<E: Endpoint<Body: Incoming>> {
+    /// The node.
+    pub app: HttpApp,
+    /// Who asks, and what the caller may do.
+    pub sender: Sender,
+    /// The query.
+    pub query: E::Query,
+    /// The body: the value for JSON, the bytes for a file, or `()`.
+    pub body: <E::Body as Incoming>::Value,
+    /// The headers.
+    pub headers: HeaderMap,
+    /// True when the connection to this node has TLS.
+    pub has_tls: bool,
+    /// Takes what the handler adds to the audit log and to the headers of the response.
+    pub notes: Notes,
+}
+
+impl<E: Endpoint<Body: Incoming>> Request<E> {
+    /// What the caller may do with `subject`.
+    pub fn may<'a>(&self, subject: impl Into<Subject<'a>>) -> May {
+        self.sender.may(subject)
+    }
+}
+
+/// The part of a request that is the same for all endpoints.
+pub(crate) struct Admitted {
+    app: HttpApp,
+    sender: Sender,
+    headers: HeaderMap,
+    has_tls: bool,
+    notes: Notes,
+}
+
+impl Admitted {
+    pub(super) fn new(app: &HttpApp, sender: Sender, parts: &Parts, notes: &Notes) -> Self {
+        let transport = parts.extensions.get::<Arc<Transport>>();
+        Admitted {
+            app: app.clone(),
+            sender,
+            headers: parts.headers.clone(),
+            has_tls: transport.is_some_and(|transport| transport.has_tls()),
+            notes: notes.clone(),
+        }
+    }
+
+    pub(super) fn with<E: Endpoint<Body: Incoming>>(
+        self,
+        query: E::Query,
+        body: <E::Body as Incoming>::Value,
+    ) -> Request<E> {
+        Request {
+            app: self.app,
+            sender: self.sender,
+            query,
+            body,
+            headers: self.headers,
+            has_tls: self.has_tls,
+            notes: self.notes,
+        }
+    }
+}
+
+/// What a handler says beside its result. Clones share it.
+#[derive(Clone, Default)]
+pub struct Notes(Arc<Mutex<Noted>>);
+
+#[derive(Default)]
+pub(super) struct Noted {
+    pub(super) changes: Vec<Changed>,
+    pub(super) parameters: BTreeMap<String, String>,
+    pub(super) headers: HeaderMap,
+}
+
+impl Notes {
+    /// Adds changes to the entry in the audit log. The state of the row's subject before and after is there already.
+    pub fn changed(&self, changed: impl IntoIterator<Item = Changed>) {
+        let changes = &mut self.0.lock().changes;
+        let room = NOTED_CHANGES.saturating_sub(changes.len());
+        changes.extend(changed.into_iter().take(room));
+    }
+
+    /// Adds a value of the body to the entry in the audit log. Those of the query are there already. Never a secret.
+    pub fn parameter(&self, name: &str, value: impl ToString) {
+        self.0
+            .lock()
+            .parameters
+            .insert(name.to_owned(), short(&value.to_string()));
+    }
+
+    /// Adds a header to the response.
+    pub fn header(&self, name: HeaderName, value: HeaderValue) {
+        self.0.lock().headers.append(name, value);
+    }
+
+    pub(super) fn take(&self) -> Noted {
+        std::mem::take(&mut *self.0.lock())
+    }
+}

@@ -1,0 +1,155 @@
+//! A row of the table: an endpoint with its verb, its subject and its handler.
+
+use std::pin::Pin;
+
+use axum::body::Body;
+use bytes::Bytes;
+use http::Response;
+use rollcall_api_types::endpoint::Declaration;
+use rollcall_api_types::query::{self, Parameter};
+use rollcall_api_types::{ApiError, Endpoint, Name};
+use rollcall_node::{Subject, Surface, Verb};
+
+use crate::http::request::params::Params;
+use crate::native::failure::Failure;
+use crate::native::payload::{Incoming, Outgoing};
+use crate::native::request::{Admitted, Request};
+
+/// An endpoint with its rules and its handler.
+pub struct Row {
+    pub(crate) declaration: Declaration,
+    pub(crate) parameters: Vec<Parameter>,
+    pub(crate) verb: Verb,
+    pub(super) surface: Surface<'static>,
+    pub(super) has_texts: bool,
+    decode: Decode,
+}
+
+type Decode = Box<dyn Fn(&[Parameter], &Params) -> Result<Box<dyn Decoded>, ApiError> + Send + Sync>;
+type Served = Pin<Box<dyn Future<Output = Result<Response<Body>, Failure>> + Send>>;
+
+/// A request whose query has been read.
+pub(crate) trait Decoded: Send + Sync {
+    /// What the door judges.
+    fn subject(&self) -> Subject<'_>;
+    /// Decodes the body, calls the handler, and encodes its result.
+    fn serve(&self, admitted: Admitted, body: Bytes) -> Served;
+}
+
+/// An `async fn(Request<E>) -> Result<R, Failure>`, where `R` is what the response of `E` is made from.
+pub trait Handler<E: Endpoint<Body: Incoming, Response: Outgoing>>: Copy + Send + Sync + 'static {
+    /// Calls the function.
+    fn call(
+        self,
+        request: Request<E>,
+    ) -> impl Future<Output = Result<<E::Response as Outgoing>::Value, Failure>> + Send;
+}
+
+impl<E, H, F> Handler<E> for H
+where
+    E: Endpoint<Body: Incoming, Response: Outgoing>,
+    H: Fn(Request<E>) -> F + Copy + Send + Sync + 'static,
+    F: Future<Output = Result<<E::Response as Outgoing>::Value, Failure>> + Send,
+{
+    fn call(
+        self,
+        request: Request<E>,
+    ) -> impl Future<Output = Result<<E::Response as Outgoing>::Value, Failure>> + Send {
+        self(request)
+    }
+}
+
+/// Finds the subject in a query.
+pub type SubjectOf<Q> = fn(&Q) -> Subject<'_>;
+
+struct Typed<E: Endpoint, H> {
+    query: E::Query,
+    subject: SubjectOf<E::Query>,
+    handler: H,
+}
+
+impl<E: Endpoint<Body: Incoming, Response: Outgoing>, H: Handler<E>> Decoded for Typed<E, H> {
+    fn subject(&self) -> Subject<'_> {
+        (self.subject)(&self.query)
+    }
+
+    fn serve(&self, admitted: Admitted, body: Bytes) -> Served {
+        let (query, handler) = (self.query.clone(), self.handler);
+        Box::pin(async move {
+            let request = admitted.with::<E>(query, <E::Body as Incoming>::decode(body)?);
+            let value = handler.call(request).await?;
+            <E::Response as Outgoing>::encode(value)
+        })
+    }
+}
+
+/// The row of the endpoint `E`. Requests with the verbs `Write`, `Remove` and `Operate` stand in the audit log.
+pub fn row<E: Endpoint<Body: Incoming, Response: Outgoing>>(
+    verb: Verb,
+    subject: SubjectOf<E::Query>,
+    handler: impl Handler<E>,
+) -> Row {
+    Row {
+        declaration: E::DECLARATION,
+        parameters: query::parameters(E::DECLARATION.query),
+        verb,
+        surface: Surface::Operators,
+        has_texts: <E::Body as Incoming>::IS_FILE,
+        decode: Box::new(move |known, params| {
+            let query = query::from_pairs(known, params.pairs())?;
+            Ok(Box::new(Typed::<E, _> {
+                query,
+                subject,
+                handler,
+            }))
+        }),
+    }
+}
+
+impl Row {
+    /// The same row, served also while the node starts, leaves or is unlisted. For rows that need no data of the registry.
+    #[must_use]
+    pub fn in_every_state(self) -> Self {
+        Row {
+            surface: Surface::Process,
+            ..self
+        }
+    }
+
+    /// The same row, whose body may have the whole text of a configuration.
+    #[must_use]
+    pub fn with_texts(self) -> Self {
+        Row {
+            has_texts: true,
+            ..self
+        }
+    }
+
+    /// The name of the row in the audit log.
+    pub(crate) fn call_name(&self) -> String {
+        format!("{} {}", self.declaration.method, self.declaration.path)
+    }
+
+    /// Reads the query.
+    pub(crate) fn decode(&self, params: &Params) -> Result<Box<dyn Decoded>, ApiError> {
+        (self.decode)(&self.parameters, params)
+    }
+}
+
+/// The service with this name, as a subject.
+pub fn service(name: &Name) -> Subject<'_> {
+    Subject::Service {
+        namespace: &name.namespace,
+        group: &name.group,
+        name: &name.name,
+    }
+}
+
+/// The configuration with this name, as a subject.
+pub fn configuration(name: &Name) -> Subject<'_> {
+    Subject::Configuration {
+        namespace: &name.namespace,
+        group: &name.group,
+        data_id: &name.name,
+    }
+}

@@ -1,0 +1,184 @@
+//! Serves a request to the native API: finds its row, reads the query, calls `Door::admit`, reads the body, and calls the
+//! handler. Changes go to the audit log.
+
+use axum::body::Body;
+use bytes::Bytes;
+use http::header::{ALLOW, CACHE_CONTROL, REFERRER_POLICY};
+use http::request::Parts;
+use http::{HeaderValue, Method, Response};
+use rollcall_api_types::endpoint::PREFIX;
+use rollcall_api_types::{ApiError, ErrorCode};
+use rollcall_app::audit::{Target, Verdict, short};
+use rollcall_app::sender::Sender;
+use rollcall_core::Limit;
+use rollcall_node::rights::Access;
+use rollcall_node::{Call, Subject, Verb, Who};
+
+use crate::http::app::HttpApp;
+use crate::http::request::body::{RequestBody, discard};
+use crate::http::request::client_address;
+use crate::http::request::params::{BodyKind, Params};
+use crate::native::failure::Failure;
+use crate::native::request::{Admitted, Notes};
+use crate::native::row::{Decoded, Row};
+use crate::native::{identity, table};
+
+/// Bytes that a body with whole texts may have for each byte of `message_limit`, as in the forms of Nacos.
+const TEXT_GROWTH: usize = 3;
+
+/// The path of the native API that `path` means, at the root or below the context path.
+pub(crate) fn native_path<'a>(app: &HttpApp, path: &'a str) -> Option<&'a str> {
+    let paths = [Some(path), path.strip_prefix(app.context_path())];
+    paths.into_iter().flatten().find(|path| path.starts_with(PREFIX))
+}
+
+/// The response to a request for the native `path`, and the path of its row for metrics.
+pub(crate) async fn answer(
+    app: &HttpApp,
+    path: &str,
+    parts: &Parts,
+    body: impl RequestBody,
+) -> (Option<&'static str>, Response<Body>) {
+    let rows = table::rows_of(path.strip_suffix('/').unwrap_or(path));
+    let method = if parts.method == Method::HEAD {
+        "GET"
+    } else {
+        parts.method.as_str()
+    };
+    let mut response = match rows.iter().find(|row| row.declaration.method == method) {
+        Some(row) => serve(app, row, parts, body).await.unwrap_or_else(|failure| {
+            if let Some(limit) = failure.uncounted {
+                app.exec().node().limits().refuse(limit);
+            }
+            failure.into_response()
+        }),
+        None => without_row(rows, path, method),
+    };
+    let headers = response.headers_mut();
+    headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
+    headers.insert(REFERRER_POLICY, HeaderValue::from_static("no-referrer"));
+    (rows.first().map(|row| row.declaration.path), response)
+}
+
+/// `others` are the rows of the path.
+fn without_row(others: &[Row], path: &str, method: &str) -> Response<Body> {
+    if others.is_empty() {
+        let message = format_args!("there is no path {path}; {PREFIX}openapi.json lists all");
+        return Failure::from(ApiError::new(ErrorCode::UnknownPath, message)).into_response();
+    }
+    let methods: Vec<_> = others.iter().map(|row| row.declaration.method).collect();
+    let methods = methods.join(", ").replace("GET", "GET, HEAD");
+    let message = format!("{path} has no method {method}; use {methods}");
+    let mut response = Failure::from(ApiError::new(ErrorCode::MethodNotAllowed, message)).into_response();
+    response
+        .headers_mut()
+        .extend(HeaderValue::try_from(methods).map(|methods| (ALLOW, methods)));
+    response
+}
+
+async fn serve(
+    app: &HttpApp,
+    row: &Row,
+    parts: &Parts,
+    body: impl RequestBody,
+) -> Result<Response<Body>, Failure> {
+    let (params, decoded, sender) = match admit(app, row, parts).await {
+        Ok(admitted) => admitted,
+        Err(failure) => {
+            discard(body).await;
+            return Err(failure);
+        }
+    };
+    let body = read_body(app, row, body).await?;
+    let notes = Notes::default();
+    let served = decoded.serve(Admitted::new(app, sender.clone(), parts, &notes), body);
+    let (subject, verb) = (decoded.subject(), row.verb);
+    let entry = || sender.entry(row.call_name(), Some(subject));
+    let (result, headers) = if matches!(verb, Verb::Write | Verb::Remove | Verb::Operate) {
+        let mut begun = app.audit().begin(entry());
+        begun.entry.parameters = params
+            .pairs()
+            .map(|(name, value)| (name.to_owned(), short(value)))
+            .collect();
+        let address = params
+            .get("ip")
+            .zip(params.get("port").and_then(|port| port.parse().ok()));
+        let targets = Target::of(subject, address, params.get("cluster"));
+        let (result, changed) =
+            Target::around(targets, app.exec().node(), app.configurations().table(), served).await;
+        let noted = notes.take();
+        begun.entry.parameters.extend(noted.parameters);
+        begun.entry.changes = noted.changes.into_iter().chain(changed).collect();
+        // The message of a failure may repeat a part of a configuration, so only its status is kept.
+        let failure = result.as_ref().err();
+        begun
+            .end_with(failure.map(|failure| (failure.denial, failure.status().to_string())))
+            .await;
+        (result, noted.headers)
+    } else {
+        let result = served.await;
+        // A login writes its own entry.
+        if let Some(denial) = result
+            .as_ref()
+            .err()
+            .and_then(|failure| failure.denial)
+            .filter(|_| verb != Verb::Connect)
+        {
+            app.audit().note(entry().because(denial), Verdict::Refused);
+        }
+        (result, notes.take().headers)
+    };
+    let mut response = result.map_err(|failure| failure.naming_right(verb, subject))?;
+    response.headers_mut().extend(headers);
+    Ok(response)
+}
+
+/// Reads the query, finds out who asks, and asks the node whether the request may be served now.
+async fn admit(
+    app: &HttpApp,
+    row: &Row,
+    parts: &Parts,
+) -> Result<(Params, Box<dyn Decoded>, Sender), Failure> {
+    let (exec, limits) = (app.exec(), app.exec().node().limits());
+    let query = app.read_query(parts)?;
+    limits.check(Limit::FormBytes, query.len())?;
+    let params = Params::read(&query, &Bytes::new(), &BodyKind::Ignored)?;
+    limits.check(Limit::FormParameters, params.len())?;
+    let decoded = row.decode(&params)?;
+    let from = client_address::nearest_address(parts, app.trusted_proxies());
+    let identity = identity::identify(app, parts, from).await;
+    let (subject, needs_login) = (decoded.subject(), app.consoles_need_login());
+    let call = Call {
+        who: Who::Request,
+        verb: row.verb,
+        subjects: &[subject],
+        surface: row.surface,
+        identity: &identity,
+        needs_login,
+    };
+    let mut sender = Sender::admit(exec, app.audit(), &call, from, || row.call_name())
+        .map_err(|error| Failure::from(error).naming_right(row.verb, subject))?;
+    identity::check_origin(app, parts, &identity, (row.verb, row.surface))?;
+    let proven = exec
+        .node()
+        .rights()
+        .scope_with_login(&identity, exec.now())
+        .unwrap_or_default();
+    sender.may_operate = app.is_open_to_operators() || proven.may(Access::Write, Subject::Cluster);
+    if needs_login {
+        sender.scope = proven; // The door does not judge a public subject.
+    }
+    Ok((params, decoded, sender))
+}
+
+async fn read_body(app: &HttpApp, row: &Row, body: impl RequestBody) -> Result<Bytes, Failure> {
+    if row.has_texts {
+        return Ok(app.read_body(body, TEXT_GROWTH).await?);
+    }
+    let body = app.read_body(body, 1).await?;
+    app.exec()
+        .node()
+        .limits()
+        .check(Limit::LongFormBytes, body.len())?;
+    Ok(body)
+}

@@ -1,0 +1,32 @@
+//! The rows of all areas, by path.
+
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
+
+use crate::native::row::Row;
+use crate::native::{administration, configurations, events, naming};
+
+static TABLE: LazyLock<BTreeMap<&'static str, Vec<Row>>> = LazyLock::new(|| {
+    let areas = [
+        naming::rows(),
+        events::rows(),
+        configurations::rows(),
+        administration::rows(),
+    ];
+    let mut table: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for row in areas.into_iter().flatten() {
+        table.entry(row.declaration.path).or_default().push(row);
+    }
+    table
+});
+
+/// The rows of a path, one for each method.
+pub(super) fn rows_of(path: &str) -> &'static [Row] {
+    TABLE.get(path).map_or(&[], Vec::as_slice)
+}
+
+/// All rows.
+#[cfg(test)]
+pub(crate) fn all() -> impl Iterator<Item = &'static Row> {
+    TABLE.values().flatten()
+}

@@ -1,0 +1,193 @@
+//! Lists users, roles and machine tokens, and changes users.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use rollcall_api_types::Time;
+use rollcall_api_types::administration as shown;
+use rollcall_api_types::administration::{
+    Account, AccountKind, MachineToken, Permission, PermissionAction, Role,
+};
+use rollcall_consensus::parts::users::{Command, Edit, Grant, Row, Secret, User};
+use rollcall_domain::users::rules::{self, RANKS, UserError};
+use rollcall_domain::users::warning::Warning;
+use rollcall_node::Subject;
+use rollcall_node::rights::{Access, Rank, subject_of};
+use smol_str::SmolStr;
+
+use crate::audit::Changed;
+use crate::auth::{Users, warnings};
+
+/// What [`Users::who_can`] takes as a resource.
+pub const ONE_RESOURCE: &str =
+    "namespace:group:naming/service or namespace:group:config/dataId without *, cluster, or users";
+
+pub(super) fn texts<'a>(all: impl IntoIterator<Item = &'a SmolStr>) -> Vec<String> {
+    all.into_iter().map(SmolStr::to_string).collect()
+}
+
+pub(super) fn permission(grant: &Grant) -> Permission {
+    Permission {
+        role: grant.role.to_string(),
+        resource: grant.resource.to_string(),
+        action: match grant.action.as_str() {
+            "r" => PermissionAction::R,
+            "w" => PermissionAction::W,
+            _ => PermissionAction::Rw,
+        },
+    }
+}
+
+/// A permission as the store keeps it.
+pub fn grant(permission: &Permission) -> Grant {
+    let action = match permission.action {
+        PermissionAction::R => "r",
+        PermissionAction::W => "w",
+        PermissionAction::Rw => "rw",
+    };
+    Grant {
+        role: permission.role.as_str().into(),
+        resource: permission.resource.as_str().into(),
+        action: action.into(),
+    }
+}
+
+/// A user without secrets.
+pub fn shown_user(user: &User) -> shown::User {
+    shown::User {
+        name: user.name.to_string(),
+        roles: texts(&user.roles),
+        locked: user.is_locked,
+        has_password: user.hash.is_some(),
+        created_at: Time(user.created),
+    }
+}
+
+impl Users {
+    /// All machine tokens, without their texts.
+    pub fn machine_tokens(&self) -> Vec<MachineToken> {
+        let directory = self.directory();
+        let all = directory.machines().map(|machine| MachineToken {
+            name: machine.name.to_string(),
+            roles: texts(&machine.roles),
+            networks: texts(&machine.networks),
+            created_at: Time(machine.created),
+            expires_at: machine.expires.map(Time),
+        });
+        all.collect()
+    }
+
+    /// All roles by name, with their users, machine tokens and permissions.
+    pub fn roles(&self) -> Vec<Role> {
+        fn role<'a>(all: &'a mut BTreeMap<String, Role>, name: &str) -> &'a mut Role {
+            all.entry(name.to_owned()).or_insert_with(|| Role {
+                name: name.to_owned(),
+                built_in: rules::rank_of(name) != Rank::Client,
+                users: Vec::new(),
+                tokens: Vec::new(),
+                permissions: Vec::new(),
+            })
+        }
+        let (directory, mut all) = (self.directory(), BTreeMap::new());
+        for (name, _) in RANKS {
+            role(&mut all, name);
+        }
+        for user in directory.users() {
+            for name in &user.roles {
+                role(&mut all, name).users.push(user.name.to_string());
+            }
+        }
+        for machine in directory.machines() {
+            for name in &machine.roles {
+                role(&mut all, name).tokens.push(machine.name.to_string());
+            }
+        }
+        for grant in directory.grants() {
+            role(&mut all, &grant.role).permissions.push(permission(grant));
+        }
+        all.into_values().collect()
+    }
+
+    /// The users, and then the machine tokens, that have all these accesses. `None` unless `resource` is [`ONE_RESOURCE`].
+    pub fn who_can(&self, accesses: &[Access], resource: &str) -> Option<Vec<Account>> {
+        let subject = match resource {
+            "cluster" => Subject::Cluster,
+            "users" => Subject::Users,
+            _ => subject_of(resource).filter(|_| !resource.contains('*'))?,
+        };
+        let (accounts, now) = (self.directory().accounts.clone(), self.exec.now().wall);
+        let mut found = Vec::new();
+        for (kind, all) in [
+            (AccountKind::User, &accounts.users),
+            (AccountKind::Token, &accounts.machines),
+        ] {
+            let able = all.iter().filter(|(_, account)| {
+                account.lasts(now) && accesses.iter().all(|access| account.may(*access, subject))
+            });
+            found.extend(able.map(|(name, _)| Account {
+                kind,
+                name: name.to_string(),
+            }));
+        }
+        Some(found)
+    }
+
+    /// Creates a user. Without a password, the user needs a client certificate.
+    ///
+    /// # Errors
+    /// As [`Users::write`].
+    pub async fn add_user(
+        &self,
+        name: &str,
+        hash: Option<Secret>,
+        roles: BTreeSet<SmolStr>,
+    ) -> Result<(Changed, Vec<Warning>), UserError> {
+        let user = self.new_user(name, hash);
+        let mut warnings = warnings::about_roles(&self.directory(), &roles);
+        warnings.extend(
+            user.hash
+                .is_none()
+                .then(|| Warning::NoPassword(user.name.clone())),
+        );
+        let changed = self
+            .write(Command::Add(Row::User(User { roles, ..user })))
+            .await?;
+        Ok((changed, warnings))
+    }
+
+    /// The edits that set a password, revoke tokens, and lock or unlock. A new password revokes the tokens, unless `revokes`
+    /// says otherwise. A lock does not, so that applications come back when their user is unlocked.
+    pub fn edits(&self, hash: Option<Secret>, revokes: Option<bool>, locks: Option<bool>) -> Vec<Edit> {
+        let revocation = revokes.unwrap_or(hash.is_some()).then(|| Edit::RevokeTokens {
+            time: self.exec.now().wall.0,
+            spared: None,
+        });
+        let edits = [hash.map(Edit::Password), revocation, locks.map(Edit::Lock)];
+        edits.into_iter().flatten().collect()
+    }
+
+    /// The edits after which the user `name` has exactly these roles, and warnings about the new ones.
+    ///
+    /// # Errors
+    /// A wrong name of a role. The store has no leader, so that this node may not know all roles to take away.
+    pub async fn edits_for_roles(
+        &self,
+        name: &str,
+        roles: &[String],
+    ) -> Result<(Vec<Edit>, Vec<Warning>), UserError> {
+        let wanted = roles.iter().map(|role| rules::name("roles", role));
+        let wanted: BTreeSet<_> = wanted.collect::<Result<_, _>>()?;
+        self.exec.persistent_store().catch_up().await?;
+        let directory = self.directory();
+        let present = directory
+            .user(name)
+            .map(|user| user.roles.clone())
+            .unwrap_or_default();
+        let new = &wanted - &present;
+        let warnings = warnings::about_roles(&directory, &new);
+        let taken = (&present - &wanted).into_iter().map(Edit::RemoveRole);
+        Ok((
+            new.into_iter().map(Edit::AddRole).chain(taken).collect(),
+            warnings,
+        ))
+    }
+}

@@ -1,0 +1,165 @@
+//! Sessions of browsers: signed texts that every node accepts, and that stand for a user, a machine token or an operator.
+//!
+//! A session is a JSON Web Token whose subject has blanks. No user has such a name, so a session is no token of a login, and
+//! no token of a login is a session.
+
+use std::collections::BTreeSet;
+use std::net::IpAddr;
+
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use rollcall_api_types::administration::{Caller, CallerKind};
+use rollcall_domain::users::jwt::{Claims, TokenKey, Tokens};
+use rollcall_domain::users::rules::UserError;
+use rollcall_node::rights::{Denial, Identity, Session};
+use rollcall_wire::credentials::Credentials;
+use smol_str::format_smolstr;
+
+use crate::audit::{Audit, Changed, Verdict};
+use crate::auth::login::LoginError;
+use crate::auth::{Users, accounts, changes};
+
+const OF_USER: &str = "session of user ";
+const OF_MACHINE: &str = "session of token ";
+const OF_OPERATOR: &str = "session of operator";
+
+/// A session that has just begun.
+pub struct BegunSession {
+    /// The signed text.
+    pub text: String,
+    /// For how long it is valid, in seconds.
+    pub life: u64,
+    /// Who has signed in.
+    pub identity: Identity,
+}
+
+/// The last second of a token whose signature is checked.
+fn end_of(token: &str) -> Option<u64> {
+    let claims = URL_SAFE_NO_PAD.decode(token.split('.').nth(1)?).ok()?;
+    Some(serde_json::from_slice::<Claims>(&claims).ok()?.exp)
+}
+
+impl Users {
+    /// Begins a session, and notes the attempt in the audit log.
+    ///
+    /// # Errors
+    /// [`LoginError`].
+    pub async fn sign_in(
+        &self,
+        credentials: Credentials<'_>,
+        from: IpAddr,
+        audit: &Audit,
+    ) -> Result<BegunSession, LoginError> {
+        let (identity, _, entry) = self.check_login(credentials, from, audit).await?;
+        let directory = self.directory();
+        let mut life = self.settings.token_life.0 / 1_000;
+        let now = self.exec.now().wall.0 / 1_000;
+        let (sub, since) = match &identity {
+            Identity::User(name, _) => {
+                // Else a token could be exchanged for a session that outlives it.
+                if let Credentials::Token(token) = credentials {
+                    life = life.min(end_of(token).unwrap_or(now).saturating_sub(now));
+                }
+                let since = match identity {
+                    Identity::User(_, Session::Own { since, .. }) => since,
+                    _ => directory.user(name).map_or(0, |user| user.created),
+                };
+                (format_smolstr!("{OF_USER}{name}"), since)
+            }
+            Identity::Machine(name, created) => (format_smolstr!("{OF_MACHINE}{name}"), *created),
+            Identity::TokenFile => (OF_OPERATOR.into(), 0),
+            _ => return Err(LoginError::Denied(Denial::NoUser)),
+        };
+        // A token that a change of the password has spared is known by its id.
+        let id = match identity {
+            Identity::User(_, Session::Own { id: Some(id), .. }) => id,
+            _ => fastrand::u64(..1 << 53),
+        };
+        let claims = Claims {
+            sub,
+            exp: now + life,
+            since: Some(since),
+            id: Some(id),
+        };
+        let text = match self.provide_key().await {
+            Ok(()) => self.directory().tokens.sign(&claims),
+            // Operators need the console most while the store has no leader.
+            Err(UserError::Store(_)) => self.own_tokens()?.sign(&claims),
+            Err(error) => return Err(error.into()),
+        };
+        let text = text.ok_or(LoginError::NotReady)?;
+        audit.note(entry, Verdict::Done);
+        Ok(BegunSession { text, life, identity })
+    }
+
+    fn own_tokens(&self) -> Result<&Tokens, UserError> {
+        let key = TokenKey::read(&changes::new_key()?.0).map_err(|_| UserError::Random)?;
+        Ok(self.own_tokens.get_or_init(|| Tokens::new(vec![key])))
+    }
+
+    /// Who has shown this session from this address.
+    pub fn by_session(&self, text: &str, from: IpAddr) -> Identity {
+        let (directory, now) = (self.directory(), self.exec.now().wall);
+        let signed = match (directory.tokens.user(text, now), self.own_tokens.get()) {
+            (Err(Denial::Forged), Some(own)) => own.user(text, now),
+            (signed, _) => signed,
+        };
+        let found = signed.and_then(|signed| {
+            let Identity::User(subject, session @ Session::Own { since, .. }) = signed else {
+                return Err(Denial::Invalid);
+            };
+            match (subject.strip_prefix(OF_USER), subject.strip_prefix(OF_MACHINE)) {
+                (Some(name), _) => Ok(Identity::User(name.into(), session)),
+                (_, Some(name)) => directory.machine_of_session((name, since), from, now),
+                _ if subject == OF_OPERATOR => Ok(Identity::TokenFile),
+                _ => Err(Denial::Invalid),
+            }
+        });
+        found.unwrap_or_else(Identity::Unknown)
+    }
+
+    /// The caller with roles and permissions; `None` unless the credentials are valid now.
+    pub fn caller(&self, identity: &Identity) -> Option<Caller> {
+        self.exec
+            .node()
+            .rights()
+            .scope_with_login(identity, self.exec.now())
+            .ok()?;
+        let (directory, none) = (self.directory(), BTreeSet::new());
+        let (kind, name, roles) = match identity {
+            Identity::User(name, _) => (CallerKind::User, name.to_string(), &directory.user(name)?.roles),
+            Identity::Machine(name, _) => {
+                let machine = directory.machines().find(|machine| machine.name == *name)?;
+                (CallerKind::Token, name.to_string(), &machine.roles)
+            }
+            _ => (CallerKind::OperatorToken, identity.to_string(), &none),
+        };
+        let grants = directory.grants().filter(|grant| roles.contains(&grant.role));
+        Some(Caller {
+            kind,
+            name,
+            roles: accounts::texts(roles),
+            permissions: grants.map(accounts::permission).collect(),
+        })
+    }
+
+    /// Sets the password of a user who proves the present one. An unattended browser is no proof.
+    ///
+    /// # Errors
+    /// [`LoginError::Denied`] for a wrong present password; else as [`Users::set_password`].
+    pub async fn change_password(
+        &self,
+        name: &str,
+        [current, new]: [&str; 2],
+        (caller, from): (&Identity, IpAddr),
+    ) -> Result<Changed, LoginError> {
+        match self
+            .identify(Some(Credentials::Password(name, current)), from)
+            .await
+        {
+            Identity::User(..) => Ok(self.set_password(name, new, caller).await?),
+            Identity::Unknown(denial) => Err(LoginError::Denied(denial)),
+            _ => Err(LoginError::Denied(Denial::NoUser)),
+        }
+    }
+}
