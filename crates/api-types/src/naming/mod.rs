@@ -1,3 +1,81 @@
 //! Services, instances, overrides, subscribers and clients.
 
-crate::endpoints! {}
+mod clients;
+mod graph;
+mod instances;
+mod overrides;
+mod overview;
+mod search;
+mod selector;
+mod services;
+
+pub use clients::*;
+pub use graph::*;
+pub use instances::*;
+pub use overrides::*;
+pub use overview::*;
+pub use search::*;
+pub use selector::*;
+pub use services::*;
+
+use crate::{Json, Name, Nothing, Page};
+
+crate::endpoints! {
+    /// Shows counts, problems and the last 24 hours.
+    ///
+    /// Asks all members.
+    GetOverview: GET "overview" (OverviewQuery, Nothing) -> Json<Overview>;
+    /// Lists services, by namespace, group and name.
+    ListServices: GET "services" (ServicesQuery, Nothing) -> Json<Page<ServiceSummary>>;
+    /// Shows a service with its clusters and settings.
+    GetService: GET "service" (Name, Nothing) -> Json<ServiceDetail>;
+    /// Creates a service, which then stays listed without instances.
+    CreateService: POST "service" (Name, Json<NewService>) -> Json<ServiceDetail>;
+    /// Changes the settings of a service. What the body leaves out stays.
+    UpdateService: PATCH "service" (Name, Json<ServiceChange>) -> Json<ServiceDetail>;
+    /// Removes a service with its settings.
+    ///
+    /// 409 while it has instances.
+    RemoveService: DELETE "service" (Name, Nothing) -> Nothing;
+    /// Sets the health check for the persistent instances of a cluster.
+    SetHealthCheck: PUT "service/check" (ServiceClusterQuery, Json<HealthCheck>) -> Json<ServiceDetail>;
+    /// Lists instances, by service and address. Has also those that are hidden from clients.
+    ListInstances: GET "instances" (InstancesQuery, Nothing) -> Json<Page<InstanceInfo>>;
+    /// Disables, enables or quarantines instances, or overrides their weight or metadata.
+    ///
+    /// Name the instances by `ip` in the query, or by `instances` in the body. 404 when nothing matches. 403, and no
+    /// change, when the caller may read a matching service but not change it.
+    ChangeInstances: PATCH "instances" (InstanceSelector, Json<InstanceChange>) -> Json<TouchedInstances>;
+    /// Shows an instance.
+    GetInstance: GET "instance" (InstanceQuery, Nothing) -> Json<InstanceInfo>;
+    /// Registers a persistent instance, or replaces the one at its address.
+    AddInstance: POST "instance" (Name, Json<NewInstance>) -> Json<InstanceInfo>;
+    /// Deregisters an instance.
+    ///
+    /// 409 when a live connection publishes it: quarantine it instead. A client that sends heartbeats registers again.
+    DeregisterInstance: DELETE "instance" (InstanceQuery, Nothing) -> Nothing;
+    /// Lists what makes clients see something else than what is registered.
+    ListOverrides: GET "overrides" (OverridesQuery, Nothing) -> Json<Page<OverrideInfo>>;
+    /// Ends an override.
+    ///
+    /// Only operators may end a quarantine, a guard or a kept list.
+    EndOverride: DELETE "overrides" (OverrideKey, Nothing) -> Nothing;
+    /// Sets a guard against empty lists, for a service or for a namespace. For operators.
+    SetGuard: PUT "guard" (GuardQuery, Json<NewGuard>) -> Json<OverrideInfo>;
+    /// Finds services, instances, metadata, applications, clients and configurations.
+    ///
+    /// Asks all members.
+    Search: GET "search" (SearchQuery, Nothing) -> Json<SearchResult>;
+    /// Lists subscriptions with their last push, by service and client.
+    ///
+    /// Asks all members.
+    ListSubscribers: GET "subscribers" (SubscribersQuery, Nothing) -> Json<Page<SubscriberInfo>>;
+    /// Lists clients with what they register, subscribe and listen to, by IP address.
+    ///
+    /// Asks all members. An instance with heartbeats has no client here: see `instances`.
+    ListClients: GET "clients" (ClientsQuery, Nothing) -> Json<Page<ClientInfo>>;
+    /// Shows who subscribes to whom. It does not show traffic, nor services that subscribe to themselves.
+    ///
+    /// Asks all members.
+    GetGraph: GET "graph" (GraphQuery, Nothing) -> Json<Graph>;
+}

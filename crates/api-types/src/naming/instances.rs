@@ -1,0 +1,234 @@
+//! Instances, and changes of them.
+
+use std::collections::BTreeMap;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::naming::overrides::OverrideInfo;
+use crate::naming::selector::ServiceSelector;
+use crate::{May, Name, Paging, Span, Time};
+
+/// Filters of the list of instances.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+pub struct InstancesQuery {
+    /// The services.
+    #[serde(flatten)]
+    pub services: ServiceSelector,
+    /// Only instances at this IP address or host name, or in this network, such as `10.0.0.0/24`.
+    pub ip: Option<String>,
+    /// Only instances with this port.
+    pub port: Option<u16>,
+    /// Only instances of this cluster.
+    pub cluster: Option<String>,
+    /// Only instances in one of these states.
+    #[serde(default)]
+    pub state: Vec<InstanceStatus>,
+    /// Only instances whose effective metadata have all of these: `key=value`, or `key` for any value.
+    #[serde(default)]
+    pub metadata: Vec<String>,
+    /// Only instances whose `ip:port`, cluster, or a `key=value` of whose metadata contains this text, in any case.
+    pub text: Option<String>,
+    /// The page.
+    #[serde(flatten)]
+    pub paging: Paging,
+}
+
+/// Names one instance.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct InstanceQuery {
+    /// The service.
+    #[serde(flatten)]
+    pub service: Name,
+    /// The IP address or host name, as registered.
+    pub ip: String,
+    /// The port.
+    pub port: u16,
+    /// The cluster. Without it, `DEFAULT`, or else the only cluster with this address.
+    pub cluster: Option<String>,
+}
+
+/// Service, address and cluster of an instance.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct InstanceKey {
+    /// The service.
+    #[serde(flatten)]
+    pub service: Name,
+    /// The IP address or host name, as registered.
+    pub ip: String,
+    /// The port.
+    pub port: u16,
+    /// The cluster.
+    pub cluster: String,
+}
+
+/// What clients get of an instance. Of two states that fit, the later one counts.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub enum InstanceStatus {
+    /// It is listed as healthy.
+    Healthy,
+    /// It is listed as unhealthy.
+    Unhealthy,
+    /// It is hidden, because its publisher or an operator has disabled it.
+    Disabled,
+    /// It is hidden by a quarantine.
+    Quarantined,
+}
+
+/// An instance.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct InstanceInfo {
+    /// Service, address and cluster.
+    #[serde(flatten)]
+    pub key: InstanceKey,
+    /// What clients get of it.
+    pub state: InstanceStatus,
+    /// Its health, also while it is hidden.
+    pub healthy: bool,
+    /// When it came into this state, or last registered.
+    pub since: Time,
+    /// True for an instance in the replicated store.
+    pub persistent: bool,
+    /// The values from its publisher.
+    pub registered: InstanceAttributes,
+    /// The values after overrides.
+    pub effective: InstanceAttributes,
+    /// Who has registered it. The values of the first one count.
+    pub publishers: Vec<InstancePublisher>,
+    /// Its overrides and quarantines.
+    pub overrides: Vec<OverrideInfo>,
+    /// What the caller may do.
+    pub may: May,
+}
+
+/// The values of an instance that operators can override.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct InstanceAttributes {
+    /// Its share of the traffic.
+    pub weight: f64,
+    /// False hides it from clients.
+    pub enabled: bool,
+    /// Its metadata.
+    pub metadata: BTreeMap<String, String>,
+}
+
+/// Who has registered an instance.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct InstancePublisher {
+    /// What keeps the instance registered.
+    pub kind: PublisherKind,
+    /// The member that has the connection, or has taken the last write. Null for the store.
+    pub node: Option<String>,
+    /// True when that member is lost. The instance stays for a while, so that its client can register elsewhere.
+    pub orphan: bool,
+    /// The last registration. With heartbeats, also the last change of health.
+    pub registered_at: Time,
+}
+
+/// What keeps an instance registered.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub enum PublisherKind {
+    /// A gRPC connection.
+    Connection,
+    /// Heartbeats over HTTP.
+    Heartbeat,
+    /// The replicated store.
+    Store,
+}
+
+/// A persistent instance to register.
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewInstance {
+    /// The IP address or host name.
+    pub ip: String,
+    /// The port.
+    pub port: u16,
+    /// The cluster; by default `DEFAULT`.
+    pub cluster: Option<String>,
+    /// Its share of the traffic; by default 1.
+    #[schemars(range(min = 0, max = 10_000))]
+    pub weight: Option<f64>,
+    /// False hides it from clients; by default true.
+    pub enabled: Option<bool>,
+    /// Its metadata.
+    #[serde(default)]
+    pub metadata: BTreeMap<String, String>,
+}
+
+/// Selects instances. A part that is left out matches all.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+pub struct InstanceSelector {
+    /// The services.
+    #[serde(flatten)]
+    pub services: ServiceSelector,
+    /// The IP address or host name; no network. Required unless the body has `instances`.
+    pub ip: Option<String>,
+    /// The port.
+    pub port: Option<u16>,
+    /// The cluster.
+    pub cluster: Option<String>,
+}
+
+/// What to do with instances.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub enum InstanceAction {
+    /// Hides them from clients. This also ends when an instance deregisters over HTTP, or has been gone for a day.
+    Disable,
+    /// Shows them again: ends `disable` and `quarantine`, and overrides a publisher that has disabled its instance.
+    #[default]
+    Enable,
+    /// Hides them from clients, however often they register again. For operators.
+    Quarantine,
+    /// Overrides their weight with `weight`.
+    Weight,
+    /// Returns to the registered weight.
+    ResetWeight,
+    /// Lays `metadata` over the registered metadata, and takes `removeKeys` out of the override.
+    Metadata,
+    /// Returns to the registered metadata.
+    ResetMetadata,
+}
+
+/// A change of instances.
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct InstanceChange {
+    /// What to do.
+    pub action: InstanceAction,
+    /// For `weight`: the share of the traffic.
+    #[schemars(range(min = 0, max = 10_000))]
+    pub weight: Option<f64>,
+    /// For `metadata`: the pairs to set.
+    #[serde(default)]
+    pub metadata: BTreeMap<String, String>,
+    /// For `metadata`: keys that the override shall no longer have. Registered pairs stay.
+    #[serde(default)]
+    pub remove_keys: Vec<String>,
+    /// For `disable`, `quarantine`, `weight` and `metadata`: the registered value returns after this time, from 1s to
+    /// 365d. Without it, the override stays until somebody ends it.
+    pub duration: Option<Span>,
+    /// Why, for colleagues; at most 256 bytes.
+    pub reason: Option<String>,
+    /// Of the instances that the query selects, only these.
+    #[serde(default)]
+    pub instances: Vec<InstanceKey>,
+    /// Changes nothing, and says which instances would be touched.
+    #[serde(default)]
+    pub dry_run: bool,
+}
+
+/// The instances that a change has touched.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct TouchedInstances {
+    /// How many have matched: at least 1, at most 10,000.
+    pub touched: usize,
+    /// Which ones.
+    pub instances: Vec<InstanceKey>,
+    /// When the override ends by itself.
+    pub until: Option<Time>,
+}

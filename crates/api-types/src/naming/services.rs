@@ -1,0 +1,174 @@
+//! Services, their clusters and their settings.
+
+use std::collections::BTreeMap;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::naming::overrides::OverrideInfo;
+use crate::naming::selector::ServiceSelector;
+use crate::{May, Name, Paging, Time};
+
+/// Filters of the list of services.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+pub struct ServicesQuery {
+    /// The services.
+    #[serde(flatten)]
+    pub services: ServiceSelector,
+    /// Only services whose name or group contains this text, in any case.
+    pub text: Option<String>,
+    /// Only services in one of these states.
+    #[serde(default)]
+    pub state: Vec<ServiceState>,
+    /// The page.
+    #[serde(flatten)]
+    pub paging: Paging,
+}
+
+/// How many instances of a service can serve.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub enum ServiceState {
+    /// All of them.
+    Healthy,
+    /// Some of them.
+    Degraded,
+    /// None, although it has instances.
+    Down,
+    /// It has no instances.
+    Empty,
+}
+
+/// Numbers of instances. The four states add up to `total`.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+pub struct InstanceCounts {
+    /// All instances.
+    pub total: usize,
+    /// Healthy ones that clients see.
+    pub healthy: usize,
+    /// Unhealthy ones that clients see.
+    pub unhealthy: usize,
+    /// Disabled ones that are not in quarantine.
+    pub disabled: usize,
+    /// Those in quarantine.
+    pub quarantined: usize,
+}
+
+/// A service in a list.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct ServiceSummary {
+    /// Its name.
+    #[serde(flatten)]
+    pub service: Name,
+    /// How many of its instances can serve.
+    pub state: ServiceState,
+    /// Its instances.
+    pub instances: InstanceCounts,
+    /// The number of overrides and quarantines of its instances.
+    pub overrides: usize,
+    /// True when it takes persistent instances.
+    pub persistent: bool,
+    /// The last change of its list that this node knows.
+    pub changed_at: Option<Time>,
+    /// While clients still get its last list because of a guard: the end of that.
+    pub kept_until: Option<Time>,
+    /// What the caller may do.
+    pub may: May,
+}
+
+/// A service with its clusters and settings.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct ServiceDetail {
+    /// What lists show.
+    #[serde(flatten)]
+    pub summary: ServiceSummary,
+    /// If the share of healthy instances is not above this number, clients see all as healthy. Null without settings.
+    pub protect_threshold: Option<f64>,
+    /// Its metadata.
+    pub metadata: BTreeMap<String, String>,
+    /// The clusters that have instances or settings, by name.
+    pub clusters: Vec<ServiceCluster>,
+    /// Its guard against empty lists, or else that of its namespace, which has no `name`.
+    pub guard: Option<OverrideInfo>,
+    /// The member that takes its HTTP writes and checks its instances.
+    pub owner: Option<String>,
+}
+
+/// A cluster of a service.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct ServiceCluster {
+    /// Its name.
+    pub name: String,
+    /// Its instances.
+    pub instances: InstanceCounts,
+    /// The health check of its persistent instances.
+    pub check: HealthCheck,
+}
+
+/// Names a cluster of a service.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct ServiceClusterQuery {
+    /// The service.
+    #[serde(flatten)]
+    pub service: Name,
+    /// The cluster; by default `DEFAULT`.
+    pub cluster: Option<String>,
+}
+
+/// How the persistent instances of a cluster are probed.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct HealthCheck {
+    /// The kind of probe.
+    pub kind: HealthCheckKind,
+    /// The port to probe. Without it, that of each instance.
+    pub port: Option<u16>,
+    /// For `http`: the path.
+    pub path: Option<String>,
+    /// For `http`: headers as `name:value|name:value`.
+    pub headers: Option<String>,
+    /// For `http`: the status of a healthy instance; by default 200.
+    #[schemars(range(min = 100, max = 599))]
+    pub expected_status: Option<u16>,
+}
+
+/// A kind of probe.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub enum HealthCheckKind {
+    /// Opens a connection.
+    #[default]
+    Tcp,
+    /// Sends a GET request.
+    Http,
+    /// The same as `tcp`.
+    Mysql,
+    /// No probe.
+    None,
+}
+
+/// The settings of a new service.
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", default, deny_unknown_fields)]
+pub struct NewService {
+    /// True for a service of persistent instances. This cannot be changed later.
+    pub persistent: bool,
+    /// If the share of healthy instances is not above this number, clients see all as healthy.
+    #[schemars(range(min = 0, max = 1))]
+    pub protect_threshold: f64,
+    /// Its metadata.
+    pub metadata: BTreeMap<String, String>,
+}
+
+/// New settings of a service.
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct ServiceChange {
+    /// If the share of healthy instances is not above this number, clients see all as healthy.
+    #[schemars(range(min = 0, max = 1))]
+    pub protect_threshold: Option<f64>,
+    /// All of its metadata.
+    pub metadata: Option<BTreeMap<String, String>>,
+}
