@@ -2,9 +2,12 @@
 //!
 //! The answer to a write comes after the node of this process shows the change (`follow_store.rs`).
 
+use std::sync::Arc;
+
 use rollcall_consensus::parts::instances::{Change as InstanceChange, Command as InstanceCommand, Key};
 use rollcall_consensus::{Command, Store};
-use rollcall_core::{Instance, Metadata, ServiceKey, limits};
+use rollcall_core::events::{Author, Cause};
+use rollcall_core::{Instance, Metadata, RowKey, ServiceKey, limits};
 use rollcall_node::error::NodeError;
 use rollcall_node::{Node, Turn};
 use rollcall_runtime::executor::Executor;
@@ -35,9 +38,15 @@ enum StoredInstance {
 ///
 /// # Cancellation
 /// The instance may be registered all the same.
-pub async fn register(exec: &Executor, service: &ServiceKey, instance: Instance) -> Result<(), NodeError> {
+pub async fn register(
+    exec: &Executor,
+    service: &ServiceKey,
+    instance: Instance,
+    by: Option<Arc<Author>>,
+) -> Result<(), NodeError> {
     let time = exec.node().persistent.check(service, &instance, exec.now())?;
     exec.unusable_addresses().note(service, &instance);
+    announce(exec, service, &instance.row_key(), Cause::Registered, by);
     let key = key(service, &instance.ip, instance.port);
     let stored = StoredInstance::V1 {
         cluster: instance.cluster,
@@ -59,14 +68,29 @@ pub async fn register(exec: &Executor, service: &ServiceKey, instance: Instance)
 ///
 /// # Cancellation
 /// The instance may be deregistered all the same.
-pub async fn deregister(exec: &Executor, service: &ServiceKey, ip: &str, port: u16) -> Result<(), NodeError> {
+pub async fn deregister(
+    exec: &Executor,
+    service: &ServiceKey,
+    ip: &str,
+    port: u16,
+    by: Option<Arc<Author>>,
+) -> Result<(), NodeError> {
     let row = exec.node().persistent.row(service, ip, port);
+    if let Some(row) = &row {
+        announce(exec, service, row, Cause::Deregistered, by);
+    }
     let key = key(service, ip, port);
     write(exec.persistent_store(), InstanceCommand::Delete { key }).await?;
     if let Some(row) = row {
         exec.with_node(|node, turn| node.persistent.deregistered(service, &row, turn));
     }
     Ok(())
+}
+
+fn announce(exec: &Executor, service: &ServiceKey, row: &RowKey, cause: Cause, by: Option<Arc<Author>>) {
+    exec.with_node_as(by, |node, turn| {
+        node.persistent.announce(service, row, cause, turn)
+    });
 }
 
 async fn write(store: &Store, command: InstanceCommand) -> Result<(), NodeError> {

@@ -1,9 +1,11 @@
 //! The sender of a request as handlers know it, and the way of each request through the door.
 
 use std::net::{IpAddr, Ipv4Addr};
+use std::sync::Arc;
 
 use rollcall_api_types::May;
-use rollcall_core::ConfigurationKey;
+use rollcall_core::events::Author;
+use rollcall_core::{ConfigurationKey, limits};
 use rollcall_node::rights::{Access, Denial, Identity, Scope, access_of};
 use rollcall_node::{Call, NodeError, Subject};
 use rollcall_runtime::executor::Executor;
@@ -109,6 +111,20 @@ impl Sender {
         (was_empty || !items.is_empty())
             .then_some(())
             .ok_or(Denial::NoRight.into())
+    }
+
+    /// The author for the events of what the request changes. `reason` is what the sender says about the change.
+    pub fn event_author(&self, reason: Option<&str>) -> Option<Arc<Author>> {
+        let user = match &self.identity {
+            Identity::TokenFile => Some(self.identity.to_string().into()),
+            _ => self.author(None),
+        };
+        let reason = reason.filter(|reason| !reason.is_empty());
+        Some(Arc::new(Author {
+            user,
+            ip: Some(self.from),
+            reason: reason.map(|reason| limits::clipped(reason).into()),
+        }))
     }
 
     /// The name for the history of a configuration: the proven one, or else the one that the sender says.

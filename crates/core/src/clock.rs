@@ -117,6 +117,11 @@ impl HybridClock {
         }
     }
 
+    /// The present hybrid time. Unlike [`tick`](HybridClock::tick), two calls may return the same.
+    pub fn peek(&self, wall: Millis) -> u64 {
+        (self.fastest(wall).0 << 16).max(self.last.load(Ordering::Relaxed))
+    }
+
     /// Notes a time that another member has used, so that later ticks are greater.
     pub fn observe(&self, time: u64) {
         self.last.fetch_max(time, Ordering::Relaxed);

@@ -5,6 +5,7 @@
 //! `rollcall-node` changes from clients.
 
 pub mod clock;
+pub mod events;
 pub mod expiry;
 pub mod latency;
 pub mod limit_table;

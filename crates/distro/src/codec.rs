@@ -17,14 +17,19 @@ use bincode::{Decode, Encode};
 use flate2::Compression;
 use flate2::read::DeflateDecoder;
 use flate2::write::DeflateEncoder;
+use rollcall_core::events::Author;
 
 use crate::message::{
-    Challenge, Forward, ForwardReply, Frame, LinkHello, LinkRefusal, Probe, Proof, Reply, Seal, Sealed,
-    Verdict, Welcome,
+    AuthoredForward, Challenge, Forward, ForwardReply, Frame, LinkHello, LinkRefusal, Probe, Proof, Reply,
+    Seal, Sealed, Verdict, Welcome,
 };
 
 /// The newest format version that this code speaks.
-pub const FORMAT: u8 = if cfg!(feature = "next-format") { 2 } else { 1 };
+pub const FORMAT: u8 = if cfg!(feature = "next-format") { 6 } else { 5 };
+/// The first format version in which writes travel with their provenance.
+pub const PROVENANCE_FORMAT: u8 = 5;
+/// Versions that the release before version 1 has used for other messages. They are never spoken again.
+const RETIRED: RangeInclusive<u8> = 2..=4;
 /// The oldest format version that this code speaks. Messages are written in it as long as neither side knows what the
 /// other one speaks.
 pub const OLDEST_FORMAT: u8 = 1;
@@ -101,9 +106,18 @@ impl Message for Frame {
     fn since(&self) -> u8 {
         match self {
             #[cfg(feature = "next-format")]
-            Frame::Nothing => 2,
+            Frame::Nothing => 6,
+            Frame::TracedOps { .. } | Frame::Announcement { .. } => PROVENANCE_FORMAT,
             _ => OLDEST_FORMAT,
         }
+    }
+}
+
+impl Message for AuthoredForward {
+    const KIND: u8 = 13;
+
+    fn since(&self) -> u8 {
+        PROVENANCE_FORMAT
     }
 }
 
@@ -147,7 +161,10 @@ pub fn encode_as<M: Message>(format: u8, message: &M) -> Result<Vec<u8>, CodecEr
 /// # Errors
 /// [`CodecError`] when they have no head, or a version that is not spoken here.
 pub fn format_of(bytes: &[u8]) -> Result<u8, CodecError> {
-    version_of(bytes, OLDEST_FORMAT..=FORMAT)
+    match version_of(bytes, OLDEST_FORMAT..=FORMAT)? {
+        retired if RETIRED.contains(&retired) => Err(CodecError::Version(retired)),
+        format => Ok(format),
+    }
 }
 
 /// Reads one message of kind `M`.
@@ -160,6 +177,30 @@ pub fn decode<M: Message>(bytes: &[u8]) -> Result<M, CodecError> {
     match message.since() <= format {
         true => Ok(message),
         false => Err(CodecError::Version(format)),
+    }
+}
+
+/// The bytes of a forward for a member that speaks `format`. Leaves out the author if that format has none.
+///
+/// # Errors
+/// As [`encode_as`].
+pub fn encode_forward(format: u8, forward: Forward, by: Option<&Author>) -> Result<Vec<u8>, CodecError> {
+    match by.filter(|_| format >= PROVENANCE_FORMAT).map(Into::into) {
+        Some(by) => encode_as(format, &AuthoredForward { forward, by }),
+        None => encode_as(format, &forward),
+    }
+}
+
+/// Reads what [`encode_forward`] has written.
+///
+/// # Errors
+/// As [`decode`].
+pub fn decode_forward(bytes: &[u8]) -> Result<(Forward, Option<Author>), CodecError> {
+    match bytes {
+        [_, AuthoredForward::KIND, ..] => {
+            decode(bytes).map(|AuthoredForward { forward, by }| (forward, Some(by.into())))
+        }
+        _ => Ok((decode(bytes)?, None)),
     }
 }
 
@@ -260,6 +301,7 @@ mod tests {
         let bytes = encode(&Frame::Jump { seq: 7 }).unwrap();
         assert_eq!(decode::<Frame>(&bytes[..2]), Err(CodecError::Short(2)));
         assert_eq!(decode::<Frame>(&[9, 5, 0]), Err(CodecError::Version(9)));
+        assert_eq!(decode::<Frame>(&[3, 5, 0]), Err(CodecError::Version(3)));
         assert_eq!(
             decode::<Reply>(&bytes),
             Err(CodecError::Kind {

@@ -18,6 +18,7 @@ pub(crate) mod changes;
 
 use std::sync::Arc;
 
+use rollcall_core::events::Provenance;
 use rollcall_core::expiry::silence::Silence;
 use rollcall_core::{MemberId, Metrics, Millis, Now, Registry, RowKey, ServiceKey};
 use smol_str::SmolStr;
@@ -301,6 +302,12 @@ impl Engine {
     /// Takes note of a beat that `owner` shall hear of.
     pub fn relay_beat(&self, owner: MemberId, service: &ServiceKey, row: RowKey, now: Now) {
         self.links.relay_beat(owner, service, row, now);
+    }
+
+    /// Tells all members, this one included, who is about to write the persistent instance with this hash to the store.
+    pub fn announce(&self, row_hash: u64, provenance: Provenance, turn: &mut Turn<'_>) {
+        self.links.announce(row_hash, &provenance, turn);
+        self.this.registry.announce(row_hash, provenance, turn.now);
     }
 
     /// The position up to which a member's log is applied here.

@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
+use rollcall_core::events::{Cause, Provenance};
 use rollcall_core::registry::{ClientId, RowOp, Source};
 use rollcall_core::{Count, MemberId, Metrics, Millis, Registry, RowKey, ServiceKey};
 
@@ -149,8 +150,10 @@ impl Orphans {
                 && !self.has_opened(client)
             {
                 self.note_shown(by, client, &service, &instance.row_key());
-                self.registry
-                    .apply_publish(Source::Orphans, client, &service, instance, stamp, turn);
+                turn.with_provenance(Provenance::at(origin, Cause::Repair), |turn| {
+                    self.registry
+                        .apply_publish(Source::Orphans, client, &service, instance, stamp, turn);
+                });
             }
         }
     }

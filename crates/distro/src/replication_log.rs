@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use parking_lot::Mutex;
+use rollcall_core::events::Provenance;
 use rollcall_core::registry::{Digests, Journal, RowOp};
 use rollcall_core::{Count, MemberId, Metrics};
 
@@ -20,7 +21,7 @@ pub struct Log {
 struct Ring {
     /// Sequence number of the newest operation; 0 before the first.
     head: u64,
-    ops: VecDeque<RowOp>,
+    ops: VecDeque<(RowOp, Provenance)>,
     /// Number of operations that are kept; 0 while nobody asks for them.
     capacity: usize,
     /// Size of all operations that are kept.
@@ -33,9 +34,9 @@ impl Ring {
     /// Drops the oldest operations until the rest is within the limits.
     fn trim(&mut self) {
         while (self.ops.len() > self.capacity || self.n_bytes > self.max_bytes)
-            && let Some(oldest) = self.ops.pop_front()
+            && let Some((op, provenance)) = self.ops.pop_front()
         {
-            self.n_bytes -= oldest.size();
+            self.n_bytes -= op.size() + provenance.size();
         }
     }
 }
@@ -46,7 +47,7 @@ pub(crate) enum Next {
     /// It has everything.
     Nothing,
     /// Operations from this sequence number on.
-    Ops(u64, Vec<RowOp>),
+    Ops(u64, Vec<(RowOp, Provenance)>),
     /// The ring no longer holds what it lacks; the log stands at this position.
     Gap(u64),
 }
@@ -124,13 +125,13 @@ impl Log {
 }
 
 impl Journal for Log {
-    fn record(&self, op: RowOp, digests: &Digests, bucket: usize, delta: u64) {
+    fn record(&self, op: RowOp, provenance: Provenance, digests: &Digests, bucket: usize, delta: u64) {
         let mut ring = self.ring.lock();
         digests.add(self.me, bucket, delta);
         ring.head += 1;
         if ring.capacity > 0 {
-            ring.n_bytes += op.size();
-            ring.ops.push_back(op);
+            ring.n_bytes += op.size() + provenance.size();
+            ring.ops.push_back((op, provenance));
             ring.trim();
         }
         drop(ring);
@@ -145,6 +146,10 @@ mod tests {
 
     use super::*;
 
+    fn unknown() -> Provenance {
+        Provenance::at(MemberId(1), rollcall_core::events::Cause::Unknown)
+    }
+
     #[test]
     fn a_reader_gets_what_it_lacks_or_learns_of_the_gap() {
         let me = MemberId(1);
@@ -155,7 +160,7 @@ mod tests {
             let op = RowOp::ClientGone {
                 client: ClientId::new(me, number),
             };
-            log.record(op, registry.digests(), 0, number);
+            log.record(op, unknown(), registry.digests(), 0, number);
         }
         assert!(matches!(log.after(5, 10), Next::Nothing));
         assert!(matches!(log.after(1, 10), Next::Gap(5)));
@@ -184,12 +189,12 @@ mod tests {
         };
         let log = Log::new(me, 100, 10_000);
         for length in [4_000, 4_000, 4_000] {
-            log.record(switch(length), registry.digests(), 0, 1);
+            log.record(switch(length), unknown(), registry.digests(), 0, 1);
         }
         assert!(matches!(log.after(0, 10), Next::Gap(3)));
         assert!(matches!(log.after(1, 10), Next::Ops(2, _)));
         // Nobody gets an operation from the log that is larger than the whole log. Digests bring its row.
-        log.record(switch(20_000), registry.digests(), 0, 1);
+        log.record(switch(20_000), unknown(), registry.digests(), 0, 1);
         assert!(matches!(log.after(3, 10), Next::Gap(4)));
         assert_eq!(log.ring.lock().n_bytes, 0);
     }

@@ -30,6 +30,11 @@ impl ThisMember {
             false => now.wall.0.max(1),
         };
         let log_capacity = if is_alone { 0 } else { config.log_capacity };
+        let events = registry.events();
+        events.set_serving(is_complete, registry.clock().peek(now.wall));
+        for address in config.members.iter().chain([&config.address]) {
+            events.note_member(address);
+        }
         ThisMember {
             log: Arc::new(Log::new(registry.me(), log_capacity, config.log_bytes)),
             identity: Arc::new(Identity::new(Process { epoch, boot })),

@@ -19,10 +19,10 @@ use rollcall_core::{MemberId, Metadata, Millis, RowKey, ServiceKey, Stamp};
 use rollcall_distro::codec::{self, Message};
 use rollcall_distro::disk_format::{self, CopyPart};
 use rollcall_distro::message::{
-    Challenge, ColdStart, Followed, Forward, ForwardReply, Found, Frame, LinkHello, LinkRefusal, News, Op,
-    Probe, Proof, Reply, Resume, Seal, Sealed, State, Verdict, Welcome, WireClient, WireDone, WireError,
-    WireGuarded, WireInstance, WireOverride, WireOverrideEdit, WireRecord, WireRecordKey, WireRow,
-    WireService, WireValue, WireWrite, Word,
+    AuthoredForward, Challenge, ColdStart, Followed, Forward, ForwardReply, Found, Frame, LinkHello,
+    LinkRefusal, News, Op, Probe, Proof, Reply, Resume, Seal, Sealed, State, Verdict, Welcome, WireAuthor,
+    WireClient, WireDone, WireError, WireGuarded, WireInstance, WireOverride, WireOverrideEdit,
+    WireProvenance, WireRecord, WireRecordKey, WireRow, WireService, WireValue, WireWrite, Word,
 };
 
 type Reads = Box<dyn Fn(&[u8]) -> bool>;
@@ -36,9 +36,14 @@ struct Sample {
 
 /// A message between members, in format 1.
 fn sample<M: Message + PartialEq + 'static>(name: &'static str, message: M) -> Sample {
+    sample_of(1, name, message)
+}
+
+/// A message between members, in this format.
+fn sample_of<M: Message + PartialEq + 'static>(format: u8, name: &'static str, message: M) -> Sample {
     Sample {
         name,
-        bytes: codec::encode_as(1, &message).expect("a message of format 1"),
+        bytes: codec::encode_as(format, &message).expect("a message of this format"),
         is_read_from: Box::new(move |bytes| codec::decode::<M>(bytes).as_ref() == Ok(&message)),
     }
 }
@@ -756,6 +761,43 @@ fn check(samples: Vec<Vec<Sample>>, text: &str) {
 fn messages_of_format_1_are_read_and_written_as_recorded() {
     let samples = vec![frames(), replies(), handshake(), forwards(), probes()];
     check(samples, include_str!("formats/messages_v1.txt"));
+}
+
+#[test]
+fn messages_that_format_5_adds_are_read_and_written_as_recorded() {
+    let by = WireAuthor {
+        user: Some("ann".into()),
+        ip: Some([10, 0, 0, 9].into()),
+        reason: Some("disk".into()),
+    };
+    let provenance = WireProvenance {
+        cause: 4,
+        time: 7,
+        by: Some(by.clone()),
+    };
+    let traced = Frame::TracedOps {
+        first: 3,
+        ops: vec![Op::ClientGone { client: client(1) }; 2],
+        provenances: vec![Some(provenance.clone()), None],
+    };
+    let forward = Forward {
+        view: 1,
+        hops: 1,
+        time: 7,
+        write: WireWrite::Deregister {
+            service: service(),
+            ip: "10.0.0.7".into(),
+            port: 80,
+            cluster: None,
+        },
+    };
+    assert!(codec::encode_as(1, &traced).is_err());
+    let samples = vec![
+        sample_of(5, "traced_ops", traced),
+        sample_of(5, "announcement", Frame::Announcement { row: 9, provenance }),
+        sample_of(5, "authored_forward", AuthoredForward { forward, by }),
+    ];
+    check(vec![samples], include_str!("formats/messages_v5.txt"));
 }
 
 #[test]

@@ -233,7 +233,7 @@ fn told(linked: &Linked) -> Vec<Op> {
         .engine
         .link_up(away, FORMAT, &welcome, &mut linked.engine.turn(NOW));
     match linked.engine.poll_link(link, NOW) {
-        Some(Frame::Ops { first: 1, ops }) => ops,
+        Some(Frame::TracedOps { first: 1, ops, .. }) => ops,
         other => panic!("expected operations from the first one on: {other:?}"),
     }
 }

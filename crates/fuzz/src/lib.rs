@@ -21,8 +21,8 @@ use rollcall_api::http::request::cors_and_csrf::BrowserRules;
 use rollcall_app::application::Application;
 use rollcall_core::{Instance, Millis, ServiceKey};
 use rollcall_distro::message::{
-    Challenge, Forward, ForwardReply, Frame, LinkHello, LinkRefusal, Probe, Proof, Reply, Seal, Sealed,
-    Verdict, Welcome,
+    Challenge, ForwardReply, Frame, LinkHello, LinkRefusal, Probe, Proof, Reply, Seal, Sealed, Verdict,
+    Welcome,
 };
 use rollcall_distro::{codec, disk_format};
 use rollcall_net::client_connection::{Established, Transport};
@@ -294,7 +294,7 @@ pub fn peer_message(input: &[u8]) {
         5 => drop(codec::decode::<Frame>(bytes)),
         6 => drop(codec::decode::<Reply>(bytes)),
         7 => drop(codec::decode::<Probe>(bytes)),
-        8 => drop(codec::decode::<Forward>(bytes)),
+        8 => drop(codec::decode_forward(bytes)),
         9 => drop(codec::decode::<ForwardReply>(bytes)),
         10 => drop(codec::decode::<Verdict>(bytes)),
         11 => drop(codec::decode::<Sealed>(bytes)),

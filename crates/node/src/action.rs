@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use rollcall_core::events::Author;
 use rollcall_core::expiry::silence::Silence;
 use rollcall_core::registry::RowOp;
 use rollcall_core::{ClusterFilter, ConfigurationKey, MemberId, Micros, Millis, ServiceKey, ServiceView};
@@ -175,6 +176,8 @@ pub enum Action {
         to: MemberId,
         /// The write.
         forward: Forward,
+        /// The author of the write.
+        by: Option<Arc<Author>>,
     },
     /// Find out whether a persistent instance is healthy. Call `Persistent::probed` afterwards.
     ProbeInstance(Probe),

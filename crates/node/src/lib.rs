@@ -18,6 +18,7 @@ pub mod ephemeral_copy;
 pub mod error;
 mod health;
 pub mod lists;
+mod member_events;
 pub mod memory;
 pub mod moving;
 pub mod node;

@@ -7,6 +7,7 @@
 use std::fmt;
 use std::sync::Arc;
 
+use rollcall_core::events::Cause;
 use rollcall_core::{ConfigurationKey, Limits, Metrics, Millis, Now, Registry, ServiceKey};
 use rollcall_distro::{Effect, Report};
 
@@ -26,6 +27,7 @@ use crate::ephemeral_copy::Copies;
 use crate::error::NodeError;
 use crate::health::Health;
 use crate::lists::Lists;
+use crate::member_events;
 use crate::memory::Memory;
 use crate::moving::ask_to_move::MoveRequests;
 use crate::moving::even_out::EvenOut;
@@ -222,14 +224,15 @@ impl Node {
             for effect in effects {
                 self.heed(effect, turn);
             }
-            for connection in closing {
-                self.end_connection(connection, true, turn);
+            for (connection, cause) in closing {
+                self.end_connection(connection, cause, turn);
             }
         }
     }
 
     /// Tells the rooms about an effect of the replication, and hands the effect to the server.
     fn heed(&self, effect: Effect, turn: &mut Turn<'_>) {
+        member_events::record(&self.base, &effect, turn);
         match effect {
             Effect::Left(member) => self.writes.forward_elsewhere(member, turn),
             Effect::Report(Report::Unlisted) => self.moves.send_all_away(turn),
@@ -261,14 +264,14 @@ impl Node {
     /// Ends a connection that was closed, and all its subscriptions. The rows of the client go soon. They stay for a
     /// while if the client is moving to another member, or if many connections end together.
     pub fn close_connection(&self, id: ConnectionId, turn: &mut Turn<'_>) {
-        self.end_connection(id, false, turn);
+        self.end_connection(id, Cause::ConnectionClosed, turn);
     }
 
-    /// Ends a connection. `was_silent`: its client did not answer.
+    /// Ends a connection. `cause` is for the removal of its rows.
     ///
     /// While this node leaves, all rows stay. The clients are moving, and the other members keep the rows as orphans
     /// until the clients have registered there.
-    fn end_connection(&self, id: ConnectionId, was_silent: bool, turn: &mut Turn<'_>) {
+    fn end_connection(&self, id: ConnectionId, cause: Cause, turn: &mut Turn<'_>) {
         let Some((connection, subscriptions)) = self.connections.close(id) else {
             return;
         };
@@ -280,7 +283,7 @@ impl Node {
         self.configurations.forget(id);
         self.deregistrations.ended(&connection, turn);
         if !self.base.engine.is_leaving() {
-            self.departures.ended(&connection, was_silent, turn.now);
+            self.departures.ended(&connection, cause, turn.now);
             turn.wake();
         }
     }
@@ -343,7 +346,7 @@ impl Node {
         for connection in self.connections.all() {
             if connection.identities().iter().any(has_ended) {
                 let connection = connection.id;
-                turn.close(connection);
+                turn.closing.push((connection, Cause::Operator));
                 turn.ask(Action::Close { connection });
             }
         }

@@ -2,6 +2,8 @@
 
 use std::ops::{Deref, DerefMut};
 
+use rollcall_core::events::Cause;
+
 use crate::action::{Action, Actions, MovingReport};
 use crate::request::ConnectionId;
 
@@ -12,8 +14,8 @@ use crate::request::ConnectionId;
 pub struct Turn<'a> {
     distro: rollcall_distro::Turn<'a>,
     actions: &'a mut Actions,
-    /// Connections to close at the end of the turn.
-    pub(crate) closing: Vec<ConnectionId>,
+    /// Connections to close at the end of the turn, each with the cause for the removal of its rows.
+    pub(crate) closing: Vec<(ConnectionId, Cause)>,
 }
 
 impl<'a> Turn<'a> {
@@ -37,7 +39,7 @@ impl<'a> Turn<'a> {
 
     /// Closes a dead connection at the end of the turn.
     pub(crate) fn close(&mut self, connection: ConnectionId) {
-        self.closing.push(connection);
+        self.closing.push((connection, Cause::ConnectionSilent));
     }
 
     /// Ends the turn. Call `Node::settle` before.

@@ -178,7 +178,7 @@ fn invariants_hold_in_every_seed() {
             faults.iter().all(|n| *n > 0),
             "a kind of fault never happened: {total:?}"
         );
-        assert!(total.pushes > 0 && total.forwards > 0);
+        assert!(total.pushes > 0 && total.forwards > 0 && total.events > 0);
         assert!(total.gone_on_time > 0 && total.deregistered_elsewhere > 0);
     }
 }
@@ -234,6 +234,13 @@ fn invariants_hold_when_all_nodes_lose_power() {
             "a kind of blackout never happened: {total:?}"
         );
     }
+}
+
+#[test]
+fn a_rolling_restart_takes_no_instance_down() {
+    let (n_seeds, total) = run_all(Plan::rolling, &[], 4);
+    assert_eq!(total.restarted, 3 * n_seeds as u64);
+    assert!(total.events > 0);
 }
 
 #[test]

@@ -9,6 +9,7 @@ use http::Method;
 use parking_lot::RwLock;
 use reqwest::RequestBuilder;
 use rollcall_consensus::{Sending, Transport};
+use rollcall_core::events::Author;
 use rollcall_core::{MemberId, Metrics};
 use rollcall_distro::message::{Forward, Probe};
 use rollcall_net::listen::App;
@@ -88,8 +89,8 @@ impl PeerLinks for Peers {
         }
     }
 
-    fn forward(&self, id: ForwardId, to: MemberId, forward: Forward) {
-        forwarded_writes::send(self.0.clone(), id, to, forward);
+    fn forward(&self, id: ForwardId, to: MemberId, forward: Forward, by: Option<Arc<Author>>) {
+        forwarded_writes::send(self.0.clone(), id, to, forward, by);
     }
 
     fn probe(&self, to: MemberId, probe: Probe) {

@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use dashmap::DashMap;
+use rollcall_core::events::Author;
 use rollcall_core::{ConfigurationKey, Now};
 use rollcall_distro::{Effect, ProbeResult, Report};
 use rollcall_node::action::{Accepted, Action, Actions, Ticket};
@@ -245,6 +246,18 @@ impl Executor {
         result
     }
 
+    /// Does the same as [`Executor::with_node`] for a request. The events of its changes name `by` as their author.
+    pub fn with_node_as<T>(
+        &self,
+        by: Option<Arc<Author>>,
+        call: impl FnOnce(&Node, &mut Turn<'_>) -> T,
+    ) -> T {
+        self.with_node(|node, turn| {
+            turn.by = by;
+            call(node, turn)
+        })
+    }
+
     /// Calls the node, and returns its actions.
     pub fn actions_of(&self, call: impl FnOnce(&Node, &mut Turn<'_>)) -> Actions {
         let mut actions = Actions::default();
@@ -332,8 +345,8 @@ impl Executor {
             Action::Wake => self.0.wake.notify_one(),
             Action::Moving(report) => node_reports::log_moving(report),
             Action::Distro(effect) => self.run_effect(effect),
-            Action::Forward { id, to, forward } => match self.0.peers.get() {
-                Some(peers) => peers.forward(id, to, forward),
+            Action::Forward { id, to, forward, by } => match self.0.peers.get() {
+                Some(peers) => peers.forward(id, to, forward, by),
                 None => self.tell_later(move |node, turn| node.writes.forward_failed(id, turn)),
             },
         }

@@ -1,6 +1,9 @@
 //! What the node's actions need of the connections to other members.
 
+use std::sync::Arc;
+
 use rollcall_core::MemberId;
+use rollcall_core::events::Author;
 use rollcall_distro::message::{Forward, Probe};
 use rollcall_node::action::ForwardId;
 
@@ -22,7 +25,7 @@ pub trait PeerLinks: Send + Sync + 'static {
     fn redial(&self, member: MemberId);
 
     /// Sends a write to `to`, and reports the result to the node.
-    fn forward(&self, id: ForwardId, to: MemberId, forward: Forward);
+    fn forward(&self, id: ForwardId, to: MemberId, forward: Forward, by: Option<Arc<Author>>);
 
     /// Sends a probe to `to`, and reports the result to the node.
     fn probe(&self, to: MemberId, probe: Probe);

@@ -12,7 +12,7 @@ use rollcall_platform::memory_use::MemoryLimit;
 use smol_str::SmolStr;
 
 use crate::draft::Draft;
-use crate::features::{AuditPlace, Rules, UserSettings};
+use crate::features::{AuditPlace, EventSettings, Rules, UserSettings};
 use crate::log_format::LogFormat;
 use crate::member_rules::MemberRules;
 use crate::tls::TlsSettings;
@@ -59,6 +59,8 @@ pub struct Config {
     pub users: UserSettings,
     /// Where the audit log goes.
     pub audit: AuditPlace,
+    /// Settings for the event journal.
+    pub events: EventSettings,
     /// Proxies that may name the address of a client.
     pub trusted_proxies: Vec<Network>,
     /// Networks in which nodes check the health of persistent instances; `None` for all.

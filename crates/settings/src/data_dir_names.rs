@@ -74,6 +74,11 @@ impl<'a> FileNames<'a> {
         self.path(("audit-", ""))
     }
 
+    /// The folder of the event journal.
+    pub fn event_journal(&self) -> PathBuf {
+        self.path(("events-", ""))
+    }
+
     fn path(&self, (start, end): (&str, &str)) -> PathBuf {
         let name = part_of_name(self.bound.ip(), self.bound.port());
         let path = self.dir.join(format!("{start}{name}{end}"));

@@ -14,9 +14,10 @@ use smol_str::SmolStr;
 use crate::address::{address, join};
 use crate::cluster_conf::{self, Entry};
 use crate::config::{Config, Console, DEFAULT_PORT, MemberSource};
+use crate::data_dir_names::FileNames;
 use crate::draft::Draft;
 use crate::error::ConfigError;
-use crate::features::Rules;
+use crate::features::{EventSettings, Rules};
 use crate::log_format::LogFormat;
 use crate::member_rules::MemberRules;
 use crate::tls::TlsSettings;
@@ -95,6 +96,7 @@ pub fn config(draft: Draft) -> Result<Config, ConfigError> {
         operator_token: auth::operator_token(&draft, bound, dir),
         users: auth::users(&draft, bound, dir)?,
         audit: auth::audit(&draft, bound, dir),
+        events: events(&draft, dir.map(|dir| FileNames::new(dir, bound).event_journal())),
         context_path: draft.context_path.clone().unwrap_or_else(|| "/nacos".into()),
         data_dir,
         log_level: draft.log_level.clone().unwrap_or_else(|| "info".into()),
@@ -112,6 +114,15 @@ pub fn config(draft: Draft) -> Result<Config, ConfigError> {
         node,
         notes: Vec::new(),
     })
+}
+
+fn events(draft: &Draft, dir: Option<PathBuf>) -> EventSettings {
+    let default = EventSettings::default();
+    EventSettings {
+        dir,
+        size: draft.events_size.unwrap_or(default.size),
+        life: draft.events_life.unwrap_or(default.life),
+    }
 }
 
 fn configurations(draft: &Draft) -> Rules {

@@ -92,6 +92,8 @@ draft! {
     ephemeral_copy: Millis,
     history_life: Millis,
     history_size: usize,
+    events_life: Millis,
+    events_size: usize,
     configuration_cache: usize,
     awaits_import: bool,
     configuration_syntax: Modes,

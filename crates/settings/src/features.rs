@@ -20,6 +20,27 @@ pub enum AuditPlace {
     Directory(PathBuf, u64),
 }
 
+/// Settings for the event journal.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct EventSettings {
+    /// The folder of its files; `None` keeps the latest events in memory.
+    pub dir: Option<PathBuf>,
+    /// Largest size of all files, in bytes; 0 for no journal.
+    pub size: usize,
+    /// Time for which events stay.
+    pub life: Millis,
+}
+
+impl Default for EventSettings {
+    fn default() -> Self {
+        EventSettings {
+            dir: None,
+            size: 256 << 20,
+            life: Millis::secs(7 * 24 * 3600),
+        }
+    }
+}
+
 /// Settings for configurations.
 #[derive(Clone, Debug)]
 pub struct Rules {

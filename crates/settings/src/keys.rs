@@ -12,7 +12,9 @@ use crate::draft::Draft;
 use crate::error::{ConfigError, ValueError};
 use crate::features::FORWARD_TIMEOUT;
 use crate::log_format::LogFormat;
-use crate::values::{duration, is_one_machine, list, log_filter, memory, number, positive_time, size, time};
+use crate::values::{
+    duration, events_size, is_one_machine, list, log_filter, memory, number, positive_time, size, time,
+};
 use crate::{auth, secret_slips, tls};
 
 pub use crate::setting::{Setting, is_secret};
@@ -268,6 +270,10 @@ keys! {
     history_size, "size", "1GiB",
         "largest size of all former texts of configurations. With more, the oldest ones go. All members need the same",
         size;
+    events_life, "time", "168h", "time for which the event journal keeps events", positive_time;
+    events_size, "size", "256MiB",
+        "largest size of the files of the event journal: 1MiB to 1GiB, or 0 for no journal. The oldest events go first",
+        events_size;
     configuration_cache, "size", "32MiB",
         "memory for the configurations that were read last. Never more than a sixteenth of `memory_limit`",
         size;

@@ -90,6 +90,13 @@ pub fn size(text: &str) -> Result<usize, ValueError> {
     number.checked_mul(factor).ok_or_else(rule)
 }
 
+/// Reads the size of the event journal. Its index in memory is made for 1 GiB at most.
+pub(crate) fn events_size(text: &str) -> Result<usize, ValueError> {
+    Some(size(text)?)
+        .filter(|size| *size == 0 || (1 << 20..=1 << 30).contains(size))
+        .ok_or(ValueError::OutOfBounds("0, or from 1MiB to 1GiB"))
+}
+
 /// Least value of `memory_limit`. An empty node needs about a quarter of it.
 const MEMORY_MIN: usize = 64 << 20;
 

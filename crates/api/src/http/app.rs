@@ -332,7 +332,7 @@ impl HttpApp {
     ///
     /// # Cancellation
     /// The write may happen all the same.
-    pub async fn write(&self, write: HttpWrite) -> Result<WriteDone, HttpFailure> {
+    pub async fn write(&self, params: &Params, write: HttpWrite) -> Result<WriteDone, HttpFailure> {
         let exec = self.exec();
         if let HttpWrite::Register { service, instance }
         | HttpWrite::Beat {
@@ -344,7 +344,8 @@ impl HttpApp {
             exec.unusable_addresses().note(service, instance);
         }
         let (ticket, answer) = exec.ticket();
-        exec.with_node(|node, turn| node.writes.take(ticket, write, turn));
+        let by = params.sender().event_author(None);
+        exec.with_node_as(by, |node, turn| node.writes.take(ticket, write, turn));
         match tokio::time::timeout(WRITE_LIMIT, answer).await {
             Ok(Ok((result, _))) => Ok(result?),
             _ => {

@@ -118,7 +118,7 @@ impl Restore<'_> {
                     .await?;
             }
             Known::Instance(service, instance) => {
-                persistent_instances::register(exec, &service, instance).await?
+                persistent_instances::register(exec, &service, instance, None).await?
             }
             Known::Configuration(draft) => self.configurations.restore(*draft, exec).await?,
             Known::Override(service, row, value) => {

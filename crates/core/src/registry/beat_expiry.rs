@@ -6,6 +6,7 @@
 use std::sync::Arc;
 
 use crate::clock::{Millis, Stamp};
+use crate::events::Cause;
 use crate::expiry::silence::Silence;
 use crate::model::instance::{BeatTimes, Instance, RowAddress, RowKey};
 use crate::model::service_key::ServiceKey;
@@ -238,6 +239,10 @@ impl Registry {
             member: self.me(),
         };
         self.clock().observe(stamp.time);
+        edit.because(match &value {
+            VersionedValue::Beat(instance) if instance.healthy => Cause::BeatsResumed,
+            _ => Cause::BeatsStopped,
+        });
         self.put_versioned(edit, key, Versioned { stamp, value }, Author::This);
     }
 

@@ -5,6 +5,7 @@
 use std::sync::Arc;
 
 use crate::clock::{Millis, Stamp};
+use crate::events::{Cause, Change, OverrideChange};
 use crate::model::instance::{Instance, RowAddress, RowKey};
 use crate::model::service_key::ServiceKey;
 use crate::registry::digest::{contribution, versioned_row_id};
@@ -57,6 +58,7 @@ impl Registry {
         let hash = key.stable_hash(service);
         let instance = self.pooled(instance);
         self.edit(service, turn, |edit| {
+            edit.because(Cause::Registered);
             self.write_versioned(edit, &key, VersionedValue::Beat(instance), taken)?;
             self.hear(edit, hash, Heard::Direct, edit.now.mono);
             Ok(())
@@ -89,6 +91,7 @@ impl Registry {
                 if edit.rows.overrides.contains_key(&key) {
                     refuse_outdated(&edit.rows, VersionedKind::Override, &key, hash, taken)?;
                 }
+                edit.because(Cause::Deregistered);
                 let value = VersionedValue::NoBeat { expired: false };
                 self.write_versioned(edit, &key, value, taken)?;
                 self.end_override(edit, &key, taken);
@@ -278,6 +281,7 @@ impl Registry {
         };
         if kind == VersionedKind::Override {
             self.durable.lock().push(op());
+            self.record_override(edit, key, &value);
         }
         let own = (author == Author::This).then(op);
         let id = versioned_row_id(hash, kind);
@@ -294,12 +298,31 @@ impl Registry {
             }
         }
         match own {
-            Some(op) => edit
-                .journal
-                .record(op, &self.digests, bucket, own_delta.wrapping_add(more)),
+            Some(op) => edit.journal.record(
+                op,
+                edit.provenance.clone(),
+                &self.digests,
+                bucket,
+                own_delta.wrapping_add(more),
+            ),
             None => self.digests.add(stamp.member, bucket, more),
         }
         true
+    }
+
+    /// Records the event of an override that is about to be set or removed.
+    fn record_override(&self, edit: &Edit<'_>, key: &RowKey, value: &VersionedValue) {
+        let before = edit.rows.overrides.get(key).map(|over| over.value.clone());
+        let after = match value {
+            VersionedValue::Override(after) => Some(after.clone()),
+            _ => None,
+        };
+        if before != after {
+            let service = &edit.service.key;
+            let change = OverrideChange::Values(service.clone(), key.clone(), [before, after]);
+            let (change, provenance) = (Change::Override(Box::new(change)), edit.provenance.clone());
+            self.record_event(key.stable_hash(service), change, provenance, edit.now);
+        }
     }
 
     /// Sets the content of a versioned row. Returns false for a removal.
@@ -452,6 +475,7 @@ impl Registry {
     pub fn remove_again(&self, service: &ServiceKey, key: &RowKey, held: &Versioned, turn: &mut Turn<'_>) {
         let removal = held.removal(self.me());
         self.edit(service, turn, |edit| {
+            edit.because(Cause::Repair);
             self.put_versioned(edit, key, removal, Author::This);
         });
     }

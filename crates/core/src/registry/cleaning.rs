@@ -2,6 +2,7 @@
 //! long.
 
 use crate::clock::Millis;
+use crate::events::Cause;
 use crate::model::service_key::ServiceKey;
 use crate::registry::operation::VersionedKind;
 use crate::registry::state::Registry;
@@ -54,6 +55,7 @@ impl Registry {
                     }
                 }
                 ended.sort();
+                edit.because(Cause::Expired);
                 for key in ended {
                     self.end_override(edit, &key, None);
                 }

@@ -11,6 +11,7 @@
 //! | its client answers | its origin publishes it again, with a newer stamp |
 //! | its origin does not answer | the member that took the deregistration *evicts* it at every member |
 
+use crate::events::Cause;
 use crate::member_id::MemberId;
 use crate::model::instance::RowKey;
 use crate::model::service_key::ServiceKey;
@@ -65,6 +66,7 @@ impl Registry {
     /// Writes the tombstone of a row. It removes the instance with beats too, if the row has one.
     pub fn write_tombstone(&self, service: &ServiceKey, row: &RowKey, turn: &mut Turn<'_>) {
         self.edit_existing(service, turn, |edit| {
+            edit.because(Cause::Deregistered);
             self.write_newest(edit, row, VersionedValue::NoBeat { expired: false });
         });
     }
@@ -88,6 +90,7 @@ impl Registry {
     pub fn end_unused_override(&self, service: &ServiceKey, row: &RowKey, turn: &mut Turn<'_>) {
         self.edit_existing(service, turn, |edit| {
             if edit.rows.find(row.stable_hash(service)).is_none() {
+                edit.because(Cause::Deregistered);
                 self.end_override(edit, row, None);
             }
         });
@@ -141,6 +144,7 @@ impl Registry {
                 .into_iter()
                 .partition(|hash| is_deregistered_in(edit, client, *hash));
             edit.is_wanted = !going.is_empty();
+            edit.because(Cause::Deregistered);
             for hash in going {
                 self.withdraw_own(edit, client, hash);
             }
@@ -174,13 +178,16 @@ impl Registry {
     /// The log has this as a withdrawal by a connection whose number is the id of `origin`. No such connection exists,
     /// so members of earlier versions ignore the operation.
     pub fn evict(&self, origin: MemberId, service: &ServiceKey, row: &RowKey, turn: &mut Turn<'_>) {
-        self.apply_eviction(origin, service, row.stable_hash(service), turn);
+        let provenance = self.provenance(Cause::Deregistered, turn);
+        turn.with_provenance(provenance.clone(), |turn| {
+            self.apply_eviction(origin, service, row.stable_hash(service), turn);
+        });
         let op = RowOp::Withdraw {
             client: ClientId::new(self.me, origin.0),
             service: service.clone(),
             row: row.clone(),
         };
-        turn.journal.record(op, &self.digests, 0, 0);
+        turn.journal.record(op, provenance, &self.digests, 0, 0);
     }
 
     /// Applies an eviction. The origin itself knows better whether its connections live.

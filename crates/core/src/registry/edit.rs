@@ -8,13 +8,16 @@ use hashbrown::HashSet;
 use parking_lot::MutexGuard;
 
 use crate::clock::Now;
+use crate::events::{self, Cause, InstanceView, Provenance};
+use crate::member_id::MemberId;
 use crate::model::instance::{Instance, RowKey};
 use crate::model::service_key::ServiceKey;
+use crate::registry::event_recording::RowChange;
 use crate::registry::record::{HiddenRows, Quarantine, ServiceSettings};
 use crate::registry::row::{Publication, Publisher};
 use crate::registry::service::{Rows, Service};
 use crate::registry::state::Registry;
-use crate::registry::turn::{Journal, Turn};
+use crate::registry::turn::{Changes, Journal, Turn};
 
 /// Largest number of touched rows that are searched one by one.
 const FEW: usize = 16;
@@ -42,25 +45,45 @@ pub(crate) struct Edit<'a> {
     /// True when a client or an operator has asked for this change, for example to deregister or hide rows. Then
     /// readers see the new list at once, even with a guard against empty lists.
     pub(crate) is_wanted: bool,
+    /// The provenance of the next changes, for their events and for the log.
+    pub(crate) provenance: Provenance,
+    /// True when the rows are loaded at the start, so that they make no events.
+    pub(crate) is_loading: bool,
+    /// This member, the present hybrid time, and the author of the call.
+    own: (MemberId, u64, Option<&'a Arc<events::Author>>),
 }
 
 /// State of a row before this edit.
 struct Touched {
     hash: u64,
     key: RowKey,
-    visible: Option<Arc<Instance>>,
+    before: Option<InstanceView>,
     n_orphans: usize,
+    /// The provenance of its first change.
+    provenance: Provenance,
 }
 
 impl Edit<'_> {
+    /// Makes the next changes writes of this member with this cause.
+    pub(crate) fn because(&mut self, cause: Cause) {
+        let (member, time, by) = self.own;
+        self.provenance = Provenance {
+            cause,
+            time,
+            member,
+            by: by.filter(|_| cause.has_author()).cloned(),
+        };
+    }
+
     /// Notes the state of a row before its change.
     pub(crate) fn touch(&mut self, hash: u64, key: &RowKey) {
         if self.is_first_touch(hash) {
             self.touched.push(Touched {
                 hash,
                 key: key.clone(),
-                visible: self.rows.visible(hash, key),
+                before: self.rows.instance_view(hash, key),
                 n_orphans: self.rows.n_orphans(hash),
+                provenance: self.provenance.clone(),
             });
         }
     }
@@ -181,42 +204,76 @@ impl Registry {
             touched: Vec::new(),
             touched_hashes: HashSet::with_hasher(FixedState::with_seed(self.seed)),
             is_wanted: false,
+            provenance: self.provenance_in(turn),
+            is_loading: !self.events.is_serving(),
+            own: (self.me, self.clock.peek(turn.now.wall), turn.by.as_ref()),
         };
         if std::mem::take(&mut edit.rows.is_new) {
             // Read the quarantines under the lock of the service, so that a later quarantine finds the service.
             edit.rows.hidden = self.hidden_rows(&service.key);
         }
         let result = write(&mut edit);
-        self.publish_view(edit, turn);
+        self.publish_view(edit, &mut turn.changes);
         result
     }
 
-    fn publish_view(&self, mut edit: Edit<'_>, turn: &mut Turn<'_>) {
-        let mut visible_changes = Vec::new();
-        if !edit.touched.is_empty() {
-            self.note_change(edit.service.bucket);
-        }
-        for before in std::mem::take(&mut edit.touched) {
-            let (hash, key) = (before.hash, before.key);
+    /// Records the events of the touched rows. Returns the changes of the list.
+    fn settle_rows(&self, edit: &mut Edit<'_>) -> Vec<(RowKey, Option<Arc<Instance>>)> {
+        let (mut visible_changes, mut last) = (Vec::new(), None);
+        let (was_usable, mut had_rows) = (edit.rows.n_usable > 0, false);
+        for touched in std::mem::take(&mut edit.touched) {
+            let (hash, before) = (touched.hash, touched.before);
             self.n_orphans
                 .fetch_add(edit.rows.n_orphans(hash), Ordering::Relaxed);
-            self.n_orphans.fetch_sub(before.n_orphans, Ordering::Relaxed);
-            let after = edit.rows.visible(hash, &key);
-            let is_same = match (&before.visible, &after) {
+            self.n_orphans.fetch_sub(touched.n_orphans, Ordering::Relaxed);
+            let after = edit.rows.instance_view(hash, &touched.key);
+            let is_same = match (&before, &after) {
                 (Some(before), Some(after)) => before.reads_like(after),
                 (before, after) => before.is_none() && after.is_none(),
             };
-            if !is_same {
-                if let Some(after) = &after {
-                    self.watch_sooner(&mut edit, hash, after);
-                }
-                visible_changes.push((key, after));
+            if is_same {
+                continue;
+            }
+            let n_usable = |view: &Option<InstanceView>| view.iter().filter(|view| view.is_usable()).count();
+            edit.rows.n_usable = edit.rows.n_usable + n_usable(&after) - n_usable(&before);
+            had_rows |= before.is_some();
+            let listed = after.as_ref().and_then(InstanceView::listed).cloned();
+            if let Some(listed) = &listed {
+                self.watch_sooner(edit, hash, listed);
+            }
+            if listed.is_some() || before.as_ref().is_some_and(|before| !before.is_quarantined) {
+                visible_changes.push((touched.key, listed));
+            }
+            if !edit.is_loading {
+                let row = RowChange {
+                    hash,
+                    before,
+                    after,
+                    provenance: touched.provenance,
+                };
+                last = Some(self.record_row(&edit.service.key, &mut edit.rows, row, edit.now));
             }
         }
+        if was_usable != (edit.rows.n_usable > 0) {
+            edit.rows.unusable_since = None;
+            if let Some(last) = last {
+                let had_rows = had_rows || !edit.service.view().is_empty();
+                self.record_usability(&edit.service.key, &mut edit.rows, had_rows, last, edit.now);
+            }
+        }
+        visible_changes
+    }
+
+    fn publish_view(&self, mut edit: Edit<'_>, changes: &mut Changes) {
+        if !edit.touched.is_empty() {
+            self.note_change(edit.service.bucket);
+        }
+        let visible_changes = self.settle_rows(&mut edit);
         let Edit {
             service,
             mut rows,
             is_wanted,
+            now,
             ..
         } = edit;
         let has_instance = rows.len() > 0;
@@ -224,7 +281,7 @@ impl Registry {
         if is_needed {
             rows.empty_since = None;
         } else if rows.empty_since.is_none() {
-            rows.empty_since = Some(turn.now.mono);
+            rows.empty_since = Some(now.mono);
         }
         if (is_needed || rows.listed.is_some()) && rows.listed != Some(has_instance) {
             rows.listed = Some(has_instance);
@@ -233,7 +290,7 @@ impl Registry {
         let former = service.view();
         let protection = rows.settings.as_ref().map(|s| s.protect_threshold.max(0.0));
         if is_wanted && self.end_hold(service) {
-            turn.changes.push(service.key.clone());
+            changes.push(service.key.clone());
         }
         if visible_changes.is_empty() && former.protection() == protection {
             return;
@@ -244,7 +301,7 @@ impl Registry {
         rows.n_changes += 1;
         let has_rows = !view.is_empty();
         let falls_silent = !has_rows && !former.is_empty() && !is_wanted;
-        if falls_silent && let Some(until) = self.held_lists.hold_until(&service.key, turn.now.mono) {
+        if falls_silent && let Some(until) = self.held_lists.hold_until(&service.key, now.mono) {
             service.hold(former, until);
             self.held_lists.note_held(until, &service.key);
         }
@@ -252,7 +309,7 @@ impl Registry {
         if has_rows {
             self.end_hold(service);
         }
-        turn.changes.push(service.key.clone());
+        changes.push(service.key.clone());
     }
 
     /// Shows readers the current list of a service. Returns true if a guard has shown them an earlier list until now.

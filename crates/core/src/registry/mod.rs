@@ -5,6 +5,7 @@
 //! | `client_id`, `row`, `overrides`, `record`, `operation`, `sizes`, `turn`, `selection`, `write_rules` | plain types |
 //! | `service`, `view`, `host_texts`, `clients`, `catalog`, `digest`, `record_table`, `beat_schedule`, `held_lists`, `metadata_pool` | the parts of the state |
 //! | `state` | [`Registry`]: all parts together |
+//! | `event_recording` | makes events of changes |
 //! | `edit` | one change of one service; every change of rows uses this file |
 //! | `publish`, `beat_rows_and_overrides`, `deregistration`, `beat_expiry`, `records`, `empty_list_guard`, `cleaning` | writes of this member |
 //! | `publish_from_members`, `apply_operation`, `orphans`, `rows_by_origin` | data from other members |
@@ -25,18 +26,19 @@ mod deregistration;
 mod digest;
 mod edit;
 mod empty_list_guard;
+mod event_recording;
 mod held_lists;
 mod host_texts;
 mod metadata_pool;
 mod operation;
 mod operator_data;
 mod orphans;
-mod overrides;
+pub(crate) mod overrides;
 mod persistent_rows;
 mod publish;
 mod publish_from_members;
 mod publishers;
-mod record;
+pub(crate) mod record;
 mod record_table;
 mod records;
 mod row;

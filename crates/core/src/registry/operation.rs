@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use crate::clock::Stamp;
+use crate::events::{Cause, Provenance};
 use crate::member_id::MemberId;
 use crate::model::instance::{Instance, RowKey};
 use crate::model::service_key::ServiceKey;
@@ -137,6 +138,30 @@ impl RowOp {
             RowOp::Record { key, .. } => Some(key.subject()),
             RowOp::ClientGone { .. } => None,
         }
+    }
+
+    /// The provenance as far as the operation itself shows it, for operations that come without one.
+    pub fn implied_provenance(&self) -> Provenance {
+        let (cause, member) = match self {
+            RowOp::Publish { stamp, .. } => {
+                return Provenance {
+                    time: stamp.time,
+                    ..Provenance::at(stamp.member, Cause::Registered)
+                };
+            }
+            RowOp::Withdraw { client, .. } | RowOp::ClientGone { client } => (Cause::Unknown, client.origin),
+            RowOp::Versioned { stamp, value, .. } => match value {
+                VersionedValue::NoBeat { expired: true } => (Cause::BeatsStopped, stamp.member),
+                VersionedValue::NoBeat { expired: false } => (Cause::Deregistered, stamp.member),
+                VersionedValue::Override(_) => (Cause::Operator, stamp.member),
+                VersionedValue::Beat(_) | VersionedValue::NoOverride => (Cause::Unknown, stamp.member),
+            },
+            RowOp::Record { stamp, record, .. } => match record {
+                Some(Record::Health(_)) | None => (Cause::Unknown, stamp.member),
+                Some(_) => (Cause::Operator, stamp.member),
+            },
+        };
+        Provenance::at(member, cause)
     }
 
     /// The stamp of a versioned row or a record; `None` for other operations.

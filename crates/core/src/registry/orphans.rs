@@ -3,6 +3,7 @@
 
 use std::collections::VecDeque;
 
+use crate::events::{Cause, Provenance};
 use crate::member_id::MemberId;
 use crate::model::service_key::ServiceKey;
 use crate::registry::client_id::ClientId;
@@ -79,6 +80,7 @@ impl Registry {
             let rows = published.rows(service);
             let mut n_dropped = 0;
             let kept = self.edit_existing(service, turn, |edit| {
+                edit.provenance = Provenance::at(client.origin, Cause::NodeLost);
                 let is_live = |hash: &u64| {
                     let row = edit.rows.find(*hash);
                     row.and_then(|r| r.publication(publisher))
@@ -107,6 +109,7 @@ impl Registry {
                 .publication_of(client, hash)
                 .is_some_and(|p| p.is_orphan)
             {
+                edit.provenance = Provenance::at(client.origin, Cause::NodeLost);
                 edit.remove(hash, Publisher::Connection(client));
             }
         });
@@ -228,6 +231,12 @@ impl Registry {
         let row = edit.rows.find(hash);
         let is_replaced = row.is_some_and(|r| r.publications.iter().any(lives_elsewhere));
         let is_deregistered = edit.rows.is_deregistered(&publication);
+        let cause = match (orphan, is_deregistered) {
+            (true, true) => Cause::Deregistered,
+            (true, false) => Cause::NodeLost,
+            (false, _) => Cause::Repair,
+        };
+        edit.provenance = Provenance::at(client.origin, cause);
         if orphan && (is_replaced || is_deregistered) {
             edit.is_wanted |= is_deregistered;
             edit.remove(hash, publisher);

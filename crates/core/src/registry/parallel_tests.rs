@@ -9,6 +9,7 @@ use smol_str::SmolStr;
 
 use super::*;
 use crate::clock::{Millis, Now};
+use crate::events::{Cause, Provenance};
 use crate::member_id::MemberId;
 use crate::model::instance::Instance;
 use crate::model::metadata::Metadata;
@@ -18,7 +19,7 @@ use crate::model::service_key::ServiceKey;
 struct Nothing(MemberId);
 
 impl Journal for Nothing {
-    fn record(&self, _: RowOp, digests: &Digests, bucket: usize, delta: u64) {
+    fn record(&self, _: RowOp, _: Provenance, digests: &Digests, bucket: usize, delta: u64) {
         digests.add(self.0, bucket, delta);
     }
 }
@@ -35,7 +36,7 @@ const WORK: [Work; 7] = [
         let client = ClientId::new(ME, round);
         registry.open_client(client);
         let _ = registry.publish(client, &service(round), vec![instance(round)], turn);
-        registry.close_client(client, turn);
+        registry.close_client(client, Cause::ConnectionClosed, turn);
     },
     |registry, round, turn| {
         let _ = registry.register_beat_row(&service(round), instance(round), None, turn);

@@ -9,6 +9,7 @@ use smol_str::SmolStr;
 use xxhash_rust::xxh3::Xxh3;
 
 use crate::clock::Stamp;
+use crate::events::Cause;
 use crate::member_id::MemberId;
 use crate::model::instance::{Instance, RowKey};
 use crate::model::service_key::ServiceKey;
@@ -40,6 +41,9 @@ impl Registry {
         let hash = key.stable_hash(service);
         self.edit(service, turn, |edit| {
             edit.is_wanted = true;
+            edit.is_loading |= !self.has_persistent.load(Ordering::Acquire);
+            edit.provenance = self.announced(hash, Cause::Registered, edit.now);
+            edit.provenance.time = time;
             let healthy = self.found_health(service, &key, time);
             let instance = self.pooled(Instance {
                 healthy: healthy.unwrap_or(instance.healthy),
@@ -60,6 +64,7 @@ impl Registry {
         self.edit_existing(service, turn, |edit| {
             edit.is_wanted = true;
             let hash = key.stable_hash(service);
+            edit.provenance = self.announced(hash, Cause::Deregistered, edit.now);
             let less = edit.rows.find(hash).map_or(0, stored_digest);
             self.stored_digests
                 .add(STORE, service.bucket(), less.wrapping_neg());
@@ -86,7 +91,10 @@ impl Registry {
 
     /// Removes the override of a persistent instance that a client has deregistered.
     pub fn end_persistent_override(&self, service: &ServiceKey, key: &RowKey, turn: &mut Turn<'_>) {
-        self.edit_existing(service, turn, |edit| self.end_override(edit, key, None));
+        self.edit_existing(service, turn, |edit| {
+            edit.because(Cause::Deregistered);
+            self.end_override(edit, key, None);
+        });
     }
 
     /// Notes that this member now has all persistent instances of its copy of the store.

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use foldhash::fast::FixedState;
 use hashbrown::HashMap;
 
+use crate::events::Cause;
 use crate::model::instance::{Instance, RowAddress, RowKey};
 use crate::model::service_key::{DEFAULT_CLUSTER, ServiceKey};
 use crate::registry::client_id::ClientId;
@@ -80,6 +81,7 @@ impl Registry {
         }
         self.edit(service, turn, |edit| {
             edit.is_wanted = true;
+            edit.because(Cause::Deregistered);
             for hash in former.iter().filter(|h| !wanted.contains_key(*h)) {
                 shared.extend(shared_row(edit, client, &published, *hash));
                 self.withdraw_own(edit, client, *hash);
@@ -154,6 +156,7 @@ impl Registry {
             .partition(|h| !is_one_of_batch || *h == row_hash);
         self.edit_existing(service, turn, |edit| {
             edit.is_wanted = !going.is_empty();
+            edit.because(Cause::Deregistered);
             if !going.contains(&row_hash) {
                 let named = edit
                     .rows
@@ -179,7 +182,7 @@ impl Registry {
     }
 
     /// Removes a connection of this member and all its rows. Returns the number of removed rows.
-    pub fn close_client(&self, client: ClientId, turn: &mut Turn<'_>) -> usize {
+    pub fn close_client(&self, client: ClientId, cause: Cause, turn: &mut Turn<'_>) -> usize {
         let Some(published) = self.clients.remove(client) else {
             return 0;
         };
@@ -189,13 +192,16 @@ impl Registry {
             (published.has_published, published.take_all())
         };
         let mut n_rows = 0;
-        for (service, rows) in services {
-            n_rows += rows.len();
-            self.remove_rows_of(client, &service, &rows, false, turn);
-        }
+        let provenance = self.provenance(cause, turn);
+        turn.with_provenance(provenance.clone(), |turn| {
+            for (service, rows) in services {
+                n_rows += rows.len();
+                self.remove_rows_of(client, &service, &rows, false, turn);
+            }
+        });
         if has_published {
             turn.journal
-                .record(RowOp::ClientGone { client }, &self.digests, 0, 0);
+                .record(RowOp::ClientGone { client }, provenance, &self.digests, 0, 0);
         }
         n_rows
     }
@@ -244,6 +250,7 @@ impl Registry {
             .into_iter()
             .partition(|hash| rows.contains(hash));
         self.edit_existing(service, turn, |edit| {
+            edit.because(Cause::ConnectionClosed);
             for hash in going {
                 self.withdraw_own(edit, client, hash);
             }
@@ -297,6 +304,8 @@ impl Registry {
             return;
         }
         let stamp = self.stamp(edit.now.wall);
+        edit.because(Cause::Registered);
+        edit.provenance.time = stamp.time;
         let publication = Publication::new(publisher, stamp, instance.clone());
         let former = edit.set(hash, &instance.row_key(), publication);
         let id = connection_row_id(hash, client);
@@ -309,7 +318,13 @@ impl Registry {
             instance,
             stamp,
         };
-        edit.journal.record(op, &self.digests, edit.service.bucket, delta);
+        edit.journal.record(
+            op,
+            edit.provenance.clone(),
+            &self.digests,
+            edit.service.bucket,
+            delta,
+        );
     }
 
     pub(super) fn withdraw_own(&self, edit: &mut Edit<'_>, client: ClientId, hash: u64) {
@@ -322,7 +337,13 @@ impl Registry {
             service: edit.service.key.clone(),
             row: removed.instance.row_key(),
         };
-        edit.journal.record(op, &self.digests, edit.service.bucket, delta);
+        edit.journal.record(
+            op,
+            edit.provenance.clone(),
+            &self.digests,
+            edit.service.bucket,
+            delta,
+        );
     }
 
     /// Removes rows of a connection from a service, and from the digest of the origin.

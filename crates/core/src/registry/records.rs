@@ -9,6 +9,7 @@ use std::sync::atomic::Ordering;
 use smol_str::SmolStr;
 
 use crate::clock::{Millis, Now, Stamp};
+use crate::events::Cause;
 use crate::model::service_key::ServiceKey;
 use crate::registry::digest::{contribution, record_id};
 use crate::registry::edit::{Author, Edit};
@@ -79,7 +80,9 @@ impl Registry {
             stamp,
             record: record.clone(),
         };
-        let at = turn.now.mono;
+        let (at, provenance) = (turn.now.mono, self.provenance_in(turn));
+        let before = former.and_then(|former| former.record.as_ref());
+        self.record_record(key, [before, record.as_ref()], &provenance, turn.now);
         if table.insert(key.clone(), Stored { stamp, record, at }).is_none() {
             self.records.note_new(key);
         }
@@ -90,19 +93,20 @@ impl Registry {
         match author {
             Author::This => {
                 let delta = own_delta.wrapping_add(more);
-                turn.journal.record(op, &self.digests, bucket, delta);
+                turn.journal
+                    .record(op, provenance.clone(), &self.digests, bucket, delta);
             }
             Author::Other => self.digests.add(stamp.member, bucket, more),
         }
         drop(table);
-        match key {
+        turn.with_provenance(provenance, |turn| match key {
             RecordKey::Health(service, row) => self.renew_health(service, row, turn),
             key => {
                 if let Some(service) = key.service() {
                     self.renew_settings(service, turn);
                 }
             }
-        }
+        });
         self.renew_guard(key, turn);
         true
     }
@@ -257,7 +261,7 @@ impl Registry {
             drop(table);
             for (key, record) in ending {
                 if self.is_over(&key, record, turn.now) {
-                    self.set_record(&key, None, turn);
+                    self.because(Cause::Expired, turn, |turn| self.set_record(&key, None, turn));
                 }
             }
         }

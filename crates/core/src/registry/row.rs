@@ -5,6 +5,7 @@ use std::sync::Arc;
 use smallvec::SmallVec;
 
 use crate::clock::{Millis, Stamp};
+use crate::events::Since;
 use crate::model::instance::Instance;
 use crate::registry::client_id::ClientId;
 use crate::registry::overrides::Override;
@@ -103,6 +104,8 @@ pub(crate) struct Row {
     pub(crate) hash: u64,
     pub(crate) publications: SmallVec<[Publication; 1]>,
     pub(crate) beats: Option<Box<BeatsHeard>>,
+    /// The last change of its presence, health, `enabled` or quarantine, or of its weight to or from 0.
+    pub(crate) since: Since,
 }
 
 impl Row {

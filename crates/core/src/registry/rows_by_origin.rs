@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use hashbrown::HashSet;
 
 use crate::clock::Stamp;
+use crate::events::{Cause, Provenance};
 use crate::member_id::MemberId;
 use crate::model::instance::RowKey;
 use crate::registry::client_id::ClientId;
@@ -120,7 +121,9 @@ impl Registry {
             } = op
             {
                 let hash = instance.row_key().stable_hash(&service);
-                self.withdraw_of(client, &service, hash, false, turn);
+                turn.with_provenance(Provenance::at(origin, Cause::Repair), |turn| {
+                    self.withdraw_of(client, &service, hash, false, turn);
+                });
                 n_removed += 1;
             }
         }

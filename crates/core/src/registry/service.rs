@@ -8,6 +8,7 @@ use hashbrown::{HashMap, HashTable};
 use parking_lot::Mutex;
 
 use crate::clock::{Millis, Stamp};
+use crate::events::{InstanceView, Since};
 use crate::model::instance::{Instance, RowAddress, RowKey};
 use crate::model::service_key::{DEFAULT_CLUSTER, ServiceKey};
 use crate::registry::client_id::ClientId;
@@ -53,6 +54,12 @@ pub(crate) struct Rows {
     pub(crate) was_persistent: bool,
     /// Number of changes of the list.
     pub(crate) n_changes: u64,
+    /// Wall time of the last change of a row; `None` when there was none since this member began to serve.
+    pub(crate) changed_at: Option<Millis>,
+    /// Number of rows that are healthy, enabled and not in quarantine.
+    pub(crate) n_usable: usize,
+    /// Wall time when the last of those rows went, if this member has seen that.
+    pub(crate) unusable_since: Option<Millis>,
     /// Time when the last row went.
     pub(crate) empty_since: Option<Millis>,
     /// Entry of the service in the catalogue: true when the service has an instance; `None` when there is no entry.
@@ -96,6 +103,9 @@ impl Service {
                 n_persistent: 0,
                 was_persistent: false,
                 n_changes: 0,
+                changed_at: None,
+                n_usable: 0,
+                unusable_since: None,
                 empty_since: None,
                 listed: None,
                 is_new: true,
@@ -230,6 +240,7 @@ impl Rows {
                         hash,
                         publications,
                         beats: None,
+                        since: Since::default(),
                     },
                     |row| row.hash,
                 );
@@ -258,13 +269,13 @@ impl Rows {
         Some(removed)
     }
 
-    /// The instance that readers see; `None` for a row in quarantine.
-    pub(crate) fn visible(&self, hash: u64, key: &RowKey) -> Option<Arc<Instance>> {
+    /// The instance of a row with the values of its override, and whether a quarantine hides it.
+    pub(crate) fn instance_view(&self, hash: u64, key: &RowKey) -> Option<InstanceView> {
         let is_hidden = |(rows, _): &(HiddenRows, _)| rows.has(&key.ip, key.port, &key.cluster);
-        if self.hidden.iter().any(is_hidden) {
-            return None;
-        }
-        self.overlaid(hash, key)
+        Some(InstanceView {
+            instance: self.overlaid(hash, key)?,
+            is_quarantined: self.hidden.iter().any(is_hidden),
+        })
     }
 
     /// Finds the hidden row for an address in a request. The rules are the same as for visible rows.

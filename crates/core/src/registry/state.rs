@@ -1,7 +1,7 @@
 //! The registry of one member: all services with their rows, all clients with their publications, and the digests.
 //!
 //! The lock of a service puts the writes of that service in order. Reads use the current view and do not need the
-//! lock. The order of locks is: client, shard, service, records, journal. Code with one of these locks must not call
+//! lock. The order of locks is: client, shard, service, records, journal or events. Code with one of these locks must not call
 //! back.
 
 use std::sync::Arc;
@@ -12,6 +12,7 @@ use hashbrown::HashMap;
 use parking_lot::{Mutex, RwLock};
 
 use crate::clock::{HybridClock, Millis, Stamp};
+use crate::events::{Announcements, Recorder};
 use crate::member_id::MemberId;
 use crate::metrics::Metrics;
 use crate::model::instance::Instance;
@@ -53,6 +54,8 @@ pub struct Registry {
     pub(super) held_lists: HeldLists,
     /// True once this member has all persistent instances of its copy of the store.
     pub(super) has_persistent: AtomicBool,
+    pub(super) events: Recorder,
+    pub(super) announcements: Announcements,
     /// Number of changes of each bucket.
     changes: [AtomicU64; N_BUCKETS],
     /// Changes of operator data since the last call of [`Registry::take_durable`].
@@ -84,6 +87,8 @@ impl Registry {
             records: RecordTable::default(),
             held_lists: HeldLists::default(),
             has_persistent: AtomicBool::new(false),
+            events: Recorder::default(),
+            announcements: Announcements::default(),
             changes: std::array::from_fn(|_| AtomicU64::new(0)),
             durable: Mutex::default(),
             deregistered: Mutex::default(),
@@ -174,6 +179,7 @@ impl Registry {
 
     /// Adds the metrics of the registry.
     pub fn metrics(&self, out: &mut Metrics) {
+        self.events.metrics(out);
         out.gauge("rollcall_services", "Listed services", self.catalog.len());
         out.gauge(
             "rollcall_instances",

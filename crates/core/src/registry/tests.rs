@@ -9,6 +9,7 @@ use proptest::prelude::*;
 
 use super::*;
 use crate::clock::{Millis, Now, Stamp};
+use crate::events::{Cause, Provenance};
 use crate::limit_table::Limits;
 use crate::member_id::MemberId;
 use crate::model::instance::{Instance, KEY_BEAT_TIMEOUT, KEY_DELETE_TIMEOUT, RowAddress, RowKey};
@@ -24,7 +25,7 @@ struct Taken {
 }
 
 impl Journal for Taken {
-    fn record(&self, op: RowOp, digests: &Digests, bucket: usize, delta: u64) {
+    fn record(&self, op: RowOp, _: Provenance, digests: &Digests, bucket: usize, delta: u64) {
         digests.add(self.me, bucket, delta);
         self.ops.lock().push(op);
     }
@@ -85,7 +86,8 @@ impl Fixture {
     }
 
     fn close(&self, client: ClientId) {
-        self.registry.close_client(client, &mut self.turn());
+        self.registry
+            .close_client(client, Cause::ConnectionClosed, &mut self.turn());
     }
 
     fn beat_register(&self, instance: &Instance) -> Changes {

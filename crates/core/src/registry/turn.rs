@@ -1,6 +1,9 @@
 //! Data of one call to the registry.
 
+use std::sync::Arc;
+
 use crate::clock::Now;
+use crate::events::{Author, Provenance};
 use crate::model::service_key::ServiceKey;
 use crate::registry::digest::Digests;
 use crate::registry::operation::RowOp;
@@ -12,7 +15,7 @@ use crate::registry::operation::RowOp;
 pub trait Journal: Sync {
     /// Adds one operation to the log, and `delta` to the digest of this member in `bucket`. Both become visible
     /// together, so that a digest read at a position of the log covers exactly the operations up to there.
-    fn record(&self, op: RowOp, digests: &Digests, bucket: usize, delta: u64);
+    fn record(&self, op: RowOp, provenance: Provenance, digests: &Digests, bucket: usize, delta: u64);
 }
 
 /// Services whose lists have changed for readers. A service may appear several times.
@@ -26,6 +29,10 @@ pub struct Turn<'a> {
     pub journal: &'a dyn Journal,
     /// Services whose lists have changed for readers so far.
     pub changes: Changes,
+    /// The author of the request that this call serves.
+    pub by: Option<Arc<Author>>,
+    /// The provenance of the changes that are being made, if the caller knows it better than the registry.
+    pub(crate) provenance: Option<Provenance>,
 }
 
 impl<'a> Turn<'a> {
@@ -35,6 +42,16 @@ impl<'a> Turn<'a> {
             now,
             journal,
             changes: Changes::new(),
+            by: None,
+            provenance: None,
         }
+    }
+
+    /// Gives the changes in `write` a provenance.
+    pub fn with_provenance<R>(&mut self, provenance: Provenance, write: impl FnOnce(&mut Self) -> R) -> R {
+        let outer = self.provenance.replace(provenance);
+        let result = write(self);
+        self.provenance = outer;
+        result
     }
 }

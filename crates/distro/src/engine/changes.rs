@@ -119,6 +119,8 @@ impl Engine {
     fn begin_anew(&self, turn: &mut Turn<'_>) {
         self.start.catch_up(turn.now.mono);
         self.this.life.begin_anew();
+        let time = self.this.registry.clock().peek(turn.now.wall);
+        self.this.registry.events().set_serving(false, time);
         // In one go, as nobody is served here until it is done.
         self.orphans.mark_all(turn);
         for origin in self.this.registry.digests().origins() {

@@ -1,6 +1,7 @@
 //! Digests of rows are compared, and what differs is repaired: first by bucket, then by row.
 
 use hashbrown::{HashMap, HashSet};
+use rollcall_core::events::{Cause, Provenance};
 use rollcall_core::registry::{N_BUCKETS, RowOp, Source, Versioned};
 use rollcall_core::{MemberId, Now, Stamp};
 
@@ -144,7 +145,9 @@ impl Links {
                 back.push(newer);
                 continue;
             }
-            self.registry.apply(offered, Source::Repair, turn);
+            turn.with_provenance(Provenance::at(origin, Cause::Repair), |turn| {
+                self.registry.apply(offered, Source::Repair, turn);
+            });
         }
         inbound.offer(back);
     }
@@ -170,7 +173,8 @@ impl Links {
                 back.push(ours);
                 continue;
             }
-            match offered {
+            let repair = Provenance::at(stamp.member, Cause::Repair);
+            turn.with_provenance(repair, |turn| match offered {
                 RowOp::Versioned {
                     service, row, value, ..
                 } => {
@@ -184,8 +188,8 @@ impl Links {
                 RowOp::Record { key, record, .. } => {
                     self.registry.apply_record(&key, record, stamp, turn);
                 }
-                RowOp::Publish { .. } | RowOp::Withdraw { .. } | RowOp::ClientGone { .. } => continue,
-            }
+                RowOp::Publish { .. } | RowOp::Withdraw { .. } | RowOp::ClientGone { .. } => {}
+            });
             self.repairs.rows.add();
         }
         if !back.is_empty() {

@@ -20,7 +20,7 @@ const EARLY_DIGEST: u64 = 4;
 pub(crate) struct Outbound {
     pub(super) link: Option<LinkId>,
     /// Format version that the peer reads on this link.
-    format: u8,
+    pub(super) format: u8,
     /// The member has left. If it comes back, it has another `Outbound`.
     pub(super) is_retired: bool,
     /// Last sequence number that was handed to the stream.

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use rollcall_core::events::{Cause, Provenance};
 use rollcall_core::registry::{Heard, Source};
 use rollcall_core::{MemberId, Millis, RowKey, ServiceKey};
 
@@ -11,7 +12,9 @@ use crate::links::inbound::{Inbound, LinkId};
 use crate::links::peers::Peer;
 use crate::links::{LinkError, Links};
 use crate::message::convert::row_op;
-use crate::message::{Frame, LinkHello, LinkRefusal, Op, Reply, Welcome, WireRow, WireService};
+use crate::message::{
+    Frame, LinkHello, LinkRefusal, Op, Reply, Welcome, WireProvenance, WireRow, WireService,
+};
 use crate::orphans::ShownBy;
 use crate::turn::{Effect, Progress, Turn};
 
@@ -157,14 +160,14 @@ impl Links {
         turn: &mut Turn<'_>,
     ) -> Result<(), LinkError> {
         match frame {
-            Frame::Ops { first, ops } => {
-                if first != inbound.applied + 1 && !self.config.faults.has(Fault::NoRepair) {
-                    return Err(LinkError::Protocol("operations out of order"));
-                }
-                peer.follow(inbound, first + ops.len() as u64 - 1);
-                self.apply_all(peer.id, ops, turn);
-                inbound.is_ack_due = true;
-                turn.progress.push(Progress::LogOf(peer.id, inbound.applied));
+            Frame::Ops { first, ops } => self.take_ops(peer, inbound, first, ops, Vec::new(), turn)?,
+            Frame::TracedOps {
+                first,
+                ops,
+                provenances,
+            } => self.take_ops(peer, inbound, first, ops, provenances, turn)?,
+            Frame::Announcement { row, provenance } => {
+                self.registry.announce(row, provenance.at(peer.id), turn.now);
             }
             Frame::SnapshotBegin { seq } => {
                 peer.follow(inbound, seq);
@@ -177,7 +180,7 @@ impl Links {
                 rows,
                 last,
             } => {
-                self.apply_all(peer.id, rows, turn);
+                self.take_snapshot_rows(peer.id, rows, turn);
                 if last && all {
                     self.start.note_bucket(bucket);
                 } else if last {
@@ -228,11 +231,39 @@ impl Links {
         Ok(())
     }
 
-    /// Applies operations from the log or a snapshot of a member.
-    fn apply_all(&self, origin: MemberId, ops: Vec<Op>, turn: &mut Turn<'_>) {
-        for op in ops {
-            self.registry.apply(row_op(op, origin), Source::Log, turn);
+    /// Applies the next operations of the log of a member. Members of format 1 send no provenances.
+    fn take_ops(
+        &self,
+        peer: &Peer,
+        inbound: &mut Inbound,
+        first: u64,
+        ops: Vec<Op>,
+        provenances: Vec<Option<WireProvenance>>,
+        turn: &mut Turn<'_>,
+    ) -> Result<(), LinkError> {
+        if first != inbound.applied + 1 && !self.config.faults.has(Fault::NoRepair) {
+            return Err(LinkError::Protocol("operations out of order"));
         }
+        peer.follow(inbound, first + ops.len() as u64 - 1);
+        let mut provenances = provenances.into_iter();
+        for op in ops {
+            let op = row_op(op, peer.id);
+            let told = provenances.next().flatten().map(|told| told.at(peer.id));
+            let provenance = told.unwrap_or_else(|| op.implied_provenance());
+            turn.with_provenance(provenance, |turn| self.registry.apply(op, Source::Log, turn));
+        }
+        inbound.is_ack_due = true;
+        turn.progress.push(Progress::LogOf(peer.id, inbound.applied));
+        Ok(())
+    }
+
+    /// Applies rows of a snapshot of a member. They are events only if this member has served without them.
+    fn take_snapshot_rows(&self, origin: MemberId, ops: Vec<Op>, turn: &mut Turn<'_>) {
+        turn.with_provenance(Provenance::at(origin, Cause::Repair), |turn| {
+            for op in ops {
+                self.registry.apply(row_op(op, origin), Source::Log, turn);
+            }
+        });
     }
 
     fn take_orphans(&self, origin: MemberId, rest: Millis, rows: Vec<Op>, turn: &mut Turn<'_>) {

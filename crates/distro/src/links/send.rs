@@ -5,10 +5,12 @@
 use std::borrow::Cow;
 
 use hashbrown::HashSet;
+use rollcall_core::events::Provenance;
 use rollcall_core::registry::{N_BUCKETS, RowOp, Versioned};
 use rollcall_core::{MemberId, Now};
 
 use crate::batches::{Batch, MAX_ROWS};
+use crate::codec::PROVENANCE_FORMAT;
 use crate::faults::Fault;
 use crate::links::inbound::LinkId;
 use crate::links::outbound::Outbound;
@@ -93,6 +95,18 @@ impl Links {
             .or_else(|| self.next_digest(outbound, now))
     }
 
+    /// Tells all members of a write of a persistent instance. Leaves out those that are far behind.
+    pub(crate) fn announce(&self, row: u64, provenance: &Provenance, turn: &mut Turn<'_>) {
+        for peer in self.peers.all().values() {
+            let mut outbound = peer.outbound.lock();
+            if outbound.staged.len() < MAX_WANTS {
+                let provenance = provenance.into();
+                outbound.tell(Frame::Announcement { row, provenance });
+                turn.push(Effect::LinkReady(peer.id));
+            }
+        }
+    }
+
     /// The next operations of this member's log.
     fn next_ops(&self, outbound: &mut Outbound) -> Option<Frame> {
         match self.log.after(outbound.sent, MAX_ROWS) {
@@ -104,21 +118,32 @@ impl Links {
             }
             Next::Ops(first, logged) => {
                 let (mut batch, mut n_ends) = (Batch::default(), 0);
-                let mut ops = Vec::new();
-                for (op, seq) in logged.iter().zip(first..) {
+                let (mut ops, mut provenances) = (Vec::new(), Vec::new());
+                let is_traced = outbound.format >= PROVENANCE_FORMAT;
+                for ((op, provenance), seq) in logged.iter().zip(first..) {
                     let op = match seq <= outbound.missed_until {
                         true => self.renewed(op),
                         false => Cow::Borrowed(op),
                     };
-                    if n_ends == MAX_ENDS || !batch.add(op.size()) {
+                    if n_ends == MAX_ENDS || !batch.add(op.size() + provenance.size()) {
                         break;
                     }
                     n_ends += usize::from(matches!(*op, RowOp::ClientGone { .. }));
                     ops.push(self.wire_op(&op));
+                    if is_traced {
+                        provenances.push(matches!(op, Cow::Borrowed(_)).then(|| provenance.into()));
+                    }
                 }
                 outbound.sent = first + ops.len() as u64 - 1;
                 outbound.was_ops = true;
-                Some(Frame::Ops { first, ops })
+                Some(match is_traced {
+                    true => Frame::TracedOps {
+                        first,
+                        ops,
+                        provenances,
+                    },
+                    false => Frame::Ops { first, ops },
+                })
             }
         }
     }

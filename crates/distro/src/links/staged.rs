@@ -86,6 +86,11 @@ impl Staged {
         Some(frame)
     }
 
+    /// The number of frames and of queues of rows.
+    pub(super) fn len(&self) -> usize {
+        self.0.len()
+    }
+
     pub(super) fn is_empty(&self) -> bool {
         self.0.is_empty()
     }

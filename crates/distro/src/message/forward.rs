@@ -2,6 +2,7 @@
 
 use bincode::{Decode, Encode};
 
+use super::provenance::WireAuthor;
 use super::row::{WireInstance, WireOverride};
 use super::service::WireService;
 
@@ -16,6 +17,15 @@ pub struct Forward {
     pub time: u64,
     /// The write.
     pub write: WireWrite,
+}
+
+/// A [`Forward`] with the author of the write, for members that read format 5.
+#[derive(Clone, Debug, PartialEq, Encode, Decode)]
+pub struct AuthoredForward {
+    /// The forward.
+    pub forward: Forward,
+    /// The sender of the request.
+    pub by: WireAuthor,
 }
 
 /// A change of an override in a forward.

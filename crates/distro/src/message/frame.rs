@@ -2,6 +2,7 @@
 
 use bincode::{Decode, Encode};
 
+use super::provenance::WireProvenance;
 use super::row::Op;
 use super::service::{WireRow, WireService};
 
@@ -140,6 +141,22 @@ pub enum Frame {
     },
     /// How a dialer starts that does not serve yet: its first word on a link, and told again whenever it changes.
     Starting(ColdStart),
+    /// Replaces [`Frame::Ops`] from format 5 on.
+    TracedOps {
+        /// Sequence number of the first.
+        first: u64,
+        /// The operations.
+        ops: Vec<Op>,
+        /// The provenance of each; `None` for one that a later write of another member has replaced.
+        provenances: Vec<Option<WireProvenance>>,
+    },
+    /// The dialer is about to write a persistent instance to the replicated store. From format 5 on.
+    Announcement {
+        /// Stable hash of service and row.
+        row: u64,
+        /// Why, when and by whom.
+        provenance: WireProvenance,
+    },
     /// Says nothing. Only the next format has it, which tests use to prove that two adjacent versions work together.
     #[cfg(feature = "next-format")]
     Nothing,

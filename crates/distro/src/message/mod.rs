@@ -11,11 +11,12 @@ mod forward;
 mod frame;
 mod handshake;
 mod probe;
+mod provenance;
 mod record;
 mod row;
 mod service;
 
-pub use forward::{Forward, ForwardReply, WireDone, WireError, WireOverrideEdit, WireWrite};
+pub use forward::{AuthoredForward, Forward, ForwardReply, WireDone, WireError, WireOverrideEdit, WireWrite};
 pub use frame::{ColdStart, Fixed64, Followed, Frame, Reply};
 pub(crate) use handshake::check_names;
 pub use handshake::{
@@ -23,6 +24,7 @@ pub use handshake::{
 };
 pub(crate) use probe::hash_of;
 pub use probe::{Found, News, Probe, State, Word};
+pub use provenance::{WireAuthor, WireProvenance};
 pub use record::{WireGuarded, WireRecord, WireRecordKey};
 pub use row::{Op, WireClient, WireInstance, WireOverride, WireValue};
 pub use service::{WireRow, WireService};

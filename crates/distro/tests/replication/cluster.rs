@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
 use std::sync::Arc;
 
+use rollcall_core::events::Cause;
 use rollcall_core::limit_table::Limit;
 use rollcall_core::registry::{
     ClientId, N_BUCKETS, OverrideEdit, Record, RecordKey, ServiceSettings, WriteRules,
@@ -629,7 +630,9 @@ impl Cluster {
             }
             Step::Close(_) if !self.slots[n].clients.is_empty() => {
                 let client = self.slots[n].clients.remove(0);
-                self.with(n, |_, turn| registry.close_client(client, turn));
+                self.with(n, |_, turn| {
+                    registry.close_client(client, Cause::ConnectionClosed, turn)
+                });
             }
             Step::Register(_, port) => {
                 let instance = instance(port);

@@ -14,6 +14,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
 use parking_lot::Mutex;
+use rollcall_core::events::Cause;
 use rollcall_core::registry::ClientId;
 use rollcall_core::{Metrics, Millis, Now, ServiceKey};
 use rollcall_distro::Fault;
@@ -55,6 +56,8 @@ struct Departed {
     /// The number of rows that it registered.
     n_rows: usize,
     reason: Reason,
+    /// Why its connection has ended.
+    cause: Cause,
     /// Time when its connection ended.
     ended: Millis,
     /// True once another client has registered one of its rows.
@@ -153,7 +156,7 @@ pub(crate) struct Departures {
     minority: Arc<Minority>,
     staying: Mutex<Staying>,
     /// Clients whose rows must go, in the order in which they left.
-    leaving: Mutex<VecDeque<ClientId>>,
+    leaving: Mutex<VecDeque<(ClientId, Cause)>>,
 }
 
 impl Departures {
@@ -167,22 +170,22 @@ impl Departures {
         }
     }
 
-    /// Takes over the rows of a client whose connection has ended. `was_silent`: this node has closed the connection,
-    /// because the client did not answer.
-    pub(crate) fn ended(&self, connection: &Connection, was_silent: bool, now: Now) {
-        if self.base.engine.is_unlisted() || !self.keep(connection, was_silent, now) {
-            self.leaving.lock().push_back(connection.client);
+    /// Takes over the rows of a client whose connection has ended.
+    pub(crate) fn ended(&self, connection: &Connection, cause: Cause, now: Now) {
+        if self.base.engine.is_unlisted() || !self.keep(connection, cause, now) {
+            self.leaving.lock().push_back((connection.client, cause));
         }
     }
 
     /// Keeps the rows of a client for now. Returns false when there is no reason to, or when the client has no rows.
-    fn keep(&self, connection: &Connection, was_silent: bool, now: Now) -> bool {
+    fn keep(&self, connection: &Connection, cause: Cause, now: Now) -> bool {
         let client = connection.client;
         let n_rows = self.base.registry.n_published(client);
         let moves = connection.is_moving(now.mono)
             || self.base.config.faults.has(Fault::LateDeparture)
             || self.base.engine.has_stood_still(now, LEAVES_WITHIN);
-        if n_rows == 0 || was_silent && !moves {
+        let is_closed_by_node = cause != Cause::ConnectionClosed;
+        if n_rows == 0 || is_closed_by_node && !moves {
             return false;
         }
         let grace = if moves { self.grace(client) } else { RETURN };
@@ -198,6 +201,7 @@ impl Departures {
             client,
             n_rows,
             reason,
+            cause,
             ended: now.mono,
             is_back: false,
             until: now.mono + grace,
@@ -225,7 +229,9 @@ impl Departures {
     /// long ago, and may have deregistered there.
     pub(crate) fn let_all_go(&self, turn: &mut Turn<'_>) {
         let staying = std::mem::take(&mut self.staying.lock().clients);
-        let clients = staying.into_iter().map(|departed| departed.client);
+        let clients = staying
+            .into_iter()
+            .map(|departed| (departed.client, departed.cause));
         self.leaving.lock().extend(clients);
         // Remove all rows now, before other members get them. This node serves nobody yet, so the work may take long.
         self.remove_some(usize::MAX, turn);
@@ -236,11 +242,11 @@ impl Departures {
     fn remove_some(&self, limit: usize, turn: &mut Turn<'_>) {
         let mut n_seen = 0;
         while n_seen < limit {
-            let Some(client) = self.leaving.lock().pop_front() else {
+            let Some((client, cause)) = self.leaving.lock().pop_front() else {
                 return;
             };
             // A client without rows takes time as well.
-            n_seen += 1 + self.base.registry.close_client(client, turn);
+            n_seen += 1 + self.base.registry.close_client(client, cause, turn);
         }
     }
 
@@ -265,7 +271,7 @@ impl Departures {
                 departed.until = departed.ended + LATE_RETURN;
             }
             if is_over || departed.is_late(now) {
-                self.leaving.lock().push_back(departed.client);
+                self.leaving.lock().push_back((departed.client, departed.cause));
             } else {
                 departed.look = now + LOOK_AGAIN;
                 staying.clients.push_back(departed);

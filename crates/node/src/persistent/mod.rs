@@ -10,6 +10,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use parking_lot::Mutex;
+use rollcall_core::events::Cause;
 use rollcall_core::metrics::Value;
 use rollcall_core::registry::{Kind, Record, RecordKey};
 use rollcall_core::{Instance, Limit, Metrics, Millis, Now, RowKey, ServiceKey};
@@ -110,6 +111,14 @@ impl Persistent {
                 .check(Limit::PersistentInstances, n_instances + 1)?;
         }
         Ok(self.base.registry.clock().tick(now.wall))
+    }
+
+    /// Tells all members who is about to register or deregister an instance, for their events.
+    pub fn announce(&self, service: &ServiceKey, row: &RowKey, cause: Cause, turn: &mut Turn<'_>) {
+        let provenance = self.base.registry.provenance(cause, turn);
+        self.base
+            .engine
+            .announce(row.stable_hash(service), provenance, turn);
     }
 
     /// Notes at the start that the store will tell its instances. The node serves nothing before it knows them.
@@ -248,8 +257,12 @@ impl Persistent {
             .lock()
             .judge(service, row, verdict, is_healthy, turn.now.mono);
         if flips && self.owns(service) {
-            // The limit for records is never reached, because each instance has one record at most.
-            let _ = self.set_health(service, row, !is_healthy, turn);
+            let (registry, key) = (
+                &self.base.registry,
+                RecordKey::Health(service.clone(), row.clone()),
+            );
+            let health = Some(Record::Health(!is_healthy));
+            registry.because(Cause::Probe, turn, |turn| registry.set_record(&key, health, turn));
         }
         turn.wake();
     }

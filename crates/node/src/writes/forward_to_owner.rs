@@ -33,7 +33,8 @@ impl Writes {
             is_forwarded: true,
             ..Way::default()
         };
-        self.route(Job::new(ticket, wire::from_wire(forward.write), way), turn);
+        let write = wire::from_wire(forward.write);
+        self.route(Job::new(ticket, write, way, turn.by.clone()), turn);
     }
 
     /// Takes the reply to a forwarded write.
@@ -159,9 +160,10 @@ impl Writes {
             time,
             write: wire::to_wire(&job.write),
         };
+        let by = job.by.clone();
         let id = self.pending.add_forward(Forwarded { job, to });
         self.forwards_sent.add();
-        turn.ask(Action::Forward { id, to, forward });
+        turn.ask(Action::Forward { id, to, forward, by });
     }
 
     /// Makes the reply to a forwarded write.

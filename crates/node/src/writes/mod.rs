@@ -87,7 +87,7 @@ impl Writes {
         if let Err(refused) = self.check_room(&write) {
             return answer(ticket, Err(refused), None, turn);
         }
-        self.route(Job::new(ticket, write, Way::default()), turn);
+        self.route(Job::new(ticket, write, Way::default(), turn.by.clone()), turn);
     }
 
     /// Checks the content of a write. Members check the writes of their own clients, so a forwarded write is checked

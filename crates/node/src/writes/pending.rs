@@ -2,8 +2,10 @@
 //! node has the change. Every wait has a time limit.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use parking_lot::Mutex;
+use rollcall_core::events::Author;
 use rollcall_core::{MemberId, Millis};
 
 use crate::action::{Accepted, ForwardId, Ticket};
@@ -29,15 +31,17 @@ pub(super) struct Job {
     /// The members that have got this write.
     pub(super) tried: Vec<MemberId>,
     pub(super) way: Way,
+    pub(super) by: Option<Arc<Author>>,
 }
 
 impl Job {
-    pub(super) fn new(ticket: Ticket, write: HttpWrite, way: Way) -> Self {
+    pub(super) fn new(ticket: Ticket, write: HttpWrite, way: Way, by: Option<Arc<Author>>) -> Self {
         Job {
             ticket,
             write,
             tried: Vec::new(),
             way,
+            by,
         }
     }
 }

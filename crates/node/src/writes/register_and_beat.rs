@@ -17,7 +17,11 @@ impl Writes {
     /// Applies a write here. Answers a registration when a second member has it, or after `replicate_wait`.
     pub(super) fn apply(&self, job: Job, turn: &mut Turn<'_>) {
         let Job {
-            ticket, write, way, ..
+            ticket,
+            write,
+            way,
+            by,
+            ..
         } = job;
         let engine = &self.base.engine;
         let before = engine.log().head();
@@ -26,7 +30,10 @@ impl Writes {
             HttpWrite::Register { .. } | HttpWrite::Beat { full: Some(_), .. }
         );
         let if_overtaken = self.overtaken(&write);
+        // A write whose forward has failed is applied in the turn of another call.
+        let outer = std::mem::replace(&mut turn.by, by);
         let mut result = self.write(write, way.taken_before(), turn);
+        turn.by = outer;
         if !way.is_forwarded && matches!(result, Err(NodeError::Outdated { .. })) {
             result = Ok(if_overtaken);
         }

@@ -62,7 +62,7 @@ fn register(service: &ServiceKey) -> HttpWrite {
 
 fn forward_in(actions: &Actions) -> Option<(ForwardId, MemberId, Forward)> {
     actions.0.iter().find_map(|action| match action {
-        Action::Forward { id, to, forward } => Some((*id, *to, forward.clone())),
+        Action::Forward { id, to, forward, .. } => Some((*id, *to, forward.clone())),
         _ => None,
     })
 }

@@ -5,6 +5,7 @@ mod bytes;
 mod configurations;
 mod copy;
 mod dropped_connections;
+mod events;
 mod fleet;
 mod forwarding;
 mod fuzzy;

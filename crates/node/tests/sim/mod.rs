@@ -10,6 +10,7 @@ pub(crate) mod lists;
 pub(crate) mod network;
 pub(crate) mod on_time;
 pub(crate) mod oracle;
+pub(crate) mod replay;
 pub(crate) mod watch;
 pub(crate) mod world;
 
@@ -33,6 +34,8 @@ pub(crate) struct Plan {
     pub(crate) n_operations: usize,
     /// Crashes, each followed by a restart, and pauses.
     pub(crate) n_crashes: usize,
+    /// Clients act only at first, and then all nodes restart, one after the other.
+    pub(crate) is_rolling: bool,
     /// Changes of the member list: a node joins, leaves, or is replaced.
     pub(crate) n_list_changes: usize,
     /// Crashes and pauses in the middle of such a change.
@@ -76,6 +79,7 @@ impl Plan {
             n_beating: 8,
             n_operations: 500,
             n_crashes: 3,
+            is_rolling: false,
             n_list_changes: 0,
             n_disturbances: 0,
             n_partitions: 0,
@@ -87,6 +91,17 @@ impl Plan {
             planted: None,
             hash_trace: false,
             print_trace: false,
+        }
+    }
+
+    /// A run whose only fault is a rolling restart.
+    pub(crate) fn rolling(seed: u64) -> Self {
+        Plan {
+            n_nodes: 3,
+            n_operations: 100,
+            n_crashes: 0,
+            is_rolling: true,
+            ..Plan::of(seed)
         }
     }
 
@@ -200,6 +215,8 @@ pub(crate) struct Report {
     pub(crate) pushes: u64,
     /// Writes that were forwarded.
     pub(crate) forwards: u64,
+    /// Events of instances that were replayed.
+    pub(crate) events: u64,
 }
 
 impl std::ops::AddAssign for Report {
@@ -229,6 +246,7 @@ impl std::ops::AddAssign for Report {
         self.deregistered_elsewhere += other.deregistered_elsewhere;
         self.pushes += other.pushes;
         self.forwards += other.forwards;
+        self.events += other.events;
     }
 }
 

@@ -21,6 +21,7 @@ use super::clocks::Clocks;
 use super::network::{Cuts, Network};
 use super::on_time::Leavers;
 use super::oracle::Oracle;
+use super::replay::{ROLLING_BEGINS, ROLLING_BUSY, Replay};
 use super::watch::Watch;
 use super::{Broken, Plan, Report};
 
@@ -88,6 +89,8 @@ pub(super) enum Event {
     /// A client that was asked to goes to another node.
     Move(usize, u64, ConnectionId),
     Crash,
+    /// A node has its turn in a rolling restart.
+    Roll(usize),
     Resume(usize, u64),
     Restart(usize),
     /// The member list changes for the next time.
@@ -150,6 +153,7 @@ pub(super) struct Slot {
     disk: BTreeMap<String, RowOp>,
     /// The copy of its rows.
     pub(super) copy: Option<DiskCopy>,
+    pub(super) replay: Replay,
 }
 
 pub(super) struct World {
@@ -187,6 +191,8 @@ pub(super) struct World {
     pub(super) clients: Clients,
     crashes_left: usize,
     pub(super) watch: Option<Watch>,
+    /// The first event that has broken an invariant.
+    pub(super) broken_replay: Option<Broken>,
 }
 
 impl World {
@@ -209,6 +215,7 @@ impl World {
             next_ticket: 0,
             disk: BTreeMap::new(),
             copy: None,
+            replay: Replay::default(),
         };
         let mut world = World {
             plan,
@@ -239,6 +246,7 @@ impl World {
             clients: Clients::new(plan.n_sdk, plan.n_beating),
             crashes_left: plan.n_crashes,
             watch: Watch::from_env(),
+            broken_replay: None,
         };
         for n in 0..n_slots {
             world.slots[n].clocks = Clocks::new(&mut world.rng);
@@ -248,8 +256,12 @@ impl World {
             world.at(at, Event::Restart(n));
         }
         let start = 5_000;
+        if plan.is_rolling {
+            world.at(ROLLING_BEGINS, Event::Roll(0));
+        }
+        let busy = if plan.is_rolling { ROLLING_BUSY } else { BUSY };
         for _ in 0..plan.n_operations {
-            let at = start + world.rng.u64(0..BUSY);
+            let at = start + world.rng.u64(0..busy);
             world.at(at, Event::Operation);
         }
         for n in 0..plan.n_sdk + plan.n_beating {
@@ -312,6 +324,7 @@ impl World {
             result?;
         }
         self.check_at_rest()?;
+        self.check_replays()?;
         self.report.trace = self.trace.digest();
         Ok(self.report)
     }
@@ -354,6 +367,7 @@ impl World {
         let node = self.slots[n].node.take()?;
         let mut actions = Actions::default();
         let result = node.run(now, &mut actions, |turn| call(&node, turn));
+        self.replay(n, &node);
         self.slots[n].node = Some(node);
         for action in actions.0 {
             self.perform(n, action);
@@ -467,7 +481,7 @@ impl World {
                     self.after(delay, Event::Probe(n, to, life, *probe, timeout));
                 }
             }
-            Action::Forward { id, to, forward } => {
+            Action::Forward { id, to, forward, .. } => {
                 self.report.forwards += 1;
                 let to = self.index(to);
                 self.after(FORWARD_TIMEOUT, Event::ForwardTimeout(n, life, id));
@@ -669,6 +683,7 @@ impl World {
             }
             Event::Disturb(n) => self.disturb(n),
             Event::Crash => self.crash(),
+            Event::Roll(n) => self.roll(n),
             Event::Resume(n, life) => self.resume(n, life),
             Event::Restart(n) => self.restart(n),
             Event::Operation => self.operation(),
@@ -678,6 +693,10 @@ impl World {
             Event::Check => {
                 self.report.checks += 1;
                 self.check()?;
+                // A difference stays, so a look now and then is enough.
+                if self.report.checks.is_multiple_of(100) {
+                    self.check_replays()?;
+                }
                 self.after(self.plan.check_period, Event::Check);
             }
         }
@@ -1023,6 +1042,7 @@ impl World {
         let (life, boot) = (self.slots[n].life, self.rng.u64(..));
         let now = self.clock(n);
         let node = Node::new(config, boot, now);
+        node.registry().events().set_capacity(usize::MAX / 2);
         let kept = self.slots[n].disk.values().cloned().collect();
         node.run(now, &mut Actions::default(), |turn| {
             node.records.restore(kept, turn)

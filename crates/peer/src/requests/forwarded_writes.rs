@@ -11,6 +11,7 @@ use axum::response::{IntoResponse, Response};
 use http::{HeaderMap, HeaderValue, Request, StatusCode};
 use http_body_util::{BodyExt, Full, LengthLimitError, Limited};
 use rollcall_core::MemberId;
+use rollcall_core::events::Author;
 use rollcall_distro::codec::{self, CodecError};
 use rollcall_distro::message::{Forward, ForwardReply, Seal};
 use rollcall_node::action::ForwardId;
@@ -57,10 +58,16 @@ enum Failure {
 }
 
 /// Sends a write from a separate task, and reports the result to the node.
-pub(crate) fn send(shared: Arc<Shared>, id: ForwardId, to: MemberId, forward: Forward) {
+pub(crate) fn send(
+    shared: Arc<Shared>,
+    id: ForwardId,
+    to: MemberId,
+    forward: Forward,
+    by: Option<Arc<Author>>,
+) {
     tokio::spawn(async move {
         let result = match shared.peer(to) {
-            Some(peer) => send_to(&shared, &peer, &forward).await,
+            Some(peer) => send_to(&shared, &peer, forward, by.as_deref()).await,
             None => Err(Failure::NoMember),
         };
         match result {
@@ -76,9 +83,14 @@ pub(crate) fn send(shared: Arc<Shared>, id: ForwardId, to: MemberId, forward: Fo
     });
 }
 
-async fn send_to(shared: &Shared, peer: &Peer, forward: &Forward) -> Result<ForwardReply, Failure> {
+async fn send_to(
+    shared: &Shared,
+    peer: &Peer,
+    forward: Forward,
+    by: Option<&Author>,
+) -> Result<ForwardReply, Failure> {
     let format = peer.session.lock().as_ref().map(|session| session.format);
-    let body = codec::encode_as(format.ok_or(Failure::NoSession)?, forward)?;
+    let body = codec::encode_forward(format.ok_or(Failure::NoSession)?, forward, by)?;
     let members = (shared.own.member, peer.member);
     let seal = peer
         .session
@@ -140,14 +152,17 @@ pub(crate) async fn receive(shared: Arc<Shared>, headers: HeaderMap, body: Body)
         shared.metrics.forwards_denied.add();
         return StatusCode::UNAUTHORIZED.into_response();
     }
-    let read = || Ok((codec::format_of(&bytes)?, codec::decode::<Forward>(&bytes)?));
-    let (format, forward) = match read() {
+    let read = || Ok((codec::format_of(&bytes)?, codec::decode_forward(&bytes)?));
+    let (format, (forward, by)) = match read() {
         Ok(read) => read,
         Err::<_, CodecError>(error) => return (StatusCode::BAD_REQUEST, error.to_string()).into_response(),
     };
     shared.metrics.forwards_received.add();
     let (ticket, answer) = shared.executor.ticket();
-    shared.with_node(|node, turn| node.writes.forwarded(ticket, forward, turn));
+    shared.with_node(|node, turn| {
+        turn.by = by.map(Arc::new);
+        node.writes.forwarded(ticket, forward, turn);
+    });
     let Ok(Ok((result, accepted))) = timeout(ANSWER_LIMIT, answer).await else {
         return StatusCode::GATEWAY_TIMEOUT.into_response();
     };

@@ -96,10 +96,10 @@ impl<'a> Request<'a> for InstanceRequest<'a> {
                 Ok(Reply::Body(REGISTERED.into()))
             }
             Some(DEREGISTER) => {
-                let row = instance.row_key();
-                let pending = context
-                    .exec
-                    .with_node(|node, turn| node.clients.begin_deregistration(id, &service, &row, turn))?;
+                let (row, by) = (instance.row_key(), context.sender.event_author(None));
+                let pending = context.exec.with_node_as(by, |node, turn| {
+                    node.clients.begin_deregistration(id, &service, &row, turn)
+                })?;
                 Ok(reply_when_removed(context, pending, DEREGISTERED.into()))
             }
             other => Err(unsupported(other)),

@@ -50,9 +50,10 @@ impl Context<'_> {
     /// The refusal of the node.
     pub fn register(&self, service: &ServiceKey, instances: Vec<Instance>) -> Result<(), NodeError> {
         self.note_addresses(service, &instances);
-        let id = self.connection.id;
-        self.exec
-            .with_node(|node, turn| node.clients.register(id, service, instances, turn))
+        let (id, by) = (self.connection.id, self.sender.event_author(None));
+        self.exec.with_node_as(by, |node, turn| {
+            node.clients.register(id, service, instances, turn)
+        })
     }
 
     /// Does the same for a batch. Returns the deregistration of the instances that it leaves out, if that is not complete.
@@ -65,9 +66,10 @@ impl Context<'_> {
         instances: Vec<Instance>,
     ) -> Result<Option<PendingRemoval>, NodeError> {
         self.note_addresses(service, &instances);
-        let id = self.connection.id;
-        self.exec
-            .with_node(|node, turn| node.clients.register_batch(id, service, instances, turn))
+        let (id, by) = (self.connection.id, self.sender.event_author(None));
+        self.exec.with_node_as(by, |node, turn| {
+            node.clients.register_batch(id, service, instances, turn)
+        })
     }
 
     fn note_addresses(&self, service: &ServiceKey, instances: &[Instance]) {

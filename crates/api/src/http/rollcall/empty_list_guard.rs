@@ -116,8 +116,9 @@ fn change(
     guarded: Guarded,
     time: Option<Millis>,
 ) -> Result<Reply, HttpFailure> {
+    let by = params.sender().event_author(None);
     app.exec()
-        .with_node(|node, turn| node.records.set_guard(guarded, time, turn))?;
+        .with_node_as(by, |node, turn| node.records.set_guard(guarded, time, turn))?;
     Ok(Reply::done(params.api()))
 }
 

@@ -69,7 +69,8 @@ pub fn set(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     };
     let reason = params.get("reason").unwrap_or_default();
     namespace::check_exists(app, service.namespace())?;
-    app.exec().with_node(|node, turn| {
+    let by = params.sender().event_author(Some(reason));
+    app.exec().with_node_as(by, |node, turn| {
         let time = seconds.map(Millis::secs);
         node.records.quarantine(&service, rows, time, reason.into(), turn)
     })?;
@@ -89,7 +90,8 @@ pub fn lift(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
         let text = format!("{ip}:{port} of service {name} is not in quarantine");
         return Err(HttpFailure::not_found(text).with(Code::NOT_FOUND));
     }
-    exec.with_node(|node, turn| node.records.set(&key, None, turn))?;
+    let by = params.sender().event_author(None);
+    exec.with_node_as(by, |node, turn| node.records.set(&key, None, turn))?;
     Ok(Reply::done(params.api()))
 }
 

@@ -111,7 +111,9 @@ async fn sign_in(request: Request<SignIn>) -> Result<Session, Failure> {
         (Some(name), Some(password), None) => Credentials::Password(name, password),
         (None, None, Some(token)) => Credentials::Token(token.trim()),
         _ => {
-            return Err(ApiError::new(ErrorCode::Invalid, "send username and password, or else token").into());
+            return Err(
+                ApiError::new(ErrorCode::Invalid, "send username and password, or else token").into(),
+            );
         }
     };
     let begun = app.users().sign_in(credentials, sender.from, app.audit()).await?;

@@ -93,11 +93,14 @@ pub(crate) async fn beat(app: &HttpApp, params: &Params) -> Result<Reply, HttpFa
         }
     };
     let done = app
-        .write(HttpWrite::Beat {
-            service,
-            target,
-            full,
-        })
+        .write(
+            params,
+            HttpWrite::Beat {
+                service,
+                target,
+                full,
+            },
+        )
         .await?;
     Ok(answer(done, app.exec().node().switches.heeded().has_light_beat))
 }
@@ -111,11 +114,14 @@ pub(crate) async fn light_beat(app: &HttpApp, params: &Params) -> Result<Reply, 
     let (service, target) = instance::row(app, params)?;
     let full = None;
     match app
-        .write(HttpWrite::Beat {
-            service,
-            target,
-            full,
-        })
+        .write(
+            params,
+            HttpWrite::Beat {
+                service,
+                target,
+                full,
+            },
+        )
         .await?
     {
         WriteDone::BeatUnknown { .. } => {

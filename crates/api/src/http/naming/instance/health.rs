@@ -36,8 +36,10 @@ pub(crate) fn set(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> 
         return Err(HttpFailure::text(StatusCode::BAD_REQUEST, text));
     }
     if let Some(row) = node.persistent.row(&service, &target.ip, target.port) {
-        app.exec()
-            .with_node(|node, turn| node.persistent.set_health(&service, &row, is_healthy, turn))?;
+        let by = params.sender().event_author(None);
+        app.exec().with_node_as(by, |node, turn| {
+            node.persistent.set_health(&service, &row, is_healthy, turn)
+        })?;
     }
     Ok(Reply::done(params.api()))
 }

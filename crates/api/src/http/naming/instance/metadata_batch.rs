@@ -65,7 +65,7 @@ async fn change(
         let RowAddress { ip, port, cluster } = target.address();
         let cluster = cluster.unwrap_or(DEFAULT_CLUSTER);
         let row = format!("{ip}:{port}:unknown:{cluster}:{kind}");
-        match edit_override(app, service.clone(), target, edit.clone()).await {
+        match edit_override(app, params, service.clone(), target, edit.clone()).await {
             Ok(()) => updated.push(row),
             // Ignore rows that do not exist.
             Err(failure) if failure.status == StatusCode::NOT_FOUND => {}

@@ -116,13 +116,17 @@ pub(crate) async fn register(app: &HttpApp, params: &Params) -> Result<Reply, Ht
     let is_ephemeral = is_ephemeral(app, params)?;
     limits::check_instance(&described.instance).map_err(NodeError::from)?;
     if !is_ephemeral {
-        persistent_instances::register(app.exec(), &described.service, described.instance).await?;
+        let by = params.sender().event_author(None);
+        persistent_instances::register(app.exec(), &described.service, described.instance, by).await?;
         return Ok(Reply::done(params.api()));
     }
-    app.write(HttpWrite::Register {
-        service: described.service,
-        instance: described.instance,
-    })
+    app.write(
+        params,
+        HttpWrite::Register {
+            service: described.service,
+            instance: described.instance,
+        },
+    )
     .await?;
     Ok(Reply::done(params.api()))
 }
@@ -135,14 +139,18 @@ pub(crate) async fn deregister(app: &HttpApp, params: &Params) -> Result<Reply, 
     let described = describe(app, params)?;
     if !is_ephemeral(app, params)? {
         let Instance { ip, port, .. } = &described.instance;
-        persistent_instances::deregister(app.exec(), &described.service, ip, *port).await?;
+        let by = params.sender().event_author(None);
+        persistent_instances::deregister(app.exec(), &described.service, ip, *port, by).await?;
         return Ok(Reply::done(params.api()));
     }
     let target = described.target();
-    app.write(HttpWrite::Deregister {
-        service: described.service,
-        target,
-    })
+    app.write(
+        params,
+        HttpWrite::Deregister {
+            service: described.service,
+            target,
+        },
+    )
     .await?;
     Ok(Reply::done(params.api()))
 }
@@ -164,7 +172,7 @@ pub(crate) async fn update(app: &HttpApp, params: &Params) -> Result<Reply, Http
         enabled: instance.enabled,
         metadata: instance.metadata,
     });
-    edit_override(app, service, target, edit).await?;
+    edit_override(app, params, service, target, edit).await?;
     Ok(Reply::done(params.api()))
 }
 
@@ -174,6 +182,7 @@ pub(crate) async fn update(app: &HttpApp, params: &Params) -> Result<Reply, Http
 /// 400 for an illegal weight; 404 when there is no such row.
 pub(crate) async fn edit_override(
     app: &HttpApp,
+    params: &Params,
     service: ServiceKey,
     target: RowTarget,
     edit: OverrideEdit,
@@ -184,11 +193,14 @@ pub(crate) async fn edit_override(
     {
         limits::check_weight(*weight).map_err(NodeError::from)?;
     }
-    app.write(HttpWrite::Update {
-        service,
-        target,
-        edit,
-    })
+    app.write(
+        params,
+        HttpWrite::Update {
+            service,
+            target,
+            edit,
+        },
+    )
     .await?;
     Ok(())
 }

@@ -20,7 +20,7 @@ pub(crate) async fn patch(app: &HttpApp, params: &Params) -> Result<Reply, HttpF
         enabled: has_enabled.then_some(params.flag(&["enabled", "enable"], true)?),
         metadata: params.get("metadata").map(|_| params.metadata()).transpose()?,
     };
-    instance::edit_override(app, service, target, edit).await?;
+    instance::edit_override(app, params, service, target, edit).await?;
     Ok(Reply::done(params.api()))
 }
 

@@ -50,7 +50,7 @@ pub(crate) async fn patch(app: &HttpApp, params: &Params) -> Result<Reply, HttpF
         enabled: Some(params.flag(&["enabled"], true)?),
         metadata: Some(params.metadata()?),
     };
-    instance::edit_override(app, service, target, edit).await?;
+    instance::edit_override(app, params, service, target, edit).await?;
     Ok(Reply::done(Api::V1))
 }
 

@@ -1,0 +1,148 @@
+//! Why, when, where and by whom something was written.
+
+use std::net::IpAddr;
+use std::sync::Arc;
+
+use smol_str::SmolStr;
+
+use crate::clock::Millis;
+use crate::member_id::MemberId;
+
+/// Why something has changed. The numbers stand in messages between members and in files, and never change.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Cause {
+    /// A member of an earlier release has not said why.
+    Unknown = 0,
+    /// A client has registered the instance, or a member has come up.
+    Registered = 1,
+    /// A client has deregistered the instance.
+    Deregistered = 2,
+    /// The connection that published the instance was closed.
+    ConnectionClosed = 3,
+    /// The connection that published the instance did not respond, and its member has closed it.
+    ConnectionSilent = 4,
+    /// The heartbeats of the instance have stopped.
+    BeatsStopped = 5,
+    /// The heartbeats of the instance have come back.
+    BeatsResumed = 6,
+    /// A member has died or is out of reach, and the client has not registered at another one.
+    NodeLost = 7,
+    /// A health check of a persistent instance has had another result.
+    Probe = 8,
+    /// An operator has asked for the change.
+    Operator = 9,
+    /// Members have found a difference between their rows.
+    Repair = 10,
+    /// The time of an override is over.
+    Expired = 11,
+}
+
+impl Cause {
+    /// The cause with this number. Causes of later releases are [`Cause::Unknown`].
+    pub fn from_code(code: u8) -> Cause {
+        match code {
+            1 => Cause::Registered,
+            2 => Cause::Deregistered,
+            3 => Cause::ConnectionClosed,
+            4 => Cause::ConnectionSilent,
+            5 => Cause::BeatsStopped,
+            6 => Cause::BeatsResumed,
+            7 => Cause::NodeLost,
+            8 => Cause::Probe,
+            9 => Cause::Operator,
+            10 => Cause::Repair,
+            11 => Cause::Expired,
+            _ => Cause::Unknown,
+        }
+    }
+
+    /// True when a request causes the change, so that it has an author.
+    pub fn has_author(self) -> bool {
+        matches!(self, Cause::Registered | Cause::Deregistered | Cause::Operator)
+    }
+}
+
+/// The sender of the request that has caused a change.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct Author {
+    /// The user or the token, if the sender has logged in.
+    pub user: Option<SmolStr>,
+    /// Address of the sender.
+    pub ip: Option<IpAddr>,
+    /// What the author has said about the change.
+    pub reason: Option<SmolStr>,
+}
+
+impl Author {
+    /// Size in a message, in bytes.
+    pub fn size(&self) -> usize {
+        let texts = self.user.iter().chain(&self.reason);
+        32 + texts.map(|text| text.len()).sum::<usize>()
+    }
+}
+
+/// Why, when, where and by whom something was written.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Provenance {
+    /// Why.
+    pub cause: Cause,
+    /// Hybrid time of the write; 0 when it is not known.
+    pub time: u64,
+    /// The member at which it happened; the default id when it is not known.
+    pub member: MemberId,
+    /// The author, if a request has caused the write.
+    pub by: Option<Arc<Author>>,
+}
+
+impl Provenance {
+    /// A write of which only the cause and the member are known.
+    pub fn at(member: MemberId, cause: Cause) -> Self {
+        Provenance {
+            cause,
+            time: 0,
+            member,
+            by: None,
+        }
+    }
+
+    /// Size in a message, in bytes.
+    pub fn size(&self) -> usize {
+        12 + self.by.as_deref().map_or(0, Author::size)
+    }
+}
+
+/// Time and cause of the last change of the state of a row. Every row has one, so both share eight bytes.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub struct Since(u64);
+
+impl Since {
+    /// A change at this hybrid time.
+    pub(crate) fn new(time: u64, cause: Cause) -> Self {
+        Since(time & !0xff | cause as u64)
+    }
+
+    /// Wall time and cause. `None` for a row that this member has loaded at its start, and that has not changed since.
+    pub fn get(self) -> Option<(Millis, Cause)> {
+        (self.0 != 0).then(|| (Millis(self.0 >> 16), Cause::from_code(self.0 as u8)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_cause_keeps_its_number_and_later_ones_are_unknown() {
+        for code in 0..=11 {
+            assert_eq!(Cause::from_code(code) as u8, code);
+        }
+        assert_eq!(Cause::from_code(12), Cause::Unknown);
+    }
+
+    #[test]
+    fn time_and_cause_share_one_number() {
+        let since = Since::new(1_700_000_000_123 << 16 | 0xffff, Cause::Probe);
+        assert_eq!(since.get(), Some((Millis(1_700_000_000_123), Cause::Probe)));
+        assert_eq!(Since::default().get(), None);
+    }
+}

@@ -1,0 +1,269 @@
+//! The bounded queue of events. Writes add to it and never wait: a full queue drops the event, and notes a lapse.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering::Relaxed};
+
+use parking_lot::Mutex;
+use smol_str::SmolStr;
+
+use crate::events::event::Event;
+use crate::member_id::MemberId;
+use crate::metrics::{Count, Metrics};
+
+/// A write that arrives later than this gets the time of its arrival, because readers here have not seen it before. In
+/// hybrid time.
+const LATE: u64 = 10_000 << 16;
+/// Number of slots for the times of the last events.
+const N_SLOTS: usize = 1024;
+/// Largest number of services of which it is remembered that they have become empty.
+const MAX_EMPTIED: usize = 32_768;
+/// Largest number of members whose addresses are remembered.
+const MAX_ADDRESSES: usize = 4096;
+
+/// A time in which events were not recorded.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Lapse {
+    /// Hybrid time of its begin; 0 for the time before this process served.
+    pub from: u64,
+    /// Hybrid time of its end.
+    pub to: u64,
+    /// Why.
+    pub reason: LapseReason,
+}
+
+/// Why events were not recorded.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum LapseReason {
+    /// This member did not serve, and was loading the rows of the others.
+    NotServing,
+    /// The queue was full.
+    Overflow,
+}
+
+/// What the journal takes from the queue.
+#[derive(Debug, Default)]
+pub struct Taken {
+    /// The oldest events, in the order of their changes.
+    pub events: Vec<Event>,
+    /// The lapses since the last call.
+    pub lapses: Vec<Lapse>,
+    /// Hybrid time since which this member does not serve; `None` while it does.
+    pub paused_since: Option<u64>,
+}
+
+#[derive(Debug, Default)]
+struct Queue {
+    events: VecDeque<Event>,
+    n_bytes: usize,
+    /// At most one for each reason.
+    lapses: Vec<Lapse>,
+    paused_since: u64,
+}
+
+impl Queue {
+    fn note(&mut self, lapse: Lapse) {
+        match self.lapses.iter_mut().find(|known| known.reason == lapse.reason) {
+            Some(known) => (known.from, known.to) = (known.from.min(lapse.from), known.to.max(lapse.to)),
+            None => self.lapses.push(lapse),
+        }
+    }
+}
+
+/// The events of this member on their way to the journal.
+#[derive(Debug)]
+pub struct Recorder {
+    queue: Mutex<Queue>,
+    /// Largest weight of all events in the queue, in bytes; 0 while no journal takes them.
+    capacity: AtomicUsize,
+    is_serving: AtomicBool,
+    /// Time of the last event, by the hash of its subject. Subjects that share a slot only get slightly later times.
+    last_times: Box<[AtomicU64]>,
+    /// Hashes of services that have become empty. The registry forgets such a service after a minute.
+    emptied: Mutex<BTreeSet<u64>>,
+    addresses: Mutex<BTreeMap<MemberId, SmolStr>>,
+    dropped: Count,
+}
+
+impl Default for Recorder {
+    fn default() -> Self {
+        Recorder {
+            queue: Mutex::default(),
+            capacity: AtomicUsize::new(0),
+            is_serving: AtomicBool::new(false),
+            last_times: (0..N_SLOTS).map(|_| AtomicU64::new(0)).collect(),
+            emptied: Mutex::default(),
+            addresses: Mutex::default(),
+            dropped: Count::default(),
+        }
+    }
+}
+
+impl Recorder {
+    /// Keeps events of up to `n_bytes` bytes from now on. Call [`Recorder::take`] often afterwards.
+    pub fn set_capacity(&self, n_bytes: usize) {
+        self.capacity.store(n_bytes, Relaxed);
+    }
+
+    /// Notes that this member begins to serve at this hybrid time, or begins to load all rows anew. What it loads is no
+    /// event.
+    pub fn set_serving(&self, is_serving: bool, time: u64) {
+        let mut queue = self.queue.lock();
+        match (self.is_serving.swap(is_serving, Relaxed), is_serving) {
+            (false, true) => {
+                let (from, reason) = (queue.paused_since, LapseReason::NotServing);
+                queue.note(Lapse {
+                    from,
+                    to: time,
+                    reason,
+                });
+            }
+            (true, false) => queue.paused_since = time,
+            _ => {}
+        }
+    }
+
+    /// True when changes count as events.
+    pub fn is_serving(&self) -> bool {
+        self.is_serving.load(Relaxed)
+    }
+
+    /// The time of the next event of a subject. It is the time of the write, so that all members give the event the
+    /// same one, but always later than the last event of the subject.
+    pub fn time_of(&self, subject_hash: u64, written: u64, now: u64) -> u64 {
+        let time = if written.saturating_add(LATE) < now || written > now.saturating_add(LATE) {
+            now
+        } else {
+            written
+        };
+        let Some(last) = self.last_times.get(subject_hash as usize % N_SLOTS) else {
+            return time;
+        };
+        let next = |last: u64| time.max(last.saturating_add(1));
+        let before = last.fetch_update(Relaxed, Relaxed, |last| Some(next(last)));
+        before.map_or(time, next)
+    }
+
+    /// Adds an event, unless this member does not serve or has no journal.
+    pub fn record(&self, event: Event) {
+        let capacity = self.capacity.load(Relaxed);
+        if capacity == 0 || !self.is_serving() {
+            return;
+        }
+        let weight = event.weight();
+        let mut queue = self.queue.lock();
+        if queue.n_bytes + weight > capacity {
+            let (time, reason) = (event.provenance.time, LapseReason::Overflow);
+            queue.note(Lapse {
+                from: time,
+                to: time,
+                reason,
+            });
+            return self.dropped.add();
+        }
+        queue.n_bytes += weight;
+        queue.events.push_back(event);
+    }
+
+    /// Takes up to `limit` events, and all lapses.
+    pub fn take(&self, limit: usize) -> Taken {
+        let mut queue = self.queue.lock();
+        let n_events = queue.events.len().min(limit);
+        let taken = Taken {
+            events: queue.events.drain(..n_events).collect(),
+            lapses: std::mem::take(&mut queue.lapses),
+            paused_since: (!self.is_serving()).then_some(queue.paused_since),
+        };
+        if queue.events.is_empty() {
+            queue.events.shrink_to(4 * limit.min(1024));
+        }
+        drop(queue);
+        let n_bytes: usize = taken.events.iter().map(Event::weight).sum();
+        self.queue.lock().n_bytes -= n_bytes;
+        taken
+    }
+
+    /// Notes whether the service with this hash is empty. Returns whether it was known as empty before.
+    pub(crate) fn set_emptied(&self, service_hash: u64, is_empty: bool) -> bool {
+        let mut emptied = self.emptied.lock();
+        if !is_empty {
+            return emptied.remove(&service_hash);
+        }
+        if emptied.len() >= MAX_EMPTIED {
+            emptied.pop_first();
+        }
+        !emptied.insert(service_hash)
+    }
+
+    /// Remembers the address of a member. Events name members that have left long ago.
+    pub fn note_member(&self, address: &SmolStr) {
+        let mut addresses = self.addresses.lock();
+        if addresses.len() >= MAX_ADDRESSES {
+            addresses.pop_first();
+        }
+        addresses.insert(MemberId::of(address), address.clone());
+    }
+
+    /// The address of a member that this process has known.
+    pub fn address_of(&self, member: MemberId) -> Option<SmolStr> {
+        self.addresses.lock().get(&member).cloned()
+    }
+
+    pub(crate) fn metrics(&self, out: &mut Metrics) {
+        out.gauge(
+            "rollcall_events_waiting",
+            "Events that wait for the journal",
+            self.queue.lock().events.len(),
+        );
+        out.counter(
+            "rollcall_events_dropped",
+            "Events that were lost because too many waited for the journal",
+            &self.dropped,
+        );
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::events::event::{Change, MemberChange};
+    use crate::events::provenance::{Cause, Provenance};
+
+    fn event(time: u64) -> Event {
+        Event {
+            change: Change::Member(MemberId(1), MemberChange::Up),
+            provenance: Provenance {
+                time,
+                ..Provenance::at(MemberId(1), Cause::Registered)
+            },
+        }
+    }
+
+    #[test]
+    fn a_full_queue_drops_counts_and_notes_a_lapse() {
+        let recorder = Recorder::default();
+        recorder.set_capacity(2 * event(0).weight());
+        recorder.record(event(1));
+        recorder.set_serving(true, 2);
+        (3..=7).for_each(|time| recorder.record(event(time)));
+        let taken = recorder.take(10);
+        assert_eq!(taken.events, [event(3), event(4)]);
+        let spans: Vec<_> = taken.lapses.iter().map(|l| (l.from, l.to, l.reason)).collect();
+        assert_eq!(
+            spans,
+            [(0, 2, LapseReason::NotServing), (5, 7, LapseReason::Overflow)]
+        );
+        assert_eq!(recorder.dropped.get(), 3);
+        recorder.record(event(8));
+        assert_eq!(recorder.take(10).events, [event(8)]);
+    }
+
+    #[test]
+    fn an_event_has_the_time_of_its_write_unless_that_is_out_of_order_or_long_ago() {
+        let (recorder, now) = (Recorder::default(), 100 * LATE);
+        assert_eq!(recorder.time_of(1, now - 50, now), now - 50);
+        assert_eq!(recorder.time_of(1, now - 60, now), now - 49);
+        assert_eq!(recorder.time_of(2, now - 60, now), now - 60);
+        assert_eq!(recorder.time_of(3, now - LATE - 1, now), now);
+        assert_eq!(recorder.time_of(4, u64::MAX, now), now);
+    }
+}

@@ -1,0 +1,183 @@
+//! Each change that readers see becomes the same event at every member.
+
+use std::sync::Arc;
+
+use rollcall_core::events::{Author, Cause, Change, Event, MemberChange};
+use rollcall_core::registry::HiddenRows;
+use rollcall_core::{Instance, MemberId, Millis, ServiceKey};
+use rollcall_distro::codec::{FORMAT, OLDEST_FORMAT};
+
+use crate::trio::{ADDRESSES, Trio};
+
+fn orders() -> ServiceKey {
+    ServiceKey::new("", "", "orders")
+}
+
+fn ann() -> Option<Arc<Author>> {
+    Some(Arc::new(Author {
+        user: Some("ann".into()),
+        ..Author::default()
+    }))
+}
+
+fn recording(formats: [u8; 3]) -> Trio {
+    let trio = Trio::new(formats);
+    for node in &trio.nodes {
+        node.registry().events().set_capacity(1 << 20);
+    }
+    trio
+}
+
+fn events(trio: &Trio, n: usize) -> Vec<Event> {
+    trio.nodes[n].registry().events().take(usize::MAX).events
+}
+
+/// What has happened and why.
+fn told(events: &[Event]) -> Vec<(&'static str, Cause)> {
+    let name = |event: &Event| match &event.change {
+        Change::Instance { before: None, .. } => "up",
+        Change::Instance { after: None, .. } => "down",
+        Change::Instance { .. } => "changed",
+        Change::Service { is_empty: true, .. } => "empty",
+        Change::Service { .. } => "recovered",
+        Change::Override(_) => "override",
+        Change::Configuration(_) => "configuration",
+        Change::Member(_, MemberChange::Down) => "member down",
+        Change::Member(..) => "member",
+    };
+    events.iter().map(|e| (name(e), e.provenance.cause)).collect()
+}
+
+/// The events of all members, which must be the same to the last bit of their times.
+fn shared_events(trio: &mut Trio) -> Vec<Event> {
+    trio.run(500);
+    let [first, second, third] = [0, 1, 2].map(|n| events(trio, n));
+    assert_eq!(first, second);
+    assert_eq!(first, third);
+    first
+}
+
+#[test]
+fn all_members_record_the_same_time_cause_author_and_member() {
+    let mut trio = recording([FORMAT; 3]);
+    let (connection, instance) = (trio.open(0), Instance::at("10.1.0.1", 80));
+    trio.register(0, connection, &orders(), 80);
+    trio.with(0, |node, turn| {
+        turn.by = ann();
+        node.clients
+            .deregister(connection, &orders(), &instance.row_key(), turn)
+    })
+    .unwrap();
+    trio.register(0, connection, &orders(), 80);
+    trio.with(0, |node, turn| node.close_connection(connection, turn));
+    let events = shared_events(&mut trio);
+    let expected = [
+        ("up", Cause::Registered),
+        ("down", Cause::Deregistered),
+        ("empty", Cause::Deregistered),
+        ("up", Cause::Registered),
+        ("recovered", Cause::Registered),
+        ("down", Cause::ConnectionClosed),
+        ("empty", Cause::ConnectionClosed),
+    ];
+    assert_eq!(told(&events), expected);
+    assert_eq!(events[1].provenance.by, ann());
+    assert_eq!(events[5].provenance.member, MemberId::of(ADDRESSES[0]));
+}
+
+#[test]
+fn a_silent_connection_is_told_from_a_closed_one_and_only_an_earlier_format_yields_unknown() {
+    let mut trio = recording([FORMAT, FORMAT, OLDEST_FORMAT]);
+    let connection = trio.open(0);
+    trio.register(0, connection, &orders(), 80);
+    trio.run(30_000);
+    for (n, cause) in [Cause::ConnectionSilent, Cause::ConnectionSilent, Cause::Unknown]
+        .into_iter()
+        .enumerate()
+    {
+        let expected = [("up", Cause::Registered), ("down", cause), ("empty", cause)];
+        assert_eq!(told(&events(&trio, n)), expected, "node {n}");
+    }
+}
+
+#[test]
+fn a_client_that_moves_makes_no_event_and_one_that_does_not_return_goes_with_its_node() {
+    let mut trio = recording([FORMAT; 3]);
+    for port in [80, 81] {
+        let connection = trio.open(0);
+        trio.register(0, connection, &orders(), port);
+    }
+    assert_eq!(shared_events(&mut trio).len(), 2);
+    trio.dead = Some(0);
+    let connection = trio.open(1);
+    trio.answering.push((1, connection));
+    trio.register(1, connection, &orders(), 80);
+    trio.run(45_000);
+    let events = events(&trio, 2);
+    assert_eq!(
+        told(&events),
+        [("member down", Cause::NodeLost), ("down", Cause::NodeLost)]
+    );
+    assert_eq!(events[1].provenance.member, MemberId::of(ADDRESSES[0]));
+    assert_eq!(trio.ports(2, &orders()), [80]);
+}
+
+#[test]
+fn a_quarantine_has_its_author_and_its_end_has_none() {
+    let mut trio = recording([FORMAT; 3]);
+    let connection = trio.open(0);
+    trio.answering.push((0, connection));
+    trio.register(0, connection, &orders(), 80);
+    shared_events(&mut trio);
+    let rows = HiddenRows {
+        ip: "10.1.0.1".into(),
+        port: 80,
+        cluster: None,
+    };
+    trio.with(1, |node, turn| {
+        turn.by = ann();
+        node.records
+            .quarantine(&orders(), rows, Some(Millis::secs(2)), "".into(), turn)
+    })
+    .unwrap();
+    let events = shared_events(&mut trio);
+    assert_eq!(
+        told(&events),
+        ["override", "changed", "empty"].map(|name| (name, Cause::Operator))
+    );
+    assert!(events.iter().all(|event| event.provenance.by == ann()));
+    assert!(events.is_sorted_by(|a, b| a.provenance.time < b.provenance.time));
+    trio.run(20_000);
+    let expected = ["override", "changed", "recovered"].map(|name| (name, Cause::Expired));
+    assert_eq!(told(&shared_events(&mut trio)), expected);
+}
+
+#[test]
+fn a_persistent_instance_has_the_author_that_was_announced_and_loading_makes_no_event() {
+    let mut trio = recording([FORMAT; 3]);
+    let row = Instance::at("10.1.0.1", 80).row_key();
+    for n in 0..3 {
+        trio.with(n, |node, turn| {
+            node.persistent
+                .put(&orders(), Instance::at("10.1.0.1", 80), 1, turn);
+            node.persistent.complete(turn);
+        });
+    }
+    trio.with(0, |node, turn| {
+        turn.by = ann();
+        node.persistent
+            .announce(&orders(), &row, Cause::Deregistered, turn);
+    });
+    assert_eq!(shared_events(&mut trio), []);
+    for n in 0..3 {
+        trio.with(n, |node, turn| {
+            node.persistent.remove(&orders(), "10.1.0.1", 80, turn)
+        });
+    }
+    let events = shared_events(&mut trio);
+    assert_eq!(
+        told(&events),
+        [("down", Cause::Deregistered), ("empty", Cause::Deregistered)]
+    );
+    assert_eq!(events[0].provenance.by, ann());
+}
