@@ -1,29 +1,37 @@
 #!/usr/bin/env bash
 # Builds Rollcall with little optimisation, which is quick, and runs it on this machine: three nodes, or one with `--nodes 1`.
 #
+# `--demo` fills the cluster with a small, living shop, so that the console has something to show.
+#
 # Kill a node to see that the others go on and that no list gets short. The script starts the node again after some
 # seconds.
 #
-# HTTP ports 8848, 8858, 8868; gRPC ports 1000 higher. Ctrl-C ends all nodes. Needs cargo, unless ROLLCALL_BIN names a
-# program that is already built. Uses curl if installed.
+# HTTP ports 8848, 8858, 8868, or from `--port N` on; gRPC ports 1000 higher. Ctrl-C ends all nodes. Needs cargo, unless
+# ROLLCALL_BIN names a program that is already built. Uses curl if installed.
 set -euo pipefail
 
 usage() {
-    echo "usage: $0 [--nodes N] [-- flags for every node]" >&2
+    echo "usage: $0 [--demo] [--nodes N] [--port N] [-- flags for every node]" >&2
     exit 64
 }
 
 nodes=3
+first=8848 # port of the first node
+wants_demo=false
 pause=5 # seconds until a node that has ended starts again
 while [ $# -gt 0 ]; do
     case "$1" in
         --nodes) [ $# -ge 2 ] || usage; nodes="$2"; shift 2 ;;
         --nodes=*) nodes="${1#*=}"; shift ;;
+        --port) [ $# -ge 2 ] || usage; first="$2"; shift 2 ;;
+        --port=*) first="${1#*=}"; shift ;;
+        --demo) wants_demo=true; shift ;;
         --) shift; break ;;
         *) usage ;;
     esac
 done
 [[ "$nodes" =~ ^[1-9]$ ]] || { echo "--nodes takes 1 to 9" >&2; exit 64; }
+[[ "$first" =~ ^[1-9][0-9]{0,4}$ && "$first" -le 64000 ]] || { echo "--port takes 1 to 64000" >&2; exit 64; }
 
 binary="${ROLLCALL_BIN:+$(realpath "$ROLLCALL_BIN")}"
 root="$(cd "$(dirname "$0")/.." && pwd)"
@@ -40,31 +48,36 @@ logs="$(mktemp -d "${TMPDIR:-/tmp}/rollcall.XXXXXX")"
 
 members=""
 for ((i = 0; i < nodes; i++)); do
-    members="$members${members:+,}127.0.0.1:$((8848 + 10 * i))"
+    members="$members${members:+,}127.0.0.1:$((first + 10 * i))"
 done
 
-pids=()
-end() {
-    trap - EXIT INT TERM
-    for pid in "${pids[@]}"; do
-        kill -TERM "$pid" 2>/dev/null || true
-    done
-    # A node needs about 3 s to end. After 10 s it is killed.
-    for ((i = 0; i < 100; i++)); do
-        kill -0 "${pids[@]}" 2>/dev/null || break
+# stop PID...: ends these processes. A node needs about 3 s. After 10 s they are killed.
+stop() {
+    local pid tries
+    kill -TERM "$@" 2>/dev/null || true
+    for ((tries = 0; tries < 100; tries++)); do
+        kill -0 "$@" 2>/dev/null || break
         sleep 0.1
     done
-    for pid in "${pids[@]}"; do
+    for pid in "$@"; do
         kill -KILL "$pid" 2>/dev/null || true
         wait "$pid" 2>/dev/null || true
     done
+}
+
+pids=() demo=''
+end() {
+    trap - EXIT INT TERM
+    # The shop goes first, so that the nodes do not keep its instances for their next start.
+    [ -z "$demo" ] || stop "$demo"
+    stop "${pids[@]}"
 }
 trap end EXIT
 trap 'end; exit 0' INT TERM
 
 # start I: starts node I in the background, and keeps its process id
 start() {
-    local port=$((8848 + 10 * $1))
+    local port=$((first + 10 * $1))
     "$binary" --port "$port" --members "$members" "${flags[@]}" >>"$logs/node-$port.log" 2>&1 &
     pids[$1]=$!
 }
@@ -96,7 +109,7 @@ status() {
 # Waits a moment: if a node cannot start because another program uses its port, that program must not pass for the node.
 sleep 0.5
 for ((i = 0; i < nodes; i++)); do
-    port=$((8848 + 10 * i))
+    port=$((first + 10 * i))
     tries=0
     if ! kill -0 "${pids[$i]}" 2>/dev/null; then
         echo "the node on port $port has ended:" >&2
@@ -118,15 +131,41 @@ for ((i = 0; i < nodes; i++)); do
     done
 done
 
+if $wants_demo; then
+    "$binary" demo --port "$first" --members "$members" "${flags[@]}" >"$logs/demo.out" 2>"$logs/demo.log" &
+    demo=$!
+    # It prints one line when the shop is open, and ends by itself if it cannot open it.
+    until [ -s "$logs/demo.out" ]; do
+        if ! kill -0 "$demo" 2>/dev/null; then
+            echo "the demo has ended:" >&2
+            tail -n 20 "$logs/demo.log" >&2
+            exit 1
+        fi
+        sleep 0.2
+    done
+fi
+
+# setting KEY: prints the value that the nodes have
+setting() {
+    "$binary" settings --port "$first" --members "$members" "${flags[@]}" 2>/dev/null | sed -n "s/^$1 = \"\([^\"]*\)\".*/\1/p"
+}
+context="$(setting context_path)"
+context="${context%/}"
+response="$(status "$first" "$context/v1/ns/instance/list?serviceName=demo")"
+url=http://127.0.0.1
+[ "$response" != 400 ] || url=https://127.0.0.1
+
 echo "ready:"
 for ((i = 0; i < nodes; i++)); do
-    port=$((8848 + 10 * i))
+    port=$((first + 10 * i))
     echo "  http 127.0.0.1:$port   gRPC 127.0.0.1:$((port + 1000))   pid ${pids[$i]}"
 done
+[ "$(setting console)" = false ] || echo "console: $url:$first$context/"
+[ -z "$demo" ] || echo "demo: $(head -n 1 "$logs/demo.out"), pid $demo"
 echo "logs: $logs"
-echo "try:  curl -X POST 'http://127.0.0.1:8848/nacos/v1/ns/instance?serviceName=demo&ip=10.0.0.1&port=8080' && curl 'http://127.0.0.1:$((8848 + 10 * (nodes - 1)))/nacos/v1/ns/instance/list?serviceName=demo'"
-case "$(status 8848 '/nacos/v1/ns/instance/list?serviceName=demo')" in
-    400) echo "      The nodes take only TLS, so write https://: see docs/tls.md." ;;
+echo "try:  curl -X POST '$url:$first$context/v1/ns/instance?serviceName=demo&ip=10.0.0.1&port=8080' && curl '$url:$((first + 10 * (nodes - 1)))$context/v1/ns/instance/list?serviceName=demo'"
+case "$response" in
+    400) echo "      The nodes take only TLS: see docs/tls.md." ;;
     403) echo "      Each call needs a token: see docs/users.md." ;;
 esac
 echo "Ctrl-C ends all nodes. When you kill one of them, the others go on, and it starts again after $pause s."
@@ -135,7 +174,7 @@ echo "Ctrl-C ends all nodes. When you kill one of them, the others go on, and it
 failures=() due=()
 while sleep 0.5; do
     for ((i = 0; i < nodes; i++)); do
-        port=$((8848 + 10 * i))
+        port=$((first + 10 * i))
         if [ -n "${due[$i]:-}" ]; then
             [ "$SECONDS" -ge "${due[$i]}" ] || continue
             due[$i]=''

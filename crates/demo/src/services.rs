@@ -198,8 +198,6 @@ pub(crate) const SERVICES: &[Service] = &[
         name: "shipping",
         port: 8086,
         team: "logistics",
-        // An old application, with heartbeats and long polling.
-        transport: Transport::Http,
         subscribes_to: &["inventory", "notifications"],
         listens_to: &["shipping-rates.xml"],
         production: &[steady(East, 41, "0.7"), steady(West, 41, "0.7")],
@@ -218,6 +216,8 @@ pub(crate) const SERVICES: &[Service] = &[
         name: "notifications",
         port: 8088,
         team: "platform",
+        // An old application, with heartbeats and long polling.
+        transport: Transport::Http,
         listens_to: &["order-mail.html"],
         production: &[steady(East, 51, "1.6"), steady(West, 51, "1.6")],
         ..PLAIN
