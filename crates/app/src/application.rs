@@ -10,6 +10,7 @@ use crate::audit::Audit;
 use crate::auth::Users;
 use crate::configs::Configurations;
 use crate::namespaces::Namespaces;
+use crate::scans::Scans;
 
 /// The settings of the features. The default writes no audit log.
 #[derive(Debug, Default)]
@@ -32,6 +33,7 @@ struct Features {
     users: Users,
     audit: Audit,
     peers: Option<Peers>,
+    scans: Scans,
 }
 
 impl Application {
@@ -47,6 +49,7 @@ impl Application {
             configurations,
             users: Users::new(settings.users, executor.clone()),
             audit: Audit::start(settings.audit, node.address().to_owned(), clock.clone(), sources),
+            scans: Scans::new(node.clone()),
             peers,
             executor,
         }))
@@ -80,6 +83,11 @@ impl Application {
     /// The audit log.
     pub fn audit(&self) -> &Audit {
         &self.0.audit
+    }
+
+    /// Limits the work that reads all rows or services.
+    pub fn scans(&self) -> &Scans {
+        &self.0.scans
     }
 
     /// The connections to other members, if there can be any.

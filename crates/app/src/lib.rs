@@ -7,6 +7,8 @@ pub mod backup;
 pub mod configs;
 pub mod follow_store;
 mod leader_wait;
+pub mod member_answers;
+pub mod member_questions;
 pub mod namespaces;
 pub mod persistent_instances;
 pub mod scans;

@@ -1,6 +1,7 @@
 //! Runs the work that reads all rows or services on threads for blocking work, so that other requests do not wait.
 
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use rollcall_node::Node;
 use rollcall_platform::work_limit::WorkLimit;
@@ -8,18 +9,26 @@ use rollcall_platform::work_limit::WorkLimit;
 /// Largest number of requests that read all rows or services at a time. Further ones wait.
 const SCANS: u32 = 4;
 
+/// Largest number of pages of the native API that are made at a time. Further ones wait.
+const PAGES: u32 = 2;
+
+/// Time after which a page ends, even if it is short.
+pub const PAGE_TIME: Duration = Duration::from_millis(200);
+
 /// Runs a limited number of scans at a time. Clones share the limit.
 #[derive(Clone)]
 pub struct Scans {
     node: Arc<Node>,
     places: Arc<WorkLimit>,
+    pages: Arc<WorkLimit>,
 }
 
 impl Scans {
     /// Scans of `node`.
     pub fn new(node: Arc<Node>) -> Self {
         let places = Arc::new(WorkLimit::new(SCANS));
-        Scans { node, places }
+        let pages = Arc::new(WorkLimit::new(PAGES));
+        Scans { node, places, pages }
     }
 
     /// The limit, for metrics.
@@ -27,12 +36,35 @@ impl Scans {
         &self.places
     }
 
+    /// The limit of pages, for metrics.
+    pub fn pages(&self) -> &WorkLimit {
+        &self.pages
+    }
+
     /// Waits for a place, and runs `scan`. While memory is short, only one runs at a time.
     pub async fn run<T: Send + 'static>(&self, scan: impl FnOnce(&Node) -> T + Send + 'static) -> T {
+        self.run_in(&self.places, scan).await
+    }
+
+    /// Does the same for one page of a list, which `scan` ends at the time that it gets. Pages have places of their own, so
+    /// they do not wait for long reports.
+    pub async fn page<T: Send + 'static>(
+        &self,
+        scan: impl FnOnce(&Node, Instant) -> T + Send + 'static,
+    ) -> T {
+        let scan = |node: &Node| scan(node, Instant::now() + PAGE_TIME);
+        self.run_in(&self.pages, scan).await
+    }
+
+    async fn run_in<T: Send + 'static>(
+        &self,
+        limit: &WorkLimit,
+        scan: impl FnOnce(&Node) -> T + Send + 'static,
+    ) -> T {
         let node = self.node.clone();
         let place = match node.memory.is_short() {
-            true => self.places.take_all().await,
-            false => self.places.take().await,
+            true => limit.take_all().await,
+            false => limit.take().await,
         };
         place.run(move || scan(&node)).await
     }

@@ -54,6 +54,17 @@ pub enum AddressTaken {
     },
 }
 
+/// Reason why a member has not answered a typed question.
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
+pub enum Unanswered {
+    /// The member does not know the question: it runs an older release.
+    #[error("does not know the question")]
+    NotKnown,
+    /// The request has failed.
+    #[error("{0}")]
+    Failed(String),
+}
+
 /// Reason why a question or a Raft message to another member has no good response.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum RequestError {

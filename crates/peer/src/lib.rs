@@ -35,7 +35,7 @@ mod shared;
 
 pub use self::config::{PEER_PORT_OFFSET, PeerConfig};
 pub use self::discovery::member_list::{DiscoveryCounts, MemberList, ReadError};
-pub use self::error::{AddressTaken, PeerError};
+pub use self::error::{AddressTaken, PeerError, Unanswered};
 pub use self::peers::{Peers, add_metrics};
 pub use self::raft::replicated_store::{ReplicatedStore, StoreStartError};
 pub use self::requests::signed_requests;

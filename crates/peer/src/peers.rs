@@ -5,7 +5,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use futures_util::{FutureExt, TryFutureExt};
-use http::Method;
+use http::{Method, StatusCode};
 use parking_lot::RwLock;
 use reqwest::RequestBuilder;
 use rollcall_consensus::{Sending, Transport};
@@ -30,7 +30,7 @@ use tracing::{info, warn};
 use crate::config::PeerConfig;
 use crate::dial::{self, Connector};
 use crate::discovery::own_address;
-use crate::error::{AddressTaken, PeerError};
+use crate::error::{AddressTaken, PeerError, Unanswered};
 use crate::handshake::cluster_secret::Secret;
 use crate::handshake::random;
 use crate::handshake::sessions::Sessions;
@@ -208,6 +208,28 @@ impl Peers {
     pub fn answer_questions_with(&self, app: impl App) {
         let answerer: Answerer = Box::new(move |transport, request| app.call(transport, request));
         let _ = self.0.questions.answerer.set(answerer);
+    }
+
+    /// Lets `answer` answer the queries of [`Peers::ask`]. It returns `None` for a question that it does not know.
+    pub fn answer_typed_questions_with(
+        &self,
+        answer: impl Fn(String) -> BoxFuture<'static, Option<Vec<u8>>> + Send + Sync + 'static,
+    ) {
+        let _ = self.0.questions.typed_answerer.set(Box::new(answer));
+    }
+
+    /// Sends a typed question, as the query of a URL, to the member with the advertised address `to`. The caller sets the
+    /// time limit.
+    ///
+    /// # Errors
+    /// [`Unanswered`].
+    pub async fn ask(&self, to: &str, query: &str) -> Result<Bytes, Unanswered> {
+        let asked = format!("{}?{query}", questions::TYPED);
+        let answer = questions::ask(&self.0, to, &Method::GET, &asked).await;
+        answer.map_err(|error| match error {
+            crate::error::RequestError::Status(StatusCode::NOT_FOUND) => Unanswered::NotKnown,
+            error => Unanswered::Failed(error.to_string()),
+        })
     }
 
     /// The proof for a request to the member with the advertised address `to`. `request` is the method, the path and

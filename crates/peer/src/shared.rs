@@ -5,6 +5,7 @@ use std::sync::atomic::AtomicU32;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use futures_util::future::BoxFuture;
 use http::Request;
 use parking_lot::{Mutex, RwLock};
 use rollcall_core::{MemberId, Now};
@@ -157,6 +158,9 @@ impl Peer {
 
 pub(crate) type Answerer = Box<dyn Fn(&Arc<Transport>, Request<RequestBody>) -> Answering + Send + Sync>;
 
+/// Answers the query of a typed question; `None` for a question that this release does not know.
+pub(crate) type TypedAnswerer = Box<dyn Fn(String) -> BoxFuture<'static, Option<Vec<u8>>> + Send + Sync>;
+
 /// How this member asks and answers.
 pub(crate) struct Questions {
     pub(crate) uses_peer_port: bool,
@@ -164,6 +168,7 @@ pub(crate) struct Questions {
     /// with an empty secret, so the key is random when such a proof would open something.
     pub(crate) believed: Secret,
     pub(crate) answerer: OnceLock<Answerer>,
+    pub(crate) typed_answerer: OnceLock<TypedAnswerer>,
 }
 
 impl Questions {
@@ -178,6 +183,7 @@ impl Questions {
                 secret.clone()
             },
             answerer: OnceLock::new(),
+            typed_answerer: OnceLock::new(),
         })
     }
 }

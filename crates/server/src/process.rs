@@ -9,6 +9,7 @@ use rollcall_api::http::app::{HttpApp, HttpSettings};
 use rollcall_api::http::request::cors_and_csrf::BrowserRules;
 use rollcall_app::application::{Application, FeatureSettings};
 use rollcall_app::follow_store;
+use rollcall_app::member_answers;
 use rollcall_core::Millis;
 use rollcall_core::registry::RowOp;
 use rollcall_net::listen::bytes_in_flight::InFlight;
@@ -225,6 +226,7 @@ impl Process {
         let app = client_app(config, &application, log_levels);
         if let Some(peers) = application.peers() {
             peers.answer_questions_with(app.http().clone());
+            member_answers::serve(&application, peers);
         }
         let mut port = Port::new(app, clock, stop.clone());
         limit_port(&mut port, config, &exec);

@@ -85,20 +85,21 @@ struct SlowRequests {
 }
 
 impl SlowRequests {
-    fn start(exec: &Executor) -> Arc<Self> {
+    fn start(application: &Application) -> Arc<Self> {
         let slow = Arc::new(SlowRequests {
-            scans: Scans::new(exec.node().clone()),
+            scans: application.scans().clone(),
             searching: WorkLimit::new(SEARCHES),
             exporting: WorkLimit::new(EXPORTS),
         });
         let shown = slow.clone();
-        exec.sources().add(move |_, out| {
+        application.executor().sources().add(move |_, out| {
             out.labelled(
                 "rollcall_slow_requests_waiting",
                 "HTTP requests that wait because enough requests of their kind run",
                 "kind",
                 [
                     shown.scans.places().waiting("report"),
+                    shown.scans.pages().waiting("page"),
                     shown.searching.waiting("search"),
                     shown.exporting.waiting("export"),
                 ],
@@ -139,7 +140,7 @@ impl HttpApp {
         HttpApp {
             shared: Arc::new(Shared {
                 calls: HttpCalls::start(application.executor().sources()),
-                slow: SlowRequests::start(application.executor()),
+                slow: SlowRequests::start(&application),
                 application,
                 settings,
                 machine: Machine::new(),

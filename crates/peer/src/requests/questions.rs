@@ -1,6 +1,6 @@
-//! Requests of members for paths of the main port, sent over the peer port.
+//! Questions of members, sent over the peer port: typed ones, and requests for paths of the main port.
 //!
-//! Members take this way when the main port of others may want TLS and a certificate of a client, when their traffic
+//! Members take this way to such paths when the main port of others may want TLS and a certificate of a client, when their traffic
 //! must be encrypted, and when they have no secret with which to prove anything on the main port.
 
 use std::sync::Arc;
@@ -20,6 +20,9 @@ use crate::shared::Shared;
 
 /// Begin of all paths that members ask for.
 pub(crate) const PATHS: &str = "/rollcall/";
+
+/// Path of typed questions. The main port does not have it, so a release without typed questions answers 404.
+pub(crate) const TYPED: &str = "/rollcall/question";
 
 /// Sends a request to the member with the advertised address `to`. `asked` is the path, `?` and the query. The caller
 /// sets the time limit.
@@ -58,6 +61,13 @@ pub(crate) fn answer(
     let proof = request.headers().get(PROOF).and_then(|proof| proof.to_str().ok());
     if !proof.is_some_and(|proof| shared.is_signed(&shared.secret, proof, &asked)) {
         return refuse(StatusCode::NOT_FOUND);
+    }
+    if path == TYPED {
+        let Some(answerer) = shared.questions.typed_answerer.get() else {
+            return refuse(StatusCode::SERVICE_UNAVAILABLE);
+        };
+        let answering = answerer(query.to_owned());
+        return Box::pin(async move { answering.await.ok_or(StatusCode::NOT_FOUND).into_response() });
     }
     let proof = shared.sign_request(&shared.questions.believed, &shared.own.address, &asked);
     let (Some(answerer), Ok(proof)) = (shared.questions.answerer.get(), HeaderValue::try_from(proof)) else {

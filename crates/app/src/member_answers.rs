@@ -1,0 +1,40 @@
+//! The table of the questions that this member answers. See `member_questions.rs`.
+
+use futures_util::future::BoxFuture;
+use rollcall_peer::Peers;
+
+use crate::application::Application;
+use crate::member_questions::{Question, answer};
+
+/// The name of a question, and the function that answers its argument.
+type Row = (
+    &'static str,
+    fn(Application, String) -> BoxFuture<'static, Option<Vec<u8>>>,
+);
+
+/// The row of a question.
+pub const fn row<Q: Question>() -> Row {
+    (Q::NAME, answer::<Q>)
+}
+
+const QUESTIONS: &[Row] = &[
+    // Services, instances and clients.
+
+    // Events.
+
+    // Configurations.
+
+    // The cluster and its administration.
+];
+
+/// Answers the questions of other members from now on.
+pub fn serve(app: &Application, peers: &Peers) {
+    let app = app.clone();
+    peers.answer_typed_questions_with(move |query| {
+        let (name, argument) = query.split_once('=').unwrap_or_default();
+        match QUESTIONS.iter().find(|(known, _)| *known == name) {
+            Some((_, answer)) => answer(app.clone(), argument.to_owned()),
+            None => Box::pin(async { None }),
+        }
+    });
+}

@@ -1,0 +1,187 @@
+//! Asks members a typed question, and names those that do not answer.
+//!
+//! A question travels as JSON over the peer port, with the account of the caller. Each member filters by the rights of that
+//! account, so that counts and pages are right. To add a question, implement [`Question`] and add a line to
+//! `member_answers.rs`. Releases ask each other: add only optional fields to a released question or answer, or give it a
+//! new name.
+
+use std::time::Duration;
+
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use futures_util::future::{BoxFuture, join, join_all};
+use rollcall_api_types::{MissingMember, MissingReason};
+use rollcall_node::rights::{Identity, Scope, Session};
+use rollcall_node::{MemberState, MemberStatus};
+use rollcall_peer::Unanswered;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use smol_str::SmolStr;
+use tracing::debug;
+
+use crate::application::Application;
+use crate::sender::Sender;
+
+/// Longest wait for the answer of another member.
+const WAIT: Duration = Duration::from_secs(2);
+
+/// The same for a member that is down or leaving, so that a lost machine does not delay every response.
+const WAIT_WHEN_DOWN: Duration = Duration::from_millis(250);
+
+/// A question that each member answers from its own data. Its JSON must stay below 32 KiB, and that of its answer below
+/// 16 MiB.
+pub trait Question: Serialize + DeserializeOwned + Send + 'static {
+    /// A unique name, of letters only.
+    const NAME: &'static str;
+    /// The part of one member.
+    type Answer: Serialize + DeserializeOwned + Send + 'static;
+
+    /// Answers with what `scope` may see at this member.
+    fn answer(self, app: &Application, scope: Scope) -> impl Future<Output = Self::Answer> + Send;
+}
+
+/// What the members have said.
+#[derive(Debug)]
+pub struct Answers<A> {
+    /// The answers, each with the address of its member, sorted by that.
+    pub answers: Vec<(SmolStr, A)>,
+    /// The members without an answer.
+    pub missing: Vec<MissingMember>,
+}
+
+/// Whose rights filter an answer. The asking member has checked the credentials.
+#[derive(Debug, Serialize, Deserialize)]
+enum OnBehalfOf {
+    Everybody,
+    User(SmolStr),
+    Machine(SmolStr, u64),
+    Nobody,
+}
+
+impl OnBehalfOf {
+    fn of(sender: &Sender) -> Self {
+        match (&sender.scope, &sender.identity) {
+            (Scope::Everything, _) => OnBehalfOf::Everybody,
+            (Scope::Of(_), Identity::User(name, _)) => OnBehalfOf::User(name.clone()),
+            (Scope::Of(_), Identity::Machine(name, created)) => OnBehalfOf::Machine(name.clone(), *created),
+            _ => OnBehalfOf::Nobody,
+        }
+    }
+
+    /// `None` when this member does not know the account yet. An empty answer would then look complete.
+    fn scope(self, app: &Application) -> Option<Scope> {
+        let identity = match self {
+            OnBehalfOf::Everybody => return Some(Scope::Everything),
+            OnBehalfOf::Nobody => return Some(Scope::Nothing),
+            OnBehalfOf::User(name) => Identity::User(name, Session::Certificate), // No revocation concerns this kind.
+            OnBehalfOf::Machine(name, created) => Identity::Machine(name, created),
+        };
+        let exec = app.executor();
+        exec.node().rights().scope_with_login(&identity, exec.now()).ok()
+    }
+}
+
+/// Asks all members, this node too.
+pub async fn ask_all<Q: Question>(app: &Application, sender: &Sender, question: Q) -> Answers<Q::Answer> {
+    let query = query(sender, &question);
+    let (own, mut all) = join(
+        question.answer(app, sender.scope.clone()),
+        send_to_others(app, &query),
+    )
+    .await;
+    all.answers.push((app.executor().node().address().into(), own));
+    all.answers.sort_by(|a, b| a.0.cmp(&b.0));
+    all
+}
+
+/// Asks all other members.
+pub async fn ask_others<Q: Question>(app: &Application, sender: &Sender, question: Q) -> Answers<Q::Answer> {
+    send_to_others(app, &query(sender, &question)).await
+}
+
+/// Asks the member with the advertised `address`, which may be this node.
+///
+/// # Errors
+/// The member has not answered. An address that is not in the member list is not asked, and counts as silent.
+pub async fn ask_one<Q: Question>(
+    app: &Application,
+    sender: &Sender,
+    address: &str,
+    question: Q,
+) -> Result<Q::Answer, MissingMember> {
+    match members(app).into_iter().find(|member| member.address == address) {
+        Some(member) if member.is_self => Ok(question.answer(app, sender.scope.clone()).await),
+        Some(member) => send(app, &member, &query(sender, &question)).await,
+        None => Err(missing(address, MissingReason::Silent)),
+    }
+}
+
+/// Answers the `argument` of a query for the question `Q`. `None` when this release cannot read it.
+pub(crate) fn answer<Q: Question>(app: Application, argument: String) -> BoxFuture<'static, Option<Vec<u8>>> {
+    Box::pin(async move {
+        let json = URL_SAFE_NO_PAD.decode(argument).ok()?;
+        let (on_behalf_of, question): (OnBehalfOf, Q) = serde_json::from_slice(&json).ok()?;
+        let answer = match on_behalf_of.scope(&app) {
+            Some(scope) => Some(question.answer(&app, scope).await),
+            None => None,
+        };
+        // A list of one answer or of none, because an answer itself may be `null`.
+        serde_json::to_vec(answer.as_slice()).ok()
+    })
+}
+
+fn query<Q: Question>(sender: &Sender, question: &Q) -> String {
+    let json = serde_json::to_vec(&(OnBehalfOf::of(sender), question)).unwrap_or_default();
+    format!("{}={}", Q::NAME, URL_SAFE_NO_PAD.encode(json))
+}
+
+fn members(app: &Application) -> Vec<MemberStatus> {
+    let exec = app.executor();
+    exec.node().reports.members(exec.now())
+}
+
+async fn send_to_others<A: DeserializeOwned>(app: &Application, query: &str) -> Answers<A> {
+    let mut others = members(app);
+    others.retain(|member| !member.is_self);
+    let results = join_all(others.iter().map(|member| send(app, member, query))).await;
+    let (mut answers, mut missing) = (Vec::new(), Vec::new());
+    for (member, result) in others.into_iter().zip(results) {
+        match result {
+            Ok(answer) => answers.push((member.address, answer)),
+            Err(member) => missing.push(member),
+        }
+    }
+    Answers { answers, missing }
+}
+
+async fn send<A: DeserializeOwned>(
+    app: &Application,
+    to: &MemberStatus,
+    query: &str,
+) -> Result<A, MissingMember> {
+    let silent = || missing(&to.address, MissingReason::Silent);
+    let older = || missing(&to.address, MissingReason::Older);
+    let wait = match to.state {
+        MemberState::Down => WAIT_WHEN_DOWN,
+        _ => WAIT,
+    };
+    let asking = app.peers().ok_or_else(silent)?.ask(&to.address, query);
+    match tokio::time::timeout(wait, asking).await.map_err(|_| silent())? {
+        Ok(body) => {
+            let mut answer: Vec<A> = serde_json::from_slice(&body).map_err(|_| older())?;
+            answer.pop().ok_or_else(silent)
+        }
+        Err(Unanswered::NotKnown) => Err(older()),
+        Err(error) => {
+            debug!(member = %to.address, %error, "a member has not answered a question");
+            Err(silent())
+        }
+    }
+}
+
+fn missing(address: &str, reason: MissingReason) -> MissingMember {
+    MissingMember {
+        node: address.to_owned(),
+        reason,
+    }
+}
