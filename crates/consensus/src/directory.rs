@@ -11,6 +11,7 @@ use std::path::Path;
 use tokio::task::spawn_blocking;
 use tracing::{info, warn};
 
+use crate::command_levels::SavedLevels;
 use crate::damage::OpenError;
 use crate::identity::Identity;
 use crate::log::RaftLog;
@@ -19,13 +20,13 @@ use crate::settings::Settings;
 use crate::state::RaftState;
 use crate::trouble::Trouble;
 
-type Files = (Identity, RaftLog, RaftState);
+type Files = (Identity, RaftLog, RaftState, SavedLevels);
 
 /// Opens the files, or makes them for a node with the number `new_id`.
 pub(crate) async fn open(settings: &Settings, new_id: NodeId, trouble: &Trouble) -> Result<Files, OpenError> {
     let (settings, trouble) = (settings.clone(), trouble.clone());
     let open = move || {
-        let (identity, log, state) = open_files(&settings, new_id, &trouble)?;
+        let (identity, log, state, levels) = open_files(&settings, new_id, &trouble)?;
         if settings.listed.members.len() > 1 && log.is_unused(identity.id()) {
             match remove(&settings.dir) {
                 Ok(()) => {
@@ -35,7 +36,7 @@ pub(crate) async fn open(settings: &Settings, new_id: NodeId, trouble: &Trouble)
                 Err(error) => warn!(%error, "cannot remove the empty store of a single node"),
             }
         }
-        Ok((identity, log, state))
+        Ok((identity, log, state, levels))
     };
     spawn_blocking(open)
         .await
@@ -57,7 +58,7 @@ fn open_files(settings: &Settings, new_id: NodeId, trouble: &Trouble) -> Result<
     }
     let identity = Identity::open(dir, log.is_pristine().then_some(new_id))?;
     state.recover(log.purged(), log.last())?;
-    Ok((identity, log, state))
+    Ok((identity, log, state, SavedLevels::open(dir)))
 }
 
 /// Renames the directory first, so that a crash leaves all its files or none.

@@ -2,6 +2,8 @@
 
 use std::path::PathBuf;
 
+use crate::tables::RowsError;
+
 /// Reason why the store of this node has stopped for good. Its data get old from then on, so the node must not serve them.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Failure {
@@ -42,6 +44,13 @@ pub enum StoreError {
     /// The file of this node cannot be read.
     #[error("this node cannot read its persistent data: {0}")]
     Unreadable(String),
+    /// The command is new, and the members with these addresses have not said that they can apply it. Nothing is written.
+    #[error(
+        "every member must know this kind of write, and {} runs an older version of Rollcall or has never been reached; \
+         finish the upgrade, or remove a member that is gone with `rollcall store remove`",
+        .0.join(" and ")
+    )]
+    OlderMembers(Vec<String>),
     /// The command is larger than [`COMMAND_MAX`](crate::COMMAND_MAX).
     #[error("the command has {size} bytes, the limit is {limit}")]
     TooLarge {
@@ -50,6 +59,29 @@ pub enum StoreError {
         /// Largest allowed size, in bytes.
         limit: usize,
     },
+}
+
+/// Reason why the [`Contents`](crate::Contents) of the store cannot be read.
+#[derive(Debug, thiserror::Error)]
+pub enum ReadError {
+    /// The files are not open yet.
+    #[error("this node is still opening its files")]
+    Opening,
+    /// A file cannot be read, or the reader has given up.
+    #[error("{0}")]
+    Rows(RowsError),
+}
+
+impl From<tokio::task::JoinError> for ReadError {
+    fn from(panic: tokio::task::JoinError) -> Self {
+        ReadError::Rows(panic.into())
+    }
+}
+
+impl From<ReadError> for StoreError {
+    fn from(error: ReadError) -> Self {
+        StoreError::Unreadable(error.to_string())
+    }
 }
 
 impl StoreError {

@@ -11,7 +11,7 @@ use openraft::{BasicNode, CommittedLeaderId, EntryPayload};
 
 use crate::identity::GroupId;
 use crate::log::sample_records;
-use crate::messages::{Answer, Envelope, Hello, Question, encode};
+use crate::messages::{Answer, Envelope, Hello, Question, decode, encode};
 use crate::parts::instances::{Command as Instances, Key, Outcome as Done, Versioned};
 use crate::parts::{Command, Outcome, configurations, users};
 use crate::raft_types::{
@@ -128,6 +128,7 @@ fn hello() -> Hello {
         is_new: true,
         members: vec![7, 8],
         listed: vec!["a:1".into()],
+        level: 1,
     }
 }
 
@@ -315,6 +316,38 @@ fn forms_of_users() -> Vec<(&'static str, Vec<u8>)> {
     forms
 }
 
+/// The commands of level 2, the entry of the history with a note, and the introduction that names this level.
+fn forms_of_level_2() -> Vec<(&'static str, Vec<u8>)> {
+    use configurations::{Action, Command as Plain, Edit, Which};
+    let edits = configurations().into_iter().filter_map(|command| {
+        let (action, origin) = match command {
+            Plain::Publish(publication, origin) => publication
+                .audience
+                .is_none()
+                .then_some((Action::Publish(publication), origin))?,
+            Plain::Promote(key, which, origin) => (Action::Promote(key, which), origin),
+            Plain::Remove(key, Which::Formal, origin) => (Action::Remove(key, Which::Formal), origin),
+            _ => return None,
+        };
+        Some(Command::Configurations(Plain::Edit(Box::new(Edit {
+            action,
+            base: vec![(Which::Formal, 0)],
+            note: Some("why".into()),
+            origin,
+        }))))
+    });
+    let (mut rows, mut forms) = (MemoryRows::new(), Vec::new());
+    for command in edits {
+        forms.push(("command", postcard::to_stdvec(&command).unwrap()));
+        command.apply(&mut Tables::new(&mut rows, 1));
+    }
+    let history = rows.into_iter().filter(|(key, _)| key[0] == 5);
+    forms.extend(history.map(|(key, value)| ("row", [key, value].concat())));
+    let hello = Answer::Hello(Hello { level: 2, ..hello() });
+    forms.push(("answer", encode(&hello).unwrap().into()));
+    forms
+}
+
 /// All forms, each with its bytes.
 fn forms() -> String {
     let mut out = String::new();
@@ -372,7 +405,7 @@ fn forms() -> String {
     }
     add("question", &encode(&Question::Committed).unwrap());
     add("answer", &encode(&Answer::Committed(300)).unwrap());
-    for (name, bytes) in forms_of_users() {
+    for (name, bytes) in forms_of_users().into_iter().chain(forms_of_level_2()) {
         add(name, &bytes);
     }
     out
@@ -382,4 +415,12 @@ fn forms() -> String {
 fn bytes_on_disks_and_between_members_stay_as_they_are() {
     let forms = forms();
     assert!(forms == KNOWN, "the forms have changed, they are now:\n{forms}");
+}
+
+#[test]
+fn an_introduction_without_a_level_has_the_first_one() {
+    for level in [1, 2] {
+        let bytes = encode(&Answer::Hello(Hello { level, ..hello() })).unwrap();
+        assert!(matches!(decode(&bytes), Ok(Answer::Hello(read)) if read.level == level));
+    }
 }

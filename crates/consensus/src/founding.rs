@@ -67,6 +67,23 @@ pub(crate) async fn run(group: Arc<Group>, mut random: fastrand::Rng) {
     }
 }
 
+/// Saves the levels of commands that the members have said, whenever they change, as long as the store runs.
+pub(crate) async fn save_levels(group: Arc<Group>) {
+    loop {
+        sleep(SHORT_PAUSE).await;
+        let levels = group.levels();
+        // Right after the start the Raft library may not have told the members yet.
+        if !levels.is_empty() && levels != group.saved_levels.get() {
+            let saving = group.clone();
+            let saved = tokio::task::spawn_blocking(move || saving.saved_levels.save(levels)).await;
+            // The log and the state report a disk that takes nothing.
+            if !matches!(saved, Ok(Ok(()))) {
+                sleep(PAUSE).await;
+            }
+        }
+    }
+}
+
 /// Ends what this node has begun to found. The promises of the others end when they hear of this.
 async fn give_up(group: &Group) {
     let is_own = group

@@ -10,6 +10,7 @@ use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
+use crate::command_levels::{self, Levels, SavedLevels};
 use crate::error::StoreError;
 use crate::identity::Identity;
 use crate::log::RaftLog;
@@ -72,6 +73,7 @@ pub(crate) struct Group {
     pub(crate) n_at_start: u64,
     pub(crate) state: RaftState,
     pub(crate) peers: Peers,
+    pub(crate) saved_levels: SavedLevels,
     pub(crate) listed: Arc<watch::Sender<Listed>>,
     pub(crate) snapshots_in: SnapshotsIn,
     pub(crate) trouble: Trouble,
@@ -118,6 +120,7 @@ impl Group {
         (address, listed): (String, Arc<watch::Sender<Listed>>),
         (identity, raft, log): (Arc<Identity>, Raft, RaftLog),
         replication: Replication,
+        saved_levels: SavedLevels,
     ) -> Group {
         Group {
             address,
@@ -127,6 +130,7 @@ impl Group {
             log,
             state: replication.state,
             peers: replication.peers,
+            saved_levels,
             listed,
             snapshots_in: SnapshotsIn::default(),
             trouble: replication.trouble,
@@ -254,6 +258,37 @@ impl Group {
             group: self.identity.group(),
             members,
             listed: self.listed.borrow().members.iter().cloned().collect(),
+            level: command_levels::KNOWN,
+        }
+    }
+
+    /// The level of commands that each other member of the group has said last. Lacks members that were never heard.
+    pub(crate) fn levels(&self) -> Levels {
+        let mut levels = self.saved_levels.get();
+        let seen = self.peers.seen().into_values();
+        levels.extend(seen.map(|seen| (seen.hello.id, seen.hello.level)));
+        let members = self.metrics().membership_config;
+        levels.retain(|id, _| *id != self.id() && members.membership().get_node(id).is_some());
+        levels
+    }
+
+    /// Refuses commands of a level that a member of the group may not know.
+    pub(crate) fn check_level(&self, level: u8) -> Result<(), StoreError> {
+        if level <= command_levels::FIRST {
+            return Ok(());
+        }
+        let (members, levels) = (self.metrics().membership_config, self.levels());
+        if members.membership().get_node(&self.id()).is_none() {
+            return Err(self.no_leader());
+        }
+        let older: Vec<_> = members
+            .nodes()
+            .filter(|(id, _)| **id != self.id() && levels.get(id).is_none_or(|known| *known < level))
+            .map(|(_, node)| node.addr.clone())
+            .collect();
+        match older.is_empty() {
+            true => Ok(()),
+            false => Err(StoreError::OlderMembers(older)),
         }
     }
 }

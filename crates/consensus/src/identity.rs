@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use parking_lot::Mutex;
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::damage::OpenError;
@@ -40,15 +41,14 @@ impl Identity {
         let path = dir.join("identity");
         let kept = match std::fs::read(&path) {
             Ok(bytes) => {
-                let body = frames::read(&bytes, 0).and_then(|(body, _)| postcard::from_bytes(body).ok());
-                body.ok_or_else(|| OpenError::damaged(&path, "the checksum is wrong"))?
+                read_framed(&bytes).ok_or_else(|| OpenError::damaged(&path, "the checksum is wrong"))?
             }
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
                 let kept = Kept {
                     id: new_id.ok_or_else(|| OpenError::damaged(&path, "the file is missing"))?,
                     group: None,
                 };
-                write(&path, kept).map_err(|error| OpenError::io(&path, error))?;
+                write_framed(&path, &kept).map_err(|error| OpenError::io(&path, error))?;
                 kept
             }
             Err(error) => return Err(OpenError::io(&path, error)),
@@ -75,7 +75,7 @@ impl Identity {
             if kept.group != group {
                 let new = Kept { id: kept.id, group };
                 // The disk may hang, and others read the number meanwhile. Callers change the group one after the other.
-                write(&identity.path, new)?;
+                write_framed(&identity.path, &new)?;
                 *identity.kept.lock() = new;
             }
             Ok(())
@@ -85,8 +85,14 @@ impl Identity {
     }
 }
 
-fn write(path: &Path, kept: Kept) -> io::Result<()> {
-    let body = postcard::to_stdvec(&kept).map_err(io::Error::other)?;
+/// The value in a file that [`write_framed`] has written. `None`: the file is damaged.
+pub(crate) fn read_framed<T: DeserializeOwned>(bytes: &[u8]) -> Option<T> {
+    postcard::from_bytes(frames::read(bytes, 0)?.0).ok()
+}
+
+/// Replaces a small file by one with this value and a checksum. A crash leaves the former file or the new one.
+pub(crate) fn write_framed(path: &Path, value: &impl Serialize) -> io::Result<()> {
+    let body = postcard::to_stdvec(value).map_err(io::Error::other)?;
     let unfinished = path.with_extension("new");
     let mut file = std::fs::File::create(&unfinished)?;
     file.write_all(&frames::frame(&body, 0))?;

@@ -15,8 +15,10 @@ use tokio::time::{sleep, timeout};
 use tracing::{info, warn};
 
 use crate::elections;
+use crate::error::StoreError;
 use crate::group::{Group, Listed};
 use crate::identity::GroupId;
+use crate::peers::AskError;
 use crate::raft_types::{Membership, Metrics, NodeId};
 
 /// Pause between two looks at the members.
@@ -235,21 +237,38 @@ fn view(group: &Group, metrics: &Metrics, last: Option<u64>) -> View {
 
 /// Reason why the members of the group do not change.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum MembershipError {
+pub enum MembershipError {
+    /// This node keeps nothing on disk.
+    #[error("{}", StoreError::Off)]
+    Off,
+    /// There is no leader to ask.
+    #[error("the store has no leader, so nobody can be removed now")]
+    NoLeader,
+    /// The leader has refused, or has not answered.
+    #[error(transparent)]
+    Unanswered(AskError),
+    /// Another member leads now.
     #[error("the leader has changed; try again")]
     LeaderChanged,
+    /// The members change already.
     #[error("an earlier change is not finished; try again")]
     InProgress,
+    /// No member would be left.
     #[error("the last member cannot be removed")]
     LastMember,
+    /// A member should vote before it was added.
     #[error("the new member is not known yet; try again")]
     UnknownLearner,
+    /// The Raft library has ended.
     #[error("the store has stopped on this node; its log says why")]
     Stopped,
+    /// The id is unknown.
     #[error("no member of the store has the id {0:016x}")]
     NoSuchMember(NodeId),
+    /// A leader never removes itself.
     #[error("this member is the leader; stop it first, and ask another member")]
     IsLeader,
+    /// The member at this address would be added again.
     #[error(
         "{0} answers and is in the list of members, so it would come back; stop it or take it off the list first"
     )]

@@ -5,8 +5,9 @@ use bytes::Bytes;
 use openraft::raft::{
     AppendEntriesRequest, AppendEntriesResponse, InstallSnapshotRequest, VoteRequest, VoteResponse,
 };
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 
+use crate::command_levels::FIRST;
 use crate::identity::GroupId;
 use crate::parts::{Outcome, users};
 use crate::raft_types::{NodeId, Piece, Position, Types, Vote, Write};
@@ -95,6 +96,18 @@ pub(crate) struct Hello {
     pub(crate) members: Vec<NodeId>,
     /// The addresses in the sender's list of members.
     pub(crate) listed: Vec<String>,
+    /// The highest level of commands that the sender can apply. It ends the message, because the first versions neither
+    /// send nor read it.
+    #[serde(deserialize_with = "level_or_first", skip_serializing_if = "is_first_level")]
+    pub(crate) level: u8,
+}
+
+fn level_or_first<'de, D: Deserializer<'de>>(rest: D) -> Result<u8, D::Error> {
+    Ok(u8::deserialize(rest).unwrap_or(FIRST))
+}
+
+fn is_first_level(level: &u8) -> bool {
+    *level == FIRST
 }
 
 /// Reason why bytes are no message.

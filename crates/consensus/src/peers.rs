@@ -17,7 +17,19 @@ use crate::raft_types::NodeId;
 pub(crate) const PRESENT: Duration = Duration::from_millis(2_500);
 
 /// The answer of another member, or why there is none.
-pub type Sending = Pin<Box<dyn Future<Output = Result<Bytes, String>> + Send>>;
+pub type Sending = Pin<Box<dyn Future<Output = Result<Bytes, SendError>> + Send>>;
+
+/// Reason why a [`Transport`] has no answer.
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
+pub struct SendError(Box<dyn std::error::Error + Send + Sync>);
+
+impl SendError {
+    /// The error with this cause.
+    pub fn new(cause: impl Into<Box<dyn std::error::Error + Send + Sync>>) -> Self {
+        SendError(cause.into())
+    }
+}
 
 /// Carries messages between members. Both sides have proven to be members.
 pub trait Transport: Send + Sync + 'static {
@@ -30,13 +42,17 @@ pub trait Transport: Send + Sync + 'static {
 
 /// Reason why a question has no answer.
 #[derive(Clone, Debug, thiserror::Error)]
-pub(crate) enum AskError {
+pub enum AskError {
+    /// The member has not introduced itself.
     #[error("its address is not known")]
     Nowhere,
+    /// The transport has failed.
     #[error("{0}")]
     Unreachable(String),
+    /// The time is over.
     #[error("no answer in time")]
     Late,
+    /// The member has refused the question, or its answer cannot be read.
     #[error("{0}")]
     Refused(String),
 }
@@ -120,7 +136,7 @@ impl Peers {
         let message = encode(&envelope).map_err(|error| AskError::Refused(error.to_string()))?;
         match timeout(limit, self.0.transport.send(address, message)).await {
             Err(_) => Err(AskError::Late),
-            Ok(Err(error)) => Err(AskError::Unreachable(error)),
+            Ok(Err(error)) => Err(AskError::Unreachable(error.to_string())),
             Ok(Ok(answer)) => match decode(&answer).map_err(|error| AskError::Refused(error.to_string()))? {
                 Answer::Refused(reason) => Err(AskError::Refused(reason)),
                 answer => Ok(answer),

@@ -14,8 +14,9 @@ use tracing::info;
 
 use crate::catching_up::CatchingUp;
 use crate::damage::OpenError;
-use crate::error::{Failure, StoreError};
+use crate::error::{Failure, ReadError, StoreError};
 use crate::group::{Group, Listed, raft_config};
+use crate::membership::MembershipError;
 use crate::messages::{Answer, Question, decode, encode};
 use crate::parts::{Command, Outcome, users};
 use crate::peers::{Peers, Transport};
@@ -85,7 +86,7 @@ impl Store {
         let mut random = fastrand::Rng::with_seed(settings.seed);
         let new_id = random.u64(1..);
         let trouble = Trouble::default();
-        let (identity, log, state) = directory::open(&settings, new_id, &trouble).await?;
+        let (identity, log, state, levels) = directory::open(&settings, new_id, &trouble).await?;
         let identity = Arc::new(identity);
         let replication = Replication {
             peers: Peers::new(transport, identity.clone()),
@@ -110,6 +111,7 @@ impl Store {
             (settings.address, self.0.listed.clone()),
             (identity, raft, log),
             replication,
+            levels,
         ));
         let (writes, writing) = Writes::start(group.clone(), random.u64(..));
         let mut tasks = JoinSet::new();
@@ -121,6 +123,7 @@ impl Store {
                 "introductions",
                 founding::run(group.clone(), random.fork()).boxed(),
             ),
+            ("command levels", founding::save_levels(group.clone()).boxed()),
             ("membership", membership::run(group.clone()).boxed()),
             (
                 "compaction",
@@ -226,16 +229,11 @@ impl Store {
     ///
     /// # Errors
     /// The reason why the file cannot be read, or is not open yet.
-    pub async fn contents(&self) -> Result<Contents, String> {
+    pub async fn contents(&self) -> Result<Contents, ReadError> {
         match self.0.running.get() {
-            Some(Some(running)) => running
-                .group
-                .state
-                .contents()
-                .await
-                .map_err(|error| error.to_string()),
+            Some(Some(running)) => running.group.state.contents().await.map_err(ReadError::Rows),
             Some(None) => Ok(Contents::empty()),
-            None => Err("this node is still opening its files".into()),
+            None => Err(ReadError::Opening),
         }
     }
 
@@ -286,21 +284,17 @@ impl Store {
     /// Removes the member with this id from the group, for ever.
     ///
     /// # Errors
-    /// The reason, in plain words.
-    pub async fn remove(&self, id: NodeId) -> Result<(), String> {
-        let group = &self.running().ok_or_else(|| StoreError::Off.to_string())?.group;
-        let leader = group
-            .leader()
-            .ok_or("the store has no leader, so nobody can be removed now")?;
+    /// [`MembershipError`].
+    pub async fn remove(&self, id: NodeId) -> Result<(), MembershipError> {
+        let group = &self.running().ok_or(MembershipError::Off)?.group;
+        let leader = group.leader().ok_or(MembershipError::NoLeader)?;
         if leader == group.id() {
-            return membership::remove(group, id)
-                .await
-                .map_err(|error| error.to_string());
+            return membership::remove(group, id).await;
         }
         match group.ask_leader(leader, Question::Remove(id), REMOVE_LIMIT).await {
             Ok(Answer::Yes) => Ok(()),
-            Ok(_) => Err("the leader has changed; try again".into()),
-            Err(error) => Err(error.to_string()),
+            Ok(_) => Err(MembershipError::LeaderChanged),
+            Err(error) => Err(MembershipError::Unanswered(error)),
         }
     }
 

@@ -4,7 +4,7 @@
 //! an error of the disk: after the first error every read finds nothing, and the caller throws all changes away.
 
 use std::collections::BTreeMap;
-use std::ops::ControlFlow;
+use std::ops::{ControlFlow, Range};
 
 /// Error of the place where the rows are.
 pub type RowsError = Box<dyn std::error::Error + Send + Sync>;
@@ -24,6 +24,11 @@ pub trait ReadRows {
     /// # Errors
     /// As in [`ReadRows::get`].
     fn scan(&self, prefix: &[u8], visit: Visit<'_>) -> Result<(), RowsError>;
+    /// Calls `visit` with all rows whose key is in `keys`, the last one first, until it breaks.
+    ///
+    /// # Errors
+    /// As in [`ReadRows::get`].
+    fn scan_back(&self, keys: Range<&[u8]>, visit: Visit<'_>) -> Result<(), RowsError>;
 }
 
 /// A place where rows can change.
@@ -46,6 +51,15 @@ impl ReadRows for MemoryRows {
     fn scan(&self, prefix: &[u8], visit: Visit<'_>) -> Result<(), RowsError> {
         for (key, value) in self.range(prefix.to_vec()..) {
             if !key.starts_with(prefix) || visit(key, value).is_break() {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    fn scan_back(&self, keys: Range<&[u8]>, visit: Visit<'_>) -> Result<(), RowsError> {
+        for (key, value) in self.range(..keys.end.to_vec()).rev() {
+            if key.as_slice() < keys.start || visit(key, value).is_break() {
                 break;
             }
         }

@@ -117,6 +117,7 @@ impl Writes {
     }
 
     async fn write_now(&self, command: &Command) -> Result<Outcome, StoreError> {
+        self.0.group.check_level(command.level())?;
         let mut deadline = Instant::now() + LIMIT;
         let command =
             postcard::to_stdvec(command).map_err(|error| StoreError::NoLeader(error.to_string()))?;

@@ -8,7 +8,7 @@ use futures_util::{FutureExt, TryFutureExt};
 use http::{Method, StatusCode};
 use parking_lot::RwLock;
 use reqwest::RequestBuilder;
-use rollcall_consensus::{Sending, Transport};
+use rollcall_consensus::{SendError, Sending, Transport};
 use rollcall_core::events::Author;
 use rollcall_core::{MemberId, Metrics};
 use rollcall_distro::message::{Forward, Probe};
@@ -250,7 +250,7 @@ impl Transport for Peers {
         Box::pin(async move {
             transport::send(&shared, &address, message)
                 .await
-                .map_err(|error| error.to_string())
+                .map_err(SendError::new)
         })
     }
 }

@@ -29,7 +29,7 @@ pub enum BackupError {
     Incomplete,
     /// The store cannot be read.
     #[error("{0}")]
-    Store(String),
+    Store(rollcall_consensus::ReadError),
     /// A newer version has written an instance of this service.
     #[error("an instance of {0} cannot be read: {1}")]
     Instance(ServiceKey, postcard::Error),

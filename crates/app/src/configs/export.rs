@@ -45,7 +45,7 @@ impl Configurations {
         place: P,
     ) -> Result<impl Stream<Item = io::Result<Bytes>> + use<P>, Refusal> {
         self.store.check()?;
-        let contents = self.store.contents().await.map_err(StoreError::Unreadable)?;
+        let contents = self.store.contents().await.map_err(StoreError::from)?;
         Ok(stream(contents, chosen, is_old, place))
     }
 }

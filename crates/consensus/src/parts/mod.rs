@@ -2,7 +2,7 @@
 //!
 //! Parts are pure: the same commands in the same order give the same rows and outcomes on every node. Time and random
 //! values stand in the command. Commands, outcomes and rows are on disks and on the way between nodes of two versions,
-//! so new variants and fields go to the end.
+//! so new variants and fields go to the end, and a new command has a new [level](Command::level).
 
 pub mod configurations;
 pub mod instances;
@@ -11,7 +11,7 @@ pub mod users;
 
 use serde::{Deserialize, Serialize};
 
-use self::table_numbers::{CONFIGURATION_STATE, CONFIGURATIONS, INSTANCES, USERS};
+use self::table_numbers::{CONFIGURATION_HISTORY, CONFIGURATION_STATE, CONFIGURATIONS, INSTANCES, USERS};
 use crate::tables::{RowChange, Tables};
 
 /// A change that a client wants.
@@ -48,6 +48,14 @@ pub enum Change {
 }
 
 impl Command {
+    /// The level that every member must know before the command may be written. All versions know level 1.
+    pub fn level(&self) -> u8 {
+        match self {
+            Command::Configurations(configurations::Command::Edit(_)) => 2,
+            Command::Instances(_) | Command::Configurations(_) | Command::Users(_) => 1,
+        }
+    }
+
     /// Does what the command says.
     pub fn apply(self, tables: &mut Tables<'_>) -> Outcome {
         match self {
@@ -63,7 +71,7 @@ impl Change {
     pub(crate) fn read(row: &RowChange) -> Option<Change> {
         match row.table {
             INSTANCES => instances::Change::read(&row.key, row.value.as_deref()).map(Change::Instance),
-            CONFIGURATIONS | CONFIGURATION_STATE => {
+            CONFIGURATIONS | CONFIGURATION_STATE | CONFIGURATION_HISTORY => {
                 configurations::Change::read(row).map(Change::Configuration)
             }
             USERS => users::Change::read(row).map(Box::new).map(Change::Users),

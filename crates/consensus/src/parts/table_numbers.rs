@@ -10,5 +10,5 @@ pub(crate) const CONFIGURATION_HISTORY: Table = Table(5);
 pub(crate) const CONFIGURATION_HISTORY_OF: Table = Table(6);
 pub(crate) const USERS: Table = Table(7);
 
-/// The tables whose changed rows readers learn, in order. The others are read only when somebody asks for a row.
+/// The tables whose rows readers learn when they begin, in order. The others are read only when somebody asks for a row.
 pub(crate) const TOLD: [Table; 4] = [INSTANCES, CONFIGURATIONS, CONFIGURATION_STATE, USERS];

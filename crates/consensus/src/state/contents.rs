@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::database::Database;
 use super::feed::{View, chunk, view};
+use crate::error::ReadError;
 use crate::parts::Change;
 use crate::tables::{ReadRows, RowsError};
 
@@ -44,27 +45,23 @@ impl Contents {
     pub async fn read<T: Default + Send + 'static>(
         &self,
         read: impl FnOnce(&dyn ReadRows) -> Result<T, RowsError> + Send + 'static,
-    ) -> Result<T, String> {
+    ) -> Result<T, ReadError> {
         let Some(view) = self.view.clone() else {
             return Ok(T::default());
         };
         let found = tokio::task::spawn_blocking(move || view.read(read)).await;
-        found
-            .map_err(|error| error.to_string())?
-            .map_err(|error| error.to_string())
+        found?.map_err(ReadError::Rows)
     }
 
     /// The next rows, at most 1,000, each as if it had just been written. Empty when there are no more.
     ///
     /// # Errors
     /// The reason why the file cannot be read.
-    pub async fn next(&mut self) -> Result<Vec<Change>, String> {
+    pub async fn next(&mut self) -> Result<Vec<Change>, ReadError> {
         while let Some(view) = self.view.clone().filter(|_| !self.is_read) {
             let after = self.after.clone();
             let read = tokio::task::spawn_blocking(move || chunk(&view, after)).await;
-            let (changes, last) = read
-                .map_err(|error| error.to_string())?
-                .map_err(|error| error.to_string())?;
+            let (changes, last) = read?.map_err(|error| ReadError::Rows(error.into()))?;
             self.is_read = last.is_none();
             self.after = last;
             if !changes.is_empty() {

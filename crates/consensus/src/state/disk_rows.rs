@@ -1,6 +1,6 @@
 //! The rows in the file, within a transaction or a view.
 
-use std::ops::{Bound, ControlFlow};
+use std::ops::{Bound, ControlFlow, Range};
 use std::sync::Arc;
 
 use redb::{ReadTransaction, ReadableTable, Table, TableError, WriteTransaction};
@@ -97,6 +97,10 @@ impl ReadRows for DiskRows<'_> {
     fn scan(&self, prefix: &[u8], visit: Visit<'_>) -> Result<(), RowsError> {
         scan(&self.rows, prefix, visit)
     }
+
+    fn scan_back(&self, keys: Range<&[u8]>, visit: Visit<'_>) -> Result<(), RowsError> {
+        scan_back(&self.rows, keys, visit)
+    }
 }
 
 impl Rows for DiskRows<'_> {
@@ -145,6 +149,12 @@ impl ReadRows for ViewRows<'_> {
             .as_ref()
             .map_or(Ok(()), |rows| scan(rows, prefix, visit))
     }
+
+    fn scan_back(&self, keys: Range<&[u8]>, visit: Visit<'_>) -> Result<(), RowsError> {
+        self.rows
+            .as_ref()
+            .map_or(Ok(()), |rows| scan_back(rows, keys, visit))
+    }
 }
 
 fn get(
@@ -172,6 +182,26 @@ fn scan(
         &mut visit_prefix,
     )
     .map(drop)
+}
+
+fn scan_back(
+    rows: &impl ReadableTable<&'static [u8], &'static [u8]>,
+    keys: Range<&[u8]>,
+    visit: Visit<'_>,
+) -> Result<(), RowsError> {
+    if is_text(keys.start) {
+        return Err("texts can only be read by their keys".into());
+    }
+    for row in rows
+        .range::<&[u8]>((Bound::Included(keys.start), Bound::Excluded(keys.end)))?
+        .rev()
+    {
+        let (key, value) = row?;
+        if visit(key.value(), value.value()).is_break() {
+            break;
+        }
+    }
+    Ok(())
 }
 
 /// Calls `visit` with the rows of a range until it breaks. Returns whether it did.

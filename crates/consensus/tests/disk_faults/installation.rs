@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use fastrand::Rng;
 use parking_lot::Mutex;
-use rollcall_consensus::{Listed, Sending, Settings, Store, Transport};
+use rollcall_consensus::{Listed, SendError, Sending, Settings, Store, Transport};
 use tokio::time::{sleep, timeout};
 
 use crate::disk::Disk;
@@ -27,7 +27,7 @@ struct Net(Arc<Mutex<BTreeMap<String, Store>>>);
 impl Transport for Net {
     fn send(&self, address: &str, message: bytes::Bytes) -> Sending {
         let store = self.0.lock().get(address).cloned();
-        Box::pin(async move { Ok(store.ok_or("nobody")?.receive(&message).await) })
+        Box::pin(async move { Ok(store.ok_or(SendError::new("nobody"))?.receive(&message).await) })
     }
 }
 

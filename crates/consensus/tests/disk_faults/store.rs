@@ -9,7 +9,9 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use rollcall_consensus::parts::instances::{Command as Instances, Key};
-use rollcall_consensus::{Change, Command, Listed, OpenError, Sending, Settings, Store, Transport, Update};
+use rollcall_consensus::{
+    Change, Command, Listed, OpenError, SendError, Sending, Settings, Store, Transport, Update,
+};
 
 use crate::publication::{publication, texts};
 use crate::recording::ACKNOWLEDGED;
@@ -34,7 +36,7 @@ struct Alone;
 
 impl Transport for Alone {
     fn send(&self, _: &str, _: bytes::Bytes) -> Sending {
-        Box::pin(async { Err("nobody".into()) })
+        Box::pin(async { Err(SendError::new("nobody")) })
     }
 }
 

@@ -5,7 +5,7 @@ use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use rollcall_consensus::{LOG_GROWTH, OpenError, Sending, Settings, Store, Transport};
+use rollcall_consensus::{LOG_GROWTH, OpenError, SendError, Sending, Settings, Store, Transport};
 
 use crate::net::{Cluster, copy, put, read};
 
@@ -13,7 +13,7 @@ struct Alone;
 
 impl Transport for Alone {
     fn send(&self, _: &str, _: bytes::Bytes) -> Sending {
-        Box::pin(async { Err("nobody".into()) })
+        Box::pin(async { Err(SendError::new("nobody")) })
     }
 }
 

@@ -141,7 +141,12 @@ async fn a_dead_member_stays_until_an_operator_removes_it() {
         .store(0)
         .remove(u64::from_str_radix(&dead, 16).unwrap())
         .await;
-    assert!(refused.unwrap_err().contains("take it off the list first"));
+    assert!(
+        refused
+            .unwrap_err()
+            .to_string()
+            .contains("take it off the list first")
+    );
     cluster.kill(2).await;
     cluster
         .until(|| {

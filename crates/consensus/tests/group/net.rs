@@ -9,13 +9,17 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 use rollcall_consensus::parts::instances::{Command as Instances, Key, Versioned};
 use rollcall_consensus::{
-    Change, Command, Listed, Outcome, Role, Sending, Settings, Status, Store, StoreError, Transport, Update,
+    Change, Command, Listed, Outcome, Role, SendError, Sending, Settings, Status, Store, StoreError,
+    Transport, Update,
 };
 use tempfile::TempDir;
 use tokio::time::{Instant, sleep};
 
 /// Longest time for anything that should happen.
 const PATIENCE: Duration = Duration::from_secs(60);
+
+/// The number of an introduction, as a question and as an answer.
+const HELLO: u8 = 0;
 
 /// Changes a message on its way, or answers it in place of its receiver.
 pub(crate) type Forger = fn(&mut Bytes) -> Option<Bytes>;
@@ -41,6 +45,8 @@ pub(crate) struct Net {
     /// Time that each message needs for each kibibyte.
     pub(crate) slowness: Mutex<Duration>,
     pub(crate) forger: Mutex<Option<Forger>>,
+    /// Nodes that introduce themselves as the first versions do, without a level of commands.
+    pub(crate) older: Mutex<BTreeSet<String>>,
 }
 
 /// The network as one node sees it.
@@ -62,7 +68,7 @@ impl Transport for Wire {
         // A question goes on when the one who asks has given up.
         let asked = tokio::spawn(ask());
         Box::pin(async move {
-            match asked.await.map_err(|error| error.to_string())? {
+            match asked.await.map_err(SendError::new)? {
                 Some(answer) => answer,
                 None => std::future::pending().await,
             }
@@ -82,7 +88,10 @@ impl Net {
         from: String,
         to: String,
         mut message: Bytes,
-    ) -> Option<Result<Bytes, String>> {
+    ) -> Option<Result<Bytes, SendError>> {
+        if self.older.lock().contains(&from) && question(&message) == HELLO {
+            message.truncate(message.len() - 1);
+        }
         let forged = self.forger.lock().and_then(|forge| forge(&mut message));
         let sending = *self.slowness.lock() * (message.len() >> 10) as u32;
         if !sending.is_zero() {
@@ -93,8 +102,14 @@ impl Net {
         let answer = match (forged, target) {
             (Some(forged), _) => Ok(forged),
             (None, Some(target)) => Ok(target.receive(&message).await),
-            (None, None) => Err("connection refused".into()),
+            (None, None) => Err(SendError::new("connection refused")),
         };
+        let answer = answer.map(|mut answer| {
+            if self.older.lock().contains(&to) && answer.get(1) == Some(&HELLO) {
+                answer.truncate(answer.len() - 1);
+            }
+            answer
+        });
         self.travel(&to, &from).await?;
         Some(answer)
     }

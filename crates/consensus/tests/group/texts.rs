@@ -110,7 +110,13 @@ async fn a_backup_keeps_the_texts_of_its_moment() {
     for byte in 3..8 {
         publish(&cluster, publication("a", vec![byte; SIZE]), byte).await;
     }
-    assert!(contents.read(|rows| part::text(rows, 1)).await == Ok(Some(vec![1; SIZE])));
+    assert!(
+        contents
+            .read(|rows| part::text(rows, 1))
+            .await
+            .map_err(|error| error.to_string())
+            == Ok(Some(vec![1; SIZE]))
+    );
 }
 
 #[tokio::test(start_paused = true)]

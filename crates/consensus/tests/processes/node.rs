@@ -5,7 +5,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use bytes::Bytes;
-use rollcall_consensus::{Change, LOG_GROWTH, Listed, Sending, Settings, Store, Transport, Update};
+use rollcall_consensus::{
+    Change, LOG_GROWTH, Listed, SendError, Sending, Settings, Store, Transport, Update,
+};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{UnixListener, UnixStream};
 use tokio::sync::watch;
@@ -42,7 +44,7 @@ impl Transport for Sockets {
         let dir = self.0.join(address);
         Box::pin(async move {
             let answer = ask(&dir, MEMBER, &message).await;
-            answer.map(Bytes::from).map_err(|error| error.to_string())
+            answer.map(Bytes::from).map_err(SendError::new)
         })
     }
 }

@@ -40,6 +40,7 @@ pub(crate) async fn texts(store: &Store) -> BTreeMap<String, Result<Vec<u8>, Str
                 let text = contents
                     .read(move |rows| part::text(rows, now.unwrap().version))
                     .await;
+                let text = text.map_err(|error| error.to_string());
                 found.insert(key.data_id.into(), text.map(|text| text.expect("a text is gone")));
             }
         }

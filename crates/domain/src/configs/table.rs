@@ -1,6 +1,7 @@
 //! All configurations of this member's copy of the store, without their texts.
 
 use std::collections::BTreeMap;
+use std::ops::{Bound, ControlFlow};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -139,6 +140,7 @@ impl Table {
                 state.is_complete = true;
                 return None;
             }
+            Change::Recorded(_) => return None,
             Change::Release { key, which, now } => (key, which, now.map(Arc::from)),
         };
         let key = ConfigurationKey::new(&key.namespace, &key.group, &key.data_id);
@@ -217,19 +219,38 @@ impl Table {
         found
     }
 
-    /// Visits the configurations of a namespace. Holds the lock for few at a time, because a waiting change stops all readers.
+    /// Visits all configurations of a namespace.
     fn scan(&self, namespace: &str, mut visit: impl FnMut(&ConfigurationKey, &Releases)) {
-        let mut next = Some(ConfigurationKey::first_of(namespace));
-        while let Some(first) = next {
+        self.scan_after(Some(namespace), None, |key, releases| {
+            visit(key, releases);
+            ControlFlow::Continue(())
+        });
+    }
+
+    /// Visits the configurations after a key in order, of one namespace or of all, until `visit` breaks. Holds the lock for
+    /// few at a time, because a waiting change stops all readers. So `visit` must be quick, and must not call the table.
+    pub fn scan_after(
+        &self,
+        namespace: Option<&str>,
+        after: Option<&ConfigurationKey>,
+        mut visit: impl FnMut(&ConfigurationKey, &Releases) -> ControlFlow<()>,
+    ) {
+        let start = namespace.map(ConfigurationKey::first_of).max(after.cloned());
+        let mut start = start.map_or(Bound::Unbounded, Bound::Excluded);
+        loop {
             let state = self.state.read();
             let mut rest = state
                 .all
-                .range(first..)
-                .take_while(|(key, _)| key.namespace() == namespace);
-            for (key, releases) in rest.by_ref().take(STEP) {
-                visit(key, releases);
+                .range((start, Bound::Unbounded))
+                .take_while(|(key, _)| namespace.is_none_or(|namespace| key.namespace() == namespace));
+            let mut some = rest.by_ref().take(STEP);
+            if some.any(|(key, releases)| visit(key, releases).is_break()) {
+                return;
             }
-            next = rest.next().map(|(key, _)| key.clone());
+            match rest.next() {
+                Some((key, _)) => start = Bound::Included(key.clone()),
+                None => return,
+            }
         }
     }
 

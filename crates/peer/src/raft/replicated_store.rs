@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use rollcall_consensus::{
-    Failure, LOG_GROWTH, Listed, OpenError, Role, Sending, Settings, Status, Store, Transport,
+    Failure, LOG_GROWTH, Listed, OpenError, Role, SendError, Sending, Settings, Status, Store, Transport,
 };
 use rollcall_core::Count;
 use rollcall_platform::supervision::SUPERVISOR;
@@ -54,7 +54,7 @@ struct Alone;
 
 impl Transport for Alone {
     fn send(&self, _: &str, _: bytes::Bytes) -> Sending {
-        Box::pin(async { Err("this node runs alone".into()) })
+        Box::pin(async { Err(SendError::new("this node runs alone")) })
     }
 }
 

@@ -25,6 +25,6 @@ pub async fn remove(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure
     let id =
         id.map_err(|_| HttpFailure::invalid("Param 'id' is illegal, it must be an id as GET shows it."))?;
     let removed = app.exec().persistent_store().remove(id).await;
-    removed.map_err(|reason| HttpFailure::text(StatusCode::CONFLICT, reason))?;
+    removed.map_err(|reason| HttpFailure::text(StatusCode::CONFLICT, reason.to_string()))?;
     Ok(Reply::done(params.api()))
 }

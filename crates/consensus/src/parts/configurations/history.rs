@@ -3,10 +3,13 @@
 //!
 //! The oldest entries go when there are too many bytes, or when they are too old. With the entry of a change or a removal
 //! goes its text, because nothing else has it any more.
+//!
+//! A note follows its entry in the same row. Versions that know no notes read the entry, and remove both in time.
 
 use std::ops::ControlFlow;
 
 use serde::{Deserialize, Serialize};
+use smol_str::SmolStr;
 
 use super::{Kept, Key, Origin, Release, Which, text_key};
 use crate::parts::table_numbers::{
@@ -49,6 +52,41 @@ pub struct Entry {
     pub time: u64,
 }
 
+/// An entry of the history with all that is known about its change.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Recorded {
+    /// Number of the write that has made the change, and so the version of the release after it.
+    pub version: u64,
+    /// The entry.
+    pub entry: Entry,
+    /// Why the change was made.
+    pub note: Option<SmolStr>,
+}
+
+impl Recorded {
+    /// Reads the row of the entry with this number.
+    pub(super) fn read(number: u64, row: &[u8]) -> Result<Recorded, postcard::Error> {
+        let (entry, rest) = postcard::take_from_bytes(row)?;
+        Ok(Recorded {
+            version: number >> 8,
+            entry,
+            note: postcard::from_bytes(rest).ok(),
+        })
+    }
+}
+
+/// Who makes a change, when, and why.
+#[derive(Clone, Copy)]
+pub(super) struct Cause<'a> {
+    pub(super) origin: &'a Origin,
+    pub(super) note: Option<&'a str>,
+}
+
+/// The number of the first entry of the write with this number. A publication has this one.
+pub fn first_number(version: u64) -> u64 {
+    version.saturating_mul(1 << 8)
+}
+
 /// The key of a row that lists an entry under its configuration. `number` is the last part, so entries are in order.
 pub(super) fn key_of(key: &Key, number: u64) -> Vec<u8> {
     let mut row = postcard::to_stdvec(key).unwrap_or_default();
@@ -61,10 +99,10 @@ pub(super) fn add(
     tables: &mut Tables<'_>,
     (key, which): (&Key, &Which),
     (what, release): (What, Release),
-    origin: &Origin,
+    Cause { origin, note }: Cause<'_>,
 ) {
     // A command may change several releases, and each entry needs a number of its own.
-    let mut number = tables.version() << 8;
+    let mut number = first_number(tables.version());
     while tables.get(CONFIGURATION_HISTORY, &number.to_be_bytes()).is_some() {
         number += 1;
     }
@@ -76,7 +114,11 @@ pub(super) fn add(
         by: origin.author.clone(),
         time: origin.time,
     };
-    let Ok(row) = postcard::to_stdvec(&entry) else {
+    let row = match note {
+        Some(note) => postcard::to_stdvec(&(&entry, note)),
+        None => postcard::to_stdvec(&entry),
+    };
+    let Ok(row) = row else {
         return;
     };
     let added = size(&entry, &row);

@@ -2,7 +2,7 @@
 
 use std::ops::ControlFlow;
 
-use super::history::{Entry, key_of};
+use super::history::{Entry, Recorded, key_of};
 use super::{Key, text_key};
 use crate::parts::table_numbers::{CONFIGURATION_HISTORY, CONFIGURATION_HISTORY_OF, CONFIGURATION_TEXTS};
 use crate::tables::{ReadRows, RowsError, full_key};
@@ -23,10 +23,43 @@ pub fn text(rows: &dyn ReadRows, version: u64) -> Result<Option<Text>, RowsError
 /// # Errors
 /// As [`text`].
 pub fn entry(rows: &dyn ReadRows, number: u64) -> Result<Option<Entry>, RowsError> {
+    Ok(recorded(rows, number)?.map(|recorded| recorded.entry))
+}
+
+/// The same with the version and the note of its change.
+///
+/// # Errors
+/// As [`text`].
+pub fn recorded(rows: &dyn ReadRows, number: u64) -> Result<Option<Recorded>, RowsError> {
     match rows.get(&full_key(CONFIGURATION_HISTORY, &number.to_be_bytes()))? {
-        Some(row) => Ok(Some(postcard::from_bytes(&row)?)),
+        Some(row) => Ok(Some(Recorded::read(number, &row)?)),
         None => Ok(None),
     }
+}
+
+/// Calls `visit` with the entries about all configurations whose numbers are below `before`, the newest first, until it
+/// breaks.
+///
+/// # Errors
+/// As [`text`].
+pub fn recorded_before(
+    rows: &dyn ReadRows,
+    before: u64,
+    mut visit: impl FnMut(u64, Recorded) -> ControlFlow<()>,
+) -> Result<(), RowsError> {
+    let [first, end] = [0, before].map(|number| full_key(CONFIGURATION_HISTORY, &number.to_be_bytes()));
+    let mut damage = None;
+    rows.scan_back(first.as_slice()..end.as_slice(), &mut |key, row| {
+        let number = key.last_chunk().copied().map_or(0, u64::from_be_bytes);
+        match Recorded::read(number, row) {
+            Ok(recorded) => visit(number, recorded),
+            Err(error) => {
+                damage = Some(error);
+                ControlFlow::Break(())
+            }
+        }
+    })?;
+    damage.map_or(Ok(()), |error| Err(error.into()))
 }
 
 /// The numbers of all entries about a configuration, the newest first.

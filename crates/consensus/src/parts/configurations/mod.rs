@@ -15,8 +15,8 @@ mod tests;
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
-pub use self::history::{Entry, What};
-pub use self::look::{Text, entries, entry, text};
+pub use self::history::{Entry, Recorded, What, first_number};
+pub use self::look::{Text, entries, entry, recorded, recorded_before, text};
 
 /// Names one configuration.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -162,6 +162,43 @@ pub enum Command {
     Promote(Key, Which, Origin),
     /// Says that all configurations of a former server are here, or that there are none to bring.
     Complete,
+    /// Does one of the first three, on conditions and with a note.
+    Edit(Box<Edit>),
+}
+
+/// A change with conditions on versions, and a note. Unlike an MD5, a version also notices a change of attributes, a
+/// removal, and a removal that was undone.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Edit {
+    /// What to do.
+    pub action: Action,
+    /// Releases of the configuration, each with the version that it must have; 0 if it must not exist.
+    pub base: Vec<(Which, u64)>,
+    /// Why. Stays as long as the entries in the history.
+    pub note: Option<SmolStr>,
+    /// Who, and when.
+    pub origin: Origin,
+}
+
+/// What an [`Edit`] does: the same as the command of this name.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Action {
+    /// Publishes a text.
+    Publish(Box<Publication>),
+    /// Removes a release.
+    Remove(Key, Which),
+    /// Promotes a gray release.
+    Promote(Key, Which),
+}
+
+impl Action {
+    /// The configuration.
+    pub fn key(&self) -> &Key {
+        match self {
+            Action::Publish(publication) => &publication.key,
+            Action::Remove(key, _) | Action::Promote(key, _) => key,
+        }
+    }
 }
 
 /// What a command has done.
@@ -196,6 +233,8 @@ pub enum Change {
     },
     /// All configurations of a former server are here.
     Complete,
+    /// The history has a new entry. Comes only when a command is applied, never while all data follow anew.
+    Recorded(Box<Recorded>),
 }
 
 impl Release {

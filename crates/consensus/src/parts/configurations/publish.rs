@@ -1,8 +1,12 @@
 //! What each command changes.
 
-use super::history::{self, What};
-use super::{Change, Command, Condition, Key, Origin, Outcome, Publication, Release, Which, hex, text_key};
-use crate::parts::table_numbers::{CONFIGURATION_STATE, CONFIGURATION_TEXTS, CONFIGURATIONS};
+use super::history::{self, Cause, Recorded, What};
+use super::{
+    Action, Change, Command, Condition, Edit, Key, Outcome, Publication, Release, Which, hex, text_key,
+};
+use crate::parts::table_numbers::{
+    CONFIGURATION_HISTORY, CONFIGURATION_STATE, CONFIGURATION_TEXTS, CONFIGURATIONS,
+};
 use crate::tables::{RowChange, Tables};
 
 /// Key of the row that says that all configurations of a former server are here.
@@ -16,16 +20,41 @@ pub(super) fn row_key(key: &Key, which: &Which) -> Vec<u8> {
 impl Command {
     /// Does what the command says.
     pub(in crate::parts) fn apply(self, tables: &mut Tables<'_>) -> Outcome {
-        match self {
-            Command::Publish(publication, origin) => publish(tables, *publication, &origin),
-            Command::Remove(key, which, origin) => remove(tables, &key, &which, &origin),
-            Command::Promote(key, which, origin) => promote(tables, &key, &which, &origin),
-            Command::Complete => complete(tables),
-        }
+        let (action, origin) = match self {
+            Command::Publish(publication, origin) => (Action::Publish(publication), origin),
+            Command::Remove(key, which, origin) => (Action::Remove(key, which), origin),
+            Command::Promote(key, which, origin) => (Action::Promote(key, which), origin),
+            Command::Complete => return complete(tables),
+            Command::Edit(wanted) => return edit(tables, *wanted),
+        };
+        let plain = Edit {
+            action,
+            base: Vec::new(),
+            note: None,
+            origin,
+        };
+        edit(tables, plain)
     }
 }
 
-fn publish(tables: &mut Tables<'_>, publication: Publication, origin: &Origin) -> Outcome {
+fn edit(tables: &mut Tables<'_>, edit: Edit) -> Outcome {
+    for (which, version) in &edit.base {
+        if release(tables, edit.action.key(), which).map_or(0, |present| present.version) != *version {
+            return Outcome::Refused;
+        }
+    }
+    let cause = Cause {
+        origin: &edit.origin,
+        note: edit.note.as_deref(),
+    };
+    match edit.action {
+        Action::Publish(publication) => publish(tables, *publication, cause),
+        Action::Remove(key, which) => remove(tables, &key, &which, cause),
+        Action::Promote(key, which) => promote(tables, &key, &which, cause),
+    }
+}
+
+fn publish(tables: &mut Tables<'_>, publication: Publication, cause: Cause<'_>) -> Outcome {
     let Publication {
         key,
         text,
@@ -49,7 +78,7 @@ fn publish(tables: &mut Tables<'_>, publication: Publication, origin: &Origin) -
         attributes.app = attributes.app.or_else(|| former.attributes.app.clone());
         attributes.tags = attributes.tags.or_else(|| former.attributes.tags.clone());
     }
-    let version = tables.version();
+    let (version, origin) = (tables.version(), cause.origin);
     let now = Release {
         id: former.as_ref().map_or(version, |former| former.id),
         version,
@@ -67,11 +96,11 @@ fn publish(tables: &mut Tables<'_>, publication: Publication, origin: &Origin) -
         Some(former) => (What::Changed, former),
         None => (What::Created, now),
     };
-    history::add(tables, (&key, &which), (what, shown), origin);
+    history::add(tables, (&key, &which), (what, shown), cause);
     Outcome::Published { version }
 }
 
-fn remove(tables: &mut Tables<'_>, key: &Key, which: &Which, origin: &Origin) -> Outcome {
+fn remove(tables: &mut Tables<'_>, key: &Key, which: &Which, cause: Cause<'_>) -> Outcome {
     let gone = match which {
         Which::Formal => releases(tables, key),
         _ => {
@@ -84,12 +113,12 @@ fn remove(tables: &mut Tables<'_>, key: &Key, which: &Which, origin: &Origin) ->
     }
     for (which, former) in gone {
         tables.remove(CONFIGURATIONS, &row_key(key, &which));
-        history::add(tables, (key, &which), (What::Removed, former), origin);
+        history::add(tables, (key, &which), (What::Removed, former), cause);
     }
     Outcome::Removed
 }
 
-fn promote(tables: &mut Tables<'_>, key: &Key, which: &Which, origin: &Origin) -> Outcome {
+fn promote(tables: &mut Tables<'_>, key: &Key, which: &Which, cause: Cause<'_>) -> Outcome {
     let Some(gray) = release(tables, key, which).filter(|gray| gray.audience.is_some()) else {
         return Outcome::Missing;
     };
@@ -112,8 +141,8 @@ fn promote(tables: &mut Tables<'_>, key: &Key, which: &Which, origin: &Origin) -
         audience: None,
         condition: Condition::None,
     };
-    let published = publish(tables, publication, origin);
-    remove(tables, key, which, origin);
+    let published = publish(tables, publication, cause);
+    remove(tables, key, which, cause);
     published
 }
 
@@ -127,6 +156,11 @@ impl Change {
     pub(in crate::parts) fn read(row: &RowChange) -> Option<Change> {
         if row.table == CONFIGURATION_STATE {
             return (row.key == COMPLETE).then_some(Change::Complete);
+        }
+        if row.table == CONFIGURATION_HISTORY {
+            let number = u64::from_be_bytes(*row.key.first_chunk()?);
+            let recorded = Recorded::read(number, row.value.as_deref()?).ok()?;
+            return Some(Change::Recorded(Box::new(recorded)));
         }
         let (key, which) = postcard::from_bytes(&row.key).ok()?;
         let now = match &row.value {

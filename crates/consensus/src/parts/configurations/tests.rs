@@ -263,3 +263,95 @@ fn a_gray_release_is_promoted_or_ends_with_its_configuration() {
     assert_eq!(world.seen(), [""; 0]);
     assert_eq!(world.history("a").len(), 7);
 }
+
+impl World {
+    fn edit(&mut self, action: Action, base: &[(Which, u64)]) -> Outcome {
+        self.run(Command::Edit(Box::new(Edit {
+            action,
+            base: base.to_vec(),
+            note: Some(format!("note {}", self.version + 1).into()),
+            origin: origin(1, KEPT),
+        })))
+    }
+
+    fn edit_text(&mut self, text: &str, base: u64) -> Outcome {
+        let publication = Publication {
+            key: key("a"),
+            text: text.into(),
+            md5: md5(text),
+            attributes: Attributes::default(),
+            audience: None,
+            condition: Condition::None,
+        };
+        self.edit(Action::Publish(Box::new(publication)), &[(Which::Formal, base)])
+    }
+}
+
+#[test]
+fn a_base_version_notices_attributes_removal_and_creation() {
+    let mut world = World::new();
+    assert_eq!(world.edit_text("one", 0), Outcome::Published { version: 1 });
+    world.publish("one", |same| same.attributes.description = Some("new".into()));
+    for old in [0, 1] {
+        assert_eq!(world.edit_text("two", old), Outcome::Refused);
+    }
+    let remove = Action::Remove(key("a"), Which::Formal);
+    assert_eq!(
+        world.edit(remove.clone(), &[(Which::Formal, 1)]),
+        Outcome::Refused
+    );
+    assert_eq!(world.edit(remove, &[(Which::Formal, 2)]), Outcome::Removed);
+    assert_eq!(world.edit_text("two", 2), Outcome::Refused);
+    world.publish("one", |_| {});
+    assert_eq!(world.edit_text("two", 2), Outcome::Refused);
+    assert_eq!(world.changes, []);
+    assert_eq!(world.edit_text("two", 8), Outcome::Published { version: 10 });
+}
+
+#[test]
+fn a_promotion_needs_both_versions_and_tells_its_note() {
+    let mut world = World::new();
+    world.publish("one", |_| {});
+    world.publish("gray", beta);
+    for (formal, gray, outcome) in [
+        (1, 1, Outcome::Refused),
+        (0, 2, Outcome::Refused),
+        (1, 2, Outcome::Published { version: 5 }),
+    ] {
+        let base = [(Which::Formal, formal), (Which::Beta, gray)];
+        assert_eq!(world.edit(Action::Promote(key("a"), Which::Beta), &base), outcome);
+    }
+    let told = world
+        .changes
+        .iter()
+        .filter_map(|row| match parts::Change::read(row)? {
+            parts::Change::Configuration(Change::Recorded(told)) => {
+                Some((told.version, told.entry.what, told.note))
+            }
+            _ => None,
+        });
+    let note = Some(SmolStr::new("note 5"));
+    assert_eq!(
+        told.collect::<Vec<_>>(),
+        [(5, What::Changed, note.clone()), (5, What::Removed, note.clone())]
+    );
+    let mut older = Vec::new();
+    recorded_before(&world.rows, first_number(5) + 1, |_, recorded| {
+        older.push((recorded.version, recorded.note));
+        std::ops::ControlFlow::Continue(())
+    })
+    .unwrap();
+    assert_eq!(older, [(5, note), (2, None), (1, None)]);
+}
+
+#[test]
+fn a_note_goes_with_its_entry_and_leaves_no_bytes_behind() {
+    let (mut noted, mut plain) = (World::new(), World::new());
+    noted.edit_text("one", 0);
+    plain.publish_at("one", 1, KEPT, |_| {});
+    assert_ne!(noted.rows, plain.rows);
+    for world in [&mut noted, &mut plain] {
+        world.publish_at("two", 9, Kept { since: 5, ..KEPT }, |_| {});
+    }
+    assert_eq!(noted.rows, plain.rows);
+}
