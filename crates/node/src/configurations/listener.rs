@@ -1,6 +1,6 @@
 //! One connection that listens to configurations: what its client has been told, and what it must still be told.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use rollcall_core::{ConfigurationKey, Millis};
 use smol_str::SmolStr;
@@ -58,6 +58,14 @@ struct Unread {
     reminders: u32,
 }
 
+/// A configuration of which the client was told that it has changed.
+#[derive(Clone, Copy, Debug, Default)]
+struct Fetch {
+    changed_at: Millis,
+    /// The text that the client has fetched since it last said something new. Some clients say so only minutes later.
+    fetched: Option<Md5>,
+}
+
 /// The client of one connection.
 #[derive(Debug, Default)]
 pub(super) struct Listener {
@@ -68,6 +76,9 @@ pub(super) struct Listener {
     unread: BTreeMap<ConfigurationKey, Unread>,
     /// The time at which the first entry of `unread` may be due.
     remind_at: Option<Millis>,
+    fetches: BTreeMap<ConfigurationKey, Fetch>,
+    /// Those of `fetches` that the client has not fetched since.
+    unfetched: BTreeSet<ConfigurationKey>,
 }
 
 /// What a message says, before it has a number.
@@ -87,15 +98,55 @@ impl Message {
 }
 
 impl Listener {
-    /// Notes that a configuration has changed.
-    pub(super) fn changed(&mut self, key: &ConfigurationKey) {
+    /// Notes that the client listens to a configuration, and says which text it has.
+    pub(super) fn hear(&mut self, key: ConfigurationKey, heard: Heard) {
+        self.read(&key);
+        if self.heard.get(&key).is_some_and(|former| former.md5 != heard.md5) {
+            self.fetches.remove(&key);
+            self.unfetched.remove(&key);
+        }
+        self.heard.insert(key, heard);
+    }
+
+    /// Notes that a response tells the client that its text is old.
+    pub(super) fn expect_fetch(&mut self, key: &ConfigurationKey, now: Millis) {
         if self.heard.contains_key(key) {
-            self.changed.insert(key.clone(), 0);
+            let first = Fetch {
+                changed_at: now,
+                fetched: None,
+            };
+            self.fetches.entry(key.clone()).or_insert(first);
+            self.unfetched.insert(key.clone());
         }
     }
 
+    /// Notes that a configuration has changed.
+    pub(super) fn changed(&mut self, key: &ConfigurationKey, now: Millis) {
+        if self.heard.contains_key(key) {
+            self.changed.insert(key.clone(), 0);
+            self.fetches.entry(key.clone()).or_default().changed_at = now;
+            self.unfetched.insert(key.clone());
+        }
+    }
+
+    /// Notes that the client gets this text.
+    pub(super) fn fetched(&mut self, key: &ConfigurationKey, md5: Md5) {
+        self.read(key);
+        self.unfetched.remove(key);
+        if let Some(fetch) = self.fetches.get_mut(key) {
+            fetch.fetched = Some(md5);
+        }
+    }
+
+    /// The text that the client has, and when it was told of the newest one.
+    pub(super) fn progress(&self, key: &ConfigurationKey) -> Option<(Md5, Millis)> {
+        let (said, fetch) = (self.heard.get(key)?.md5, self.fetches.get(key));
+        let fetch = fetch.copied().unwrap_or_default();
+        Some((fetch.fetched.unwrap_or(said), fetch.changed_at))
+    }
+
     /// Notes that the client asks for a configuration.
-    pub(super) fn read(&mut self, key: &ConfigurationKey) {
+    fn read(&mut self, key: &ConfigurationKey) {
         self.unread.remove(key);
         if let Some(told) = self.told.get_mut(key) {
             told.is_read = true;
@@ -104,7 +155,7 @@ impl Listener {
 
     /// True when the client has been told of a configuration for which it has not asked.
     pub(super) fn has_unread(&self) -> bool {
-        !self.unread.is_empty() || self.told.values().any(|told| !told.is_read)
+        !self.unread.is_empty() || !self.unfetched.is_empty() || self.told.values().any(|told| !told.is_read)
     }
 
     /// The configurations of which the client has been told, but for which it has not asked. Name them in an answer now.
@@ -126,6 +177,8 @@ impl Listener {
     /// The client no longer listens to a configuration.
     pub(super) fn forget(&mut self, key: &ConfigurationKey) {
         self.heard.remove(key);
+        self.fetches.remove(key);
+        self.unfetched.remove(key);
         self.changed.remove(key);
         self.told.remove(key);
         self.unread.remove(key);

@@ -6,8 +6,11 @@
 //! is reminded if it does not. A 1.x client sends a request that waits for the next change ([`Configurations::poll`]).
 
 mod listener;
+mod polls;
+mod progress;
+mod state;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
@@ -21,6 +24,9 @@ use crate::clients::connection::Awaited;
 use crate::clients::connections::Connections;
 pub use crate::configurations::listener::{Heard, Md5};
 use crate::configurations::listener::{Listener, Message};
+pub use crate::configurations::polls::ListeningClient;
+pub use crate::configurations::progress::{ListenerProgress, PollAges};
+use crate::configurations::state::{State, Who};
 use crate::error::NodeError;
 use crate::request::ConnectionId;
 use crate::room::Room;
@@ -33,32 +39,6 @@ pub struct Configurations {
     state: Mutex<State>,
     sent: Count,
     repeated: Count,
-}
-
-#[derive(Debug, Default)]
-struct State {
-    connections: BTreeMap<ConnectionId, Listener>,
-    polls: BTreeMap<Ticket, Poll>,
-    by_key: BTreeMap<ConfigurationKey, BTreeSet<Who>>,
-    /// Times at which messages must be repeated, at most one for each connection.
-    due: BTreeSet<(Millis, ConnectionId)>,
-    /// Changes of which a client is not told, because the client may not read the configuration now.
-    withheld: BTreeMap<ConnectionId, BTreeSet<ConfigurationKey>>,
-    /// The version of the rights with which `withheld` was last checked.
-    rights_version: u64,
-}
-
-/// A request that waits for a change.
-#[derive(Debug)]
-struct Poll {
-    ip: SmolStr,
-    heard: BTreeMap<ConfigurationKey, Heard>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Who {
-    Connection(ConnectionId),
-    Poll(Ticket),
 }
 
 /// A client that listens to a configuration, for operators.
@@ -81,58 +61,6 @@ pub struct AskedClient {
     pub request_id: u64,
     /// As in [`Heard`].
     pub namespace: Option<SmolStr>,
-}
-
-impl State {
-    fn forget(&mut self, key: &ConfigurationKey, who: Who) {
-        if let Who::Connection(id) = who
-            && let Some(keys) = self.withheld.get_mut(&id)
-            && keys.remove(key)
-            && keys.is_empty()
-        {
-            self.withheld.remove(&id);
-        }
-        if let Some(listeners) = self.by_key.get_mut(key) {
-            listeners.remove(&who);
-            if listeners.is_empty() {
-                self.by_key.remove(key);
-            }
-        }
-    }
-
-    /// Runs `work` on a connection, and keeps the time of its next repetition up to date.
-    fn with<T>(&mut self, id: ConnectionId, work: impl FnOnce(&mut Listener) -> T) -> Option<T> {
-        let listener = self.connections.get_mut(&id)?;
-        if let Some(at) = listener.next_due() {
-            self.due.remove(&(at, id));
-        }
-        let done = work(listener);
-        if listener.heard.is_empty() {
-            self.connections.remove(&id);
-        } else if let Some(at) = listener.next_due() {
-            self.due.insert((at, id));
-        }
-        Some(done)
-    }
-
-    fn end_connection(&mut self, id: ConnectionId) {
-        let Some(listener) = self.connections.remove(&id) else {
-            return;
-        };
-        if let Some(at) = listener.next_due() {
-            self.due.remove(&(at, id));
-        }
-        for key in listener.heard.keys() {
-            self.forget(key, Who::Connection(id));
-        }
-    }
-
-    fn end_poll(&mut self, ticket: Ticket) {
-        let poll = self.polls.remove(&ticket);
-        for key in poll.iter().flat_map(|poll| poll.heard.keys()) {
-            self.forget(key, Who::Poll(ticket));
-        }
-    }
 }
 
 impl Configurations {
@@ -178,8 +106,7 @@ impl Configurations {
         if !heard.is_empty() {
             let listener = state.connections.entry(id).or_default();
             for (key, heard) in heard {
-                listener.read(&key);
-                listener.heard.insert(key, heard);
+                listener.hear(key, heard);
             }
             others = listener.take_unread();
         }
@@ -192,6 +119,18 @@ impl Configurations {
         Ok(others)
     }
 
+    /// Notes that the response to [`Configurations::listen`] names these configurations as changed, so that the next reads of
+    /// the client count as its progress.
+    pub fn expect_fetches(&self, id: ConnectionId, keys: &[&ConfigurationKey], now: Now) {
+        let Some(connection) = self.connections.get(id).filter(|_| !keys.is_empty()) else {
+            return;
+        };
+        if let Some(listener) = self.state.lock().connections.get_mut(&id) {
+            keys.iter().for_each(|key| listener.expect_fetch(key, now.mono));
+            connection.may_have_unread.store(true, Ordering::Relaxed);
+        }
+    }
+
     /// Notes that the client of a connection no longer listens to these configurations.
     pub fn end(&self, id: ConnectionId, keys: &[ConfigurationKey]) {
         let mut state = self.state.lock();
@@ -201,17 +140,18 @@ impl Configurations {
         state.with(id, |listener| keys.iter().for_each(|key| listener.forget(key)));
     }
 
-    /// Notes that a client asks for a configuration over its connection. Only a client that was told of a change waits for the
-    /// lock of all listeners.
-    pub fn read(&self, id: ConnectionId, key: &ConfigurationKey) {
+    /// Notes that a client asks for a configuration over its connection, and gets the text with `md5`. Only a client that was
+    /// told of a change waits for the lock of all listeners.
+    pub fn read(&self, id: ConnectionId, key: &ConfigurationKey, md5: impl FnOnce() -> Md5) {
         let connection = self.connections.get(id);
         let Some(connection) = connection.filter(|found| found.may_have_unread.load(Ordering::Relaxed))
         else {
             return;
         };
+        let md5 = md5();
         let mut state = self.state.lock();
         let has_unread = state.connections.get_mut(&id).is_some_and(|listener| {
-            listener.read(key);
+            listener.fetched(key, md5);
             listener.has_unread()
         });
         connection.may_have_unread.store(has_unread, Ordering::Relaxed);
@@ -224,17 +164,33 @@ impl Configurations {
 
     /// Notes a request of a 1.x client that waits for a change of one of these configurations. Asks for
     /// [`Action::ConfigurationChanged`] then. As with [`Configurations::listen`], compare the texts afterwards.
-    pub fn poll(&self, ticket: Ticket, ip: SmolStr, heard: Vec<(ConfigurationKey, Heard)>) {
+    pub fn poll(
+        &self,
+        ticket: Ticket,
+        client: ListeningClient,
+        heard: Vec<(ConfigurationKey, Heard)>,
+        now: Now,
+    ) {
         let mut state = self.state.lock();
         for (key, _) in &heard {
             let listeners = state.by_key.entry(key.clone()).or_default();
             listeners.insert(Who::Poll(ticket));
         }
-        let heard = heard.into_iter().collect();
-        state.polls.insert(ticket, Poll { ip, heard });
+        let poll = state
+            .answered
+            .follow(client, heard.into_iter().collect(), now.mono);
+        state.polls.insert(ticket, poll);
     }
 
-    /// Ends the wait of a request.
+    /// Ends the wait of a request that gets its response now. Its client stays listed for a while.
+    pub fn poll_answered(&self, ticket: Ticket, now: Now) {
+        let mut state = self.state.lock();
+        if let Some(poll) = state.end_poll(ticket) {
+            state.answered.add(ticket, poll, now.mono);
+        }
+    }
+
+    /// Ends the wait of a request whose client has gone.
     pub fn end_poll(&self, ticket: Ticket) {
         self.state.lock().end_poll(ticket);
     }
@@ -246,7 +202,10 @@ impl Configurations {
         for listener in listeners {
             match listener {
                 Who::Poll(ticket) => {
-                    state.end_poll(ticket);
+                    if let Some(mut poll) = state.end_poll(ticket) {
+                        poll.since = turn.now.mono;
+                        state.answered.add(ticket, poll, turn.now.mono);
+                    }
                     let key = key.clone();
                     turn.ask(Action::ConfigurationChanged { ticket, key });
                 }
@@ -263,7 +222,7 @@ impl Configurations {
             return;
         }
         state.with(id, |listener| {
-            listener.changed(key);
+            listener.changed(key, turn.now.mono);
             self.send_next(id, listener, turn);
         });
     }
@@ -311,6 +270,63 @@ impl Configurations {
                 let key = key.clone();
                 Some(ListenerStatus { ip, key, md5 })
             })
+            .collect()
+    }
+
+    /// What each connection and each waiting poll that listens to a configuration has of it.
+    pub fn progress(&self, key: &ConfigurationKey, now: Now) -> Vec<ListenerProgress> {
+        let state = self.state.lock();
+        let of = |who: &Who| match who {
+            Who::Connection(id) => {
+                let connection = self.connections.get(*id)?;
+                ListenerProgress::of_connection(&connection, state.connections.get(id)?, key, now.mono)
+            }
+            Who::Poll(ticket) => {
+                ListenerProgress::of_poll((*ticket, None, state.polls.get(ticket)?), key, now.mono)
+            }
+        };
+        state
+            .by_key
+            .get(key)
+            .into_iter()
+            .flatten()
+            .filter_map(of)
+            .collect()
+    }
+
+    /// The same for the polls that were answered in the last minute, and whose clients have not polled here since.
+    pub fn progress_of_answered(&self, key: &ConfigurationKey, now: Now) -> Vec<ListenerProgress> {
+        let state = self.state.lock();
+        let all = state.answered.all();
+        all.filter_map(|(ticket, at, poll)| {
+            ListenerProgress::of_poll((ticket, Some(at), poll), key, now.mono)
+        })
+        .collect()
+    }
+
+    /// The configurations to which a connection or a waiting poll listens.
+    pub fn listened(&self) -> Vec<ConfigurationKey> {
+        self.state.lock().by_key.keys().cloned().collect()
+    }
+
+    /// The configurations to which a connection listens.
+    pub fn keys_of(&self, id: ConnectionId) -> Vec<ConfigurationKey> {
+        let state = self.state.lock();
+        let listener = state.connections.get(&id).into_iter();
+        listener
+            .flat_map(|listener| listener.heard.keys().cloned())
+            .collect()
+    }
+
+    /// IP address and configuration of all long polls, also of those that were answered in the last minute.
+    pub fn polled_keys(&self) -> Vec<(SmolStr, ConfigurationKey)> {
+        let state = self.state.lock();
+        let polls = state
+            .polls
+            .values()
+            .chain(state.answered.all().map(|(.., poll)| poll));
+        polls
+            .flat_map(|poll| poll.heard.keys().map(|key| (poll.client.ip.clone(), key.clone())))
             .collect()
     }
 
@@ -363,7 +379,7 @@ impl Configurations {
             }
             Who::Poll(ticket) => {
                 let poll = state.polls.get(&ticket)?;
-                Some((poll.ip.clone(), &poll.heard))
+                Some((poll.client.ip.clone(), &poll.heard))
             }
         }
     }
@@ -421,7 +437,14 @@ impl Room for Configurations {
                 turn.close(id);
             }
         }
-        state.due.first().map(|(at, _)| *at)
+        let expires = state.answered.expire(turn.now.mono);
+        state
+            .due
+            .first()
+            .map(|(at, _)| *at)
+            .into_iter()
+            .chain(expires)
+            .min()
     }
 
     fn metrics(&self, out: &mut Metrics, _: Now) {
@@ -438,6 +461,11 @@ impl Room for Configurations {
             "rollcall_configuration_long_polls",
             "HTTP requests that wait at this node for a change of a configuration",
             n_polls,
+        );
+        out.gauge(
+            "rollcall_configuration_long_polls_answered",
+            "Answered long polls that stay listed at this node until their clients poll again",
+            self.state.lock().answered.all().len(),
         );
         out.gauge(
             "rollcall_configurations_listened",

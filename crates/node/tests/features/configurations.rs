@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use rollcall_core::{ConfigurationKey, Limit, Millis, Now};
+use rollcall_node::configurations::ListeningClient;
 use rollcall_node::{
     Action, Actions, ConnectionId, ConnectionInfo, Heard, Node, NodeConfig, NodeError, Ticket, Turn,
 };
@@ -158,7 +159,7 @@ fn a_client_that_does_not_ask_for_a_change_is_reminded() {
             all.push((now, id));
             // One client asks before it acknowledges, one afterwards.
             if id == asking {
-                node.configurations.read(id, &key("x"));
+                node.configurations.read(id, &key("x"), || None);
             }
             assert_eq!(
                 told(&node, now, |turn| node.answered(id, request_id, true, turn)),
@@ -237,7 +238,7 @@ fn a_client_with_many_changes_gets_them_in_steps() {
 fn a_request_that_waits_ends_with_the_first_change() {
     let node = node(|_| {});
     node.configurations
-        .poll(Ticket(7), "10.0.0.9".into(), heard(&["x", "y"]));
+        .poll(Ticket(7), poller(), heard(&["x", "y"]), clock(0));
     assert_eq!(node.configurations.listeners_at("10.0.0.9").len(), 2);
     for expected in [Some((Ticket(7), key("y"))), None] {
         let (_, actions) = run(&node, 10, |turn| node.configurations.changed(&key("y"), turn));
@@ -276,4 +277,67 @@ fn only_clients_at_the_address_are_asked_what_they_hold() {
     let connections: Vec<_> = asked.iter().map(|client| client.connection).collect();
     assert_eq!(connections, [a], "{idle:?} holds nothing");
     assert_eq!(node.configurations.clients_at("a", &key("x"), 0), []);
+}
+
+fn poller() -> ListeningClient {
+    ListeningClient {
+        ip: "10.0.0.9".into(),
+        ..ListeningClient::default()
+    }
+}
+
+#[test]
+fn a_listener_has_what_it_fetched_until_it_says_something_new() {
+    let node = node(|_| {});
+    let id = client(&node, "a");
+    let progress = |now| {
+        let found = node.configurations.progress(&key("x"), clock(now));
+        (found[0].md5.map(|md5| md5[0]), found[0].waited.0)
+    };
+    listen(&node, id, &["x"]).unwrap();
+    node.configurations.expect_fetches(id, &[&key("x")], clock(100));
+    assert_eq!(progress(500), (Some(1), 400));
+    node.configurations.read(id, &key("x"), || Some([3; 16]));
+    run(&node, 1_000, |turn| node.configurations.changed(&key("x"), turn));
+    assert_eq!(progress(1_200), (Some(3), 200));
+    node.configurations.read(id, &key("x"), || Some([2; 16]));
+    listen(&node, id, &["x"]).unwrap(); // Was on its way meanwhile.
+    assert_eq!(progress(1_300), (Some(2), 300));
+    let mut newer = heard(&["x"]);
+    newer[0].1.md5 = None;
+    node.configurations.listen(id, newer, clock(1_400)).unwrap();
+    assert_eq!(progress(1_400).0, None);
+}
+
+#[test]
+fn an_answered_poll_stays_for_a_minute_or_until_its_client_polls_again() {
+    let node = node(|_| {});
+    let answered = |now| {
+        run(&node, now, |turn| node.tick(turn));
+        node.configurations
+            .progress_of_answered(&key("x"), clock(now))
+            .len()
+    };
+    for ticket in [1, 2, 3].map(Ticket) {
+        node.configurations
+            .poll(ticket, poller(), heard(&["x"]), clock(0));
+    }
+    node.configurations.end_poll(Ticket(3));
+    run(&node, 10, |turn| node.configurations.changed(&key("x"), turn));
+    assert_eq!(answered(10), 2, "a client that has gone is not listed");
+    node.configurations
+        .poll(Ticket(4), poller(), heard(&["x"]), clock(20));
+    assert_eq!([20, 60_009, 60_010].map(answered), [1, 1, 0]);
+}
+
+#[test]
+fn answered_polls_take_bounded_memory() {
+    let node = node(|_| {});
+    for n in 0..20_000 {
+        node.configurations
+            .poll(Ticket(n), poller(), heard(&[&n.to_string()]), clock(0));
+        node.configurations.poll_answered(Ticket(n), clock(0));
+    }
+    let kept = node.configurations.polled_keys();
+    assert_eq!((kept.len(), &kept[kept.len() - 1].1), (9_090, &key("19999")));
 }

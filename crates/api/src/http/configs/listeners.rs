@@ -6,14 +6,17 @@ use axum::body::Body;
 use http::{HeaderName, HeaderValue, Response, StatusCode};
 use percent_encoding::percent_decode_str;
 use rollcall_core::ConfigurationKey;
+use rollcall_core::limits::clipped;
 use rollcall_domain::configs::draft;
+use rollcall_domain::configs::table::{Reader, Tag};
+use rollcall_node::configurations::ListeningClient;
 use rollcall_node::{Heard, ListenerStatus};
 use rollcall_outbound::ask_members::Question;
 use rollcall_wire::api_version::Api;
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
-use super::{ip, key, reader, required};
+use super::{key, reader, required};
 use crate::grpc::handler::configuration::listen::read_md5;
 use crate::http::app::HttpApp;
 use crate::http::reply::Reply;
@@ -103,16 +106,17 @@ pub async fn poll(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> 
         };
         (known.key.clone(), heard)
     });
-    exec.node()
-        .configurations
-        .poll(ticket, ip(params), heard.collect());
     let reader = reader(params)?;
+    let client = listening_client(params, &reader);
+    let listeners = &exec.node().configurations;
+    listeners.poll(ticket, client, heard.collect(), exec.now());
     let has_changed = |known: &&Known<'_>| {
         let release = configurations.table().release(&known.key, &reader);
         release.map(|release| release.md5_text()).unwrap_or_default() != known.md5
     };
     let now: Vec<&Known<'_>> = known.iter().filter(has_changed).collect();
     let Some(timeout) = params.header(TIMEOUT)? else {
+        waiting.answered();
         return Ok(in_headers(&now));
     };
     let timeout = timeout.parse().map_err(|_| {
@@ -120,18 +124,33 @@ pub async fn poll(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> 
         HttpFailure::new(HttpForm::Caused, StatusCode::BAD_REQUEST, text)
     })?;
     if !now.is_empty() || answers_at_once(params)? {
+        waiting.answered();
         return Ok(in_body(&now));
     }
     let timeout = Duration::from_millis(timeout)
         .saturating_sub(MARGIN)
         .clamp(WAITS.0, WAITS.1);
     let changed = tokio::time::timeout(timeout, changed).await;
-    drop(waiting);
+    waiting.answered();
     // The right may have ended during the wait.
     let scope = exec.node().rights().scope(&params.sender().identity, exec.now());
     let changed = changed.ok().and_then(Result::ok).filter(|key| scope.shows(key));
     let changed = known.iter().filter(|known| Some(&known.key) == changed.as_ref());
     Ok(in_body(&changed.collect::<Vec<_>>()))
+}
+
+/// What the sender of a poll says about itself.
+fn listening_client(params: &Params, reader: &Reader) -> ListeningClient {
+    let said = |header| Some(clipped(params.header(header).ok()??).into());
+    ListeningClient {
+        ip: reader.ip.clone(),
+        tag: match &reader.tag {
+            Tag::None => None,
+            Tag::Own(tag) | Tag::Only(tag) => Some(clipped(tag).into()),
+        },
+        app: said("Client-AppName"),
+        sdk: said("Client-Version").or_else(|| said("User-Agent")),
+    }
 }
 
 /// True when the client does not want to wait for a change.
@@ -149,6 +168,14 @@ fn answers_at_once(params: &Params) -> Result<bool, HttpFailure> {
 struct Waiting<'a> {
     app: &'a HttpApp,
     ticket: rollcall_node::Ticket,
+}
+
+impl Waiting<'_> {
+    /// Ends the wait with a response.
+    fn answered(self) {
+        let exec = self.app.exec();
+        exec.node().configurations.poll_answered(self.ticket, exec.now());
+    }
 }
 
 impl Drop for Waiting<'_> {

@@ -83,7 +83,10 @@ impl<'a> Request<'a> for ConfigBatchListenRequest<'a> {
             let is_known = now.is_some() || configurations.check_imported().is_ok();
             is_known && sent(&context.md5) != Some(now.as_deref().unwrap_or_default())
         });
-        let changed = changed.map(|(_, context)| Changed {
+        let changed: Vec<_> = changed.collect();
+        let keys: Vec<_> = changed.iter().map(|(key, _)| key).collect();
+        node.configurations.expect_fetches(id, &keys, context.exec.now());
+        let changed = changed.iter().map(|(_, context)| Changed {
             data_id: context.data_id.as_str(),
             group: context.group.as_str(),
             namespace: sent(&context.tenant),

@@ -46,11 +46,9 @@ impl<'a> Request<'a> for ConfigQueryRequest<'a> {
             reader.tag = Tag::Only(SmolStr::new(self.tag.as_str()));
         }
         let app = context.app.clone();
-        context
-            .exec
-            .node()
-            .configurations
-            .read(context.connection.id, &key);
+        let md5 = || Some(app.configurations().table().release(&key, &reader)?.md5);
+        let listeners = &context.exec.node().configurations;
+        listeners.read(context.connection.id, &key, md5);
         if let Some(found) = app.configurations().find_now(&key, &reader) {
             return Ok(answer(found).into());
         }

@@ -1,0 +1,113 @@
+//! Long polls of 1.x clients. An answered one is kept for a while, so that its client is listed between two polls.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use rollcall_core::{ConfigurationKey, Millis};
+use smol_str::SmolStr;
+
+use crate::action::Ticket;
+use crate::configurations::listener::Heard;
+
+/// Time for which an answered poll is kept.
+const KEPT: Millis = Millis(60_000);
+/// Largest weight of all answered polls. Then the oldest ones go.
+const WEIGHT: usize = 100_000;
+/// Weight of a poll beside its configurations, each of which has 1.
+const OWN_WEIGHT: usize = 10;
+/// Number of the newest answered polls from an address among which a new poll looks for the one before it.
+const SEARCHED: usize = 64;
+/// A poll that comes within this time after the one before it shows that its client stays with this node.
+const PROMPT: Millis = Millis(5_000);
+
+/// What a client that listens says about itself.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ListeningClient {
+    /// IP address.
+    pub ip: SmolStr,
+    /// Tag for gray releases.
+    pub tag: Option<SmolStr>,
+    /// Application.
+    pub app: Option<SmolStr>,
+    /// Name and version of the library.
+    pub sdk: Option<SmolStr>,
+}
+
+/// A request that waits for a change, or has waited.
+#[derive(Debug)]
+pub(super) struct Poll {
+    pub(super) client: ListeningClient,
+    pub(super) heard: BTreeMap<ConfigurationKey, Heard>,
+    pub(super) began: Millis,
+    /// When the client was told of a change, or else first said that it has these contents.
+    pub(super) since: Millis,
+    /// True when the poll has promptly taken the place of an answered one at this node.
+    pub(super) is_continued: bool,
+}
+
+/// Polls that are answered, until their clients poll again.
+#[derive(Debug, Default)]
+pub(super) struct AnsweredPolls {
+    /// Each with the time of its answer, by IP address.
+    polls: BTreeMap<(SmolStr, Ticket), (Millis, Poll)>,
+    by_age: BTreeSet<(Millis, Ticket, SmolStr)>,
+    weight: usize,
+}
+
+impl AnsweredPolls {
+    /// A new poll. It takes the place of an answered one from the same address about the same configurations.
+    pub(super) fn follow(
+        &mut self,
+        client: ListeningClient,
+        heard: BTreeMap<ConfigurationKey, Heard>,
+        now: Millis,
+    ) -> Poll {
+        let at_ip = (client.ip.clone(), Ticket(0))..=(client.ip.clone(), Ticket(u64::MAX));
+        let newest = self.polls.range(at_ip).rev().take(SEARCHED);
+        let alike = newest.filter(|(_, (_, poll))| poll.heard.keys().eq(heard.keys()));
+        let last = alike.max_by_key(|(_, (at, _))| *at).map(|(id, _)| id.clone());
+        let former = last.and_then(|id| self.remove(&id));
+        let unchanged = former.as_ref().filter(|(_, former)| former.heard == heard);
+        Poll {
+            since: unchanged.map_or(now, |(_, former)| former.since),
+            is_continued: former.is_some_and(|(at, _)| now.since(at) <= PROMPT),
+            began: now,
+            client,
+            heard,
+        }
+    }
+
+    /// Keeps a poll that is answered now.
+    pub(super) fn add(&mut self, ticket: Ticket, poll: Poll, now: Millis) {
+        let ip = poll.client.ip.clone();
+        self.weight += OWN_WEIGHT + poll.heard.len();
+        self.by_age.insert((now, ticket, ip.clone()));
+        self.polls.insert((ip, ticket), (now, poll));
+        self.expire(now);
+    }
+
+    /// Removes the polls that are too old or too many. Returns when the next one is too old.
+    pub(super) fn expire(&mut self, now: Millis) -> Option<Millis> {
+        loop {
+            let (at, ticket, ip) = self.by_age.first()?.clone();
+            if now.since(at) < KEPT && self.weight <= WEIGHT {
+                return Some(at + KEPT);
+            }
+            self.by_age.pop_first();
+            self.remove(&(ip, ticket));
+        }
+    }
+
+    /// All polls, each with the time of its answer.
+    pub(super) fn all(&self) -> impl ExactSizeIterator<Item = (Ticket, Millis, &Poll)> {
+        self.polls
+            .iter()
+            .map(|((_, ticket), (at, poll))| (*ticket, *at, poll))
+    }
+
+    fn remove(&mut self, id: &(SmolStr, Ticket)) -> Option<(Millis, Poll)> {
+        let (at, poll) = self.polls.remove(id)?;
+        self.by_age.remove(&(at, id.1, id.0.clone()));
+        self.weight -= OWN_WEIGHT + poll.heard.len();
+        Some((at, poll))
+    }
+}

@@ -1,0 +1,77 @@
+//! How far a listener is with a configuration, for operators.
+
+use rollcall_core::{ConfigurationKey, Millis};
+use smol_str::SmolStr;
+
+use crate::action::Ticket;
+use crate::clients::connection::Connection;
+use crate::configurations::listener::{Listener, Md5};
+use crate::configurations::polls::{ListeningClient, Poll};
+
+/// What a listener has of a configuration.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ListenerProgress {
+    /// The number of its connection, or the ticket of its poll.
+    pub number: u64,
+    /// Who it is.
+    pub client: ListeningClient,
+    /// MD5 of the text that it has fetched last, or else has said to have.
+    pub md5: Md5,
+    /// Time since it was told that its text is old. Says nothing about a listener with the right text.
+    pub waited: Millis,
+    /// `None` for a connection.
+    pub poll: Option<PollAges>,
+}
+
+/// When a long poll has run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct PollAges {
+    /// Time since it began.
+    pub began: Millis,
+    /// Time since its answer; `None` while it waits.
+    pub answered: Option<Millis>,
+    /// True when it has promptly followed a poll of its client at this node.
+    pub is_continued: bool,
+}
+
+impl ListenerProgress {
+    pub(super) fn of_connection(
+        connection: &Connection,
+        listener: &Listener,
+        key: &ConfigurationKey,
+        now: Millis,
+    ) -> Option<Self> {
+        let (info, (md5, since)) = (&connection.info, listener.progress(key)?);
+        let said = |text: &SmolStr| Some(text.clone()).filter(|text| !matches!(text.as_str(), "" | "-"));
+        Some(ListenerProgress {
+            number: connection.id.0,
+            client: ListeningClient {
+                ip: info.client_ip.clone(),
+                tag: info.tag.clone(),
+                app: said(&info.app),
+                sdk: said(&info.client_version),
+            },
+            md5,
+            waited: now.since(since),
+            poll: None,
+        })
+    }
+
+    pub(super) fn of_poll(
+        (ticket, answered, poll): (Ticket, Option<Millis>, &Poll),
+        key: &ConfigurationKey,
+        now: Millis,
+    ) -> Option<Self> {
+        Some(ListenerProgress {
+            md5: poll.heard.get(key)?.md5,
+            number: ticket.0,
+            client: poll.client.clone(),
+            waited: now.since(poll.since),
+            poll: Some(PollAges {
+                began: now.since(poll.began),
+                answered: answered.map(|at| now.since(at)),
+                is_continued: poll.is_continued,
+            }),
+        })
+    }
+}

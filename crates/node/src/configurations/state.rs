@@ -1,0 +1,83 @@
+//! All listeners of this node, by client and by configuration.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use rollcall_core::{ConfigurationKey, Millis};
+
+use crate::action::Ticket;
+use crate::configurations::listener::Listener;
+use crate::configurations::polls::{AnsweredPolls, Poll};
+use crate::request::ConnectionId;
+
+#[derive(Debug, Default)]
+pub(super) struct State {
+    pub(super) connections: BTreeMap<ConnectionId, Listener>,
+    pub(super) polls: BTreeMap<Ticket, Poll>,
+    pub(super) answered: AnsweredPolls,
+    pub(super) by_key: BTreeMap<ConfigurationKey, BTreeSet<Who>>,
+    /// Times at which messages must be repeated, at most one for each connection.
+    pub(super) due: BTreeSet<(Millis, ConnectionId)>,
+    /// Changes of which a client is not told, because the client may not read the configuration now.
+    pub(super) withheld: BTreeMap<ConnectionId, BTreeSet<ConfigurationKey>>,
+    /// The version of the rights with which `withheld` was last checked.
+    pub(super) rights_version: u64,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Who {
+    Connection(ConnectionId),
+    Poll(Ticket),
+}
+
+impl State {
+    pub(super) fn forget(&mut self, key: &ConfigurationKey, who: Who) {
+        if let Who::Connection(id) = who
+            && let Some(keys) = self.withheld.get_mut(&id)
+            && keys.remove(key)
+            && keys.is_empty()
+        {
+            self.withheld.remove(&id);
+        }
+        if let Some(listeners) = self.by_key.get_mut(key) {
+            listeners.remove(&who);
+            if listeners.is_empty() {
+                self.by_key.remove(key);
+            }
+        }
+    }
+
+    /// Runs `work` on a connection, and keeps the time of its next repetition up to date.
+    pub(super) fn with<T>(&mut self, id: ConnectionId, work: impl FnOnce(&mut Listener) -> T) -> Option<T> {
+        let listener = self.connections.get_mut(&id)?;
+        if let Some(at) = listener.next_due() {
+            self.due.remove(&(at, id));
+        }
+        let done = work(listener);
+        if listener.heard.is_empty() {
+            self.connections.remove(&id);
+        } else if let Some(at) = listener.next_due() {
+            self.due.insert((at, id));
+        }
+        Some(done)
+    }
+
+    pub(super) fn end_connection(&mut self, id: ConnectionId) {
+        let Some(listener) = self.connections.remove(&id) else {
+            return;
+        };
+        if let Some(at) = listener.next_due() {
+            self.due.remove(&(at, id));
+        }
+        for key in listener.heard.keys() {
+            self.forget(key, Who::Connection(id));
+        }
+    }
+
+    pub(super) fn end_poll(&mut self, ticket: Ticket) -> Option<Poll> {
+        let poll = self.polls.remove(&ticket)?;
+        for key in poll.heard.keys() {
+            self.forget(key, Who::Poll(ticket));
+        }
+        Some(poll)
+    }
+}
