@@ -31,7 +31,7 @@ use rollcall_consensus::parts::configurations::{
 use rollcall_consensus::{Command as StoreCommand, Outcome as StoreOutcome, Store, StoreError};
 use rollcall_core::model::configuration_key::namespace_of;
 use rollcall_core::{ConfigurationKey, Metrics, limits};
-use rollcall_domain::configs::draft::{Draft, store_key};
+use rollcall_domain::configs::draft::{Draft, is_encrypted, store_key};
 use rollcall_domain::configs::syntax::Mode;
 use rollcall_domain::configs::table::{Reader, Table};
 use rollcall_node::{Node, Turn};
@@ -284,13 +284,7 @@ impl Configurations {
     /// Refuses a text with a wrong syntax, or warns, as the setting for its namespace says.
     async fn check_syntax(&self, draft: Draft) -> Result<Draft, Refusal> {
         let mode = self.rules.syntax.of(namespace_of(&draft.namespace));
-        // The plug-in of the clients for encryption marks its texts in these ways.
-        let is_encrypted = draft.data_id.starts_with("cipher-")
-            || draft
-                .attributes
-                .encrypted_key
-                .as_deref()
-                .is_some_and(|key| !key.is_empty());
+        let is_encrypted = is_encrypted(&draft.data_id, &draft.attributes);
         let Some(kind) = draft
             .syntax(&self.table)
             .filter(|_| mode != Mode::Off && !is_encrypted)

@@ -24,6 +24,8 @@ pub const KINDS: [&str; 8] = [
 ];
 /// Form of a text whose author names none.
 pub const TEXT: &str = "text";
+/// The prefix of data ids whose content the encryption plug-in of the clients encrypts.
+pub const ENCRYPTED_PREFIX: &str = "cipher-";
 /// Largest number of tags for searches.
 const TAGS: usize = 5;
 /// Longest tag for searches.
@@ -91,6 +93,25 @@ pub fn kind_of(data_id: &str) -> &'static str {
         "properties" => "properties",
         _ => "text",
     }
+}
+
+/// True for a text that the plug-in of the clients for encryption has marked in one of its two ways.
+pub fn is_encrypted(data_id: &str, attributes: &Attributes) -> bool {
+    data_id.starts_with(ENCRYPTED_PREFIX)
+        || attributes
+            .encrypted_key
+            .as_deref()
+            .is_some_and(|key| !key.is_empty())
+}
+
+/// The type of a published text. Clients that name none publish `text`, so then the end of the data id counts.
+pub fn effective_kind(data_id: &str, attributes: &Attributes) -> &'static str {
+    let named = KINDS
+        .into_iter()
+        .find(|kind| attributes.kind.as_deref() == Some(*kind));
+    named
+        .filter(|kind| !matches!(*kind, TEXT | "unset"))
+        .unwrap_or_else(|| kind_of(data_id))
 }
 
 impl Draft {

@@ -1,6 +1,8 @@
 //! What a configuration may be.
 
+pub mod differences;
 pub mod draft;
+pub mod line_search;
 pub mod refusal;
 pub mod syntax;
 pub mod table;

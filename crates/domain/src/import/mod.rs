@@ -16,6 +16,7 @@ use rollcall_platform::files::saved_file::{self, TextError};
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
+pub use crate::configs::draft::ENCRYPTED_PREFIX;
 use crate::configs::refusal::Refusal;
 
 /// A configuration as a source has it. It may break any rule.
@@ -56,9 +57,6 @@ struct WireAttributes {
     encrypted_key: Option<SmolStr>,
 }
 
-/// The prefix of data ids whose content the encryption plug-in of the clients encrypts.
-pub const ENCRYPTED_PREFIX: &str = "cipher-";
-
 /// The content in a file. UTF-8 stays as it is to the byte; UTF-16 with a byte order mark is converted.
 ///
 /// # Errors
@@ -75,11 +73,9 @@ pub fn broken_rule(refusal: &Refusal) -> String {
         _ => "the namespace id",
     };
     match refusal {
-        Refusal::Name(Violation::IllegalCharacter { param }) => {
-            let signs = match *param {
-                "dataId" | "group" => "- _ . :",
-                _ => "- _",
-            };
+        Refusal::Name(violation @ Violation::IllegalCharacter { param }) => {
+            let allowed = violation.allowed_characters().unwrap_or_default();
+            let signs = allowed.trim_start_matches("A-Z a-z 0-9 ");
             format!(
                 "{} may have only ASCII letters, digits and {signs}",
                 subject(*param)

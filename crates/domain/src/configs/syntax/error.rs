@@ -14,24 +14,47 @@ const NAME_MAX: usize = 64;
 pub struct SyntaxError {
     /// Counted from 1. Only the TOML parser may not know it.
     line: Option<usize>,
+    /// In characters, counted from 1.
+    column: usize,
     cause: String,
 }
 
 impl SyntaxError {
     pub(super) fn in_line(line: usize, cause: impl Into<String>) -> Self {
-        let (line, cause) = (Some(line), cause.into());
-        SyntaxError { line, cause }
+        SyntaxError {
+            line: Some(line),
+            column: 1,
+            cause: cause.into(),
+        }
+    }
+
+    pub(super) fn in_column(self, column: usize) -> Self {
+        SyntaxError { column, ..self }
     }
 
     pub(super) fn in_toml(text: &str, error: &toml::de::Error) -> Self {
-        let (line, cause) = (toml_error::line_of(text, error), error.message().to_owned());
-        SyntaxError { line, cause }
+        let offset = error.span().map_or(0, |span| span.start);
+        SyntaxError {
+            line: toml_error::line_of(text, error),
+            ..SyntaxError::at(text, offset, error.message())
+        }
     }
 
     /// A mistake at this byte of a text.
     pub(super) fn at(text: &str, offset: usize, cause: impl Into<String>) -> Self {
-        let breaks = text.bytes().take(offset).filter(|byte| *byte == b'\n');
-        SyntaxError::in_line(breaks.count() + 1, cause)
+        let (before, _) = text.split_at(text.floor_char_boundary(offset));
+        let column = before.chars().rev().take_while(|c| *c != '\n').count() + 1;
+        SyntaxError::in_line(before.matches('\n').count() + 1, cause).in_column(column)
+    }
+
+    /// Line and column in characters, both counted from 1. Where the parser knows no column, the line begins.
+    pub fn place(&self) -> (usize, usize) {
+        (self.line.unwrap_or(1), self.column)
+    }
+
+    /// What is wrong, without the place.
+    pub fn cause(&self) -> &str {
+        &self.cause
     }
 }
 

@@ -5,10 +5,10 @@
 
 mod error;
 mod json;
-mod properties;
+pub(super) mod properties;
 mod xml;
 mod yaml;
-mod yaml_input;
+pub(super) mod yaml_input;
 mod yaml_nodes;
 
 use std::collections::BTreeMap;
@@ -114,12 +114,17 @@ pub fn check(kind: &str, text: &str) -> Result<(), SyntaxError> {
         "yaml" => with_any_line_ends(yaml::check, unmarked),
         "xml" => with_any_line_ends(xml::check, unmarked),
         "properties" => with_any_line_ends(properties::check, text),
-        "toml" if toml_memory(text) <= TOML_MEMORY => {
+        "toml" if may_parse_toml(text) => {
             let parsed = text.parse::<toml::Table>().map(drop);
             parsed.map_err(|error| SyntaxError::in_toml(text, &error))
         }
         _ => Ok(()),
     }
+}
+
+/// False for a text that the TOML parser may need too much memory for.
+pub(super) fn may_parse_toml(text: &str) -> bool {
+    toml_memory(text) <= TOML_MEMORY
 }
 
 /// Estimates the memory of the TOML parser from above. The parser has no limit, and two bytes of text can make a whole table.

@@ -3,15 +3,26 @@
 use super::error::SyntaxError;
 
 /// What is left out at the beginning of a line.
-const BLANKS: [char; 3] = [' ', '\t', '\u{c}'];
+pub(in crate::configs) const BLANKS: [char; 3] = [' ', '\t', '\u{c}'];
 
 pub(super) fn check(text: &str) -> Result<(), SyntaxError> {
-    let wrong =
-        |line| SyntaxError::in_line(line, r"\u needs four hexadecimal digits; write a backslash as \\");
     // An entry, and even an escape, goes on in the next line after a backslash.
     let (mut is_in_entry, mut n_digits_due) = (false, 0_u8);
-    for (line, number) in text.lines().chain([""]).zip(1_usize..) {
-        let line = line.trim_start_matches(BLANKS);
+    for (whole, number) in text.lines().chain([""]).zip(1_usize..) {
+        let line = whole.trim_start_matches(BLANKS);
+        let indent = whole.len() - line.len();
+        let wrong = |offset| {
+            let column = whole
+                .char_indices()
+                .take_while(|(at, _)| *at < indent + offset)
+                .count()
+                + 1;
+            SyntaxError::in_line(
+                number,
+                r"\u needs four hexadecimal digits; write a backslash as \\",
+            )
+            .in_column(column)
+        };
         if !is_in_entry && line.starts_with(['#', '!']) {
             continue;
         }
@@ -23,11 +34,11 @@ pub(super) fn check(text: &str) -> Result<(), SyntaxError> {
                 0 if byte == b'\\' && bytes.next() == Some(b'u') => n_digits_due = 4,
                 0 => {}
                 _ if byte.is_ascii_hexdigit() => n_digits_due -= 1,
-                _ => return Err(wrong(number)),
+                _ => return Err(wrong(line.len() - bytes.len() - 1)),
             }
         }
         if n_digits_due > 0 && !goes_on {
-            return Err(wrong(number));
+            return Err(wrong(line.len()));
         }
         is_in_entry = goes_on && (is_in_entry || !line.is_empty());
     }

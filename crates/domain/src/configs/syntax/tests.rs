@@ -170,3 +170,18 @@ fn aliases_are_not_expanded() {
     assert_eq!(check("yaml", &text), Ok(()));
     assert!(check("yaml", &(text + "a0: 1")).is_err());
 }
+
+#[test]
+fn a_mistake_has_its_column_in_characters() {
+    for (kind, text, place) in [
+        ("json", "\u{feff}{\r\n  \"订单\": 1,}", (2, 11)),
+        ("yaml", "a:\n  b: 1\n   c: 2\n", (3, 5)),
+        ("yaml", "a:\n  b: 1\n  b: 2\n", (3, 3)),
+        ("yaml", "é: @x@\n", (1, 4)),
+        ("toml", "a = 1\nb = 1 2\n", (2, 5)),
+        ("xml", "<a>\n é &x</a>", (2, 4)),
+        ("properties", "a=1\n  é=\\u12x4\n", (2, 9)),
+    ] {
+        assert_eq!(check(kind, text).unwrap_err().place(), place, "{text:?}");
+    }
+}

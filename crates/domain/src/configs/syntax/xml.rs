@@ -36,7 +36,7 @@ pub(super) fn check(text: &str) -> Result<(), SyntaxError> {
         Error::NoRootNode | Error::UnclosedRootNode | Error::UnexpectedEndOfStream => {
             SyntaxError::at(text, text.len(), cause)
         }
-        _ => SyntaxError::in_line(error.pos().row as usize, cause),
+        _ => SyntaxError::in_line(error.pos().row as usize, cause).in_column(error.pos().col as usize),
     })
 }
 

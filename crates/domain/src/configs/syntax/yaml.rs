@@ -48,12 +48,17 @@ pub(super) fn check(text: &str) -> Result<(), SyntaxError> {
             && event.tag().is_none();
         let before = text.get(..offset(&span.start)).unwrap_or_default();
         if is_empty && nodes.awaits_key() && !before.trim_end().ends_with('?') {
-            return Err(SyntaxError::in_line(
-                span.start.line(),
-                "a key is missing before ':'",
-            ));
+            return Err(
+                SyntaxError::in_line(span.start.line(), "a key is missing before ':'")
+                    .in_column(span.start.col() + 1),
+            );
         }
-        nodes.take(&event, span.start.line())?;
+        nodes.take(&event, span.start.line()).map_err(|error| {
+            match error.place().0 == span.start.line() {
+                true => error.in_column(span.start.col() + 1),
+                false => error,
+            }
+        })?;
     }
     Ok(())
 }
@@ -131,8 +136,8 @@ impl<'a> Tabs<'a> {
             .unwrap_or_default()
             .split_inclusive('\n')
         {
-            if line.bytes().find(|byte| b"\t#".contains(byte)) == Some(b'\t') {
-                return Err(SyntaxError::at(self.text, line_start, TAB));
+            if let Some((place, "\t")) = line.match_indices(['\t', '#']).next() {
+                return Err(SyntaxError::at(self.text, line_start + place, TAB));
             }
             line_start += line.len();
         }
@@ -161,10 +166,10 @@ fn fault(text: &str, error: &ScanError) -> Option<SyntaxError> {
             let indented = later.find(|(_, line)| line.trim_start_matches(' ').starts_with('\t'));
             Some(SyntaxError::in_line(line + indented.map_or(0, |(n, _)| n), TAB))
         }
-        kind => Some(SyntaxError::in_line(
-            line,
-            cause(kind, &Character(rest.chars().next())),
-        )),
+        kind => {
+            let cause = cause(kind, &Character(rest.chars().next()));
+            Some(SyntaxError::in_line(line, cause).in_column(error.marker().col() + 1))
+        }
     }
 }
 

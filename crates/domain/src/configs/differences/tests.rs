@@ -1,0 +1,115 @@
+//! Differences by key and by line, and their bounds.
+
+use std::time::Duration;
+
+use super::*;
+
+fn between((left_kind, left): (&str, &str), (kind, text): (&str, &str)) -> Differences {
+    let left = Typed {
+        kind: left_kind,
+        text: left,
+    };
+    Differences::between(
+        left,
+        Typed { kind, text },
+        Instant::now() + Duration::from_secs(600),
+    )
+}
+
+/// Each difference as `path left@line right@line`, with `-` for what is missing.
+fn shown(left: (&str, &str), right: (&str, &str)) -> Vec<String> {
+    let side = |place: Option<Place>| place.map_or("-".into(), |(text, line)| format!("{text}@{line}"));
+    let listed = between(left, right).listed.into_iter();
+    listed
+        .map(|one| {
+            format!(
+                "{} {} {}",
+                one.path.unwrap_or("-".into()),
+                side(one.left),
+                side(one.right)
+            )
+        })
+        .collect()
+}
+
+#[test]
+fn yaml_differs_by_key_whatever_its_order_and_layout() {
+    let left = "\u{feff}db:\r\n  port: 1.10\r\n  on: 'true'\r\n  hosts: [a, b]\r\n---\r\nx: 1\r\n";
+    let right = "# new\ndb.hosts:\n- 'a'\ndb:\n  on: true\n  port: 1.1\n---\nx: 2\n";
+    assert_eq!(
+        shown(("yaml", left), ("yaml", right)),
+        [
+            "#2.x 1@6 2@8",
+            "db.hosts[1] b@4 -",
+            "db.on \"true\"@3 true@5",
+            "db.port 1.10@2 1.1@6"
+        ]
+    );
+}
+
+#[test]
+fn aliases_and_merges_are_resolved() {
+    let left = "base: &b {x: 1, y: {z: 2}}\nown:\n  y: 3\n  <<: *b\n";
+    let right = "base: {x: 1, y: {z: 2}}\nown: {x: 1, y: 3}\n";
+    let found = between(("yaml", left), ("yaml", right));
+    assert_eq!((found.is_by_key, found.count), (true, 0));
+}
+
+#[test]
+fn json_keeps_long_numbers_types_and_dots_in_keys() {
+    let left =
+        "{\n\t\"id\": 123456789012345678901,\n\t\"n\": \"1\", \"a.b\": [], \"s\": \"\\ud83d\\ude00\\/\"\n}";
+    let right = r#"{"id":123456789012345678902,"n":1,"a":{"b":[]},"s":"😀/"}"#;
+    assert_eq!(
+        shown(("json", left), ("json", right)),
+        [
+            "\"a.b\" []@3 -",
+            "a.b - []@1",
+            "id 123456789012345678901@2 123456789012345678902@1",
+            "n \"1\"@3 1@1"
+        ]
+    );
+}
+
+#[test]
+fn properties_and_toml_differ_by_key_also_from_yaml() {
+    let properties = "! note\ndb.port : 1\ndb.name=\\u8ba2\\\n   x\na\\ b c\ndb.port=2\n";
+    let toml = "[db]\nname = '订x'\nport = 3\n[[pool]]\nsize = 4\n";
+    assert_eq!(
+        shown(("properties", properties), ("toml", toml)),
+        ["a b c@5 -", "db.port 2@6 3@3", "pool[0].size - 4@5"]
+    );
+    let yaml = "a b: c\ndb: {name: 订x, port: 2}";
+    assert_eq!(shown(("properties", properties), ("yaml", yaml)), [""; 0]);
+}
+
+#[test]
+fn other_types_and_wrong_texts_differ_by_line() {
+    let expected = ["- b: [@2 B@2", "- - e@5"];
+    for kind in ["text", "xml", "yaml"] {
+        assert_eq!(
+            shown((kind, "a\r\nb: [\r\nc\r\nd"), (kind, "a\nB\nc\nd\ne\n")),
+            expected
+        );
+    }
+    let twice = between(("yaml", "a.b: 1\na: {b: 2}"), ("yaml", "a.b: 2"));
+    assert!(!twice.is_by_key, "one path has two values");
+}
+
+#[test]
+fn aliases_that_multiply_or_nest_fall_back_to_lines() {
+    let level = |n: usize, width| format!("a{n}: &a{n} [{}]\n", format!("*a{},", n - 1).repeat(width));
+    for (n_levels, width) in [(40, 9), (5_000, 1)] {
+        let levels: String = (1..n_levels).map(|n| level(n, width)).collect();
+        let text = format!("a0: &a0 x\n{levels}");
+        assert!(!between(("yaml", &text), ("yaml", "a: 1")).is_by_key);
+    }
+}
+
+#[test]
+fn differences_are_counted_beyond_those_that_are_listed() {
+    let long = format!("{}\n{}", "x".repeat(5_000), "a\n".repeat(ALIGNED_LINES));
+    let found = between(("text", &long), ("text", "b"));
+    assert_eq!((found.listed.len(), found.count), (LISTED, ALIGNED_LINES + 1));
+    assert_eq!(found.listed[0].left, Some((format!("{}…", "x".repeat(WIDTH)), 1)));
+}
