@@ -1,0 +1,163 @@
+// All about one IP address or network: what it registers and uses, and why its instances are gone.
+import { useSearch } from '@tanstack/react-router';
+import { Ban } from 'lucide-react';
+import { call, type Schema } from '@/api/client';
+import { type PagedList, usePagedList } from '@/api/paged-list';
+import { useApi } from '@/api/query';
+import { ClientTable } from '@/features/clients/ClientTable';
+import { clientMessages } from '@/features/clients/messages';
+import { SubscriberTable, useSubscribers } from '@/features/clients/SubscriberTable';
+import { useInstanceDialog } from '@/features/instances/actions';
+import { type Instance, InstanceLink, InstanceState, rowKeyOf } from '@/features/instances/instance';
+import { instanceMessages } from '@/features/instances/messages';
+import { Why } from '@/features/instances/Why';
+import { EventTable } from '@/features/timeline/EventTable';
+import { timelineMessages } from '@/features/timeline/messages';
+import { useMessages } from '@/i18n/messages';
+import { atAddress } from '@/live/relevance';
+import { useNeeds } from '@/session/session';
+import { Button } from '@/ui/Button';
+import { ListTable } from '@/ui/ListTable';
+import { ConfigurationLink, nameKey, ServiceLink } from '@/ui/links';
+import { commonMessages } from '@/ui/messages';
+import { MetadataTags } from '@/ui/metadata';
+import { Page, Section } from '@/ui/Page';
+import { SafeText } from '@/ui/SafeText';
+import { Empty, Loaded } from '@/ui/states';
+import { Time } from '@/ui/Time';
+import { addressMessages } from './messages';
+
+const MOST_EXPLAINED = 3;
+
+export function AddressPage() {
+  const { ip = '' } = useSearch({ from: '/address' });
+  return <Address key={ip} ip={ip} />;
+}
+
+function Address({ ip }: { ip: string }) {
+  const t = useMessages(addressMessages);
+  const needs = useNeeds();
+  const instances = usePagedList(call('GET', 'instances', { query: { ip } }), { live: atAddress(ip) });
+  const clients = usePagedList(call('GET', 'clients', { query: { ip } }), { live: atAddress(ip), pollMs: 5_000 });
+  const subscriptions = useSubscribers({ ip }, 5_000);
+  const [dialog, openDialog] = useInstanceDialog();
+  // The journal knows single addresses only.
+  const isNetwork = ip.includes('/');
+  const quarantine = (
+    <Button
+      icon={Ban}
+      needs={needs.operate()}
+      disabled={!instances.data?.length || instances.hasMore}
+      onPress={() => openDialog('quarantine', instances.data ?? [])}
+    >
+      {t.quarantineAll}
+    </Button>
+  );
+  return (
+    <Page title={ip} description={t.description} actions={quarantine}>
+      {!isNetwork && <Explanations ip={ip} />}
+      <Section title={t.registers}>
+        <Registered list={instances} />
+      </Section>
+      <div className="halves">
+        <Section title={t.subscribes}>
+          <SubscriberTable list={subscriptions} by="service" compact empty={<Empty title={t.noSubscription} />} />
+        </Section>
+        <Section title={t.listens}>
+          <Listened clients={clients} />
+        </Section>
+      </div>
+      <Section title={t.connections}>
+        <ClientTable list={clients} empty={<Empty title={t.noConnection} />} />
+      </Section>
+      {!isNetwork && <History ip={ip} />}
+      {dialog}
+    </Page>
+  );
+}
+
+/** The instances that clients cannot call. */
+function Explanations({ ip }: { ip: string }) {
+  const t = useMessages(addressMessages);
+  const why = useApi(call('GET', 'why', { query: { ip } }), { live: atAddress(ip) });
+  return (
+    <Loaded query={why}>
+      {({ items }) => {
+        const troubled = items.filter(({ state }) => state !== 'up');
+        const moreGone = troubled.slice(MOST_EXPLAINED).filter(({ state }) => state === 'gone').length;
+        return (
+          <>
+            {troubled.slice(0, MOST_EXPLAINED).map((item) => {
+              const instance = { ...item, ...item.service };
+              return (
+                <Why key={rowKeyOf(instance)} explanation={item}>
+                  <ServiceLink name={item.service} />
+                  <InstanceLink instance={instance} />
+                </Why>
+              );
+            })}
+            {moreGone > 0 && <p className="muted">{t.moreGone(moreGone)}</p>}
+          </>
+        );
+      }}
+    </Loaded>
+  );
+}
+
+function Registered({ list }: { list: PagedList<Instance> }) {
+  const t = useMessages(addressMessages);
+  const common = useMessages(commonMessages);
+  const { since } = useMessages(instanceMessages);
+  return (
+    <ListTable
+      label={t.registers}
+      list={list}
+      rowKey={rowKeyOf}
+      empty={<Empty title={t.noInstance} />}
+      columns={[
+        { header: common.address, width: 180, cell: (row) => <InstanceLink instance={row} /> },
+        { header: common.service, width: 200, cell: (row) => <ServiceLink name={row} /> },
+        { header: common.state, width: 130, cell: (row) => <InstanceState state={row.state} /> },
+        {
+          header: since,
+          width: 100,
+          secondary: true,
+          cell: (row) => (
+            <span className="muted">
+              <Time value={row.since} />
+            </span>
+          ),
+        },
+        { header: common.metadata, secondary: true, cell: (row) => <MetadataTags metadata={row.effective.metadata} /> },
+      ]}
+    />
+  );
+}
+
+function Listened({ clients }: { clients: PagedList<Schema['ClientInfo']> }) {
+  const t = useMessages(addressMessages);
+  const { application } = useMessages(clientMessages);
+  const data = clients.data?.flatMap((client) => client.listens.map((name) => ({ name, client })));
+  return (
+    <ListTable
+      label={t.listens}
+      list={{ ...clients, data, total: undefined, missing: [] }}
+      rowKey={({ name, client }) => `${client.node} ${client.client} ${nameKey(name)}`}
+      empty={<Empty title={t.noListener} />}
+      columns={[
+        { header: t.configuration, cell: ({ name }) => <ConfigurationLink name={name} /> },
+        { header: application, secondary: true, cell: ({ client }) => <SafeText>{client.application}</SafeText> },
+      ]}
+    />
+  );
+}
+
+function History({ ip }: { ip: string }) {
+  const { title } = useMessages(timelineMessages);
+  const list = usePagedList(call('GET', 'events', { query: { ip } }), { live: atAddress(ip) });
+  return (
+    <Section title={title}>
+      <EventTable list={list} />
+    </Section>
+  );
+}

@@ -1,0 +1,83 @@
+// Places the boxes and arrows of the graph, callers on the left.
+import { Graph, layout } from '@dagrejs/dagre';
+import { nameKey } from '@/ui/links';
+import { type Caller, callerKey, type Edge } from './edges';
+
+export const MOST_BOXES = 60;
+/** More arrows cannot be read, and take seconds to place. */
+const MOST_ARROWS = 200;
+export const BOX = { width: 168, height: 48 };
+
+interface Point {
+  x: number;
+  y: number;
+}
+
+export interface Picture {
+  width: number;
+  height: number;
+  boxes: ({ key: string; caller: Caller } & Point)[];
+  arrows: { from: string; to: string; count: number; path: string }[];
+  isCut: boolean;
+}
+
+/** Takes edges from the first on, which are the nearest, while their boxes fit. */
+export function layOut(edges: Edge[]): Picture {
+  const callers = new Map<string, Caller>();
+  const counts = new Map<string, { from: string; to: string; count: number }>();
+  let isCut = false;
+  for (const edge of edges) {
+    const [from, to] = [callerKey(edge.from), nameKey(edge.to)];
+    const added = new Set([from, to].filter((key) => !callers.has(key))).size;
+    if (callers.size + added > MOST_BOXES || counts.size >= MOST_ARROWS) {
+      isCut = true;
+      continue;
+    }
+    callers.set(from, edge.from).set(to, { kind: 'service', service: edge.to });
+    if (from !== to) counts.set(from + to, { from, to, count: edge.count + (counts.get(from + to)?.count ?? 0) });
+  }
+  const graph = new Graph().setGraph({
+    rankdir: 'LR',
+    nodesep: 20,
+    ranksep: 56,
+    edgesep: 14,
+    marginx: 24,
+    marginy: 24,
+  });
+  // A fixed order keeps the picture still while the counts change.
+  for (const key of [...callers.keys()].sort()) graph.setNode(key, { ...BOX });
+  const arrows = [...counts].sort().map(([, arrow]) => arrow);
+  for (const { from, to } of arrows) graph.setEdge(from, to, {});
+  layout(graph);
+  return {
+    width: graph.graph().width ?? 0,
+    height: graph.graph().height ?? 0,
+    boxes: [...callers].map(([key, caller]) => ({
+      key,
+      caller,
+      x: graph.node(key).x - BOX.width / 2,
+      y: graph.node(key).y - BOX.height / 2,
+    })),
+    arrows: arrows.map((arrow) => ({
+      ...arrow,
+      path: pathOf(graph.node(arrow.from), graph.edge(arrow.from, arrow.to).points, graph.node(arrow.to)),
+    })),
+    isCut,
+  };
+}
+
+/** A curve from the side of one box to the side of another, through the places that the layout has kept free. */
+function pathOf(from: Point, points: Point[], to: Point): string {
+  const side = (Math.sign(to.x - from.x) * BOX.width) / 2;
+  // Points come between the columns and in them by turns. An arrow passes a column straight.
+  const passes = points.slice(1, -1).filter((_, index) => index % 2 === 1);
+  const stops = [from, ...passes, to];
+  return stops
+    .map(({ x, y }, index) => {
+      const before = stops[index - 1];
+      if (!before) return `M${x + side},${y}`;
+      const middle = (before.x + x) / 2;
+      return `C${middle},${before.y} ${middle},${y} ${x - side},${y}${index < stops.length - 1 ? `H${x + side}` : ''}`;
+    })
+    .join('');
+}

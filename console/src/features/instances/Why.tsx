@@ -1,0 +1,44 @@
+// Why an instance is in its state, and since when.
+import type { ReactNode } from 'react';
+import type { Schema } from '@/api/client';
+import { authorOf } from '@/features/timeline/EventSentence';
+import { timelineMessages } from '@/features/timeline/messages';
+import { useMessages } from '@/i18n/messages';
+import { SafeText } from '@/ui/SafeText';
+import { Time } from '@/ui/Time';
+import { InstanceState, toneOf } from './instance';
+import { instanceMessages } from './messages';
+import './instances.css';
+
+export function Why({ explanation, children }: { explanation: Schema['InstanceExplanation']; children?: ReactNode }) {
+  const t = useMessages(instanceMessages);
+  const timeline = useMessages(timelineMessages);
+  const { state, cause, since, until, reason, by } = explanation;
+  const author = cause !== 'registered' && authorOf(by);
+  return (
+    <div className={`why tone-${toneOf(state)}`}>
+      <div className="why-state">
+        <InstanceState state={state} />
+        {children}
+      </div>
+      <p>
+        {cause === 'operator' && author ? <SafeText>{t.askedBy(author)}</SafeText> : timeline.explanations[cause]}{' '}
+        {reason && <SafeText>{`“${reason}”`}</SafeText>}
+      </p>
+      <p className="muted">
+        {t.since} <Time value={since} exact />{' '}
+        {since && (
+          <>
+            (<Time value={since} />)
+          </>
+        )}
+        {until && (
+          <>
+            {' '}
+            · {t.until} <Time value={until} exact />
+          </>
+        )}
+      </p>
+    </div>
+  );
+}

@@ -1,0 +1,49 @@
+// The buttons for one or many instances, and the dialogs that they open.
+import { Ban, Pause, Play, Scale, Tags, Trash2 } from 'lucide-react';
+import { type ReactNode, useState } from 'react';
+import { useMessages } from '@/i18n/messages';
+import { useNeeds } from '@/session/session';
+import { Button } from '@/ui/Button';
+import { commonMessages } from '@/ui/messages';
+import { type Change, ChangeDialog } from './ChangeDialog';
+import type { Instance } from './instance';
+import { instanceMessages } from './messages';
+import { RemoveDialog } from './RemoveDialog';
+
+type OpenDialog = (action: Change | 'remove', instances: Instance[]) => void;
+
+const ICONS = { enable: Play, disable: Pause, quarantine: Ban, weight: Scale, metadata: Tags };
+
+/** The dialog keeps the instances as they were when it opened, whatever the page reads meanwhile. */
+export function useInstanceDialog(onDone?: () => void): [ReactNode, OpenDialog] {
+  const [open, setOpen] = useState<{ action: Change | 'remove'; instances: Instance[] }>();
+  const props = { instances: open?.instances ?? [], onDone, onClose: () => setOpen(undefined) };
+  const dialog =
+    open && (open.action === 'remove' ? <RemoveDialog {...props} /> : <ChangeDialog change={open.action} {...props} />);
+  return [dialog, (action, instances) => setOpen({ action, instances })];
+}
+
+export function ActionButtons({ instances, onAction }: { instances: Instance[]; onAction: OpenDialog }) {
+  const t = useMessages(instanceMessages);
+  const common = useMessages(commonMessages);
+  const needs = useNeeds();
+  const denied = instances.find((instance) => !instance.may.write);
+  const write = denied ? needs.write(denied.may, denied.namespace) : false;
+  const isHidden = ({ state }: Instance) => state === 'disabled' || state === 'quarantined';
+  const button = (change: Change, right = write) => (
+    <Button icon={ICONS[change]} needs={right} onPress={() => onAction(change, instances)}>
+      {t.actions[change]}
+    </Button>
+  );
+  return (
+    <>
+      {instances.some(isHidden) &&
+        button('enable', write || (instances.some(({ state }) => state === 'quarantined') && needs.operate()))}
+      {!instances.every(isHidden) && button('disable')}
+      {instances.some(({ state }) => state !== 'quarantined') && button('quarantine', needs.operate())}
+      {button('weight')}
+      {button('metadata')}
+      <Button icon={Trash2} label={common.remove} needs={write} onPress={() => onAction('remove', instances)} />
+    </>
+  );
+}

@@ -1,0 +1,43 @@
+// The instances that a dialog is about.
+import { call } from '@/api/client';
+import { fetchAll } from '@/api/paged-list';
+import { hostAndPort } from '@/text/address';
+import { Tag } from '@/ui/Badge';
+import { nameKey, nameOf, QualifiedName } from '@/ui/links';
+import { SafeText } from '@/ui/SafeText';
+import { type Instance, rowKeyOf } from './instance';
+
+const MOST_NAMED = 8;
+
+/** One instance of each service. */
+export function servicesOf(instances: Instance[]): Instance[] {
+  return [...new Map(instances.map((instance) => [nameKey(instance), instance])).values()];
+}
+
+/** The namespace, if all are in one. */
+export function namespaceOf(instances: Instance[]): string | undefined {
+  const namespaces = new Set(instances.map((instance) => instance.namespace));
+  return namespaces.size === 1 ? instances[0]?.namespace : undefined;
+}
+
+/** The instances as they are now. Those that are gone are left out. */
+export async function readAgain(instances: Instance[]): Promise<Instance[]> {
+  const keys = new Set(instances.map(rowKeyOf));
+  const found: Instance[] = [];
+  for (const service of servicesOf(instances))
+    found.push(...(await fetchAll(call('GET', 'instances', { query: nameOf(service) }))));
+  return found.filter((instance) => keys.has(rowKeyOf(instance)));
+}
+
+export function Targets({ instances }: { instances: Instance[] }) {
+  return (
+    <div className="row">
+      {instances.slice(0, MOST_NAMED).map((instance) => (
+        <Tag key={rowKeyOf(instance)}>
+          <QualifiedName name={instance} /> · <SafeText mono>{hostAndPort(instance)}</SafeText>
+        </Tag>
+      ))}
+      {instances.length > MOST_NAMED && <Tag>+{instances.length - MOST_NAMED}</Tag>}
+    </div>
+  );
+}

@@ -1,0 +1,59 @@
+// The first page: problems, then counts, charts and the latest events.
+import { Link, useSearch } from '@tanstack/react-router';
+import { lazy, Suspense } from 'react';
+import { call, type Schema } from '@/api/client';
+import { useApi } from '@/api/query';
+import { keyIn } from '@/app/url-state';
+import { NoServiceYet } from '@/features/services/empty-states';
+import { EventFeed } from '@/features/timeline/EventFeed';
+import { useMessages } from '@/i18n/messages';
+import { inNamespace } from '@/live/relevance';
+import { useNamespace } from '@/session/namespace';
+import { Page, Section } from '@/ui/Page';
+import { Loaded, Skeleton } from '@/ui/states';
+import { Counts } from './Counts';
+import { overviewMessages } from './messages';
+import { Problems } from './Problems';
+import './overview.css';
+
+const Charts = lazy(async () => ({ default: (await import('./Charts')).Charts }));
+
+const POLL_MS = 5_000;
+
+/** Instances come and go all the time in a large cluster, and each overview asks all members. */
+const isRare = ({ subject }: Schema['Event']) => subject.type !== 'instance';
+
+export function OverviewPage() {
+  const t = useMessages(overviewMessages);
+  const namespace = useNamespace();
+  const range = keyIn(useSearch({ from: '/' }).range, t.ranges) ?? '1h';
+  const options = { live: isRare, pollMs: POLL_MS, keepPrevious: true };
+  // A problem in production must not hide behind the choice of another namespace.
+  const everywhere = useApi(call('GET', 'overview', { query: { minutes: 0 } }), options);
+  const here = useApi(call('GET', 'overview', { query: { namespace, minutes: range === '1h' ? 60 : 1_440 } }), options);
+  const events = useApi(call('GET', 'events', { query: { namespace, limit: 100 } }), { live: inNamespace(namespace) });
+  const isNew = here.data?.counts.services === 0 && events.data?.items.length === 0;
+  return (
+    <Page title={t.title} namespace={namespace}>
+      <Loaded query={everywhere}>{(overview) => <Problems overview={overview} />}</Loaded>
+      <Loaded query={{ ...here, error: everywhere.error ? null : here.error }}>
+        {({ counts, series, missing }) => (
+          <>
+            <Counts counts={counts} isPartial={missing.length > 0} />
+            {isNew && <NoServiceYet />}
+            {series && (
+              <Suspense fallback={<Skeleton />}>
+                <Charts series={series} range={range} />
+              </Suspense>
+            )}
+          </>
+        )}
+      </Loaded>
+      {!isNew && (
+        <Section title={t.latest} actions={<Link to="/timeline">{t.timeline}</Link>}>
+          <Loaded query={events}>{({ items }) => <EventFeed events={items} most={8} />}</Loaded>
+        </Section>
+      )}
+    </Page>
+  );
+}

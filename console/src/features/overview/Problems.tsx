@@ -1,0 +1,85 @@
+// What needs attention, each as a link to the page that says more.
+import { Link, type LinkOptions } from '@tanstack/react-router';
+import { ChevronRight } from 'lucide-react';
+import { useState } from 'react';
+import type { Schema } from '@/api/client';
+import { useMessages } from '@/i18n/messages';
+import { TONE_ICONS } from '@/ui/Badge';
+import { Button } from '@/ui/Button';
+import { QualifiedName } from '@/ui/links';
+import { Section } from '@/ui/Page';
+import { SafeText } from '@/ui/SafeText';
+import { Banner, MissingNodes } from '@/ui/states';
+import { Time } from '@/ui/Time';
+import { overviewMessages } from './messages';
+
+type Problem = Schema['Problem'];
+
+const SHOWN_AT_FIRST = 6;
+const WARNINGS: Problem['kind'][] = ['memoryShort', 'keptList', 'pushesFailing', 'listenersBehind'];
+
+function linkOf({ kind, subject }: Problem): LinkOptions {
+  if (!subject) return { to: '/cluster' };
+  if (kind === 'listenersBehind') return { to: '/configuration', search: { ...subject, tab: 'listeners' } };
+  return { to: '/service', search: { ...subject, tab: kind === 'pushesFailing' ? 'subscribers' : undefined } };
+}
+
+export function Problems({ overview: { problems, problemsTotal, missing } }: { overview: Schema['Overview'] }) {
+  const t = useMessages(overviewMessages);
+  const [showsAll, setShowsAll] = useState(false);
+  const shown = showsAll ? problems : problems.slice(0, SHOWN_AT_FIRST);
+  if (problems.length === 0) {
+    return (
+      <>
+        <MissingNodes missing={missing} />
+        <Banner tone={missing.length > 0 ? 'neutral' : 'good'}>
+          {missing.length > 0 ? t.noKnownProblem : t.noProblem}
+        </Banner>
+      </>
+    );
+  }
+  return (
+    <Section title={t.problems} actions={<small className="muted">{t.inAllNamespaces}</small>}>
+      <MissingNodes missing={missing} />
+      <ul className="problems">
+        {shown.map((problem) => {
+          const tone = WARNINGS.includes(problem.kind) ? 'warning' : 'bad';
+          const Icon = TONE_ICONS[tone];
+          return (
+            <li key={JSON.stringify([problem.kind, problem.subject, problem.node])}>
+              <Link {...linkOf(problem)} className={`tone-${tone}`}>
+                <Icon aria-hidden />
+                <span className="grow">
+                  <strong>
+                    {problem.subject ? (
+                      <QualifiedName name={problem.subject} />
+                    ) : (
+                      problem.kind !== 'noLeader' && <SafeText mono>{problem.node}</SafeText>
+                    )}
+                  </strong>{' '}
+                  {t.kinds[problem.kind](problem.count ?? 0)}
+                </span>
+                {problem.since && (
+                  <span className="muted">
+                    {t.since} <Time value={problem.since} />
+                  </span>
+                )}
+                <ChevronRight aria-hidden />
+              </Link>
+            </li>
+          );
+        })}
+      </ul>
+      {shown.length < problems.length && (
+        <div>
+          <Button small onPress={() => setShowsAll(true)}>
+            {t.showAll(problems.length)}
+          </Button>
+        </div>
+      )}
+      {showsAll && problemsTotal > problems.length && (
+        <p className="muted">{t.more(problemsTotal - problems.length)}</p>
+      )}
+    </Section>
+  );
+}

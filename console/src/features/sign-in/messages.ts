@@ -1,0 +1,48 @@
+// Words of the sign-in.
+import { defineMessages } from '@/i18n/messages';
+
+export const signInMessages = defineMessages({
+  en: {
+    title: 'Sign in to Rollcall',
+    ended: 'Your session has ended. Sign in again: the page stays as it is.',
+    forOperators: 'Operators must sign in, although clients need not.',
+    method: 'Sign in with',
+    username: 'User name',
+    password: 'Password',
+    token: 'Token',
+    tokenHint: (node: string) =>
+      `A machine token, or the content of the file operator.token in the data_dir of ${node}.`,
+    firstTitle: 'Create the first administrator',
+    firstHint: 'This cluster has no administrator yet. The first one is named nacos.',
+    secret: 'Setup secret',
+    secretHint: (node: string) => `Find setup_secret in the log of ${node}. Its operator token works too.`,
+    newPassword: 'New password',
+    repeat: 'Repeat the password',
+    differs: 'The two passwords differ.',
+    createAndSignIn: 'Create and sign in',
+    toSignIn: 'Sign in with a token instead',
+    toFirst: 'Create the first administrator',
+    noCookie: 'The browser has not kept the session. Allow cookies for this page.',
+  },
+  zh: {
+    title: '登录 Rollcall',
+    ended: '会话已过期，请重新登录，页面内容会保留。',
+    forOperators: '客户端无需登录，但运维操作需要。',
+    method: '登录方式',
+    username: '用户名',
+    password: '密码',
+    token: '令牌',
+    tokenHint: (node) => `机器令牌，或节点 ${node} 的 data_dir 中 operator.token 文件的内容。`,
+    firstTitle: '初始化管理员',
+    firstHint: '此集群还没有管理员。首个管理员的用户名为 nacos。',
+    secret: '初始化密钥',
+    secretHint: (node) => `请在节点 ${node} 的日志中查找 setup_secret，也可使用该节点的运维令牌。`,
+    newPassword: '新密码',
+    repeat: '确认密码',
+    differs: '两次输入的密码不一致。',
+    createAndSignIn: '创建并登录',
+    toSignIn: '改用令牌登录',
+    toFirst: '初始化管理员',
+    noCookie: '浏览器未保存会话，请允许此页面使用 Cookie。',
+  },
+});

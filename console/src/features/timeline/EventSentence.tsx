@@ -1,0 +1,116 @@
+// One event in words: what has happened, then why and by whom.
+import {
+  CircleCheck,
+  CircleMinus,
+  CirclePlus,
+  CircleX,
+  FileCode,
+  Hand,
+  Pencil,
+  Server,
+  TriangleAlert,
+} from 'lucide-react';
+import { Fragment, type ReactNode } from 'react';
+import type { Schema } from '@/api/client';
+import { useMessages } from '@/i18n/messages';
+import { AddressLink, ConfigurationLink, ServiceLink } from '@/ui/links';
+import { SafeText } from '@/ui/SafeText';
+import { timelineMessages } from './messages';
+import './timeline.css';
+
+type Event = Schema['Event'];
+type Words = typeof timelineMessages.en;
+
+const MARKS = {
+  up: ['good', CirclePlus],
+  down: ['bad', CircleMinus],
+  healthy: ['good', CircleCheck],
+  unhealthy: ['warning', TriangleAlert],
+  changed: ['neutral', Pencil],
+  serviceEmpty: ['bad', CircleX],
+  serviceRecovered: ['good', CircleCheck],
+  override: ['info', Hand],
+  configuration: ['info', FileCode],
+  memberUp: ['good', Server],
+  memberDown: ['bad', Server],
+  memberJoined: ['neutral', Server],
+  memberLeft: ['neutral', Server],
+} as const;
+
+export function EventIcon({ event }: { event: Event }) {
+  const [tone, Icon] = MARKS[event.kind] ?? MARKS.changed;
+  // An orderly shutdown is no alarm.
+  return (
+    <Icon
+      aria-hidden
+      className={`event-icon tone-${event.cause === 'deregistered' && event.kind === 'down' ? 'neutral' : tone}`}
+    />
+  );
+}
+
+function sentenceOf({ kind, subject, before, after }: Event): keyof Words['sentences'] {
+  if (kind === 'configuration') {
+    if ('gray' in subject && subject.gray) return after ? 'grayPublished' : 'grayEnded';
+    return after ? 'published' : 'removed';
+  }
+  if (kind !== 'override') return kind;
+  if (subject.type !== 'instance') return after ? 'guarded' : 'guardEnded';
+  if (before?.quarantined || after?.quarantined) return after ? 'quarantined' : 'quarantineEnded';
+  if ((before?.enabled === false) !== (after?.enabled === false))
+    return after?.enabled === false ? 'disabled' : 'enabled';
+  return after ? 'overridden' : 'overrideEnded';
+}
+
+function changesOf({ kind, before, after }: Event, t: Words): string[] {
+  if (kind !== 'changed' && kind !== 'override') return [];
+  const change = (name: string, from: unknown, to: unknown) =>
+    from === to ? [] : [`${name} ${from ?? '–'} → ${to ?? '–'}`];
+  const names = kind === 'changed' ? (['weight', 'enabled', 'quarantined'] as const) : (['weight'] as const);
+  const [earlier, later] = [before, after].map((values) => new Map(Object.entries(values?.metadata ?? {})));
+  const keys = new Set([...(earlier?.keys() ?? []), ...(later?.keys() ?? [])]);
+  return [
+    ...names.flatMap((name) => change(t.values[name], before?.[name], after?.[name])),
+    ...[...keys].flatMap((key) => change(key, earlier?.get(key), later?.get(key))),
+  ];
+}
+
+export function authorOf(by: Schema['EventAuthor'] | null | undefined): string | undefined {
+  return by?.user ?? by?.ip ?? undefined;
+}
+
+/** The cause, the author, the reason and the changed values. */
+export function detailsOf(event: Event, t: Words): string {
+  const author = authorOf(event.by);
+  const isObvious = event.cause === 'registered' || event.subject.type === 'member' || event.cause === 'operator';
+  const details = [
+    !isObvious && (t.causes[event.cause] ?? event.cause),
+    event.cause !== 'registered' && author && t.by(author),
+    event.reason && `“${event.reason}”`,
+    ...changesOf(event, t),
+    event.repetitions > 1 && t.flapped(event.repetitions),
+  ];
+  return details.filter(Boolean).join(' · ');
+}
+
+function Subject({ subject }: { subject: Event['subject'] }) {
+  if (subject.type === 'member') return <SafeText mono>{subject.address}</SafeText>;
+  if (subject.type === 'namespace') return <SafeText>{subject.namespace}</SafeText>;
+  if (subject.type === 'configuration') return <ConfigurationLink name={subject} />;
+  return 'name' in subject && <ServiceLink name={subject} />;
+}
+
+/** `instance` stands in place of the event's own instance. */
+export function EventSentence({ event, instance }: { event: Event; instance?: ReactNode }) {
+  const t = useMessages(timelineMessages);
+  const { subject } = event;
+  const parts: Record<string, ReactNode> = {
+    '{instance}': instance ?? (subject.type === 'instance' && <AddressLink ip={subject.ip} port={subject.port} />),
+    '{service}': <Subject subject={subject} />,
+  };
+  const template = t.sentences[sentenceOf(event)] ?? t.sentences.other;
+  return (
+    <span className="sentence">
+      {template.split(/(\{\w+\})/).map((part) => part && <Fragment key={part}>{parts[part] ?? part}</Fragment>)}
+    </span>
+  );
+}

@@ -1,0 +1,30 @@
+import { expect, test } from 'vitest';
+import type { Schema } from '@/api/client';
+import { entriesOf } from './entries';
+
+const at = (second: number) => new Date(second * 1000).toISOString();
+
+function down(second: number, name = 'orders'): Schema['Event'] {
+  const subject = {
+    type: 'instance' as const,
+    namespace: 'n',
+    group: 'g',
+    name,
+    ip: `10.0.0.${second}`,
+    port: 80,
+    cluster: 'c',
+  };
+  return { id: `e${second}`, time: at(second), kind: 'down', cause: 'nodeLost', subject, node: null, repetitions: 1 };
+}
+
+const EVENTS = [down(63, 'carts'), down(62), down(61), down(60), down(10)];
+
+test('a burst is folded, but not with another service or across a pause', () => {
+  expect(entriesOf(EVENTS, [], new Set()).map((entry) => entry.key)).toEqual(['e63', 'burst e60', 'e10']);
+});
+
+test('an opened burst shows its events, and a gap stands at its end', () => {
+  const gap = { from: at(20), to: at(30), reason: 'nodeDown' as const };
+  const entries = entriesOf(EVENTS, [gap, gap], new Set(['burst e60']));
+  expect(entries.map((entry) => entry.key)).toEqual(['e63', 'burst e60', 'e62', 'e61', 'e60', `gap ${at(20)}`, 'e10']);
+});

@@ -1,0 +1,55 @@
+// What holds for every page: the session has ended, the cluster is impaired, the console is of another version.
+import { call } from '@/api/client';
+import { useApi } from '@/api/query';
+import { useMessages } from '@/i18n/messages';
+import { definePreference } from '@/i18n/preference';
+import { ofMembers } from '@/live/relevance';
+import { useSession } from '@/session/session';
+import { askToSignIn } from '@/session/sign-in-request';
+import { Button } from '@/ui/Button';
+import { commonMessages } from '@/ui/messages';
+import { Banner } from '@/ui/states';
+import { OWN_BUILD } from './build';
+import { shellMessages } from './messages';
+
+const loginNotice = definePreference('loginNotice', ['shown', 'hidden'], 'shown');
+
+export function Notices() {
+  const t = useMessages(shellMessages);
+  const common = useMessages(commonMessages);
+  const session = useSession();
+  const nodes = useApi(call('GET', 'nodes', { query: { limit: 1_000 } }), {
+    enabled: session.may.read && !session.hasEnded,
+    live: ofMembers,
+    pollMs: 10_000,
+  }).data?.items;
+  const own = nodes?.find((node) => node.asked)?.report;
+  const lacksLeader = own && own.storeRole !== 'off' && !nodes?.some((node) => node.leader);
+  const warnsOfLogins = loginNotice.use() === 'shown' && session.mode !== 'on';
+  const button = (label: string, onPress: () => void) => (
+    <Button small onPress={onPress}>
+      {label}
+    </Button>
+  );
+  return (
+    <div className="notices">
+      {session.hasEnded && (
+        <Banner tone="warning" action={button(common.signIn, askToSignIn)}>
+          {t.sessionEnded}
+        </Banner>
+      )}
+      {OWN_BUILD && session.consoleBuild && session.consoleBuild !== OWN_BUILD && (
+        <Banner tone="info" action={button(t.reload, () => location.reload())}>
+          {t.newVersion}
+        </Banner>
+      )}
+      {own?.minority && <Banner tone="bad">{t.minority}</Banner>}
+      {lacksLeader && <Banner tone="warning">{t.noLeader}</Banner>}
+      {warnsOfLogins && (
+        <Banner tone="neutral" action={button(t.dismiss, () => loginNotice.set('hidden'))}>
+          {t.noLogins}
+        </Banner>
+      )}
+    </div>
+  );
+}

@@ -1,0 +1,74 @@
+// The frame around all pages: side bar, top bar and notices.
+import { Outlet, useSearch } from '@tanstack/react-router';
+import { Menu as MenuIcon } from 'lucide-react';
+import { useRef, useState } from 'react';
+import { SearchBox } from '@/features/search/SearchBox';
+import { useMessages } from '@/i18n/messages';
+import { useLiveUpdates } from '@/live/live-updates';
+import { useNamespace, useNamespaces } from '@/session/namespace';
+import { useSession } from '@/session/session';
+import { Button } from '@/ui/Button';
+import { Drawer } from '@/ui/Dialog';
+import { useShortcut } from '@/ui/shortcut';
+import { Appearance } from './Appearance';
+import { Brand } from './Brand';
+import { Help } from './Help';
+import { shellMessages } from './messages';
+import { NamespacePicker } from './NamespacePicker';
+import { Notices } from './Notices';
+import { PAGES, SideBar } from './SideBar';
+import { UserMenu } from './UserMenu';
+import './shell.css';
+
+export function Shell() {
+  const t = useMessages(shellMessages);
+  const session = useSession();
+  const namespace = useNamespace();
+  const isChosen = useSearch({ strict: false, select: (search) => search.namespace !== undefined });
+  const knowsNamespace = !useNamespaces().isPending || isChosen;
+  const live = useLiveUpdates(!session.hasEnded);
+  const [showsLinks, setShowsLinks] = useState(false);
+  const main = useRef<HTMLElement>(null);
+  useShortcut('/', () => main.current?.querySelector<HTMLElement>('.filter input')?.focus());
+  return (
+    <div className="shell">
+      <button type="button" className="button skip" onClick={() => main.current?.focus()}>
+        {t.skip}
+      </button>
+      <aside className="side-bar">
+        <Brand />
+        <SideBar />
+        <p className="side-footer" title={session.version}>
+          <span className="mono">{session.node}</span>
+          <span>{session.version}</span>
+        </p>
+      </aside>
+      <header className="top-bar">
+        <span className="only-narrow">
+          <Button icon={MenuIcon} label={t.navigation} variant="quiet" onPress={() => setShowsLinks(true)} />
+        </span>
+        <NamespacePicker />
+        <SearchBox pages={PAGES.map((page) => ({ ...page, label: t.pages[page.to] }))} />
+        <span className="grow" />
+        <span className={`live live-${live}`} role="status" title={t.liveHints[live]}>
+          {t.live[live]}
+        </span>
+        <span className="only-wide">
+          <Appearance />
+          <Help />
+        </span>
+        <UserMenu />
+      </header>
+      <main ref={main} tabIndex={-1}>
+        <Notices />
+        {/* Nothing that a page has read or selected in one namespace stays for the next. */}
+        {knowsNamespace && <Outlet key={namespace} />}
+      </main>
+      {showsLinks && (
+        <Drawer title={<Brand />} onClose={() => setShowsLinks(false)} footer={<Appearance />}>
+          <SideBar onNavigate={() => setShowsLinks(false)} />
+        </Drawer>
+      )}
+    </div>
+  );
+}

@@ -1,0 +1,62 @@
+// The dialog of a change: its fields, its error in place, "copy as curl", and the button that sends it.
+import { type ReactNode, useState } from 'react';
+import { useAction } from '@/api/action';
+import type { ApiCall } from '@/api/client';
+import { useMessages } from '@/i18n/messages';
+import { Button } from './Button';
+import { CopyAsCurl } from './copy';
+import { Dialog, type DialogProps } from './Dialog';
+import { TextField } from './fields';
+import { commonMessages } from './messages';
+import { ErrorNotice } from './states';
+import { toast } from './toast';
+
+interface Props<T> extends Pick<DialogProps, 'title' | 'namespace' | 'size'> {
+  /** Sent one after the other. None while the input is incomplete. */
+  calls: ApiCall<T>[];
+  confirm: string;
+  danger?: boolean;
+  /** Above 1, the user must type this number: for removing many things. */
+  typedCount?: number;
+  /** Reads again after a write without an answer, and says whether it was made. */
+  verify?: () => Promise<boolean>;
+  /** The toast after success. */
+  done?: string;
+  /** Gets the answers that arrived. By default the dialog closes. */
+  onDone?: (results: T[]) => void;
+  onClose: () => void;
+  children?: ReactNode;
+}
+
+export function ActionDialog<T>(props: Props<T>) {
+  const { calls, confirm, danger, typedCount = 0, verify, done, onDone, onClose, children, ...dialog } = props;
+  const t = useMessages(commonMessages);
+  const action = useAction();
+  const [typed, setTyped] = useState('');
+  const ready = calls.length > 0 && (typedCount <= 1 || typed.trim() === String(typedCount));
+  const submit = async () => {
+    if (!ready || action.pending) return;
+    const results = await action.run(calls, verify);
+    if (!results) return;
+    if (done) toast(done);
+    (onDone ?? onClose)(results);
+  };
+  const footer = (
+    <>
+      <CopyAsCurl calls={calls} />
+      <span className="grow" />
+      <Button onPress={onClose}>{t.cancel}</Button>
+      <Button type="submit" variant={danger ? 'danger' : 'primary'} disabled={!ready} pending={action.pending}>
+        {confirm}
+      </Button>
+    </>
+  );
+  return (
+    <Dialog {...dialog} footer={footer} onClose={onClose} onSubmit={submit}>
+      {children}
+      {typedCount > 1 && <TextField label={t.typeCount(typedCount)} value={typed} onChange={setTyped} />}
+      <ErrorNotice error={action.error} />
+      {action.error && action.completed > 0 && <p>{t.partlyDone(action.completed, calls.length)}</p>}
+    </Dialog>
+  );
+}
