@@ -14,6 +14,7 @@ use crate::base::Base;
 use crate::call::{Call, Surface, Verb, Who};
 use crate::error::NodeError;
 use crate::memory::Memory;
+use crate::moving::drained_members;
 use crate::operators::status::ServerStatus;
 use crate::operators::switches::{Heeded, Switches};
 use crate::overload::Overload;
@@ -57,6 +58,9 @@ impl Door {
             false => self.base.engine.stage(now),
         };
         check_stage(call, stage)?;
+        if call.who == Who::Newcomer && drained_members::refuses_clients(&self.base) {
+            return Err(NodeError::Leaving);
+        }
         check_switches(call, &self.switches.heeded())?;
         self.overload.check(call, now)?;
         self.memory.check(call)?;

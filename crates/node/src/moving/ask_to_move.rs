@@ -15,6 +15,7 @@ use crate::action::Action;
 use crate::base::Base;
 use crate::clients::connection::Awaited;
 use crate::clients::connections::Connections;
+use crate::moving::drained_members;
 use crate::request::ConnectionId;
 use crate::room::Room;
 use crate::turn::Turn;
@@ -25,6 +26,9 @@ const ACK_WAIT: Millis = Millis(3_000);
 const ASKED_AT_A_TIME: usize = 1_000;
 /// Smallest percentage of its connections that a member keeps when an operator asks it to even out the load.
 const KEPT_PERCENT: usize = 90;
+
+/// Time after which a drained member asks the clients that are still there again.
+const DRAIN_AGAIN: Millis = Millis(10_000);
 
 /// Number of connections of a member.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -63,6 +67,8 @@ struct Round {
     /// The clients that have not answered yet, by id of the request.
     asked: BTreeMap<u64, Asked>,
     deadlines: BTreeSet<(Millis, u64)>,
+    /// While this member is drained: the time of the next round.
+    next_drain: Millis,
 }
 
 #[derive(Debug)]
@@ -132,14 +138,37 @@ impl MoveRequests {
 
     /// Asks clients to move until `remain` connections are left, the newest first. Clients without the label of an SDK
     /// count, but are never asked. With `remain` 0, does nothing. Sends clients to the member `to`, or without `to`,
-    /// to all serving members.
-    pub fn shed_connections(&self, remain: usize, to: Option<SmolStr>, turn: &mut Turn<'_>) {
+    /// to all serving members. Returns how many clients it will ask.
+    pub fn shed_connections(&self, remain: usize, to: Option<SmolStr>, turn: &mut Turn<'_>) -> usize {
         let n_all = self.connections.len();
         if remain == 0 || remain >= n_all {
-            return;
+            return 0;
         }
         let targets = to.map_or_else(|| self.recent_members(turn.now), |to| vec![to]);
-        self.shed(n_all - remain, targets, turn);
+        self.shed(n_all - remain, targets, turn)
+    }
+
+    /// True while operators keep clients away from the member with this address.
+    pub fn is_drained(&self, address: &str) -> bool {
+        drained_members::has(&self.base, address)
+    }
+
+    /// Begins or ends the drain of a member. Any member may do so.
+    pub fn set_drained(&self, address: &str, is_drained: bool, turn: &mut Turn<'_>) {
+        drained_members::set(&self.base, address, is_drained, turn);
+    }
+
+    /// Sends all clients away while this member is drained, and stops when it no longer is.
+    fn drain(&self, turn: &mut Turn<'_>) {
+        let (now, is_drained) = (turn.now.mono, drained_members::refuses_clients(&self.base));
+        let mut round = self.round.lock();
+        if !is_drained && round.next_drain != Millis(0) {
+            (round.next_drain, round.n_left) = (Millis(0), 0);
+        } else if is_drained && now >= round.next_drain {
+            round.next_drain = now + DRAIN_AGAIN;
+            drop(round);
+            self.send_all_away(turn);
+        }
     }
 
     /// Asks the client with this connection id to move. Returns false when the client is not connected here, or is not
@@ -169,23 +198,25 @@ impl MoveRequests {
     }
 
     /// Asks clients to move if this member has more connections than the mean of all members times `1 + factor`. Asks
-    /// a tenth of its clients at most, and sends them to the members with fewer connections than the mean.
-    pub fn even_out(&self, factor: f64, turn: &mut Turn<'_>) {
+    /// a tenth of its clients at most, and sends them to the members with fewer connections than the mean. Returns
+    /// how many clients it will ask.
+    pub fn even_out(&self, factor: f64, turn: &mut Turn<'_>) -> usize {
         let mut loads = self.member_loads();
-        loads.retain(|load| load.is_serving && load.connections.is_some());
+        loads.retain(|load| load.is_serving && load.connections.is_some() && !self.is_drained(&load.address));
         let total: usize = loads.iter().map(|load| load.sdk_connections).sum();
         let mean = total as f64 / loads.len().max(1) as f64;
         let most = (mean * (1.0 + factor.max(0.0))).ceil() as usize;
         let Some(own) = loads.iter().find(|load| load.is_self).map(|l| l.sdk_connections) else {
-            return;
+            return 0;
         };
         let remain = most.max((own * KEPT_PERCENT).div_ceil(100));
         loads.retain(|load| !load.is_self && (load.sdk_connections as f64) < mean);
         loads.sort_by_key(|load| load.sdk_connections);
-        if own > remain && !loads.is_empty() {
-            let targets = loads.into_iter().map(|load| load.address).collect();
-            self.shed(own - remain, targets, turn);
+        if own <= remain || loads.is_empty() {
+            return 0;
         }
+        let targets = loads.into_iter().map(|load| load.address).collect();
+        self.shed(own - remain, targets, turn)
     }
 
     /// The other members that clients may move to. Prefers members that have answered since `heard_since`, because a
@@ -193,6 +224,9 @@ impl MoveRequests {
     pub(crate) fn serving_members(&self, heard_since: Millis) -> Vec<SmolStr> {
         let mut serving = self.base.engine.members();
         serving.retain(Member::takes_clients);
+        if serving.iter().any(|m| !self.is_drained(&m.address)) {
+            serving.retain(|m| !self.is_drained(&m.address));
+        }
         let was_heard = |m: &Member| m.last_seen >= Some(heard_since);
         if serving.iter().any(was_heard) {
             serving.retain(was_heard);
@@ -210,11 +244,11 @@ impl MoveRequests {
         self.shed(self.connections.len(), self.recent_members(turn.now), turn);
     }
 
-    /// Begins a round that asks `n` clients to move.
-    fn shed(&self, n: usize, targets: Vec<SmolStr>, turn: &mut Turn<'_>) {
+    /// Begins a round that asks `n` clients to move, if there are so many. Returns their number.
+    fn shed(&self, n: usize, targets: Vec<SmolStr>, turn: &mut Turn<'_>) -> usize {
         let all = self.connections.all().into_iter();
         let candidates = all.rev().filter(|c| c.info.is_sdk).map(|c| c.id).collect();
-        {
+        let n_asked = {
             let mut round = self.round.lock();
             round.n_left = n;
             round.candidates = candidates;
@@ -222,9 +256,11 @@ impl MoveRequests {
             // Clients that have not answered an earlier request are not asked again.
             let asked: BTreeSet<_> = round.asked.values().map(|asked| asked.id).collect();
             round.candidates.retain(|id| !asked.contains(id));
-        }
+            n.min(round.candidates.len())
+        };
         self.ask_more(turn);
         turn.wake();
+        n_asked
     }
 
     fn ask_more(&self, turn: &mut Turn<'_>) {
@@ -303,6 +339,7 @@ impl MoveRequests {
 impl Room for MoveRequests {
     /// Asks other clients instead of those that have not answered in time.
     fn tick(&self, turn: &mut Turn<'_>) -> Option<Millis> {
+        self.drain(turn);
         let mut is_any_silent = false;
         while let Some((id, request_id)) = self.take_silent(turn.now.mono) {
             is_any_silent = true;
@@ -331,6 +368,11 @@ impl Room for MoveRequests {
             "rollcall_resets_waiting",
             "Connections that this node will ask to move",
             self.n_waiting(),
+        );
+        out.flag(
+            "rollcall_drained",
+            "1 while operators have drained this node",
+            self.is_drained(&self.base.config.self_address),
         );
     }
 }

@@ -169,14 +169,16 @@ impl EvenOut {
     /// The numbers of connections. `None` when a member is missing, has come or gone recently, or when an operator
     /// moves connections.
     fn loads_in_calm(&self, state: &mut State, now: Millis) -> Option<Loads> {
-        let members = self.base.engine.members();
+        let mut members = self.base.engine.members();
         let boot = |m: &Member| m.said.as_ref().map_or(0, |said| said.boot);
         let known = members.iter().map(|m| (m.id, boot(m), m.is_serving()));
         let own = (self.base.engine.me(), 0, self.base.engine.is_ready());
         let is_calm = state.is_calm(known.chain([own]).collect(), &self.base.config, now);
         let is_whole = self.base.engine.is_ready() && members.iter().all(|m| m.is_listed && m.is_trusted());
         let lists_agree = self.base.engine.view().lists_agree();
-        let is_free = self.requests.n_waiting() == 0;
+        let is_free =
+            self.requests.n_waiting() == 0 && !self.requests.is_drained(&self.base.config.self_address);
+        members.retain(|m| !self.requests.is_drained(&m.address));
         if !is_calm || !is_whole || !lists_agree || !is_free || members.is_empty() {
             return None;
         }

@@ -4,9 +4,11 @@
 //! | file | what it does |
 //! |---|---|
 //! | `ask_to_move` | asks clients to move: for operators, and for the other files |
+//! | `drained_members` | which members operators keep free of clients |
 //! | `even_out` | sends a few clients to members with fewer |
 //! | `minority` | sends clients to the larger side of a cut network |
 
 pub mod ask_to_move;
+pub mod drained_members;
 pub(crate) mod even_out;
 pub(crate) mod minority;

@@ -228,6 +228,11 @@ impl Switches {
         self.heeded.load().beat_interval
     }
 
+    /// The same time while no switch sets it.
+    pub fn default_beat_interval(&self) -> Millis {
+        self.default_beat_interval
+    }
+
     /// How long clients may use a list before they ask again.
     pub fn push_cache(&self) -> Millis {
         self.heeded.load().push_cache
