@@ -1,3 +1,7 @@
 //! Tests of the native API and of the commands that use it, with real nodes.
 
+mod administration;
 mod api;
+mod console_files;
+mod nodes;
+mod session;

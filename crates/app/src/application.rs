@@ -2,9 +2,12 @@
 
 use std::sync::Arc;
 
+use rollcall_core::Millis;
 use rollcall_peer::Peers;
+use rollcall_platform::log::levels::LogLevels;
 use rollcall_runtime::executor::Executor;
 use rollcall_settings::features::{AuditPlace, Rules, UserSettings};
+use rollcall_settings::keys::Setting;
 
 use crate::audit::Audit;
 use crate::auth::Users;
@@ -21,6 +24,17 @@ pub struct FeatureSettings {
     pub users: UserSettings,
     /// The audit log.
     pub audit: AuditPlace,
+    /// What operators may ask about the process.
+    pub process: Process,
+}
+
+/// The settings and the log of the process.
+#[derive(Debug, Default)]
+pub struct Process {
+    /// The settings that are given.
+    pub given: Vec<Setting>,
+    /// The levels of the log, if there is one.
+    pub log_levels: Option<Arc<LogLevels>>,
 }
 
 /// A node with its configurations, users and audit log. Clones are cheap.
@@ -34,6 +48,8 @@ struct Features {
     audit: Audit,
     peers: Option<Peers>,
     scans: Scans,
+    process: Process,
+    started: Millis,
 }
 
 impl Application {
@@ -50,6 +66,8 @@ impl Application {
             users: Users::new(settings.users, executor.clone()),
             audit: Audit::start(settings.audit, node.address().to_owned(), clock.clone(), sources),
             scans: Scans::new(node.clone()),
+            process: settings.process,
+            started: clock.now().wall,
             peers,
             executor,
         }))
@@ -88,6 +106,16 @@ impl Application {
     /// Limits the work that reads all rows or services.
     pub fn scans(&self) -> &Scans {
         &self.0.scans
+    }
+
+    /// The settings and the log of the process.
+    pub fn process(&self) -> &Process {
+        &self.0.process
+    }
+
+    /// The wall time of the start.
+    pub fn started(&self) -> Millis {
+        self.0.started
     }
 
     /// The connections to other members, if there can be any.

@@ -4,6 +4,7 @@ pub mod application;
 pub mod audit;
 pub mod auth;
 pub mod backup;
+pub mod cluster;
 pub mod configs;
 pub mod follow_store;
 mod leader_wait;

@@ -4,6 +4,7 @@ use futures_util::future::BoxFuture;
 use rollcall_peer::Peers;
 
 use crate::application::Application;
+use crate::cluster;
 use crate::member_questions::{Question, answer};
 
 /// The name of a question, and the function that answers its argument.
@@ -25,6 +26,13 @@ const QUESTIONS: &[Row] = &[
     // Configurations.
 
     // The cluster and its administration.
+    row::<cluster::audit_logs::Entries>(),
+    row::<cluster::clients::Move>(),
+    row::<cluster::nodes::Repairs>(),
+    row::<cluster::nodes::Report>(),
+    row::<cluster::process::LogLevels>(),
+    row::<cluster::process::Settings>(),
+    row::<cluster::store::StoreView>(),
 ];
 
 /// Answers the questions of other members from now on.

@@ -175,6 +175,7 @@ impl Target {
         let settings = HttpSettings {
             context_path: "/nacos".into(),
             console_context_path: String::new(),
+            has_web_console: true,
             body_limit: 1 << 16,
             metadata_limit: 1024,
             log_levels: Arc::new(LogLevels::new("info", |_| Ok(()))),

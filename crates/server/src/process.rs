@@ -7,7 +7,7 @@ use std::time::Duration;
 use rollcall_api::grpc_or_http::{ClientApp, ClientLimits};
 use rollcall_api::http::app::{HttpApp, HttpSettings};
 use rollcall_api::http::request::cors_and_csrf::BrowserRules;
-use rollcall_app::application::{Application, FeatureSettings};
+use rollcall_app::application::{self, Application, FeatureSettings};
 use rollcall_app::follow_store;
 use rollcall_app::member_answers;
 use rollcall_core::Millis;
@@ -216,12 +216,8 @@ impl Process {
             peers = Some(started.await?);
         }
         rollcall_peer::add_metrics(peers.clone(), exec.sources());
-        let features = FeatureSettings {
-            configurations: config.configurations.clone(),
-            users: config.users.clone(),
-            audit: config.audit.clone(),
-        };
-        let application = Application::new(exec.clone(), peers, features);
+        let log_levels = Arc::new(log_levels);
+        let application = Application::new(exec.clone(), peers, features(config, &log_levels));
         let ticking = tokio::spawn(SUPERVISOR.service("ticks", tick(exec.clone())));
         let app = client_app(config, &application, log_levels);
         if let Some(peers) = application.peers() {
@@ -349,7 +345,19 @@ async fn tick(exec: Executor) {
     }
 }
 
-fn client_app(config: &Config, application: &Application, log_levels: LogLevels) -> ClientApp {
+fn features(config: &Config, log_levels: &Arc<LogLevels>) -> FeatureSettings {
+    FeatureSettings {
+        process: application::Process {
+            given: config.given.clone(),
+            log_levels: Some(log_levels.clone()),
+        },
+        configurations: config.configurations.clone(),
+        users: config.users.clone(),
+        audit: config.audit.clone(),
+    }
+}
+
+fn client_app(config: &Config, application: &Application, log_levels: Arc<LogLevels>) -> ClientApp {
     let http = HttpApp::new(
         application.clone(),
         HttpSettings {
@@ -363,7 +371,8 @@ fn client_app(config: &Config, application: &Application, log_levels: LogLevels)
             cluster_name: config.node.cluster_name.clone(),
             main_port: config.port,
             tls: config.tls.clone(),
-            log_levels: Arc::new(log_levels),
+            log_levels,
+            has_web_console: config.has_web_console,
             trusted_proxies: config.trusted_proxies.clone(),
             browser_rules: BrowserRules {
                 origins: config.allowed_origins.clone(),

@@ -15,6 +15,7 @@ use crate::draft::Draft;
 use crate::features::{AuditPlace, EventSettings, Rules, UserSettings};
 use crate::log_format::LogFormat;
 use crate::member_rules::MemberRules;
+use crate::setting::Setting;
 use crate::tls::TlsSettings;
 
 /// Main port that SDKs and tools try first.
@@ -35,6 +36,8 @@ pub struct Config {
     pub peer_port: u16,
     /// Port for consoles, if there is one.
     pub console: Option<Console>,
+    /// True when the node serves the web console.
+    pub has_web_console: bool,
     /// UDP port for pushes to 1.x clients; 0 for any free port.
     pub udp_port: u16,
     /// Peer addresses of members that are not at the usual distance from their main port.
@@ -93,6 +96,8 @@ pub struct Config {
     pub worker_threads: usize,
     /// Settings of the node.
     pub node: NodeConfig,
+    /// The text and the source of each given key. Secrets have no text here.
+    pub given: Vec<Setting>,
     /// What the log has to say about the settings.
     pub notes: Vec<String>,
 }

@@ -20,6 +20,7 @@ use crate::error::ConfigError;
 use crate::features::{EventSettings, Rules};
 use crate::log_format::LogFormat;
 use crate::member_rules::MemberRules;
+use crate::setting::Setting;
 use crate::tls::TlsSettings;
 use crate::values::duration;
 use crate::{auth, cluster_secret, nacos};
@@ -81,6 +82,7 @@ pub fn config(draft: Draft) -> Result<Config, ConfigError> {
         grpc_port,
         peer_port,
         console,
+        has_web_console: draft.console.unwrap_or(true),
         udp_port: draft.udp_port.unwrap_or(0),
         peer_addresses,
         member_source: source,
@@ -112,6 +114,7 @@ pub fn config(draft: Draft) -> Result<Config, ConfigError> {
             .worker_threads
             .unwrap_or_else(|| std::thread::available_parallelism().map_or(1, std::num::NonZero::get)),
         node,
+        given: draft.given.iter().map(Setting::without_secret).collect(),
         notes: Vec::new(),
     })
 }

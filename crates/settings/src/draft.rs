@@ -45,6 +45,7 @@ draft! {
     grpc_port: u16,
     peer_port: u16,
     udp_port: u16,
+    console: bool,
     console_port: u16,
     console_context_path: String,
     advertise: String,

@@ -147,8 +147,9 @@ keys! {
         port;
     udp_port, "port", "0", "UDP port for pushes to 1.x clients and for their acknowledgements. 0 takes any free port",
         |text: &str| number(text, 0, 65_535).map(|port| port as u16);
+    console, "true or false", "true", "serve the web console at the context path, and on `console_port`", truth;
     console_port, "port", "0",
-        "port with the paths `/v3/console` alone, where consoles and probes of 3.x expect them. 0 for none",
+        "port with only the web console, the native API and the paths `/v3/console`, as in Nacos 3. 0 for none",
         |text: &str| number(text, 0, 65_535).map(|port| port as u16);
     console_context_path, "path", "/", "path before all paths on `console_port`. `/` for none", context_path;
     advertise, "host:port", "bind:port", "address under which other members and clients reach this node",
@@ -225,7 +226,7 @@ keys! {
         "ask for a login on the paths `/v3/admin`, also while `auth` is not `on`",
         truth;
     auth_console_api, "true or false", "false",
-        "ask for a login on the paths `/v3/console`, also while `auth` is not `on`",
+        "ask for a login on the native API and the paths `/v3/console`, also while `auth` is not `on`",
         truth;
     admin_password, "text", "none",
         "password of the first administrator, `nacos`. Has no effect once the cluster has an administrator",

@@ -11,6 +11,17 @@ pub struct Setting {
     pub source_name: String,
 }
 
+impl Setting {
+    /// The same setting, without its text if that is secret.
+    pub(crate) fn without_secret(&self) -> Self {
+        let mut shown = self.clone();
+        if is_secret(&self.key) {
+            shown.text.clear();
+        }
+        shown
+    }
+}
+
 /// The keys whose values must never be shown.
 pub(super) const SECRETS: [&str; 4] = [
     "cluster_secret",

@@ -116,6 +116,8 @@ pub struct HttpSettings {
     pub context_path: String,
     /// Path before all paths on the port for consoles.
     pub console_context_path: String,
+    /// True when the web console is served.
+    pub has_web_console: bool,
     /// Largest body, in bytes.
     pub body_limit: usize,
     /// Largest sum of the lengths of all metadata keys and values.
@@ -309,6 +311,11 @@ impl HttpApp {
     /// True when operators need no credentials on the native API, because only this machine reaches the node.
     pub fn is_open_to_operators(&self) -> bool {
         self.browser_rules().checks_hosts && !self.consoles_need_login()
+    }
+
+    /// The build of the web console; `None` when this node serves none.
+    pub fn console_build(&self) -> Option<&'static str> {
+        rollcall_console::build().filter(|_| self.shared.settings.has_web_console)
     }
 
     /// The context path of the main port, whatever the entrance.

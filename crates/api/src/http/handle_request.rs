@@ -24,7 +24,7 @@ use crate::http::request::credentials::{self, Passwords};
 use crate::http::request::params::{BodyKind, Params};
 use crate::http::request::{cors_and_csrf, headers};
 use crate::http::route::{Operation, Route};
-use crate::http::{audited, configs, router};
+use crate::http::{audited, configs, console, router};
 use crate::native::{self, Failure};
 use crate::status_codes::{HttpFailure, HttpForm};
 
@@ -73,6 +73,9 @@ impl HttpApp {
         body: impl RequestBody,
         accepted: AcceptedForm,
     ) -> (Option<&'static str>, Response<Body>) {
+        if let Some((path, response)) = console::answer(self, parts, accepted).await {
+            return (Some(path), response);
+        }
         let path = parts.uri.path();
         let now = self.exec().now().wall;
         let trimmed = path.strip_suffix('/').unwrap_or(path);

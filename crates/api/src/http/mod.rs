@@ -21,6 +21,7 @@
 //! | `auth/` | logins, users, roles and permissions |
 //! | `cluster/` | members, connections, health, metrics and log levels |
 //! | `rollcall/` | paths that only this server has |
+//! | `console.rs` | the page and the assets of the web console |
 //! | `openapi/` | the description of this API |
 
 pub mod app;
@@ -28,9 +29,10 @@ pub mod audited;
 pub mod auth;
 mod cluster;
 pub mod configs;
+mod console;
 mod handle_request;
 pub mod namespace;
-mod naming;
+pub(crate) mod naming;
 mod openapi;
 pub mod reply;
 pub mod request;

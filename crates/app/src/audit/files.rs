@@ -84,16 +84,18 @@ fn unless_missing<T>(result: io::Result<T>) -> io::Result<Option<T>> {
     }
 }
 
+/// The files of a kind. All are opened at once, because a rotation renames them.
+pub(super) fn newest_first(dir: &Path, kind: Kind) -> io::Result<Vec<File>> {
+    let files = (0..N_FILES).map(|age| unless_missing(File::open(path(dir, kind, age))));
+    files.filter_map(Result::transpose).collect()
+}
+
 /// The newest `limit` entries of each kind that contain `text`. Within a kind, the oldest comes first.
 pub(super) fn read(dir: &Path, text: &str, limit: usize) -> io::Result<Vec<Entry>> {
     let mut entries = Vec::new();
     for kind in [Kind::Changes, Kind::Access] {
-        // Open all files first, because a rotation renames them.
-        let files: Vec<_> = (0..N_FILES)
-            .map(|age| unless_missing(File::open(path(dir, kind, age))))
-            .collect::<Result<_, _>>()?;
         let mut found = VecDeque::new();
-        for file in files.into_iter().flatten() {
+        for file in newest_first(dir, kind)? {
             if found.len() < limit {
                 let mut older = last_lines(file, text, limit - found.len())?;
                 older.append(&mut found);

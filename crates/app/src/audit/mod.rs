@@ -5,14 +5,17 @@
 //! no stranger can push changes out of the log.
 
 mod files;
+mod search;
 mod state;
 
 use std::collections::BTreeMap;
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, TrySendError, sync_channel};
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use rollcall_api_types::administration::{AuditEntry, AuditQuery};
 use rollcall_core::{Count, Millis};
 use rollcall_node::rights::Denial;
 use rollcall_platform::clock::Clock;
@@ -25,6 +28,7 @@ use tracing::warn;
 
 use self::files::{Files, Kind};
 
+pub use self::search::Place;
 pub use self::state::Target;
 pub use rollcall_domain::audit_entry::{Changed, Entry, Verdict, short};
 
@@ -178,8 +182,24 @@ impl Audit {
     /// # Errors
     /// The node has no such files, or cannot read them.
     pub fn read(&self, text: &str, limit: usize) -> std::io::Result<Vec<Entry>> {
+        files::read(self.directory()?, text, limit)
+    }
+
+    /// The newest entries before `before` that match `query`, and one more than its limit. Reads files too.
+    ///
+    /// # Errors
+    /// As [`Audit::read`].
+    pub fn search(
+        &self,
+        query: &AuditQuery,
+        before: Option<Place>,
+    ) -> std::io::Result<Vec<(Place, AuditEntry)>> {
+        search::newest(self.directory()?, query, before)
+    }
+
+    fn directory(&self) -> std::io::Result<&Path> {
         match &self.shared.place {
-            AuditPlace::Directory(dir, _) => files::read(dir, text, limit),
+            AuditPlace::Directory(dir, _) => Ok(dir),
             _ => Err(std::io::Error::other(
                 "this node keeps no audit log in files (audit_log)",
             )),

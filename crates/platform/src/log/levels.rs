@@ -111,12 +111,21 @@ impl LogLevels {
         result
     }
 
-    fn filter(&self, set: &BTreeMap<String, &'static str>) -> Result<EnvFilter, ParseError> {
+    /// The filter of the settings, followed by the levels that were set.
+    pub fn text(&self) -> String {
+        self.text_with(&self.set.lock())
+    }
+
+    fn text_with(&self, set: &BTreeMap<String, &'static str>) -> String {
         let mut text = self.base.clone();
         for (module, level) in set {
             text.push_str(&format!(",{module}={level}"));
         }
-        with_present_targets(&text).parse()
+        text
+    }
+
+    fn filter(&self, set: &BTreeMap<String, &'static str>) -> Result<EnvFilter, ParseError> {
+        with_present_targets(&self.text_with(set)).parse()
     }
 }
 

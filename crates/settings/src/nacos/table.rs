@@ -117,7 +117,7 @@ pub(crate) static ROWS: &[Row] = &[
         Effect::OneOf(&["merged", "server"], "all parts run in one process, want merged or server")),
     row(&["nacos.console.port"], &["NACOS_CONSOLE_PORT"], Effect::Sets("console_port")),
     row(&["nacos.console.contextPath"], &["NACOS_CONSOLE_CONTEXTPATH"], Effect::Sets("console_context_path")),
-    row(&["nacos.console.ui.enabled"], &["NACOS_CONSOLE_UI_ENABLED"], Effect::Nothing("there are no console pages yet")),
+    row(&["nacos.console.ui.enabled"], &["NACOS_CONSOLE_UI_ENABLED"], Effect::Sets("console")),
     row(&["nacos.remote.server.rpc.tls.*", "nacos.remote.peer.rpc.tls.*", "server.ssl.*"],
         &["NACOS_REMOTE_SERVER_RPC_TLS_*", "NACOS_REMOTE_PEER_RPC_TLS_*", "SERVER_SSL_*"], Effect::Tls),
     row(&[], &["TZ", "TIME_ZONE"], Effect::TimeZone),

@@ -10,10 +10,10 @@ use crate::status_codes::HttpFailure;
 /// Text that consoles show above their pages.
 const ANNOUNCEMENT: &str = "Requests are not authenticated: let only trusted networks reach this server.";
 /// Text that consoles show instead of pages that are switched off.
-const GUIDE: &str = "This server has no console pages. Tools find everything over HTTP.";
-/// The page at the root. It links only to paths that the port for consoles has too.
+const GUIDE: &str = "This server has a console of its own, at its context path.";
+/// The page at the root while there is no web console. It links only to paths that the port for consoles has too.
 const PAGE: &str = "<!doctype html><html lang=\"en\"><head><meta charset=\"utf-8\"><title>Rollcall</title></head>\
-    <body><h1>Rollcall</h1><p>This is a service registry. It has no console pages: everything is found over HTTP.</p>\
+    <body><h1>Rollcall</h1><p>This is a service registry. Its console is switched off: everything is found over HTTP.</p>\
     <ul><li><a href=\"v3/console/health/readiness\">whether this server is ready</a></li>\
     <li><a href=\"v3/console/core/cluster/nodes\">members</a></li>\
     <li><a href=\"v3/console/ns/service/list\">services</a></li>\

@@ -3,13 +3,15 @@
 use std::collections::BTreeMap;
 
 use http::StatusCode;
+use rollcall_api_types::administration::Switch;
 use rollcall_core::model::instance::DEFAULT_BEAT_TIMEOUT;
 use rollcall_core::{Limit, Limits};
-use rollcall_node::ServerStatus;
+use rollcall_node::moving::drained_members::DRAIN_SWITCH;
 use rollcall_node::operators::switches::{
     CHECK, CLIENT_BEAT_INTERVAL, DEFAULT_INSTANCE_EPHEMERAL, LIGHT_BEAT_ENABLED, LIMITED_URL_MAP,
     OVERRIDDEN_SERVER_STATUS, PUSH_CACHE_MILLIS, PUSH_ENABLED,
 };
+use rollcall_node::{Node, ServerStatus};
 use rollcall_wire::api_version::{Api, MissingText};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
@@ -96,6 +98,18 @@ const ENTRIES: [(&str, &str, Kind); 23] = [
     (LIGHT_BEAT_ENABLED, LIGHT_BEAT_ENABLED, Kind::Flag),
 ];
 
+/// The entries that have an effect.
+const HEEDED: [&str; 8] = [
+    CHECK,
+    CLIENT_BEAT_INTERVAL,
+    DEFAULT_INSTANCE_EPHEMERAL,
+    LIGHT_BEAT_ENABLED,
+    LIMITED_URL_MAP,
+    OVERRIDDEN_SERVER_STATUS,
+    PUSH_CACHE_MILLIS,
+    PUSH_ENABLED,
+];
+
 /// With a shorter interval, the beats of all clients could take all the time of the nodes.
 const SHORTEST_BEAT_INTERVAL: u64 = 100;
 
@@ -173,15 +187,48 @@ fn read(kind: Kind, value: &str, limits: &Limits) -> Result<String, HttpFailure>
 /// Checks a switch from a backup: its name, and the value as this module stores it.
 ///
 /// # Errors
-/// 400 for an unknown name, and the errors of a request that sets the switch.
+/// As [`stored`].
 pub(crate) fn check(name: &str, value: &str, limits: &Limits) -> Result<(), HttpFailure> {
+    match name.starts_with(DRAIN_SWITCH) {
+        true => Ok(()),
+        false => stored(name, value, limits).map(drop),
+    }
+}
+
+/// The text to store for a value of the switch that is stored under `name`.
+///
+/// # Errors
+/// 400 for an unknown name, and the errors of a request that sets the switch.
+pub(crate) fn stored(name: &str, value: &str, limits: &Limits) -> Result<String, HttpFailure> {
     if let Some(version) = PUSH_VERSIONS.iter().find(|version| version.field == name) {
-        return push_version(&format!("{}:{value}", version.kind)).map(drop);
+        return push_version(&format!("{}:{value}", version.kind)).map(|_| value.to_owned());
     }
     match entry(name) {
-        Some((_, _, kind)) => read(kind, value, limits).map(drop),
+        Some((_, _, kind)) => read(kind, value, limits),
         None => Err(HttpFailure::invalid(format!("there is no switch {name:?}"))),
     }
+}
+
+/// All switches by the names under which they are stored, with their values as texts.
+pub(crate) fn listed(node: &Node) -> Vec<Switch> {
+    let set = node.switches.all();
+    let defaults = object(Api::V1, node.switches.default_beat_interval().0, &BTreeMap::new());
+    let entries = ENTRIES.map(|(name, field, _)| (name, field, HEEDED.contains(&name)));
+    let versions = PUSH_VERSIONS.map(|version| (version.field, version.field, true));
+    let switch = |(name, field, has_effect): (&str, &str, bool)| {
+        let default = match &defaults[field] {
+            Value::String(text) => text.clone(),
+            value if value.is_null() || *value == json!({}) => String::new(),
+            value => value.to_string(),
+        };
+        Switch {
+            name: name.to_owned(),
+            value: set.get(name).map_or_else(|| default.clone(), SmolStr::to_string),
+            default,
+            has_effect,
+        }
+    };
+    entries.into_iter().chain(versions).map(switch).collect()
 }
 
 /// Checks a boolean.

@@ -20,7 +20,7 @@ use crate::status_codes::{Code, HttpFailure};
 
 /// Header in which browsers say how the page is related to the node.
 const FETCH_SITE: &str = "sec-fetch-site";
-/// Pages from this server load nothing, run nothing, and stand in no frame.
+/// Other pages than the console load nothing, run nothing, and stand in no frame.
 const POLICY: HeaderValue = HeaderValue::from_static(
     "default-src 'none'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
 );
@@ -118,7 +118,8 @@ impl BrowserRules {
         // Without a type, a browser could take a text for a page.
         let content_type = answer.get(CONTENT_TYPE);
         if content_type.is_none_or(|kind| kind.as_bytes().starts_with(b"text/html")) {
-            answer.insert(CONTENT_SECURITY_POLICY, POLICY);
+            // The page of the console brings a policy of its own.
+            answer.entry(CONTENT_SECURITY_POLICY).or_insert(POLICY);
         }
         if let Some(origin) = self.allowed_origin(request) {
             answer.insert(ACCESS_CONTROL_ALLOW_ORIGIN, origin.clone());

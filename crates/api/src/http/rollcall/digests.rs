@@ -69,6 +69,14 @@ pub fn repairs(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
 /// # Errors
 /// 503 while another comparison is running.
 pub async fn agreement(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
+    Ok(Reply::bare(&compare(app).await?))
+}
+
+/// Compares all members.
+///
+/// # Errors
+/// As [`agreement`].
+pub(crate) async fn compare(app: &HttpApp) -> Result<compare_members::Comparison, HttpFailure> {
     let _permit = app.may_compare()?;
     let members = app.exec().node().reports.members(app.exec().now()).into_iter();
     let members: Vec<String> = members.map(|member| member.address.into()).collect();
@@ -78,5 +86,5 @@ pub async fn agreement(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFai
         }
         _ => compare_members::compare(&members, compare_members::PATIENCE, |limit| app.asker(limit)).await,
     };
-    Ok(Reply::bare(&found))
+    Ok(found)
 }

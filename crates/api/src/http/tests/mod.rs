@@ -54,6 +54,7 @@ fn app_over(exec: Executor) -> HttpApp {
     let settings = HttpSettings {
         context_path: "/nacos".into(),
         console_context_path: "/console".into(),
+        has_web_console: true,
         body_limit: BODY_MAX,
         metadata_limit: 1024,
         cluster_name: "rollcall".into(),

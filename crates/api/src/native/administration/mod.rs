@@ -1,14 +1,25 @@
 //! Handlers for the session, the cluster, namespaces, users, the audit log and backups.
 
+mod audit;
 mod backup;
+mod cluster;
 mod namespaces;
 mod session;
+mod switches;
 mod users;
 
 use crate::native::Row;
 
 /// The rows of this area.
 pub(super) fn rows() -> Vec<Row> {
-    let tables = [session::rows(), namespaces::rows(), users::rows(), backup::rows()];
+    let tables = [
+        session::rows(),
+        cluster::rows(),
+        switches::rows(),
+        audit::rows(),
+        namespaces::rows(),
+        users::rows(),
+        backup::rows(),
+    ];
     tables.into_iter().flatten().collect()
 }

@@ -78,7 +78,7 @@ fn session(app: &HttpApp, identity: &Identity) -> Session {
         node: node.address().to_owned(),
         version: env!("CARGO_PKG_VERSION").to_owned(),
         context_path: app.main_context_path().to_owned(),
-        console_build: None,
+        console_build: app.console_build().map(str::to_owned),
     }
 }
 

@@ -5,6 +5,7 @@ pub(crate) mod moving;
 
 use std::collections::BTreeMap;
 
+use rollcall_app::cluster::clients::USUAL_EXCESS;
 use rollcall_core::Millis;
 use rollcall_node::MemberLoad;
 use rollcall_node::reports::clients::ConnectionStatus;
@@ -18,9 +19,6 @@ use crate::http::app::HttpApp;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
-
-/// Default for the share by which a member may be above the mean: 10 percent.
-const LOADER_FACTOR: f64 = 0.1;
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -145,7 +143,7 @@ fn summary<D, T>(loads: &[MemberLoad], detail: Vec<D>, threshold: impl FnOnce(f6
         max: counts().max().unwrap_or_default(),
         min: counts().min().unwrap_or_default(),
         avg,
-        threshold: threshold(avg as f64 * (1.0 + LOADER_FACTOR)),
+        threshold: threshold(avg as f64 * (1.0 + USUAL_EXCESS)),
         total,
     }
 }

@@ -1,12 +1,12 @@
 //! `/core/loader/reload...`: asks clients to move to other members.
 
 use http::Method;
+use rollcall_app::cluster::clients::USUAL_EXCESS;
 use rollcall_outbound::ask_members::Question;
 use rollcall_settings::address::address;
 use rollcall_wire::api_version::Api;
 use smol_str::SmolStr;
 
-use super::LOADER_FACTOR;
 use crate::http::app::HttpApp;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
@@ -68,7 +68,7 @@ pub(crate) fn even_out_here(app: &HttpApp, params: &Params) -> Result<Reply, Htt
 }
 
 fn even_out(app: &HttpApp, params: &Params) -> Result<f64, HttpFailure> {
-    let factor = params.fraction("loaderFactor")?.unwrap_or(LOADER_FACTOR);
+    let factor = params.fraction("loaderFactor")?.unwrap_or(USUAL_EXCESS);
     if !factor.is_finite() {
         return Err(HttpFailure::unfit(
             "loaderFactor",

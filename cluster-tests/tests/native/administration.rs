@@ -1,0 +1,190 @@
+//! Namespaces, users, roles, tokens, the audit log and backups over the native API.
+
+use anyhow::{Context, Result, ensure};
+use cluster_tests::cluster::SOON;
+use cluster_tests::command_line::rollcall;
+use cluster_tests::{Cluster, Service, eventually, unique};
+use reqwest::Method;
+use serde_json::{Value, json};
+
+use crate::api::{Api, OPEN, with_logins};
+
+/// The item of a list whose field `key` is `value`; null if there is none.
+async fn item(api: &Api, path: &str, key: &str, value: &str) -> Result<Value> {
+    let all = api.all(&format!("{path}?limit=3")).await?;
+    Ok(all
+        .into_iter()
+        .find(|item| item[key] == value)
+        .unwrap_or_default())
+}
+
+#[tokio::test]
+async fn a_namespace_in_use_is_listed_can_be_created_and_cannot_be_removed() -> Result<()> {
+    let cluster = OPEN.get().await;
+    let (node, id) = (cluster.node(0), unique("used"));
+    let (api, path) = (Api::of(node), format!("namespace?namespace={id}"));
+    node.http()
+        .create_service(&Service::new("orders").namespace(&id), true)
+        .await?;
+    let listed = item(&api, "namespaces", "id", &id).await?;
+    assert_eq!(
+        (&listed["created"], &listed["services"]),
+        (&json!(false), &json!(1))
+    );
+    api.post(&path, json!({"name": "生产", "description": "first"}))
+        .await?;
+    api.refused(Method::POST, &path, None, 409, "conflict").await?;
+    let changed = api.put(&path, json!({"description": "second"})).await?;
+    assert_eq!([&changed["name"], &changed["description"]], ["生产", "second"]);
+    api.refused(Method::DELETE, &path, None, 409, "conflict").await?;
+
+    let made = api.post("namespace", json!({"name": "empty"})).await?;
+    let path = format!("namespace?namespace={}", made["id"].as_str().context("no id")?);
+    api.delete(&path).await?;
+    api.refused(Method::DELETE, &path, None, 404, "notFound").await?;
+    let error = api
+        .refused(Method::POST, "namespace?namespace=a%20b", None, 400, "invalid")
+        .await?;
+    assert_eq!(error["field"], "namespace");
+    assert_eq!(api.get("namespaces").await?["items"][0]["id"], "public");
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_user_gets_roles_and_permissions_and_loses_them() -> Result<()> {
+    let node = with_logins().await.node(0);
+    let (api, name, role) = (Api::of(node), unique("ann"), unique("team"));
+    let user = format!("user?name={name}");
+    let created = api.post(&user, json!({"roles": [role]})).await?["warnings"].to_string();
+    assert!(
+        created.contains("allows nothing yet") && created.contains("has no password"),
+        "{created}"
+    );
+    api.refused(Method::POST, &user, None, 409, "conflict").await?;
+    let permission = format!("permission?role={role}&resource={role}:*:*&action=r");
+    assert!(
+        api.post(&permission, json!({})).await?["warnings"]
+            .to_string()
+            .contains("no namespace has the id")
+    );
+    let listed = item(&api, "roles", "name", &role).await?;
+    assert_eq!(
+        (&listed["users"], &listed["permissions"][0]["action"]),
+        (&json!([name]), &json!("r"))
+    );
+    let can = async |action: &str| {
+        let all = api
+            .all(&format!("who-can?resource={role}:G:naming/s&action={action}"))
+            .await?;
+        anyhow::Ok(all.contains(&json!({"kind": "user", "name": name})))
+    };
+    assert_eq!((can("r").await?, can("rw").await?), (true, false));
+
+    api.put(
+        &user,
+        json!({"roles": ["ROLE_OPERATOR"], "password": "a password"}),
+    )
+    .await?;
+    let listed = item(&api, "users", "name", &name).await?;
+    assert_eq!(
+        (&listed["roles"], &listed["hasPassword"]),
+        (&json!(["ROLE_OPERATOR"]), &json!(true))
+    );
+    assert!(can("rw").await?);
+    api.put(&user, json!({"locked": true})).await?;
+    assert!(!can("r").await?);
+    api.delete(&permission).await?;
+    api.delete(&user).await?;
+    for path in [&permission, &user] {
+        api.refused(Method::DELETE, path, None, 404, "notFound").await?;
+    }
+    assert_eq!(item(&api, "roles", "name", &role).await?, Value::Null);
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_audit_log_has_the_changes_at_all_nodes_in_pages_and_no_secret() -> Result<()> {
+    let (cluster, stem) = (with_logins().await, unique("audited"));
+    let mut secrets = vec!["a secret password".to_owned()];
+    for (at, node) in cluster.nodes().iter().enumerate() {
+        let created = Api::of(node)
+            .post(
+                &format!("token?name={stem}-{at}"),
+                json!({"roles": ["ROLE_VIEWER"]}),
+            )
+            .await?;
+        secrets.extend(created["token"].as_str().map(str::to_owned));
+    }
+    let (api, user) = (Api::of(cluster.node(0)), format!("user?name={stem}"));
+    api.post(&user, json!({"password": secrets[0]})).await?;
+    api.refused(Method::POST, &user, None, 409, "conflict").await?;
+    let entries = eventually("the entries of all members", SOON, || async {
+        let entries = api
+            .all(&format!("audit?text={stem}&who=operator.token&limit=2"))
+            .await?;
+        ensure!(entries.len() == 5, "{entries:?}");
+        Ok(entries)
+    })
+    .await;
+    assert_eq!(
+        [&entries[0]["verdict"], &entries[1]["call"]],
+        ["failed", "POST /rollcall/v1/user"]
+    );
+    assert_eq!(entries[2]["node"], cluster.node(2).address());
+    assert_eq!(entries[4]["parameters"], json!({"name": format!("{stem}-0")}));
+    assert!(
+        entries[4]["changes"][0]["after"]
+            .to_string()
+            .contains("ROLE_VIEWER")
+    );
+    assert!(
+        secrets
+            .iter()
+            .all(|secret| !json!(entries).to_string().contains(secret))
+    );
+    let first = entries[4]["time"].as_str().context("no time")?;
+    for (filter, n_entries) in [
+        ("verdict=failed".to_owned(), 1),
+        (format!("until={first}"), 1),
+        (format!("since={first}"), 5),
+        ("who=token".into(), 0),
+    ] {
+        assert_eq!(
+            api.all(&format!("audit?text={stem}&{filter}")).await?.len(),
+            n_entries,
+            "{filter}"
+        );
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_downloaded_backup_can_be_restored() -> Result<()> {
+    let (source, target) = (Cluster::start(1).await, Cluster::start(1).await);
+    let api = Api::of(source.node(0));
+    api.post("namespace?namespace=saved", json!({"name": "kept"}))
+        .await?;
+    let response = eventually("a backup", SOON, || async {
+        Ok(api
+            .request(Method::GET, "backup?withHashes=true")
+            .send()
+            .await?
+            .error_for_status()?)
+    })
+    .await;
+    assert!(
+        response.headers()["content-disposition"]
+            .to_str()?
+            .starts_with("attachment; filename=\"")
+    );
+    let file = target.node(0).dir().join("download.jsonl");
+    std::fs::write(&file, response.bytes().await?)?;
+    rollcall(target.node(0), &["restore", &file.to_string_lossy()])
+        .await?
+        .ok()?;
+    assert_eq!(
+        item(&Api::of(target.node(0)), "namespaces", "id", "saved").await?["name"],
+        "kept"
+    );
+    Ok(())
+}

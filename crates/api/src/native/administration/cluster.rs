@@ -1,0 +1,209 @@
+//! The nodes, their store, their agreement, and the moving of clients.
+
+use std::cmp::Reverse;
+
+use rollcall_api_types::administration::{
+    Agreement, AgreementVerdict, CheckAgreement, ClusterNode, ComparedNode, DataDifference, DrainNode,
+    EndDrain, EvenOut, GetLogFilter, GetNodeSettings, GetStore, ListNodes, ListRepairs, LogFilter,
+    LogLevelChange, MoveClients, MovedClients, NodeSettings, RemoveStoreMember, Repair, SetLogLevel,
+    StoreStatus,
+};
+use rollcall_api_types::{ApiError, MissingMember, MissingReason, Page};
+use rollcall_app::cluster::{clients, nodes, process, store};
+use rollcall_app::member_questions::{self, Answers};
+use rollcall_app::sender::Sender;
+use rollcall_node::{Subject, Verb};
+use rollcall_outbound::compare_members::Verdict;
+
+use crate::http::app::HttpApp;
+use crate::http::rollcall::digests;
+use crate::native::{Failure, Request, Row, row};
+
+pub(super) fn rows() -> Vec<Row> {
+    let about_processes = [
+        row::<ListNodes>(Verb::Read, |_| Subject::Cluster, list),
+        row::<GetNodeSettings>(Verb::Read, |_| Subject::Cluster, settings),
+        row::<GetLogFilter>(Verb::Read, |_| Subject::Cluster, log_filter),
+        row::<SetLogLevel>(Verb::Operate, |_| Subject::Cluster, set_log_level),
+        row::<MoveClients>(Verb::Operate, |_| Subject::Cluster, move_clients),
+        row::<EvenOut>(Verb::Operate, |_| Subject::Cluster, even_out),
+        row::<GetStore>(Verb::Read, |_| Subject::Cluster, store),
+        row::<RemoveStoreMember>(Verb::Operate, |_| Subject::Cluster, remove_store_member),
+        row::<CheckAgreement>(Verb::Read, |_| Subject::Cluster, agreement),
+        row::<ListRepairs>(Verb::Read, |_| Subject::Cluster, repairs),
+    ];
+    let drains = [
+        row::<DrainNode>(Verb::Operate, |_| Subject::Cluster, drain),
+        row::<EndDrain>(Verb::Operate, |_| Subject::Cluster, end_drain),
+    ];
+    about_processes
+        .map(Row::in_every_state)
+        .into_iter()
+        .chain(drains)
+        .collect()
+}
+
+async fn list(request: Request<ListNodes>) -> Result<Page<ClusterNode>, Failure> {
+    let (all, missing) = nodes::list(request.app.application(), &request.sender).await;
+    let page = Page::of(all, &request.query, |node| node.address.clone())?;
+    Ok(Page { missing, ..page })
+}
+
+async fn settings(request: Request<GetNodeSettings>) -> Result<NodeSettings, Failure> {
+    let Request {
+        app, sender, query, ..
+    } = request;
+    let (node, settings) = nodes::ask(
+        app.application(),
+        &sender,
+        query.node.as_deref(),
+        process::Settings,
+    )
+    .await?;
+    Ok(NodeSettings { node, settings })
+}
+
+async fn log_of(
+    app: &HttpApp,
+    sender: &Sender,
+    node: Option<&str>,
+    change: Option<LogLevelChange>,
+) -> Result<LogFilter, Failure> {
+    let (node, filter) = nodes::ask(app.application(), sender, node, process::LogLevels(change)).await?;
+    Ok(LogFilter {
+        node,
+        filter: filter?,
+    })
+}
+
+async fn log_filter(request: Request<GetLogFilter>) -> Result<LogFilter, Failure> {
+    log_of(&request.app, &request.sender, request.query.node.as_deref(), None).await
+}
+
+async fn set_log_level(request: Request<SetLogLevel>) -> Result<LogFilter, Failure> {
+    let Request {
+        app,
+        sender,
+        query,
+        body,
+        notes,
+        ..
+    } = request;
+    process::check_level(&body)?;
+    let log = log_of(&app, &sender, query.node.as_deref(), Some(body)).await?;
+    notes.parameter("filter", &log.filter);
+    Ok(log)
+}
+
+async fn move_clients(request: Request<MoveClients>) -> Result<MovedClients, Failure> {
+    let Request {
+        app,
+        sender,
+        query,
+        body,
+        notes,
+        ..
+    } = request;
+    let moved = clients::move_clients(app.application(), &sender, query.node.as_deref(), body).await?;
+    notes.parameter("clients", moved.clients);
+    Ok(moved)
+}
+
+async fn even_out(request: Request<EvenOut>) -> Result<MovedClients, Failure> {
+    Ok(clients::even_out(request.app.application(), &request.sender).await)
+}
+
+async fn drain(request: Request<DrainNode>) -> Result<MovedClients, Failure> {
+    Ok(clients::drain(
+        request.app.application(),
+        &request.sender,
+        request.query.node.as_deref(),
+    )
+    .await?)
+}
+
+async fn end_drain(request: Request<EndDrain>) -> Result<(), Failure> {
+    Ok(clients::end_drain(
+        request.app.application(),
+        request.query.node.as_deref(),
+    )?)
+}
+
+async fn store(request: Request<GetStore>) -> Result<StoreStatus, Failure> {
+    let Request {
+        app, sender, query, ..
+    } = request;
+    Ok(nodes::ask(
+        app.application(),
+        &sender,
+        query.node.as_deref(),
+        store::StoreView,
+    )
+    .await?
+    .1)
+}
+
+async fn remove_store_member(request: Request<RemoveStoreMember>) -> Result<(), Failure> {
+    let id = u64::from_str_radix(&request.query.id, 16);
+    let id = id.map_err(|_| ApiError::invalid("id", "want an id as GET store shows it"))?;
+    Ok(request
+        .app
+        .exec()
+        .persistent_store()
+        .remove(id)
+        .await
+        .map_err(ApiError::conflict)?)
+}
+
+async fn agreement(request: Request<CheckAgreement>) -> Result<Agreement, Failure> {
+    let found = digests::compare(&request.app).await?;
+    let silent = found.nodes.iter().filter(|node| node.error.is_some());
+    let silent = silent.map(|node| (node.address.clone(), MissingReason::Silent));
+    let missing = silent
+        .map(|(node, reason)| MissingMember { node, reason })
+        .collect();
+    let nodes = found.nodes.into_iter().map(|node| ComparedNode {
+        address: node.address,
+        ready: node.ready,
+        error: node.error,
+    });
+    let differences = found.differences.into_iter().map(|difference| DataDifference {
+        subject: difference.subject,
+        origin: difference.origin,
+        changing: difference.changing,
+        digests: difference
+            .digests
+            .into_iter()
+            .map(|(node, digest)| (node, digest.to_string()))
+            .collect(),
+    });
+    Ok(Agreement {
+        verdict: match found.verdict {
+            Verdict::Agree => AgreementVerdict::Agree,
+            Verdict::Differ => AgreementVerdict::Differ,
+            Verdict::Unknown => AgreementVerdict::Unknown,
+        },
+        reason: found.reason,
+        nodes: nodes.collect(),
+        differences: differences.collect(),
+        missing,
+    })
+}
+
+async fn repairs(request: Request<ListRepairs>) -> Result<Page<Repair>, Failure> {
+    let asking = member_questions::ask_all(request.app.application(), &request.sender, nodes::Repairs);
+    let Answers { answers, missing } = asking.await;
+    let all = answers.into_iter().flat_map(|(_, repairs)| repairs).collect();
+    let key = |repair: &Repair| {
+        (
+            Reverse(repair.time.0),
+            repair.node.clone(),
+            repair.from.clone(),
+            repair.subject.clone(),
+        )
+    };
+    Ok(Page {
+        missing,
+        ..Page::of(all, &request.query, key)?
+    })
+}

@@ -1,0 +1,182 @@
+//! Finds a page of entries in the files of one node, the newest first.
+
+use std::collections::BTreeMap;
+use std::io::{self, BufRead, BufReader};
+use std::path::Path;
+
+use md5::{Digest, Md5};
+use memchr::memmem;
+use rollcall_api_types::Time;
+use rollcall_api_types::administration::{AuditChange, AuditEntry, AuditQuery, AuditVerdict};
+use rollcall_domain::audit_entry::{Entry, Verdict};
+use serde::{Deserialize, Serialize};
+
+use super::files::{self, Kind};
+
+/// The place of an entry among those of all members. The hash of its line orders the entries of one millisecond.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+pub struct Place(u64, [u8; 8]);
+
+/// The time of a line, without parsing all of it.
+fn time_of(line: &[u8]) -> Option<Time> {
+    let rest = line.strip_prefix(br#"{"time":""#)?;
+    str::from_utf8(rest.get(..memchr::memchr(b'"', rest)?)?)
+        .ok()?
+        .parse()
+        .ok()
+}
+
+fn place(time: Time, line: &[u8]) -> Place {
+    Place(
+        time.0,
+        Md5::digest(line).first_chunk().copied().unwrap_or_default(),
+    )
+}
+
+/// The newest entries before `before` that match `query`: one more than its limit, if there are so many.
+pub(super) fn newest(
+    dir: &Path,
+    query: &AuditQuery,
+    before: Option<Place>,
+) -> io::Result<Vec<(Place, AuditEntry)>> {
+    let n_wanted = query.paging.limit.get() + 1;
+    let texts: Vec<_> = [&query.text, &query.who]
+        .into_iter()
+        .flatten()
+        .map(|text| as_in_json(text))
+        .collect();
+    let (since, until) = (
+        query.since.unwrap_or_default(),
+        query.until.unwrap_or(Time(u64::MAX)),
+    );
+    let until = before.map_or(until, |Place(time, _)| until.min(Time(time)));
+    let mut found = BTreeMap::new();
+    for kind in [Kind::Changes, Kind::Access] {
+        for file in files::newest_first(dir, kind)? {
+            let mut candidates = Vec::new();
+            let mut has_older = false;
+            for line in BufReader::new(file).split(b'\n') {
+                let line = line?;
+                let Some(time) = time_of(&line) else { continue };
+                has_older |= time < since;
+                if (since..=until).contains(&time)
+                    && texts
+                        .iter()
+                        .all(|text| memmem::find(&line, text.as_bytes()).is_some())
+                {
+                    candidates.push((time, line));
+                }
+            }
+            // Parse from the newest line on, and only as far as the page needs.
+            candidates.sort_by_key(|(time, _)| *time);
+            for (time, line) in candidates.into_iter().rev() {
+                if found.len() == n_wanted
+                    && found
+                        .first_key_value()
+                        .is_some_and(|(Place(oldest, _), _)| time.0 < *oldest)
+                {
+                    has_older = true;
+                    break;
+                }
+                let place = place(time, &line);
+                let entry = serde_json::from_slice(&line).ok().map(|entry| shown(time, entry));
+                let entry =
+                    entry.filter(|entry| before.is_none_or(|before| place < before) && matches(query, entry));
+                found.extend(entry.map(|entry| (place, entry)));
+                if found.len() > n_wanted {
+                    found.pop_first();
+                }
+            }
+            if has_older {
+                break;
+            }
+        }
+    }
+    Ok(found.into_iter().rev().collect())
+}
+
+/// A text as it stands within a string of a line.
+fn as_in_json(text: &str) -> String {
+    text.replace('\\', r"\\").replace('"', r#"\""#)
+}
+
+fn matches(query: &AuditQuery, entry: &AuditEntry) -> bool {
+    let name = entry.who.split_once(' ').map(|(_, name)| name);
+    query.verdict.is_none_or(|verdict| verdict == entry.verdict)
+        && query
+            .who
+            .as_ref()
+            .is_none_or(|who| *who == entry.who || name == Some(who))
+}
+
+fn shown(time: Time, entry: Entry) -> AuditEntry {
+    let changes = entry.changes.into_iter().map(|changed| AuditChange {
+        before: changed.before,
+        after: changed.after,
+    });
+    AuditEntry {
+        time,
+        node: entry.node,
+        who: entry.who,
+        from: entry.from.map(|ip| ip.to_string()),
+        call: entry.call,
+        subject: entry.subject,
+        verdict: match entry.verdict {
+            Verdict::Unknown => AuditVerdict::Unknown,
+            Verdict::Done => AuditVerdict::Done,
+            Verdict::Failed => AuditVerdict::Failed,
+            Verdict::Refused => AuditVerdict::Refused,
+            Verdict::WouldRefuse => AuditVerdict::WouldRefuse,
+        },
+        reason: entry.reason,
+        parameters: entry.parameters,
+        changes: changes.collect(),
+        repetitions: entry.repetitions,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use rollcall_api_types::Limit;
+    use rollcall_core::Millis;
+    use rollcall_wire::timestamp::timestamp;
+
+    use super::*;
+
+    #[test]
+    fn pages_have_each_entry_once_also_within_one_millisecond_and_over_rotated_and_damaged_files() {
+        let dir = tempfile::tempdir().unwrap();
+        for (name, numbers) in [("changes.1", 0..8), ("changes", 8..20), ("access", 20..24)] {
+            let line = |number: u64| {
+                let (time, call) = (timestamp(Millis(number % 20 / 5)), number.to_string());
+                Entry {
+                    time,
+                    call,
+                    ..Entry::default()
+                }
+                .line()
+                    + "\n{\"time\":\"cut\n"
+            };
+            std::fs::write(
+                dir.path().join(format!("{name}.jsonl")),
+                numbers.map(line).collect::<String>(),
+            )
+            .unwrap();
+        }
+        let mut query = AuditQuery::default();
+        query.paging.limit = Limit::near(3);
+        let (mut seen, mut before) = (Vec::new(), None);
+        while let page @ [_, ..] = &newest(dir.path(), &query, before).unwrap()[..] {
+            let page = &page[..page.len().min(3)];
+            seen.extend(
+                page.iter()
+                    .map(|(_, entry)| (entry.time, entry.call.parse::<u64>().unwrap())),
+            );
+            before = page.last().map(|(place, _)| *place);
+        }
+        assert!(seen.is_sorted_by(|a, b| a.0 >= b.0), "{seen:?}");
+        let mut numbers: Vec<_> = seen.into_iter().map(|(_, number)| number).collect();
+        numbers.sort_unstable();
+        assert_eq!(numbers, Vec::from_iter(0..24));
+    }
+}

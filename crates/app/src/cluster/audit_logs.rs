@@ -1,0 +1,77 @@
+//! The audit logs of all members as one list.
+
+use std::cmp::Reverse;
+
+use rollcall_api_types::administration::{AuditEntry, AuditQuery};
+use rollcall_api_types::{ApiError, MissingMember, MissingReason, Page};
+use rollcall_node::rights::Scope;
+use serde::{Deserialize, Serialize};
+
+use crate::application::Application;
+use crate::audit::Place;
+use crate::member_questions::{self, Answers, Question};
+use crate::sender::Sender;
+
+/// Longest text of a filter, in bytes. No text in an entry is longer.
+const LONGEST: usize = 1 << 10;
+
+/// Asks a member for its newest entries before a place.
+#[derive(Serialize, Deserialize)]
+pub struct Entries(AuditQuery, Option<Place>);
+
+impl Question for Entries {
+    const NAME: &'static str = "audit";
+    type Answer = Result<Vec<(Place, AuditEntry)>, ApiError>;
+
+    async fn answer(self, app: &Application, _: Scope) -> Self::Answer {
+        app.audit().flush().await;
+        let own = app.clone();
+        let found = app
+            .scans()
+            .run(move |_| own.audit().search(&self.0, self.1))
+            .await;
+        found.map_err(ApiError::conflict)
+    }
+}
+
+/// A page of the entries of all members, the newest first. A member that keeps no files counts as missing.
+///
+/// # Errors
+/// 400 for a wrong cursor or filter, 409 when no member has files that it can read.
+pub async fn page(
+    app: &Application,
+    sender: &Sender,
+    mut query: AuditQuery,
+) -> Result<Page<AuditEntry>, ApiError> {
+    for (field, text) in [("text", &query.text), ("who", &query.who)] {
+        if text.as_ref().is_some_and(|text| text.len() > LONGEST) {
+            return Err(ApiError::invalid(
+                field,
+                format_args!("want at most {LONGEST} bytes"),
+            ));
+        }
+    }
+    let (before, limit) = (query.paging.after()?, query.paging.limit);
+    query.paging.cursor = None;
+    let Answers { answers, mut missing } =
+        member_questions::ask_all(app, sender, Entries(query, before)).await;
+    if let Some((_, Err(error))) = answers
+        .first()
+        .filter(|_| answers.iter().all(|(_, answer)| answer.is_err()))
+    {
+        return Err(error.clone());
+    }
+    let mut all = Vec::new();
+    for (node, answer) in answers {
+        match answer {
+            Ok(entries) => all.extend(entries),
+            Err(_) => missing.push(MissingMember {
+                node: node.into(),
+                reason: MissingReason::Silent,
+            }),
+        }
+    }
+    all.sort_by_key(|(place, _)| Reverse(*place));
+    let page = Page::first(all, limit, |(place, _)| *place).map(|(_, entry)| entry);
+    Ok(Page { missing, ..page })
+}

@@ -1,0 +1,157 @@
+//! Moves gRPC clients between members, and drains members.
+
+use rollcall_api_types::administration::{ClientMove, MovedClients};
+use rollcall_api_types::{ApiError, MissingReason};
+use rollcall_node::rights::Scope;
+use serde::{Deserialize, Serialize};
+use smol_str::SmolStr;
+
+use crate::application::Application;
+use crate::cluster::nodes;
+use crate::member_questions::{self, Question};
+use crate::sender::Sender;
+
+/// The share by which a member may have more clients than the mean, unless an operator names another.
+pub const USUAL_EXCESS: f64 = 0.1;
+
+/// Tells a member which of its clients are to move. It answers with their number.
+#[derive(Serialize, Deserialize)]
+pub enum Move {
+    /// Those above its share.
+    Excess,
+    /// One connection, perhaps to a given member.
+    Connection(String, Option<SmolStr>),
+    /// All but this many.
+    AllBut(usize, Option<SmolStr>),
+}
+
+impl Question for Move {
+    const NAME: &'static str = "moveClients";
+    type Answer = usize;
+
+    async fn answer(self, app: &Application, _: Scope) -> usize {
+        app.executor().with_node(|node, turn| match self {
+            Move::Excess => node.moves.even_out(USUAL_EXCESS, turn),
+            Move::Connection(id, to) => node.moves.reset_connection(&id, to, turn).into(),
+            Move::AllBut(n_kept, to) => node.moves.shed_connections(n_kept, to, turn),
+        })
+    }
+}
+
+fn moved(clients: usize) -> MovedClients {
+    MovedClients {
+        clients,
+        missing: Vec::new(),
+    }
+}
+
+/// Lets each member send away the clients above its share.
+pub async fn even_out(app: &Application, sender: &Sender) -> MovedClients {
+    let all = member_questions::ask_all(app, sender, Move::Excess).await;
+    MovedClients {
+        clients: all.answers.iter().map(|(_, n_clients)| n_clients).sum(),
+        missing: all.missing,
+    }
+}
+
+/// Asks clients of the member `from`, or of this node, to move.
+///
+/// # Errors
+/// 400 for a wrong wish, 404 for an unknown member or connection, 409 for a drained target, 503 for a silent member.
+pub async fn move_clients(
+    app: &Application,
+    sender: &Sender,
+    from: Option<&str>,
+    wish: ClientMove,
+) -> Result<MovedClients, ApiError> {
+    // Only members are targets. Otherwise clients could be sent to a foreign server.
+    let to = wish
+        .to
+        .map(|to| nodes::member(app, "to", Some(&to)).map(SmolStr::from))
+        .transpose()?;
+    if let Some(to) = to
+        .as_ref()
+        .filter(|to| app.executor().node().moves.is_drained(to))
+    {
+        return Err(ApiError::conflict(format_args!("{to} is drained, and takes no clients")).at("to"));
+    }
+    let question = match (&wish.connection, wish.keep) {
+        (Some(id), None) if id.len() <= 256 => Move::Connection(id.clone(), to),
+        (Some(_), None) => return Err(ApiError::invalid("connection", "it is too long for an id")),
+        (None, Some(n_kept @ 1..)) => Move::AllBut(n_kept as usize, to),
+        (None, Some(_)) => {
+            return Err(ApiError::invalid(
+                "keep",
+                "want at least 1; to move all clients, drain the node",
+            ));
+        }
+        _ => return Err(ApiError::invalid("connection", "send either it or keep")),
+    };
+    match (nodes::ask(app, sender, from, question).await?, wish.connection) {
+        ((node, 0), Some(id)) => Err(ApiError::not_found(format_args!(
+            "{node} has no connection {id:?} of an SDK"
+        ))
+        .at("connection")),
+        ((_, n_clients), _) => Ok(moved(n_clients)),
+    }
+}
+
+/// Drains the member with this address, or this node.
+///
+/// # Errors
+/// 404 for an unknown member. 409 when no other member would take its clients, or when its version knows no drain.
+pub async fn drain(
+    app: &Application,
+    sender: &Sender,
+    address: Option<&str>,
+) -> Result<MovedClients, ApiError> {
+    let (address, exec) = (nodes::member(app, "node", address)?, app.executor());
+    // A silent member learns of the drain when it is back.
+    let missing = member_questions::ask_one(app, sender, &address, nodes::Report)
+        .await
+        .err();
+    if missing
+        .as_ref()
+        .is_some_and(|missing| missing.reason == MissingReason::Older)
+    {
+        return Err(ApiError::conflict(format_args!(
+            "{address} runs an older version, which cannot be drained"
+        )));
+    }
+    let moves = &exec.node().moves;
+    let (own, others): (Vec<_>, Vec<_>) = moves
+        .member_loads()
+        .into_iter()
+        .partition(|load| load.address == address);
+    if !others
+        .iter()
+        .any(|other| other.is_serving && !moves.is_drained(&other.address))
+    {
+        return Err(ApiError::conflict(format_args!(
+            "no other member would take the clients of {address}"
+        )));
+    }
+    exec.with_node(|node, turn| node.moves.set_drained(&address, true, turn));
+    Ok(MovedClients {
+        clients: own
+            .iter()
+            .filter(|load| load.is_serving)
+            .map(|load| load.sdk_connections)
+            .sum(),
+        missing: missing.into_iter().collect(),
+    })
+}
+
+/// Ends the drain of the member with this address, or of this node. It may have left the member list.
+///
+/// # Errors
+/// 404 for an address that is neither drained nor a member.
+pub fn end_drain(app: &Application, address: Option<&str>) -> Result<(), ApiError> {
+    let exec = app.executor();
+    let address = match address.filter(|address| exec.node().moves.is_drained(address)) {
+        Some(address) => address.to_owned(),
+        None => nodes::member(app, "node", address)?,
+    };
+    exec.with_node(|node, turn| node.moves.set_drained(&address, false, turn));
+    Ok(())
+}

@@ -1,0 +1,7 @@
+//! What operators see of the nodes, and do with them. Each question works for any member, from any member.
+
+pub mod audit_logs;
+pub mod clients;
+pub mod nodes;
+pub mod process;
+pub mod store;

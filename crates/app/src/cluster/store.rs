@@ -1,0 +1,55 @@
+//! The state of the replicated store.
+
+use rollcall_api_types::U64;
+use rollcall_api_types::administration::{StoreMember, StoreRole, StoreStatus};
+use rollcall_consensus::Role;
+use rollcall_node::rights::Scope;
+use serde::{Deserialize, Serialize};
+
+use crate::application::Application;
+use crate::member_questions::Question;
+
+/// Asks how a member sees the store.
+#[derive(Serialize, Deserialize)]
+pub struct StoreView;
+
+impl Question for StoreView {
+    const NAME: &'static str = "store";
+    type Answer = StoreStatus;
+
+    async fn answer(self, app: &Application, _: Scope) -> StoreStatus {
+        status(app)
+    }
+}
+
+/// The store as this node sees it.
+pub(super) fn status(app: &Application) -> StoreStatus {
+    let status = app.executor().persistent_store().status();
+    let members = status.members.into_iter().map(|member| StoreMember {
+        id: member.id,
+        address: member.address,
+        votes: member.votes,
+        position: member.position.map(U64),
+        answers: member.answers,
+        stalled: member.stalled,
+    });
+    StoreStatus {
+        node: app.executor().node().address().to_owned(),
+        role: match status.role {
+            Role::Off => StoreRole::Off,
+            Role::Waiting => StoreRole::Waiting,
+            Role::Learner => StoreRole::Learner,
+            Role::Follower => StoreRole::Follower,
+            Role::Candidate => StoreRole::Candidate,
+            Role::Leader => StoreRole::Leader,
+        },
+        leader: status.leader,
+        term: U64(status.term),
+        last: U64(status.last),
+        applied: U64(status.applied),
+        behind: status.behind,
+        log_bytes: status.log_bytes,
+        members: members.collect(),
+        problems: status.problems,
+    }
+}
