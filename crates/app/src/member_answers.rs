@@ -24,7 +24,7 @@ const QUESTIONS: &[Row] = &[
     // Events.
 
     // Configurations.
-
+    row::<crate::configs::listeners::ListenersQuestion>(),
     // The cluster and its administration.
     row::<cluster::audit_logs::Entries>(),
     row::<cluster::clients::Move>(),

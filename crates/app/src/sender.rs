@@ -127,11 +127,13 @@ impl Sender {
         }))
     }
 
-    /// The name for the history of a configuration: the proven one, or else the one that the sender says.
+    /// The name for the history of a configuration: the proven one, or else the one that the sender says. The token of
+    /// operators names no person, so it comes last.
     pub fn author(&self, said: Option<SmolStr>) -> Option<SmolStr> {
         match &self.identity {
             Identity::User(name, _) => Some(name.clone()),
             Identity::Machine(..) => Some(self.identity.to_string().into()),
+            Identity::TokenFile => said.or_else(|| Some(self.identity.to_string().into())),
             _ => said,
         }
     }

@@ -1,6 +1,6 @@
 //! Copies configurations to another namespace or name.
 
-use rollcall_consensus::parts::configurations::{Attributes, Condition};
+use rollcall_consensus::parts::configurations::Condition;
 use rollcall_core::{ConfigurationKey, Limit};
 use rollcall_domain::import::Item;
 use rollcall_node::NodeError;
@@ -47,24 +47,13 @@ impl Import<'_> {
             if !self.sender.scope.shows(&key) {
                 return Err(NodeError::Denied(Denial::NoRight).into());
             }
-            let Some(release) = configurations.table().releases(&key).formal().cloned() else {
-                continue;
-            };
-            let text = configurations.text(release.version).await?;
-            let schema = release.attributes.schema.as_deref().unwrap_or_default();
-            rest = rest
-                .checked_sub(text.len() + schema.len())
-                .ok_or_else(|| self.too_large())?;
-            items.push(Item {
-                namespace: to.to_owned(),
-                data_id: copied.data_id.unwrap_or_else(|| key.data_id().to_owned()),
-                group: copied.group.unwrap_or_else(|| key.group().to_owned()),
-                content: String::from_utf8_lossy(&text).into_owned(),
-                attributes: Attributes {
-                    tags: None,
-                    ..release.attributes.clone()
-                },
-            });
+            let copy = self
+                .copy_of(&key, (to, copied.group, copied.data_id), &mut rest)
+                .await?;
+            items.extend(copy.map(|mut copy| {
+                copy.attributes.tags = None;
+                copy
+            }));
         }
         if items.is_empty() {
             return Err(ImportError::Empty);
@@ -76,5 +65,30 @@ impl Import<'_> {
             configurations.check(&draft, self.exec).await?;
         }
         self.write_all(items).await
+    }
+
+    /// The copy of a configuration in the namespace `to`, with another group and data id where one is given. `None`: there is
+    /// no such configuration. `room` is the number of bytes that further copies may have.
+    pub(super) async fn copy_of(
+        &self,
+        key: &ConfigurationKey,
+        (to, group, data_id): (&str, Option<String>, Option<String>),
+        room: &mut usize,
+    ) -> Result<Option<Item>, ImportError> {
+        let Some(release) = self.configurations.table().releases(key).formal().cloned() else {
+            return Ok(None);
+        };
+        let text = self.configurations.text(release.version).await?;
+        let schema = release.attributes.schema.as_deref().unwrap_or_default();
+        *room = room
+            .checked_sub(text.len() + schema.len())
+            .ok_or_else(|| self.too_large())?;
+        Ok(Some(Item {
+            namespace: to.to_owned(),
+            data_id: data_id.unwrap_or_else(|| key.data_id().to_owned()),
+            group: group.unwrap_or_else(|| key.group().to_owned()),
+            content: String::from_utf8_lossy(&text).into_owned(),
+            attributes: release.attributes.clone(),
+        }))
     }
 }

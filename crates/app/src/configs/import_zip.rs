@@ -6,6 +6,7 @@ use bytes::Bytes;
 use rollcall_core::Limit;
 use rollcall_domain::import::Item;
 use rollcall_domain::import::archive::{Archive, Bounds, Entry, Fault, Unknown};
+use rollcall_platform::work_limit::Place;
 
 use crate::configs::import::{Import, ImportError, ImportSummary};
 use crate::scans::Scans;
@@ -27,21 +28,7 @@ impl Import<'_> {
         to: &str,
         scans: &Scans,
     ) -> Result<ImportSummary, ImportError> {
-        self.check_namespace(to)?;
-        let file = file.ok_or(ImportError::Empty)?;
-        let limit = self.exec.node().limits().max(Limit::Message);
-        let (alone, all) = (self.configurations.may_transfer().await, self.largest());
-        // The reading goes on when its caller has gone, so the reading owns the place.
-        let (read, _alone) = scans.run(move |_| (read(&file, limit, all), alone)).await;
-        let (mut items, unknown) = match read {
-            Ok((items, unknown)) if items.is_empty() && unknown.is_empty() => return Err(ImportError::Empty),
-            Ok(read) => read,
-            Err(Fault::AllTooLarge) => return Err(self.too_large().into()),
-            Err(fault) => return Err(ImportError::Archive(fault)),
-        };
-        for item in &mut items {
-            to.clone_into(&mut item.namespace);
-        }
+        let (items, unknown, _alone) = self.read_zip(file, to, scans).await?;
         let mut done = self.write_all(items).await?;
         let unreadable = unknown
             .iter()
@@ -57,6 +44,32 @@ impl Import<'_> {
         }
         done.refused.extend(unknown.iter().map(Unknown::to_string));
         Ok(done)
+    }
+
+    /// The configurations in a zip file for the namespace `to`, its other entries, and the place to keep while they are in
+    /// memory.
+    pub(super) async fn read_zip(
+        &self,
+        file: Option<Bytes>,
+        to: &str,
+        scans: &Scans,
+    ) -> Result<(Vec<Item>, Vec<Unknown>, Place), ImportError> {
+        self.check_namespace(to)?;
+        let file = file.ok_or(ImportError::Empty)?;
+        let limit = self.exec.node().limits().max(Limit::Message);
+        let (alone, all) = (self.configurations.may_transfer().await, self.largest());
+        // The reading goes on when its caller has gone, so the reading owns the place.
+        let (read, alone) = scans.run(move |_| (read(&file, limit, all), alone)).await;
+        let (mut items, unknown) = match read {
+            Ok((items, unknown)) if items.is_empty() && unknown.is_empty() => return Err(ImportError::Empty),
+            Ok(read) => read,
+            Err(Fault::AllTooLarge) => return Err(self.too_large().into()),
+            Err(fault) => return Err(ImportError::Archive(fault)),
+        };
+        for item in &mut items {
+            to.clone_into(&mut item.namespace);
+        }
+        Ok((items, unknown, alone))
     }
 }
 

@@ -10,17 +10,30 @@
 //! | [`import`], [`import_zip`], [`export`] | publishes a batch or a zip file; writes a zip file |
 //! | [`clone`] | copies configurations to another namespace or name |
 //! | `change_counts.rs` | the configurations that change most |
+//! | [`edit`], `versions.rs` | native API: changes on a base version; reads a configuration and its versions |
+//! | [`list`], `filter.rs` | native API: pages, filters, the search in contents, removed configurations |
+//! | [`listeners`], [`compare`], [`transfer`] | native API: listeners at all members; differences; export, import and copies |
+//! | `api_values.rs`, [`request_error`] | native API: its types from those of the store; its errors |
 
+mod api_values;
 mod change_counts;
 pub mod clone;
+pub mod compare;
 mod disk_reads;
+pub mod edit;
 pub mod export;
+mod filter;
 pub mod import;
 pub mod import_zip;
+pub mod list;
+pub mod listeners;
 pub mod metadata;
 mod promote;
+pub mod request_error;
 pub mod texts;
+pub mod transfer;
 mod undo;
+mod versions;
 
 use std::sync::Arc;
 
@@ -32,7 +45,7 @@ use rollcall_consensus::{Command as StoreCommand, Outcome as StoreOutcome, Store
 use rollcall_core::model::configuration_key::namespace_of;
 use rollcall_core::{ConfigurationKey, Metrics, limits};
 use rollcall_domain::configs::draft::{Draft, is_encrypted, store_key};
-use rollcall_domain::configs::syntax::Mode;
+use rollcall_domain::configs::syntax::{Mode, SyntaxError};
 use rollcall_domain::configs::table::{Reader, Table};
 use rollcall_node::{Node, Turn};
 use rollcall_platform::metrics::{Sources, counters};
@@ -291,12 +304,7 @@ impl Configurations {
         else {
             return Ok(draft);
         };
-        let is_long = draft.text.len() > QUICK;
-        let check = move || (rollcall_domain::configs::syntax::check(kind, &draft.text), draft);
-        let (checked, draft) = match is_long {
-            true => self.checks.take().await.run(check).await,
-            false => check(),
-        };
+        let (checked, draft) = self.syntax_of(kind, draft).await;
         let Err(reason) = checked else {
             return Ok(draft);
         };
@@ -313,6 +321,16 @@ impl Configurations {
             "a configuration is published that is not what its type says"
         );
         Ok(draft)
+    }
+
+    /// Checks the syntax of a text, and gives its draft back.
+    async fn syntax_of(&self, kind: &'static str, draft: Draft) -> (Result<(), SyntaxError>, Draft) {
+        let is_long = draft.text.len() > QUICK;
+        let check = move || (rollcall_domain::configs::syntax::check(kind, &draft.text), draft);
+        match is_long {
+            true => self.checks.take().await.run(check).await,
+            false => check(),
+        }
     }
 
     /// Removes a release, and with the formal one all others. Returns false when there was none.

@@ -1,8 +1,176 @@
 //! Handlers for configurations.
 
-use crate::native::Row;
+use axum::body::Body;
+use rollcall_api_types::configurations::{
+    CheckConfiguration, CheckResult, CloneConfigurations, CompareConfigurations, Comparison, Configuration,
+    ConfigurationSummary, ConfigurationVersion, ExportConfigurations, GetConfiguration, GetGrayRelease,
+    GrayReleaseWithContent, ImportConfigurations, ListConfigurationListeners, ListConfigurationVersions,
+    ListConfigurations, ListenersPage, PromoteGrayRelease, PublishConfiguration, PublishGrayRelease,
+    Published, RemoveConfiguration, RestoreConfiguration, TransferReport, WithdrawGrayRelease,
+};
+use rollcall_api_types::{ApiError, ErrorCode, Page};
+use rollcall_app::configs::edit::Editor;
+use rollcall_app::configs::request_error::RequestError;
+use rollcall_app::configs::transfer::{self, Transfer};
+use rollcall_app::configs::{Refusal, compare, list, listeners};
+use rollcall_app::sender::Sender;
+use rollcall_node::{Subject, Verb};
+
+use crate::http::app::HttpApp;
+use crate::native::failure::Failure;
+use crate::native::payload::Download;
+use crate::native::request::Request;
+use crate::native::row::{Row, configuration, row};
 
 /// The rows of this area.
 pub(super) fn rows() -> Vec<Row> {
-    Vec::new()
+    use Verb::{Read, Remove, Write};
+    vec![
+        row::<ListConfigurations>(Read, |q| Subject::Configurations(q.namespace.as_deref()), list),
+        row::<GetConfiguration>(Read, |q| configuration(&q.name), get),
+        row::<PublishConfiguration>(Write, configuration, publish).with_texts(),
+        row::<RemoveConfiguration>(Remove, |q| configuration(&q.name), remove),
+        row::<ListConfigurationVersions>(Read, |q| configuration(&q.name), versions),
+        row::<RestoreConfiguration>(Write, configuration, restore),
+        row::<ListConfigurationListeners>(Read, |q| configuration(&q.name), listeners),
+        row::<CheckConfiguration>(Read, configuration, check).with_texts(),
+        row::<GetGrayRelease>(Read, |q| configuration(&q.name), get_gray),
+        row::<PublishGrayRelease>(Write, |q| configuration(&q.name), publish_gray).with_texts(),
+        row::<WithdrawGrayRelease>(Remove, |q| configuration(&q.release.name), withdraw),
+        row::<PromoteGrayRelease>(Write, |q| configuration(&q.name), promote),
+        row::<CompareConfigurations>(Read, |q| Subject::Configurations(Some(&q.namespace)), compare),
+        row::<ExportConfigurations>(Read, |q| Subject::Configurations(Some(&q.namespace)), export),
+        row::<ImportConfigurations>(Write, |q| Subject::Configurations(Some(&q.namespace)), import),
+        row::<CloneConfigurations>(Write, |q| Subject::Configurations(Some(&q.namespace)), clone)
+            .with_texts(),
+    ]
+}
+
+fn editor<'a>(app: &'a HttpApp, sender: &'a Sender) -> Editor<'a> {
+    Editor {
+        exec: app.exec(),
+        configurations: app.configurations(),
+        sender,
+    }
+}
+
+async fn list(request: Request<ListConfigurations>) -> Result<Page<ConfigurationSummary>, Failure> {
+    Ok(list::page(request.app.application(), &request.sender, &request.query).await?)
+}
+
+async fn get(request: Request<GetConfiguration>) -> Result<Configuration, Failure> {
+    Ok(request
+        .app
+        .configurations()
+        .detail(&request.query, &request.sender)
+        .await?)
+}
+
+async fn publish(request: Request<PublishConfiguration>) -> Result<Published, Failure> {
+    Ok(editor(&request.app, &request.sender)
+        .publish(&request.query, request.body)
+        .await?)
+}
+
+async fn remove(request: Request<RemoveConfiguration>) -> Result<(), Failure> {
+    Ok(editor(&request.app, &request.sender)
+        .remove(request.query)
+        .await?)
+}
+
+async fn versions(
+    request: Request<ListConfigurationVersions>,
+) -> Result<Page<ConfigurationVersion>, Failure> {
+    Ok(request.app.configurations().versions(&request.query).await?)
+}
+
+async fn restore(request: Request<RestoreConfiguration>) -> Result<Published, Failure> {
+    request.notes.parameter("version", request.body.version);
+    Ok(editor(&request.app, &request.sender)
+        .restore(&request.query, request.body)
+        .await?)
+}
+
+async fn listeners(request: Request<ListConfigurationListeners>) -> Result<ListenersPage, Failure> {
+    Ok(listeners::page(request.app.application(), &request.sender, &request.query).await?)
+}
+
+async fn check(request: Request<CheckConfiguration>) -> Result<CheckResult, Failure> {
+    Ok(editor(&request.app, &request.sender)
+        .check(&request.query, request.body)
+        .await?)
+}
+
+async fn get_gray(request: Request<GetGrayRelease>) -> Result<GrayReleaseWithContent, Failure> {
+    Ok(request.app.configurations().gray_detail(&request.query).await?)
+}
+
+async fn publish_gray(request: Request<PublishGrayRelease>) -> Result<Published, Failure> {
+    request.notes.parameter("ips", request.body.ips.join(","));
+    Ok(editor(&request.app, &request.sender)
+        .publish_gray(&request.query, request.body)
+        .await?)
+}
+
+async fn withdraw(request: Request<WithdrawGrayRelease>) -> Result<(), Failure> {
+    Ok(editor(&request.app, &request.sender)
+        .withdraw(request.query)
+        .await?)
+}
+
+async fn promote(request: Request<PromoteGrayRelease>) -> Result<Published, Failure> {
+    Ok(editor(&request.app, &request.sender)
+        .promote(&request.query, request.body)
+        .await?)
+}
+
+async fn compare(request: Request<CompareConfigurations>) -> Result<Page<Comparison>, Failure> {
+    Ok(compare::page(request.app.application(), &request.sender, &request.query).await?)
+}
+
+async fn export(request: Request<ExportConfigurations>) -> Result<Download, Failure> {
+    let app = &request.app;
+    let place = app.may_export(request.sender.from).await;
+    let chosen = transfer::exported(app.application(), &request.sender, &request.query).await?;
+    Ok(Download {
+        file_name: format!("configurations-{}.zip", request.query.namespace),
+        body: Body::from_stream(app.configurations().export(chosen, false, place).await?),
+    })
+}
+
+async fn import(request: Request<ImportConfigurations>) -> Result<TransferReport, Failure> {
+    let note = |changed| request.notes.changed(changed);
+    let transfer = Transfer::new(request.app.application(), &request.sender, &request.query, &note);
+    Ok(transfer.import(request.body).await?)
+}
+
+async fn clone(request: Request<CloneConfigurations>) -> Result<TransferReport, Failure> {
+    let note = |changed| request.notes.changed(changed);
+    let transfer = Transfer::new(request.app.application(), &request.sender, &request.query, &note);
+    Ok(transfer.copy(request.body).await?)
+}
+
+impl From<RequestError> for Failure {
+    fn from(error: RequestError) -> Self {
+        let refusal = match error {
+            RequestError::Api(error) => return error.into(),
+            RequestError::Node(error) => return error.into(),
+            RequestError::Configuration(refusal) => refusal,
+        };
+        // The rules name values as the protocols of Nacos do.
+        let too_long = |max| format!("want at most {max} characters");
+        let (field, rule) = match refusal {
+            Refusal::NoText(_) => ("content", "it must not be blank".to_owned()),
+            Refusal::Syntax { .. } => return ApiError::new(ErrorCode::Invalid, refusal).at("content").into(),
+            Refusal::Blank { name: "dataId", .. } => ("name", "it must not be blank".to_owned()),
+            Refusal::TooLong { name: "desc", max } => ("description", too_long(max)),
+            Refusal::TooLong { name: "appName", max } => ("application", too_long(max)),
+            Refusal::TooLong { name: "betaIps", max } => ("ips", too_long(max)),
+            Refusal::TooManyTags(max) => ("tags", format!("want at most {max}")),
+            Refusal::Address(text) => ("ips", format!("{text:?} is no IP address")),
+            Refusal::Tag(_) => ("tag", "want only A-Z a-z 0-9 - _ . :".to_owned()),
+            other => return other.into(),
+        };
+        ApiError::invalid(field, rule).into()
+    }
 }

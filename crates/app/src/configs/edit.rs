@@ -1,0 +1,361 @@
+//! Changes a configuration only if it still has the version that its author has seen, and keeps a note in the history.
+
+use rollcall_api_types::configurations::{
+    CheckBody, CheckResult, GrayBody, GrayReleaseQuery, PromoteBody, PublishBody, Published, RemoveQuery,
+    RestoreBody, SyntaxMistake, WithdrawQuery,
+};
+use rollcall_api_types::{ApiError, Name, U64};
+use rollcall_consensus::parts::configurations::{
+    Action, Attributes, Command, Condition, Edit, Outcome, Release, Which,
+};
+use rollcall_core::{ConfigurationKey, Limit};
+use rollcall_domain::configs::draft::{self, Draft, is_encrypted, store_key};
+use rollcall_domain::configs::syntax::Mode;
+use rollcall_domain::configs::table::Releases;
+use rollcall_runtime::executor::Executor;
+use smol_str::SmolStr;
+
+use super::Configurations;
+use super::api_values::{author_of, gray_of, key_of, kind_of, name_of, not_found, type_of};
+use super::request_error::RequestError;
+use crate::sender::Sender;
+
+/// Longest note, in characters.
+const NOTE: usize = 1_000;
+
+/// A release with the version that an author has seen, and the field of the request that says so.
+type Base = (Which, U64, &'static str);
+
+fn base(which: Which, version: U64) -> Base {
+    (which, version, "baseVersion")
+}
+
+/// The changes of one caller, whose right to write the door has checked.
+///
+/// Each method fails with a conflict when a base version is not the present one. After an error of the store, and when its
+/// future is dropped, the change may still be made, but only on the same condition.
+#[derive(Clone, Copy)]
+pub struct Editor<'a> {
+    /// The node.
+    pub exec: &'a Executor,
+    /// All configurations.
+    pub configurations: &'a Configurations,
+    /// The author.
+    pub sender: &'a Sender,
+}
+
+impl Editor<'_> {
+    /// Creates or changes a configuration.
+    ///
+    /// # Errors
+    /// A broken rule, a conflict, or an error of the store. So for all methods here.
+    pub async fn publish(self, name: &Name, body: PublishBody) -> Result<Published, RequestError> {
+        let (key, bases) = (key_of(name)?, [base(Which::Formal, body.base_version)]);
+        let note = note(body.note)?;
+        let releases = self.releases(&key, &bases).await?;
+        check_bases(&key, &releases, &bases)?;
+        let present = releases.formal();
+        let former = present
+            .map(|present| present.attributes.clone())
+            .unwrap_or_default();
+        if is_encrypted(key.data_id(), &former)
+            && !self.has_text(present.map(|one| &**one), &body.content).await?
+        {
+            return Err(encrypted(&key).into());
+        }
+        let kind = former
+            .kind
+            .clone()
+            .unwrap_or_else(|| draft::kind_of(key.data_id()).into());
+        let attributes = Attributes {
+            kind: body.kind.map(|kind| kind_of(kind).into()),
+            description: body.description.map(SmolStr::from).or(former.description),
+            app: body.application.map(SmolStr::from).or(former.app),
+            tags: body
+                .tags
+                .map(|tags| joined("tags", &tags))
+                .transpose()?
+                .or(former.tags),
+            ..former
+        };
+        let mut draft = self.checked(self.draft(&key, body.content, attributes)).await?;
+        draft.attributes.kind.get_or_insert(kind);
+        self.write_draft(&key, draft, &bases, note).await
+    }
+
+    /// Publishes a former version anew.
+    ///
+    /// # Errors
+    /// Also when the history does not have this version of this configuration.
+    pub async fn restore(self, name: &Name, body: RestoreBody) -> Result<Published, RequestError> {
+        let (key, bases) = (key_of(name)?, [base(Which::Formal, body.base_version)]);
+        let note = note(body.note)?;
+        let (release, text) = self.configurations.version(&key, body.version).await?;
+        check_bases(&key, &self.releases(&key, &bases).await?, &bases)?;
+        let mut attributes = release.attributes;
+        // The store would keep the present ones in their place.
+        attributes.app.get_or_insert_default();
+        attributes.tags.get_or_insert_default();
+        let draft = self.checked(self.draft(&key, text, attributes)).await?;
+        self.write_draft(&key, draft, &bases, note).await
+    }
+
+    /// Removes a configuration with its gray releases.
+    ///
+    /// # Errors
+    /// Also when there is none.
+    pub async fn remove(self, query: RemoveQuery) -> Result<(), RequestError> {
+        let base = base(Which::Formal, query.base_version);
+        self.remove_release(&key_of(&query.name)?, base, query.note).await
+    }
+
+    /// Starts or changes a gray release.
+    ///
+    /// # Errors
+    /// Also for an encrypted configuration.
+    pub async fn publish_gray(
+        self,
+        query: &GrayReleaseQuery,
+        body: GrayBody,
+    ) -> Result<Published, RequestError> {
+        let (key, note) = (key_of(&query.name)?, note(body.note)?);
+        let bases = [base(gray_of(query.tag.as_deref())?, body.base_version)];
+        if query.tag.is_some() != body.ips.is_empty() {
+            let rule = "a gray release has either at least one IP address, or a `tag`";
+            return Err(ApiError::invalid("ips", rule).into());
+        }
+        let releases = self.releases(&key, &bases).await?;
+        check_bases(&key, &releases, &bases)?;
+        let formal = releases.formal().map(|formal| formal.attributes.clone());
+        if is_encrypted(key.data_id(), &formal.unwrap_or_default()) {
+            return Err(encrypted(&key).into());
+        }
+        let draft = Draft {
+            addresses: Some(joined("ips", &body.ips)?),
+            tag: query.tag.as_deref().map(SmolStr::new),
+            ..self.draft(&key, body.content, Attributes::default())
+        };
+        self.write_draft(&key, self.checked(draft).await?, &bases, note)
+            .await
+    }
+
+    /// Ends a gray release.
+    ///
+    /// # Errors
+    /// Also when there is none.
+    pub async fn withdraw(self, query: WithdrawQuery) -> Result<(), RequestError> {
+        let base = base(gray_of(query.release.tag.as_deref())?, query.base_version);
+        self.remove_release(&key_of(&query.release.name)?, base, query.note)
+            .await
+    }
+
+    /// Makes a gray release the content for everybody.
+    ///
+    /// # Errors
+    /// Also when there is none.
+    pub async fn promote(
+        self,
+        query: &GrayReleaseQuery,
+        body: PromoteBody,
+    ) -> Result<Published, RequestError> {
+        let (key, which, note) = (
+            key_of(&query.name)?,
+            gray_of(query.tag.as_deref())?,
+            note(body.note)?,
+        );
+        let bases = [
+            (which.clone(), body.gray_version, "grayVersion"),
+            base(Which::Formal, body.base_version),
+        ];
+        if self.releases(&key, &bases).await?.get(&which).is_none() {
+            return Err(not_found(&key, &which).into());
+        }
+        let version = self
+            .write(&key, Action::Promote(store_key(&key), which), &bases, note)
+            .await?;
+        Ok(Published { version })
+    }
+
+    /// Checks the syntax of a content as a publication would, also in a namespace that publishes without a check.
+    ///
+    /// # Errors
+    /// A wrong name, or a content above the limit.
+    pub async fn check(self, name: &Name, body: CheckBody) -> Result<CheckResult, RequestError> {
+        let (key, configurations) = (key_of(name)?, self.configurations);
+        self.exec
+            .node()
+            .limits()
+            .check(Limit::Message, body.content.len())?;
+        let attributes = Attributes {
+            kind: body.kind.map(|kind| kind_of(kind).into()),
+            ..Attributes::default()
+        };
+        let draft = self.draft(&key, body.content, attributes);
+        let kind = draft.syntax(&configurations.table).unwrap_or(draft::TEXT);
+        let (checked, _) = configurations.syntax_of(kind, draft).await;
+        Ok(CheckResult {
+            kind: body.kind.unwrap_or_else(|| type_of(kind)),
+            error: checked.err().map(|error| SyntaxMistake {
+                line: error.place().0,
+                column: error.place().1,
+                message: error.cause().to_owned(),
+            }),
+            refuses: configurations.rules.syntax.of(key.namespace()) == Mode::Refuse,
+        })
+    }
+
+    async fn remove_release(
+        self,
+        key: &ConfigurationKey,
+        base: Base,
+        said: Option<String>,
+    ) -> Result<(), RequestError> {
+        let (which, bases, note) = (base.0.clone(), [base], note(said)?);
+        let releases = self.releases(key, &bases).await?;
+        let takes_gray_along = which == Which::Formal && releases.gray().next().is_some();
+        if releases.get(&which).is_none() && !takes_gray_along {
+            return Err(not_found(key, &which).into());
+        }
+        self.write(key, Action::Remove(store_key(key), which), &bases, note)
+            .await
+            .map(drop)
+    }
+
+    fn draft(self, key: &ConfigurationKey, text: String, attributes: Attributes) -> Draft {
+        Draft {
+            namespace: key.namespace().to_owned(),
+            group: key.group().to_owned(),
+            data_id: key.data_id().to_owned(),
+            text,
+            attributes,
+            addresses: None,
+            tag: None,
+            condition: Condition::None,
+            author: author_of(self.sender),
+        }
+    }
+
+    async fn checked(self, draft: Draft) -> Result<Draft, RequestError> {
+        self.exec
+            .node()
+            .limits()
+            .check(Limit::Message, draft.text.len())?;
+        Ok(self.configurations.check_syntax(draft).await?)
+    }
+
+    async fn has_text(self, release: Option<&Release>, text: &str) -> Result<bool, RequestError> {
+        match release {
+            Some(release) => Ok(self.configurations.text(release.version).await? == text.as_bytes()),
+            None => Ok(false),
+        }
+    }
+
+    /// The releases of a configuration. The author may have read at a member that is ahead of this one.
+    async fn releases(self, key: &ConfigurationKey, bases: &[Base]) -> Result<Releases, RequestError> {
+        let table = &self.configurations.table;
+        if check_bases(key, &table.releases(key), bases).is_err() {
+            self.configurations.store.catch_up().await?;
+        }
+        Ok(table.releases(key))
+    }
+
+    async fn write_draft(
+        self,
+        key: &ConfigurationKey,
+        draft: Draft,
+        bases: &[Base],
+        note: Option<SmolStr>,
+    ) -> Result<Published, RequestError> {
+        let publication = draft.check(&self.configurations.table, self.exec.node().limits())?;
+        let version = self
+            .write(key, Action::Publish(Box::new(publication)), bases, note)
+            .await?;
+        Ok(Published { version })
+    }
+
+    /// Lets the store decide. Returns the version that is published, or 0 after a removal.
+    async fn write(
+        self,
+        key: &ConfigurationKey,
+        action: Action,
+        bases: &[Base],
+        note: Option<SmolStr>,
+    ) -> Result<U64, RequestError> {
+        let configurations = self.configurations;
+        let edit = Edit {
+            action,
+            base: bases
+                .iter()
+                .map(|(which, version, _)| (which.clone(), version.0))
+                .collect(),
+            note,
+            origin: configurations.origin(author_of(self.sender), self.exec),
+        };
+        match configurations.write(Command::Edit(Box::new(edit))).await? {
+            Outcome::Published { version } => Ok(U64(version)),
+            Outcome::Removed | Outcome::Done => Ok(U64(0)),
+            Outcome::Missing => Err(not_found(key, &Which::Formal).into()),
+            Outcome::Refused => {
+                check_bases(key, &configurations.table.releases(key), bases)?;
+                // Only the version 0 can come back: somebody has created the release, and removed it again.
+                Err(conflict(key, None, "baseVersion").into())
+            }
+        }
+    }
+}
+
+fn check_bases(key: &ConfigurationKey, releases: &Releases, bases: &[Base]) -> Result<(), ApiError> {
+    for (which, version, field) in bases {
+        let present = releases.get(which).map(|present| &**present);
+        if present.map_or(0, |present| present.version) != version.0 {
+            return Err(conflict(key, present, field));
+        }
+    }
+    Ok(())
+}
+
+fn conflict(key: &ConfigurationKey, present: Option<&Release>, field: &str) -> ApiError {
+    let version = present.map_or(0, |present| present.version);
+    let state = match present {
+        None => "was removed, or never existed",
+        Some(present) if present.audience.is_some() => "has another gray release",
+        Some(_) => "has been published meanwhile",
+    };
+    let message = format!("{} {state}: {field} must be {version}", name_of(key));
+    ApiError {
+        current_version: Some(U64(version)),
+        ..ApiError::conflict(message).at(field)
+    }
+}
+
+fn encrypted(key: &ConfigurationKey) -> ApiError {
+    let rule = format!(
+        "{} is encrypted, so only a client with the key can publish a content",
+        name_of(key)
+    );
+    ApiError::invalid("content", rule)
+}
+
+fn note(said: Option<String>) -> Result<Option<SmolStr>, ApiError> {
+    match said.filter(|note| !note.trim().is_empty()) {
+        Some(note) if note.chars().nth(NOTE).is_some() => Err(ApiError::invalid(
+            "note",
+            format_args!("want at most {NOTE} characters"),
+        )),
+        note => Ok(note.map(SmolStr::from)),
+    }
+}
+
+/// The items with commas between them, as the store has lists.
+fn joined(field: &str, items: &[String]) -> Result<SmolStr, ApiError> {
+    match items
+        .iter()
+        .any(|item| item.trim().is_empty() || item.contains(','))
+    {
+        true => Err(ApiError::invalid(
+            field,
+            "an item must not be blank, nor have a comma",
+        )),
+        false => Ok(items.join(",").into()),
+    }
+}

@@ -1,0 +1,151 @@
+//! Which configurations a list, a search or an export means, and how one stands in a list.
+
+use rollcall_api_types::configurations::{
+    ConfigurationSummary, ConfigurationType, ConfigurationsQuery, MatchingLine,
+};
+use rollcall_api_types::{ApiError, U64};
+use rollcall_consensus::parts::configurations::{self as part, Release};
+use rollcall_consensus::tables::{ReadRows, RowsError};
+use rollcall_core::{ConfigurationKey, limits};
+use rollcall_domain::configs::draft::effective_kind;
+use rollcall_domain::configs::line_search::{Phrase, SHOWN_LINES};
+use rollcall_domain::configs::table::Releases;
+
+use super::api_values::{
+    attributes, formal_revision, gray_release, leading, list, name_of, namespace_id, type_of,
+};
+use super::request_error::RequestError;
+use crate::sender::Sender;
+
+/// Longest text to look for, in bytes.
+const PHRASE: usize = 1_000;
+
+/// The filters of a query, for one caller.
+#[derive(Clone, Debug)]
+pub(super) struct Filter {
+    pub(super) sender: Sender,
+    pub(super) namespace: Option<String>,
+    pub(super) content: Option<Phrase>,
+    group: Option<String>,
+    text: Option<Phrase>,
+    kind: Option<ConfigurationType>,
+    application: Option<String>,
+    tag: Option<String>,
+    only_gray: bool,
+}
+
+impl Filter {
+    /// An empty value filters nothing, except that of the namespace, which means the default one.
+    pub(super) fn new(query: &ConfigurationsQuery, sender: &Sender) -> Result<Filter, RequestError> {
+        let given = |value: &Option<String>| value.clone().filter(|value| !value.is_empty());
+        let group = given(&query.group);
+        group.as_deref().map(limits::check_group).transpose()?;
+        let namespace = query.namespace.as_deref().map(namespace_id).transpose()?;
+        Ok(Filter {
+            sender: sender.clone(),
+            namespace: namespace.map(str::to_owned),
+            content: given(&query.content)
+                .map(|text| phrase("content", &text))
+                .transpose()?,
+            group,
+            text: given(&query.text).map(|text| phrase("text", &text)).transpose()?,
+            kind: query.kind,
+            application: given(&query.application),
+            tag: given(&query.tag),
+            only_gray: query.gray,
+        })
+    }
+
+    /// True when all filters hold but that of the content. Does not check the right.
+    pub(super) fn picks(&self, key: &ConfigurationKey, release: &Release, has_gray: bool) -> bool {
+        let said = &release.attributes;
+        let texts = [
+            key.data_id(),
+            key.group(),
+            said.description.as_deref().unwrap_or_default(),
+        ];
+        let has_tag = |wanted: &str| list(said.tags.as_deref().unwrap_or_default()).any(|tag| tag == wanted);
+        self.namespace
+            .as_deref()
+            .is_none_or(|wanted| wanted == key.namespace())
+            && self.group.as_deref().is_none_or(|wanted| wanted == key.group())
+            && (has_gray || !self.only_gray)
+            && self
+                .application
+                .as_deref()
+                .is_none_or(|wanted| said.app.as_deref() == Some(wanted))
+            && self.tag.as_deref().is_none_or(has_tag)
+            && self
+                .kind
+                .is_none_or(|wanted| wanted == type_of(effective_kind(key.data_id(), said)))
+            && self
+                .text
+                .as_ref()
+                .is_none_or(|wanted| texts.iter().any(|text| wanted.is_in(text)))
+    }
+
+    /// A configuration as an item of a list, without matches.
+    pub(super) fn summary(
+        &self,
+        key: &ConfigurationKey,
+        releases: &Releases,
+    ) -> Option<ConfigurationSummary> {
+        Some(ConfigurationSummary {
+            gray: releases.gray().map(|gray| gray_release(gray)).collect(),
+            ..self.summary_of(key, leading(releases)?)
+        })
+    }
+
+    /// The same without gray releases.
+    pub(super) fn summary_of(&self, key: &ConfigurationKey, release: &Release) -> ConfigurationSummary {
+        ConfigurationSummary {
+            name: name_of(key),
+            revision: formal_revision(release),
+            attributes: attributes(key, release),
+            gray: Vec::new(),
+            removed: false,
+            matches: Vec::new(),
+            match_count: 0,
+            may: self.sender.may(key),
+        }
+    }
+
+    /// The item with its matching lines. `None` when the filter of the content does not hold.
+    pub(super) fn search(
+        &self,
+        rows: &dyn ReadRows,
+        mut item: ConfigurationSummary,
+    ) -> Result<Option<ConfigurationSummary>, RowsError> {
+        let Some(phrase) = &self.content else {
+            return Ok(Some(item));
+        };
+        let gray = item.gray.iter().map(|gray| gray.revision.version);
+        let readable = [item.revision.version]
+            .into_iter()
+            .chain(gray)
+            .filter(|_| !item.attributes.encrypted);
+        for version in readable.collect::<Vec<U64>>() {
+            let text = part::text(rows, version.0)?.unwrap_or_default();
+            let (lines, n_lines) = phrase.lines_in(&String::from_utf8_lossy(&text));
+            item.match_count += n_lines;
+            item.matches.extend(lines.into_iter().map(|found| MatchingLine {
+                version,
+                line: found.line,
+                column: found.column,
+                text: found.text,
+            }));
+        }
+        item.matches.truncate(SHOWN_LINES);
+        Ok((item.match_count > 0).then_some(item))
+    }
+}
+
+fn phrase(field: &str, text: &str) -> Result<Phrase, ApiError> {
+    match text.len() > PHRASE || text.contains(['\r', '\n']) {
+        true => Err(ApiError::invalid(
+            field,
+            format_args!("want one line of at most {PHRASE} bytes"),
+        )),
+        false => Ok(Phrase::new(text)),
+    }
+}

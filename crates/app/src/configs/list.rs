@@ -1,0 +1,233 @@
+//! Lists configurations page by page, and searches their contents. A cursor only names what the caller may see.
+
+use std::collections::BTreeSet;
+use std::ops::ControlFlow;
+use std::time::Instant;
+
+use rollcall_api_types::configurations::{ConfigurationSummary, ConfigurationsQuery};
+use rollcall_api_types::{Cursor, Limit, Page, Paging};
+use rollcall_consensus::parts::configurations::{self as part, Entry, What, Which};
+use rollcall_consensus::tables::{ReadRows, RowsError};
+use rollcall_core::ConfigurationKey;
+use rollcall_domain::configs::table::{Releases, Table};
+use rollcall_node::rights::Scope;
+
+use super::Configurations;
+use super::api_values::{cursor_after, key_in, leading, revision_ended_by};
+use super::filter::Filter;
+use super::request_error::RequestError;
+use crate::application::Application;
+use crate::scans::PAGE_TIME;
+use crate::sender::Sender;
+
+/// Largest number of configurations whose contents one page searches.
+const SEARCHED: usize = 20_000;
+
+/// How many configurations a caller may read.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct ConfigurationCounts {
+    /// All of them.
+    pub configurations: usize,
+    /// Those with a gray release.
+    pub gray: usize,
+}
+
+impl Configurations {
+    /// Counts the configurations of one namespace or of all. Reads the whole table, so call it in a scan.
+    pub fn count(&self, scope: &Scope, namespace: Option<&str>) -> ConfigurationCounts {
+        let mut counts = ConfigurationCounts::default();
+        self.table.scan_after(namespace, None, |key, releases| {
+            if scope.shows(key) {
+                counts.configurations += 1;
+                counts.gray += usize::from(releases.gray().next().is_some());
+            }
+            ControlFlow::Continue(())
+        });
+        counts
+    }
+}
+
+/// A page of the configurations that `sender` may read. It has a `total` only if it is the whole list.
+///
+/// # Errors
+/// A wrong filter or cursor, or an error of the store.
+pub async fn page(
+    app: &Application,
+    sender: &Sender,
+    query: &ConfigurationsQuery,
+) -> Result<Page<ConfigurationSummary>, RequestError> {
+    let (filter, paging) = (Filter::new(query, sender)?, &query.paging);
+    let (items, next) = match query.removed {
+        true => removed(app, filter, paging).await?,
+        false => present(app, filter, paging).await?,
+    };
+    Ok(Page {
+        total: (paging.cursor.is_none() && next.is_none()).then_some(items.len()),
+        items,
+        next,
+        missing: Vec::new(),
+    })
+}
+
+/// At most `limit` configurations that have `text` in their name or content, and whether there may be more. Takes about
+/// half a second at most.
+///
+/// # Errors
+/// As [`page`].
+pub async fn hits(
+    app: &Application,
+    sender: &Sender,
+    namespace: Option<&str>,
+    text: &str,
+    limit: usize,
+) -> Result<(Vec<ConfigurationSummary>, bool), RequestError> {
+    let mut query = ConfigurationsQuery {
+        namespace: namespace.map(str::to_owned),
+        text: Some(text.to_owned()),
+        ..ConfigurationsQuery::default()
+    };
+    query.paging.limit = Limit::near(limit);
+    let deadline = Instant::now() + 2 * PAGE_TIME;
+    let named = page(app, sender, &query).await?;
+    let mut found = named.items;
+    query.content = query.text.take();
+    loop {
+        let searched = page(app, sender, &query).await?;
+        for item in searched.items {
+            match found.iter_mut().find(|known| known.name == item.name) {
+                Some(known) => *known = item,
+                None => found.push(item),
+            }
+        }
+        query.paging.cursor = searched.next;
+        if query.paging.cursor.is_none() || found.len() >= limit || Instant::now() >= deadline {
+            break;
+        }
+    }
+    let has_more = named.next.is_some() || query.paging.cursor.is_some() || found.len() > limit;
+    found.truncate(limit);
+    Ok((found, has_more))
+}
+
+type Listed = (Vec<ConfigurationSummary>, Option<Cursor>);
+
+async fn present(app: &Application, filter: Filter, paging: &Paging) -> Result<Listed, RequestError> {
+    let (after, limit) = (key_in(paging)?, paging.limit.get());
+    let most = if filter.content.is_some() { SEARCHED } else { limit };
+    let table = app.configurations().table.clone();
+    let scan = move |_: &_, deadline| {
+        (
+            picked(&table, &filter, after.as_ref(), (most, deadline)),
+            filter,
+            deadline,
+        )
+    };
+    let ((picked, last), filter, deadline) = app.scans().page(scan).await;
+    if filter.content.is_none() || picked.is_empty() {
+        let items = picked
+            .iter()
+            .filter_map(|(key, releases)| filter.summary(key, releases));
+        return Ok((items.collect(), last.as_ref().map(cursor_after)));
+    }
+    let time_left = deadline
+        .saturating_duration_since(Instant::now())
+        .max(PAGE_TIME / 2);
+    let place = app.scans().pages().take().await;
+    let search = move |rows: &dyn ReadRows| {
+        let (_place, deadline, mut items) = (place, Instant::now() + time_left, Vec::new());
+        let mut rest = picked.iter();
+        while let Some((key, releases)) = rest.next() {
+            if let Some(item) = filter.summary(key, releases) {
+                items.extend(filter.search(rows, item)?);
+            }
+            if rest.len() > 0 && (items.len() == limit || Instant::now() >= deadline) {
+                return Ok((items, Some(cursor_after(key))));
+            }
+        }
+        Ok((items, last.as_ref().map(cursor_after)))
+    };
+    Ok(app.configurations().store.read(search).await?)
+}
+
+/// The next configurations that the filter picks, and the last one that was looked at, unless the list ends.
+fn picked(
+    table: &Table,
+    filter: &Filter,
+    after: Option<&ConfigurationKey>,
+    (most, deadline): (usize, Instant),
+) -> (Vec<(ConfigurationKey, Releases)>, Option<ConfigurationKey>) {
+    let (mut found, mut last) = (Vec::<(ConfigurationKey, Releases)>::new(), None);
+    table.scan_after(filter.namespace.as_deref(), after, |key, releases| {
+        let Some(release) = leading(releases).filter(|_| filter.sender.scope.shows(key)) else {
+            return ControlFlow::Continue(());
+        };
+        if filter.picks(key, release, releases.gray().next().is_some()) {
+            if found.len() == most {
+                last = found.last().map(|(key, _)| key.clone());
+                return ControlFlow::Break(());
+            }
+            found.push((key.clone(), releases.clone()));
+        }
+        if Instant::now() < deadline {
+            return ControlFlow::Continue(());
+        }
+        last = Some(key.clone());
+        ControlFlow::Break(())
+    });
+    (found, last)
+}
+
+/// Reads the history from its end. The cursor is the number of an entry.
+async fn removed(app: &Application, filter: Filter, paging: &Paging) -> Result<Listed, RequestError> {
+    let (before, limit) = (paging.after::<u64>()?.unwrap_or(u64::MAX), paging.limit.get());
+    let (table, place) = (
+        app.configurations().table.clone(),
+        app.scans().pages().take().await,
+    );
+    let search = move |rows: &dyn ReadRows| {
+        let (_place, deadline) = (place, Instant::now() + PAGE_TIME);
+        let (mut items, mut next, mut seen, mut read) = (Vec::new(), None, BTreeSet::new(), Ok(()));
+        part::recorded_before(rows, before, |number, change| {
+            let entry = change.entry;
+            if (&entry.which, entry.what) == (&Which::Formal, What::Removed) && seen.insert(entry.key.clone())
+            {
+                read = still_removed(rows, (&table, &filter), number, &entry).map(|item| items.extend(item));
+            }
+            if read.is_ok() && items.len() < limit && Instant::now() < deadline {
+                return ControlFlow::Continue(());
+            }
+            next = Some(Cursor::of(&number));
+            ControlFlow::Break(())
+        })?;
+        read.map(|()| (items, next))
+    };
+    Ok(app.configurations().store.read(search).await?)
+}
+
+/// The item for the removal with this number, if the filter picks it and nothing has come after it.
+fn still_removed(
+    rows: &dyn ReadRows,
+    (table, filter): (&Table, &Filter),
+    number: u64,
+    removal: &Entry,
+) -> Result<Option<ConfigurationSummary>, RowsError> {
+    let key = ConfigurationKey::new(&removal.key.namespace, &removal.key.group, &removal.key.data_id);
+    let is_wanted = filter.sender.scope.shows(&key) && filter.picks(&key, &removal.release, false);
+    if !is_wanted || table.releases(&key).formal().is_some() {
+        return Ok(None);
+    }
+    for later in part::entries(rows, &removal.key)?
+        .into_iter()
+        .take_while(|other| *other > number)
+    {
+        if part::entry(rows, later)?.is_some_and(|entry| entry.which == Which::Formal) {
+            return Ok(None);
+        }
+    }
+    let item = ConfigurationSummary {
+        revision: revision_ended_by(removal),
+        removed: true,
+        ..filter.summary_of(&key, &removal.release)
+    };
+    filter.search(rows, item)
+}

@@ -1,0 +1,256 @@
+//! Who listens to a configuration at all members, and whether each has fetched it.
+//!
+//! Members only say what their listeners have. The member that asks judges all of them by its own releases, so that the
+//! counts refer to one version.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use rollcall_api_types::configurations::{
+    ConfigurationListener, ListenerCounts, ListenerProtocol, ListenerState, ListenersPage, ListenersQuery,
+};
+use rollcall_api_types::{Name, Page, U64};
+use rollcall_consensus::parts::configurations::hex;
+use rollcall_core::{ConfigurationKey, Now};
+use rollcall_domain::configs::table::{Reader, Releases, Tag};
+use rollcall_node::Node;
+use rollcall_node::configurations::ListenerProgress;
+use rollcall_node::rights::Scope;
+use serde::{Deserialize, Serialize};
+use smol_str::SmolStr;
+
+use super::Configurations;
+use super::api_values::key_of;
+use super::request_error::RequestError;
+use crate::application::Application;
+use crate::member_questions::{Question, ask_all};
+use crate::sender::Sender;
+
+/// Time in which a client fetches a change, in milliseconds. Afterwards it is behind.
+const FETCH_TIME: u64 = 10_000;
+
+/// Asks a member for its listeners to a configuration.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct ListenersQuestion(Name);
+
+/// A listener in the answer of a member. Times are ages in milliseconds, so clocks need not agree.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Listening {
+    number: u64,
+    ip: SmolStr,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    tag: Option<SmolStr>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    app: Option<SmolStr>,
+    sdk: Option<SmolStr>,
+    md5: Option<String>,
+    waited: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    poll: Option<Poll>,
+}
+
+/// See [`rollcall_node::configurations::PollAges`].
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+struct Poll {
+    began: u64,
+    answered: Option<u64>,
+    continued: bool,
+}
+
+impl Question for ListenersQuestion {
+    const NAME: &'static str = "configurationListeners";
+    type Answer = Vec<Listening>;
+
+    async fn answer(self, app: &Application, scope: Scope) -> Vec<Listening> {
+        let Some(key) = key_of(&self.0).ok().filter(|key| scope.shows(key)) else {
+            return Vec::new();
+        };
+        let exec = app.executor().clone();
+        let scan = move |node: &Node, _| {
+            let (listeners, now) = (&node.configurations, exec.now());
+            // In this order, a poll that is answered in between comes twice, and is never missed.
+            let mut found = listeners.progress(&key, now);
+            let polls: BTreeSet<u64> = found
+                .iter()
+                .filter(|one| one.poll.is_some())
+                .map(|one| one.number)
+                .collect();
+            let answered = listeners.progress_of_answered(&key, now).into_iter();
+            found.extend(answered.filter(|one| !polls.contains(&one.number)));
+            found.into_iter().map(Listening::from).collect()
+        };
+        app.scans().page(scan).await
+    }
+}
+
+impl From<ListenerProgress> for Listening {
+    fn from(progress: ListenerProgress) -> Self {
+        Listening {
+            number: progress.number,
+            ip: progress.client.ip,
+            tag: progress.client.tag,
+            app: progress.client.app,
+            sdk: progress.client.sdk,
+            md5: progress.md5.map(|md5| hex(&md5)),
+            waited: progress.waited.0,
+            poll: progress.poll.map(|ages| Poll {
+                began: ages.began.0,
+                answered: ages.answered.map(|age| age.0),
+                continued: ages.is_continued,
+            }),
+        }
+    }
+}
+
+impl Listening {
+    fn state(&self, releases: &Releases, now: Now) -> ListenerState {
+        let reader = Reader {
+            ip: self.ip.clone(),
+            tag: self.tag.clone().map_or(Tag::None, Tag::Own),
+        };
+        let meant = releases.for_reader(&reader);
+        // The listener's member may not have applied the change yet.
+        let is_new = meant.is_some_and(|meant| now.wall.0.saturating_sub(meant.modified) < FETCH_TIME);
+        match meant.map(|meant| meant.md5_text()) == self.md5 {
+            true if meant.is_some_and(|meant| meant.audience.is_some()) => ListenerState::Gray,
+            true => ListenerState::Current,
+            false if is_new || self.waited < FETCH_TIME => ListenerState::Told,
+            false => ListenerState::Behind,
+        }
+    }
+
+    fn shown(self, node: &str, state: ListenerState) -> ConfigurationListener {
+        let (protocol, kind) = match self.poll {
+            None => (ListenerProtocol::Grpc, "connection"),
+            Some(_) => (ListenerProtocol::LongPolling, "poll"),
+        };
+        ConfigurationListener {
+            id: format!("{kind}-{}", self.number),
+            ip: self.ip.into(),
+            application: self.app.map(String::from),
+            sdk: self.sdk.map(String::from),
+            tag: self.tag.map(String::from),
+            node: node.to_owned(),
+            protocol,
+            state,
+            md5: self.md5,
+        }
+    }
+}
+
+/// A page of the listeners to a configuration at all members.
+///
+/// # Errors
+/// A wrong name or cursor.
+pub async fn page(
+    app: &Application,
+    sender: &Sender,
+    query: &ListenersQuery,
+) -> Result<ListenersPage, RequestError> {
+    let key = key_of(&query.name)?;
+    query.paging.after::<(String, String, String)>()?;
+    let asked = ask_all(app, sender, ListenersQuestion(query.name.clone())).await;
+    let (releases, now) = (app.configurations().table.releases(&key), app.executor().now());
+    let query = query.clone();
+    let merge = move |_: &Node, _| {
+        let answers = asked.answers.into_iter();
+        let all = answers.flat_map(|(node, found)| found.into_iter().map(move |one| (node.clone(), one)));
+        let (mut counts, mut items) = (ListenerCounts::default(), Vec::new());
+        for (node, listening) in without_former_polls(all.collect()) {
+            let state = listening.state(&releases, now);
+            *match state {
+                ListenerState::Current => &mut counts.current,
+                ListenerState::Told => &mut counts.told,
+                ListenerState::Behind => &mut counts.behind,
+                ListenerState::Gray => &mut counts.gray,
+            } += 1;
+            if query.state.is_none_or(|wanted| wanted == state) {
+                items.push(listening.shown(&node, state));
+            }
+        }
+        let page = Page::of(items, &query.paging, |one| {
+            (one.ip.clone(), one.node.clone(), one.id.clone())
+        })?;
+        Ok(ListenersPage {
+            page: Page {
+                missing: asked.missing,
+                ..page
+            },
+            counts,
+            version: U64(releases.formal().map_or(0, |formal| formal.version)),
+        })
+    };
+    app.scans().page(merge).await
+}
+
+/// Removes each answered poll whose client has polled again elsewhere, as behind a load balancer. Polls do not name their
+/// client, so the next poll from the same address counts, unless it has followed another one already.
+fn without_former_polls<N>(mut all: Vec<(N, Listening)>) -> Vec<(N, Listening)> {
+    let mut successors = BTreeMap::<SmolStr, BTreeSet<(u64, usize)>>::new();
+    for (index, (_, one)) in all.iter().enumerate() {
+        if let Some(poll) = one.poll.filter(|poll| !poll.continued) {
+            successors
+                .entry(one.ip.clone())
+                .or_default()
+                .insert((poll.began, index));
+        }
+    }
+    all.retain(|(_, one)| {
+        let mut follow = || {
+            let (answered, later) = (one.poll?.answered?, successors.get_mut(&one.ip)?);
+            let next = *later.range(..(answered, 0)).next_back()?;
+            later.take(&next)
+        };
+        follow().is_none()
+    });
+    all
+}
+
+impl Configurations {
+    /// The configurations that `scope` shows and that listeners at this member should have fetched by now, each with the
+    /// number of these listeners. Reads all listeners, so call it in a scan.
+    pub fn listeners_behind(&self, node: &Node, scope: &Scope, now: Now) -> Vec<(ConfigurationKey, usize)> {
+        let shown = node
+            .configurations
+            .listened()
+            .into_iter()
+            .filter(|key| scope.shows(key));
+        let counted = shown.map(|key| {
+            let releases = self.table.releases(&key);
+            let states = node.configurations.progress(&key, now).into_iter();
+            let states = states.map(|progress| Listening::from(progress).state(&releases, now));
+            let n_behind = states.filter(|state| *state == ListenerState::Behind).count();
+            (key, n_behind)
+        });
+        counted.filter(|(_, n_behind)| *n_behind > 0).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_client_that_polls_at_one_member_after_another_is_listed_once() {
+        let poll = |name, ip: &str, began, answered, continued| {
+            let listening = Listening {
+                ip: ip.into(),
+                poll: Some(Poll {
+                    began,
+                    answered,
+                    continued,
+                }),
+                ..Listening::default()
+            };
+            (name, listening)
+        };
+        let kept = without_former_polls(vec![
+            poll("second", "a", 40, Some(11), false),
+            poll("first", "a", 70, Some(41), false),
+            poll("third", "a", 10, None, false),
+            poll("stuck", "b", 70, Some(41), false),
+            poll("its neighbour", "b", 10, None, true),
+        ]);
+        let names: Vec<_> = kept.into_iter().map(|(name, _)| name).collect();
+        assert_eq!(names, ["third", "stuck", "its neighbour"]);
+    }
+}

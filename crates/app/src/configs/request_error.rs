@@ -1,0 +1,39 @@
+//! Why a request of the native API about configurations fails.
+
+use rollcall_api_types::ApiError;
+use rollcall_consensus::StoreError;
+use rollcall_core::{AboveLimit, Violation};
+use rollcall_domain::configs::refusal::Refusal;
+use rollcall_node::NodeError;
+
+/// A failed request.
+#[derive(Debug, thiserror::Error)]
+pub enum RequestError {
+    /// An error that only the native API has.
+    #[error(transparent)]
+    Api(#[from] ApiError),
+    /// A rule for configurations is broken, or the store does not answer.
+    #[error(transparent)]
+    Configuration(#[from] Refusal),
+    /// The caller lacks a right, or the node has no room.
+    #[error(transparent)]
+    Node(#[from] NodeError),
+}
+
+impl From<StoreError> for RequestError {
+    fn from(error: StoreError) -> Self {
+        Refusal::from(error).into()
+    }
+}
+
+impl From<Violation> for RequestError {
+    fn from(violation: Violation) -> Self {
+        Refusal::from(violation).into()
+    }
+}
+
+impl From<AboveLimit> for RequestError {
+    fn from(above: AboveLimit) -> Self {
+        Refusal::from(above).into()
+    }
+}

@@ -1,0 +1,199 @@
+//! Export, import and copies for the native API, with an outcome for each configuration.
+
+use std::collections::BTreeSet;
+
+use bytes::Bytes;
+use rollcall_api_types::configurations::{
+    CloneBody, ConfigurationsQuery, ExportQuery, ImportQuery, TransferOutcome, TransferPolicy,
+    TransferReport, TransferredItem,
+};
+use rollcall_api_types::{ApiError, ErrorCode};
+use rollcall_consensus::parts::configurations::Which;
+use rollcall_core::Limit;
+use rollcall_domain::configs::draft;
+use rollcall_domain::import::Item;
+use rollcall_domain::import::archive::Unknown;
+use rollcall_domain::import::protocol::{Options, Origin, Outcome, Policy};
+
+use super::api_values::{author_of, key_of, namespace_id, not_found};
+use super::export::Chosen;
+use super::filter::Filter;
+use super::import::{Import, ImportError};
+use super::request_error::RequestError;
+use crate::application::Application;
+use crate::audit::Changed;
+use crate::sender::Sender;
+
+/// The releases that an export has.
+///
+/// # Errors
+/// A wrong name, or an item that does not exist or that `sender` may not read.
+pub async fn exported(
+    app: &Application,
+    sender: &Sender,
+    query: &ExportQuery,
+) -> Result<Chosen, RequestError> {
+    let (namespace, table) = (
+        namespace_id(&query.namespace)?.to_owned(),
+        app.configurations().table.clone(),
+    );
+    let listed = ConfigurationsQuery {
+        group: query.group.clone(),
+        text: query.text.clone(),
+        ..ConfigurationsQuery::default()
+    };
+    let (filter, mut named) = (Filter::new(&listed, sender)?, BTreeSet::new());
+    for item in &query.item {
+        let parts = item.split_once('/');
+        let (group, data_id) = parts.ok_or_else(|| ApiError::invalid("item", "want `group/name`"))?;
+        let key = draft::key(&namespace, group, data_id)?;
+        sender.check(&key)?;
+        if table.releases(&key).formal().is_none() {
+            return Err(not_found(&key, &Which::Formal).at("item").into());
+        }
+        named.insert(key);
+    }
+    let scan = move |_: &_| {
+        table.find(&namespace, |key, release| {
+            (named.is_empty() || named.contains(key))
+                && filter.sender.scope.shows(key)
+                && filter.picks(key, release, false)
+        })
+    };
+    Ok(app.scans().run(scan).await)
+}
+
+/// Brings configurations into a namespace.
+pub struct Transfer<'a> {
+    import: Import<'a>,
+    app: &'a Application,
+    query: &'a ImportQuery,
+}
+
+impl<'a> Transfer<'a> {
+    /// A transfer by `sender`. `note` takes the changes for the audit log.
+    pub fn new(
+        app: &'a Application,
+        sender: &'a Sender,
+        query: &'a ImportQuery,
+        note: &'a (dyn Fn(Vec<Changed>) + Sync),
+    ) -> Self {
+        let options = Options {
+            policy: match query.policy {
+                TransferPolicy::Skip => Policy::Skip,
+                TransferPolicy::Overwrite => Policy::Overwrite,
+            },
+            origin: Some(Origin::Server), // With this one, an equal configuration is left alone, whoever has published it.
+            check: query.dry_run,
+        };
+        let import = Import {
+            exec: app.executor(),
+            configurations: app.configurations(),
+            sender,
+            author: author_of(sender),
+            options,
+            note,
+        };
+        Transfer { import, app, query }
+    }
+
+    /// Imports a zip file.
+    ///
+    /// # Errors
+    /// The file cannot be read, or the namespace does not exist. After an error of the store some configurations may be
+    /// written, and the same request may come again.
+    pub async fn import(&self, file: Bytes) -> Result<TransferReport, RequestError> {
+        let to = namespace_id(&self.query.namespace)?;
+        let (items, unknown, _alone) = self.import.read_zip(Some(file), to, self.app.scans()).await?;
+        let reason = |entry: &Unknown| match entry {
+            Unknown::NoGroup(path) => format!("the path is not `group/name`: {path}"),
+            other => other.to_string(),
+        };
+        Ok(TransferReport {
+            unrecognized: unknown.iter().map(reason).collect(),
+            ..self.write(items).await?
+        })
+    }
+
+    /// Copies configurations with their attributes.
+    ///
+    /// # Errors
+    /// An original does not exist or may not be read, or two copies have one name; then nothing is written. Also as
+    /// [`Transfer::import`].
+    pub async fn copy(&self, body: CloneBody) -> Result<TransferReport, RequestError> {
+        let (import, to) = (&self.import, namespace_id(&self.query.namespace)?);
+        import.check_namespace(to)?;
+        import
+            .exec
+            .node()
+            .limits()
+            .check(Limit::Batch, body.items.len())?;
+        if body.items.is_empty() {
+            return Err(ApiError::invalid("items", "want at least one configuration").into());
+        }
+        let _alone = import.configurations.may_transfer().await;
+        import.configurations.store.catch_up().await?;
+        let (mut items, mut names, mut room) = (Vec::new(), BTreeSet::new(), import.largest());
+        for copied in body.items {
+            let key = key_of(&copied.from)?;
+            if !import.sender.scope.shows(&key) {
+                let message = format!("this call needs the permission r on {}", copied.from);
+                return Err(ApiError::new(ErrorCode::Forbidden, message).into());
+            }
+            let copy = import
+                .copy_of(&key, (to, copied.group, copied.name), &mut room)
+                .await?;
+            let copy = copy.ok_or_else(|| not_found(&key, &Which::Formal))?;
+            if !names.insert((copy.group.clone(), copy.data_id.clone())) {
+                let rule = format!("two copies are named {}/{}", copy.group, copy.data_id);
+                return Err(ApiError::invalid("items", rule).into());
+            }
+            items.push(copy);
+        }
+        self.write(items).await
+    }
+
+    async fn write(&self, items: Vec<Item>) -> Result<TransferReport, RequestError> {
+        let names: Vec<_> = items
+            .iter()
+            .map(|item| (item.group.clone(), item.data_id.clone()))
+            .collect();
+        let outcomes = names.into_iter().zip(self.import.run(items).await?);
+        let items = outcomes.map(|((group, name), outcome)| {
+            let (outcome, reason) = match outcome {
+                Outcome::Created => (TransferOutcome::Created, None),
+                Outcome::Replaced => (TransferOutcome::Overwritten, None),
+                Outcome::Equal | Outcome::ImportedBefore => (TransferOutcome::Unchanged, None),
+                Outcome::Exists | Outcome::ChangedHere | Outcome::NotTried => {
+                    (TransferOutcome::Skipped, None)
+                }
+                Outcome::Refused(rule) => (TransferOutcome::Refused, Some(rule)),
+            };
+            TransferredItem {
+                group,
+                name,
+                outcome,
+                reason,
+            }
+        });
+        Ok(TransferReport {
+            dry_run: self.query.dry_run,
+            items: items.collect(),
+            unrecognized: Vec::new(),
+        })
+    }
+}
+
+impl From<ImportError> for RequestError {
+    fn from(error: ImportError) -> Self {
+        match error {
+            ImportError::Configuration(refusal) => refusal.into(),
+            ImportError::Node(error) => error.into(),
+            ImportError::NoNamespace => ApiError::not_found(error).at("namespace").into(),
+            ImportError::Empty
+            | ImportError::Archive(_)
+            | ImportError::AllRefused(_)
+            | ImportError::NoId(_) => ApiError::new(ErrorCode::Invalid, error).into(),
+        }
+    }
+}

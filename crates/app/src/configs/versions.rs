@@ -1,0 +1,226 @@
+//! Reads a configuration, its gray releases and its versions for the native API.
+//!
+//! A version is the state after a change. The history has the state before each change, so each entry about a change or a
+//! removal gives the version before it, and the table gives the newest one.
+
+use std::sync::Arc;
+
+use rollcall_api_types::configurations::{
+    Configuration, ConfigurationQuery, ConfigurationVersion, GrayReleaseQuery, GrayReleaseWithContent,
+    VersionChange, VersionsQuery,
+};
+use rollcall_api_types::{ApiError, Page, Time, U64};
+use rollcall_consensus::StoreError;
+use rollcall_consensus::parts::configurations::{self as part, Key, Release, What, Which, first_number};
+use rollcall_consensus::tables::{ReadRows, RowsError};
+use rollcall_core::ConfigurationKey;
+use rollcall_domain::configs::draft::store_key;
+use rollcall_domain::configs::table::{Reader, Releases};
+
+use super::Configurations;
+use super::api_values::{
+    attributes, formal_revision, gray_of, gray_release, key_of, leading, name_of, not_found, revision,
+    revision_ended_by, without_content,
+};
+use super::request_error::RequestError;
+use crate::sender::Sender;
+
+impl Configurations {
+    /// A configuration with its content.
+    ///
+    /// # Errors
+    /// There is no such configuration or version, or this member cannot know. So for all methods here.
+    pub async fn detail(
+        &self,
+        query: &ConfigurationQuery,
+        sender: &Sender,
+    ) -> Result<Configuration, RequestError> {
+        let key = key_of(&query.name)?;
+        let (release, content) = match query.version {
+            Some(version) => self.version(&key, version).await?,
+            None => match self.find(&key, &Reader::default()).await? {
+                Some(found) => (Release::clone(&found.release), as_text(&key, &found.text)?),
+                None => {
+                    let releases = self.table.releases(&key);
+                    let gray = releases
+                        .gray()
+                        .next()
+                        .ok_or_else(|| not_found(&key, &Which::Formal))?;
+                    (Release::clone(gray), String::new())
+                }
+            },
+        };
+        let revision = formal_revision(&release);
+        Ok(Configuration {
+            name: name_of(&key),
+            attributes: attributes(&key, &release),
+            content,
+            note: self.note(revision.version.0).await?,
+            revision,
+            created: Time(release.created),
+            gray: self
+                .table
+                .releases(&key)
+                .gray()
+                .map(|gray| gray_release(gray))
+                .collect(),
+            may: sender.may(&key),
+        })
+    }
+
+    /// A gray release with its content.
+    ///
+    /// # Errors
+    /// As [`Configurations::detail`].
+    pub async fn gray_detail(
+        &self,
+        query: &GrayReleaseQuery,
+    ) -> Result<GrayReleaseWithContent, RequestError> {
+        let (key, which) = (key_of(&query.name)?, gray_of(query.tag.as_deref())?);
+        if self.table.releases(&key).get(&which).is_none() {
+            self.catch_up().await?;
+        }
+        let release = self.table.releases(&key).get(&which).cloned();
+        let release = release.ok_or_else(|| not_found(&key, &which))?;
+        Ok(GrayReleaseWithContent {
+            release: gray_release(&release),
+            content: as_text(&key, &self.text(release.version).await?)?,
+            note: self.note(release.version).await?,
+        })
+    }
+
+    /// A page of the versions of a configuration, the newest first.
+    ///
+    /// # Errors
+    /// As [`Configurations::detail`].
+    pub async fn versions(&self, query: &VersionsQuery) -> Result<Page<ConfigurationVersion>, RequestError> {
+        let (key, limit) = (key_of(&query.name)?, query.paging.limit);
+        let before = query.paging.after::<u64>()?;
+        if leading(&self.table.releases(&key)).is_none() {
+            self.catch_up().await?;
+        }
+        let (stored, releases) = (store_key(&key), self.table.releases(&key));
+        let (is_unknown, present) = (releases == Releases::default(), releases.formal().cloned());
+        let read = move |rows: &dyn ReadRows| versions(rows, &stored, present, before, limit.get() + 1);
+        let found = self.history.read(read).await?;
+        if found.is_empty() && before.is_none() && is_unknown {
+            return Err(not_found(&key, &Which::Formal).into());
+        }
+        Ok(Page::first(found, limit, |item| item.revision.version.0))
+    }
+
+    /// The formal release of a configuration with this version, and its content. A version of another configuration is
+    /// never found, because the caller's right is for this one.
+    pub(super) async fn version(
+        &self,
+        key: &ConfigurationKey,
+        version: U64,
+    ) -> Result<(Release, String), RequestError> {
+        let mut found = self.release_with(key, version.0).await?;
+        if found.is_none() {
+            self.catch_up().await?;
+            found = self.release_with(key, version.0).await?;
+        }
+        let missing = || {
+            ApiError::not_found(format!(
+                "{} has no content with the version {version}",
+                name_of(key)
+            ))
+        };
+        let release = found.ok_or_else(|| missing().at("version"))?;
+        Ok((release, as_text(key, &self.text(version.0).await?)?))
+    }
+
+    async fn release_with(
+        &self,
+        key: &ConfigurationKey,
+        version: u64,
+    ) -> Result<Option<Release>, StoreError> {
+        if let Some(present) = self
+            .table
+            .releases(key)
+            .formal()
+            .filter(|present| present.version == version)
+        {
+            return Ok(Some(Release::clone(present)));
+        }
+        let key = store_key(key);
+        let read = move |rows: &dyn ReadRows| {
+            let later = part::entries(rows, &key)?.into_iter().rev();
+            for number in later.filter(|number| *number >= first_number(version.saturating_add(1))) {
+                if let Some(next) = part::entry(rows, number)?.filter(|entry| entry.which == Which::Formal) {
+                    return Ok(Some(next.release).filter(|release| release.version == version));
+                }
+            }
+            Ok(None)
+        };
+        self.history.read(read).await
+    }
+
+    async fn note(&self, version: u64) -> Result<Option<String>, StoreError> {
+        self.history.read(move |rows| note(rows, version)).await
+    }
+}
+
+/// At most about `most` versions below `before`.
+fn versions(
+    rows: &dyn ReadRows,
+    key: &Key,
+    present: Option<Arc<Release>>,
+    before: Option<u64>,
+    most: usize,
+) -> Result<Vec<ConfigurationVersion>, RowsError> {
+    let published = |release: &Release, current| {
+        Ok::<_, RowsError>(ConfigurationVersion {
+            revision: revision(release),
+            change: match release.id == release.version {
+                true => VersionChange::Created,
+                false => VersionChange::Changed,
+            },
+            note: note(rows, release.version)?,
+            current,
+        })
+    };
+    // The rows may be newer than `present`. So each version must be below the one before it.
+    let (mut found, mut below) = (Vec::new(), before.unwrap_or(u64::MAX));
+    if let Some(present) = present.filter(|present| present.version < below) {
+        found.push(published(&present, true)?);
+        below = present.version;
+    }
+    for number in part::entries(rows, key)? {
+        if found.len() >= most {
+            break;
+        }
+        if number >= first_number(below.saturating_add(1)) {
+            continue;
+        }
+        let Some(change) = part::recorded(rows, number)?.filter(|change| change.entry.which == Which::Formal)
+        else {
+            continue;
+        };
+        if change.entry.what == What::Removed && change.version < below {
+            found.push(ConfigurationVersion {
+                revision: without_content(revision_ended_by(&change.entry), change.version),
+                change: VersionChange::Removed,
+                note: change.note.map(String::from),
+                current: false,
+            });
+        }
+        if change.entry.what != What::Created {
+            found.push(published(&change.entry.release, false)?);
+            below = change.entry.release.version;
+        }
+    }
+    Ok(found)
+}
+
+/// The note of the write with this number.
+fn note(rows: &dyn ReadRows, version: u64) -> Result<Option<String>, RowsError> {
+    let change = part::recorded(rows, first_number(version))?;
+    Ok(change.and_then(|change| change.note).map(String::from))
+}
+
+fn as_text(key: &ConfigurationKey, text: &[u8]) -> Result<String, StoreError> {
+    String::from_utf8(text.to_vec())
+        .map_err(|_| StoreError::Unreadable(format!("the content of {key} is not UTF-8")))
+}
