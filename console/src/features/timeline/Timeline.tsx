@@ -6,10 +6,11 @@ import type { ReadOptions } from '@/api/query';
 import { keyIn, useSetParams } from '@/app/url-state';
 import { useMessages } from '@/i18n/messages';
 import { CsvButton } from '@/ui/download';
-import { choicesOf, Segmented, SelectField, TextField } from '@/ui/fields';
+import { choicesOf, Segmented, SelectField } from '@/ui/fields';
 import { commonMessages } from '@/ui/messages';
 import { Toolbar } from '@/ui/Page';
 import { NoMatch } from '@/ui/states';
+import { TimeField, toTime } from '@/ui/TimeField';
 import { authorOf } from './EventSentence';
 import { EventTable } from './EventTable';
 import { timelineMessages } from './messages';
@@ -60,16 +61,6 @@ interface Props {
   children?: ReactNode;
 }
 
-function toTime(text: string | undefined): string | undefined {
-  return text && !Number.isNaN(Date.parse(text)) ? new Date(text).toISOString() : undefined;
-}
-
-/** As a field of the type `datetime-local` wants it. */
-function toLocal(text: string | undefined): string {
-  const date = new Date(toTime(text) ?? Number.NaN);
-  return toTime(text) ? new Date(date.getTime() - date.getTimezoneOffset() * 60_000).toISOString().slice(0, 16) : '';
-}
-
 export function Timeline({ subject, live, params, ofService, children }: Props) {
   const t = useMessages(timelineMessages);
   const common = useMessages(commonMessages);
@@ -104,15 +95,7 @@ export function Timeline({ subject, live, params, ofService, children }: Props) 
         />
         {range === 'custom' &&
           (['from', 'to'] as const).map((end) => (
-            <TextField
-              key={end}
-              inline
-              type="datetime-local"
-              max="9999-12-31T23:59"
-              label={t[end]}
-              value={toLocal(params[end])}
-              onChange={(text) => setParams({ [end]: toTime(text) })}
-            />
+            <TimeField key={end} label={t[end]} value={params[end]} onChange={(time) => setParams({ [end]: time })} />
           ))}
         <SelectField
           inline

@@ -1,0 +1,47 @@
+// The page for namespaces, accounts, the audit log and backups.
+import { useNavigate } from '@tanstack/react-router';
+import { oneOf } from '@/app/url-state';
+import { useMessages } from '@/i18n/messages';
+import { Page } from '@/ui/Page';
+import { Tabs } from '@/ui/Tabs';
+import { AuditTab } from './AuditTab';
+import { BackupTab } from './BackupTab';
+import { messages } from './messages';
+import { NamespacesTab } from './NamespacesTab';
+import { RolesTab } from './RolesTab';
+import { TokensTab } from './TokensTab';
+import { UsersTab } from './UsersTab';
+import { useAdministrationParams } from './url';
+import { WhoCanTab } from './WhoCanTab';
+import './administration.css';
+
+const TABS = {
+  namespaces: NamespacesTab,
+  users: UsersTab,
+  roles: RolesTab,
+  tokens: TokensTab,
+  'who-can': WhoCanTab,
+  audit: AuditTab,
+  backup: BackupTab,
+};
+const IDS = Object.keys(TABS) as (keyof typeof TABS)[];
+
+export function AdministrationPage() {
+  const t = useMessages(messages);
+  const [params] = useAdministrationParams();
+  const navigate = useNavigate();
+  const tab = oneOf(params.tab, IDS) ?? 'namespaces';
+  const Content = TABS[tab];
+  return (
+    <Page title={t.title}>
+      <Tabs
+        label={t.title}
+        tabs={IDS.map((id) => ({ id, label: t.tabs[id] }))}
+        value={tab}
+        onChange={(id) => navigate({ to: '/administration', search: { tab: id } })}
+      >
+        <Content />
+      </Tabs>
+    </Page>
+  );
+}

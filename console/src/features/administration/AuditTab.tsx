@@ -1,0 +1,112 @@
+// The audit logs of all members.
+import { Link } from '@tanstack/react-router';
+import { ScrollText } from 'lucide-react';
+import { useMemo } from 'react';
+import { call, type Schema } from '@/api/client';
+import { fetchAll, usePagedList } from '@/api/paged-list';
+import { keyIn } from '@/app/url-state';
+import { useMessages } from '@/i18n/messages';
+import { CsvButton } from '@/ui/download';
+import { FilterField } from '@/ui/FilterField';
+import { choicesOf, SelectField } from '@/ui/fields';
+import { ListTable } from '@/ui/ListTable';
+import { commonMessages } from '@/ui/messages';
+import { Toolbar } from '@/ui/Page';
+import { SafeText } from '@/ui/SafeText';
+import { Empty, NoMatch } from '@/ui/states';
+import { Time } from '@/ui/Time';
+import { TimeField, toTime } from '@/ui/TimeField';
+import { AuditDrawer, VerdictBadge } from './AuditDrawer';
+import { messages } from './messages';
+import { useAdministrationParams } from './url';
+
+type Entry = Schema['AuditEntry'];
+
+const NO_FILTERS = { text: undefined, who: undefined, verdict: undefined, since: undefined, until: undefined };
+const CSV_FIELDS = ['time', 'node', 'who', 'from', 'call', 'subject', 'verdict', 'reason', 'repetitions'] as const;
+const CSV_COLUMNS = {
+  ...Object.fromEntries(CSV_FIELDS.map((field) => [field, (entry: Entry) => entry[field]])),
+  parameters: (entry: Entry) => JSON.stringify(entry.parameters),
+  changes: (entry: Entry) => JSON.stringify(entry.changes),
+};
+
+export function AuditTab() {
+  const t = useMessages(messages);
+  const common = useMessages(commonMessages);
+  const [params, setParams] = useAdministrationParams();
+  const { text, who } = params;
+  const query = {
+    text,
+    who,
+    verdict: keyIn(params.verdict, t.verdicts),
+    since: toTime(params.since),
+    until: toTime(params.until),
+  };
+  const request = call('GET', 'audit', { query });
+  const list = usePagedList(request, { live: false, pollMs: 5_000 });
+  const rows = useMemo(() => list.data && withKeys(list.data), [list.data]);
+  const opened = rows?.find((row) => row.key === params.entry);
+  const timeField = (name: 'since' | 'until') => (
+    <TimeField label={t[name]} value={params[name]} onChange={(value) => setParams({ [name]: value })} />
+  );
+  return (
+    <>
+      <Toolbar>
+        <FilterField label={t.search} value={text} onChange={(next) => setParams({ text: next })} />
+        <FilterField label={t.who} value={who} onChange={(next) => setParams({ who: next })} />
+        <SelectField
+          inline
+          label={t.outcome}
+          choices={choicesOf(t.verdicts, common.all)}
+          value={query.verdict ?? ''}
+          onChange={(verdict) => setParams({ verdict })}
+        />
+        {timeField('since')}
+        {timeField('until')}
+        <span className="grow" />
+        <CsvButton name="audit" rows={() => fetchAll(request)} columns={CSV_COLUMNS} />
+      </Toolbar>
+      <ListTable
+        label={t.tabs.audit}
+        list={{ ...list, data: rows }}
+        rowKey={(row) => row.key}
+        empty={
+          Object.values(query).some(Boolean) ? (
+            <NoMatch onReset={() => setParams(NO_FILTERS)} />
+          ) : (
+            <Empty icon={ScrollText} title={t.noAudit}>
+              {t.noAuditText}
+            </Empty>
+          )
+        }
+        columns={[
+          {
+            header: t.time,
+            width: 220,
+            cell: (row) => (
+              <Link to="/administration" search={{ ...params, entry: row.key }} resetScroll={false}>
+                <Time exact value={row.time} />
+              </Link>
+            ),
+          },
+          { header: t.who, width: 150, cell: (row) => <SafeText>{row.who}</SafeText> },
+          { header: t.call, cell: (row) => <SafeText mono>{row.call}</SafeText> },
+          { header: t.subject, cell: (row) => <SafeText mono>{row.subject}</SafeText> },
+          { header: t.outcome, width: 130, cell: (row) => <VerdictBadge entry={row} /> },
+        ]}
+      />
+      {opened && <AuditDrawer entry={opened} onClose={() => setParams({ entry: undefined }, 'push')} />}
+    </>
+  );
+}
+
+/** Entries have no id, and a node may write several in one millisecond. */
+function withKeys(entries: Entry[]): (Entry & { key: string })[] {
+  const seen = new Map<string, number>();
+  return entries.map((entry) => {
+    const moment = `${entry.time}_${entry.node}`;
+    const number = (seen.get(moment) ?? 0) + 1;
+    seen.set(moment, number);
+    return { ...entry, key: `${moment}_${number}` };
+  });
+}

@@ -1,0 +1,76 @@
+// The fields for the roles of a user or a token.
+import { useState } from 'react';
+import { type ApiCall, call, type Schema } from '@/api/client';
+import { useMessages } from '@/i18n/messages';
+import { useNamespaceChoices } from '@/session/namespace-choices';
+import { Segmented, SelectField } from '@/ui/fields';
+import { SafeText } from '@/ui/SafeText';
+import { Loaded } from '@/ui/states';
+import { useRoles } from './accounts';
+import { grantOf, planGrant } from './grant';
+import { messages } from './messages';
+
+export function useGrant(initialRoles: string[] = []) {
+  const [grant, setGrant] = useState(grantOf(initialRoles));
+  const present = useRoles();
+  const plan = planGrant(grant, present.data ?? []);
+  /** The calls for a change of the account; none until the present roles are known. */
+  const callsWith = <T extends Schema['Warnings']>(change: ApiCall<T>): ApiCall<T | Schema['Warnings']>[] => {
+    if (!present.data) return [];
+    return plan.permission ? [call('POST', 'permission', { query: plan.permission }), change] : [change];
+  };
+  return { grant, setGrant, present, plan, callsWith };
+}
+
+export function GrantFields({ grant, setGrant, present, plan }: ReturnType<typeof useGrant>) {
+  const t = useMessages(messages);
+  const namespaces = useNamespaceChoices();
+  const toggle = (role: string, wanted: boolean) =>
+    setGrant({ ...grant, roles: wanted ? [...grant.roles, role] : grant.roles.filter((other) => other !== role) });
+  return (
+    <>
+      <div className="columns">
+        <SelectField
+          label={t.namespaceAccess}
+          choices={[{ value: '', label: t.none }, ...namespaces]}
+          value={grant.namespace}
+          onChange={(namespace) => setGrant({ ...grant, namespace })}
+          hint={plan.namespaceRole && <SafeText>{t.grantsRole(plan.namespaceRole)}</SafeText>}
+        />
+        <Segmented
+          label={t.access}
+          choices={(['r', 'rw'] as const).map((value) => ({ value, label: t.actions[value] }))}
+          value={grant.action}
+          disabled={!grant.namespace}
+          onChange={(action) => setGrant({ ...grant, action })}
+        />
+      </div>
+      <fieldset className="field">
+        <legend>{t.roles}</legend>
+        <Loaded query={present}>
+          {(roles) => (
+            <div className="role-choices">
+              {roles.map(({ name, permissions }) => (
+                <label key={name}>
+                  <input
+                    type="checkbox"
+                    checked={grant.roles.includes(name)}
+                    onChange={(event) => toggle(name, event.target.checked)}
+                  />
+                  <SafeText>{name}</SafeText>
+                  <small className="muted">
+                    <SafeText>
+                      {name.startsWith('ROLE_') && t.builtInRoles[name]
+                        ? t.builtInRoles[name]
+                        : permissions.map((each) => `${each.resource} (${each.action})`).join(', ')}
+                    </SafeText>
+                  </small>
+                </label>
+              ))}
+            </div>
+          )}
+        </Loaded>
+      </fieldset>
+    </>
+  );
+}

@@ -1,0 +1,117 @@
+// The machine tokens, and the key of users' sessions.
+import { KeyRound, Plus, RotateCw } from 'lucide-react';
+import { useState } from 'react';
+import { call, type Schema } from '@/api/client';
+import { useMessages } from '@/i18n/messages';
+import { visible } from '@/text/visible';
+import { ActionDialog } from '@/ui/ActionDialog';
+import { StateBadge } from '@/ui/Badge';
+import { Button } from '@/ui/Button';
+import { commonMessages } from '@/ui/messages';
+import { SafeText } from '@/ui/SafeText';
+import { Empty } from '@/ui/states';
+import { Time } from '@/ui/Time';
+import { fetchTokens, useNeedsAdministrator, useTokens } from './accounts';
+import { CreateTokenDialog } from './CreateTokenDialog';
+import { messages } from './messages';
+import { NameList } from './NameList';
+import { RoleTags } from './RoleTags';
+
+export function TokensTab() {
+  const t = useMessages(messages);
+  const common = useMessages(commonMessages);
+  const needs = useNeedsAdministrator();
+  const [dialog, setDialog] = useState<'create' | 'rotate' | Schema['MachineToken']>();
+  const close = () => setDialog(undefined);
+  const expiry = ({ expiresAt }: Schema['MachineToken']) => {
+    if (!expiresAt) return <span className="muted">{t.never}</span>;
+    return Date.parse(expiresAt) < Date.now() ? (
+      <StateBadge tone="warning">{t.expired}</StateBadge>
+    ) : (
+      <Time value={expiresAt} />
+    );
+  };
+  return (
+    <>
+      <NameList
+        label={t.tabs.tokens}
+        query={useTokens()}
+        rowKey={(token) => token.name}
+        textsOf={(token) => [token.name, ...token.roles]}
+        actions={
+          <>
+            <Button icon={RotateCw} needs={needs} onPress={() => setDialog('rotate')}>
+              {t.rotateKey}
+            </Button>
+            <Button variant="primary" icon={Plus} needs={needs} onPress={() => setDialog('create')}>
+              {t.createToken}
+            </Button>
+          </>
+        }
+        empty={
+          <Empty icon={KeyRound} title={t.noTokens}>
+            {t.noTokensText}
+          </Empty>
+        }
+        columns={[
+          {
+            header: common.name,
+            cell: (token) => (
+              <span className="row-name">
+                <SafeText>{token.name}</SafeText>
+              </span>
+            ),
+          },
+          { header: t.roles, secondary: true, cell: (token) => <RoleTags roles={token.roles} /> },
+          {
+            header: t.networks,
+            secondary: true,
+            cell: ({ networks }) =>
+              networks.length ? (
+                <SafeText mono>{networks.join(', ')}</SafeText>
+              ) : (
+                <span className="muted">{t.anywhere}</span>
+              ),
+          },
+          { header: t.createdAt, width: 110, secondary: true, cell: (token) => <Time value={token.createdAt} /> },
+          { header: t.expires, width: 100, cell: expiry },
+          {
+            header: common.actions,
+            width: 96,
+            align: 'end',
+            cell: (token) => (
+              <Button small onPress={() => setDialog(token)}>
+                {t.revokeToken}
+              </Button>
+            ),
+          },
+        ]}
+      />
+      {dialog === 'create' && <CreateTokenDialog onClose={close} />}
+      {dialog === 'rotate' && (
+        <ActionDialog
+          title={t.rotateKey}
+          calls={[call('POST', 'token-key')]}
+          confirm={t.rotateKey}
+          done={t.keyRotated}
+          onClose={close}
+        >
+          <p>{t.rotateKeyText}</p>
+        </ActionDialog>
+      )}
+      {typeof dialog === 'object' && (
+        <ActionDialog
+          title={visible(`${t.revokeToken} · ${dialog.name}`)}
+          calls={[call('DELETE', 'token', { query: { name: dialog.name } })]}
+          verify={async () => !(await fetchTokens()).some((token) => token.name === dialog.name)}
+          confirm={t.revokeToken}
+          danger
+          done={t.removed(dialog.name)}
+          onClose={close}
+        >
+          <p>{t.revokeTokenText}</p>
+        </ActionDialog>
+      )}
+    </>
+  );
+}

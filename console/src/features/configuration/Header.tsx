@@ -1,0 +1,141 @@
+// What stands above the tabs of a configuration.
+import { useNavigate } from '@tanstack/react-router';
+import {
+  Copy,
+  Download,
+  Ellipsis,
+  FileDiff,
+  FlaskConical,
+  GitCompareArrows,
+  Pencil,
+  ShieldQuestion,
+  Trash2,
+} from 'lucide-react';
+import { useMessages } from '@/i18n/messages';
+import { useSession } from '@/session/session';
+import { StateBadge, Tag } from '@/ui/Badge';
+import { Button } from '@/ui/Button';
+import { saveFile } from '@/ui/download';
+import { Menu } from '@/ui/Menu';
+import { commonMessages } from '@/ui/messages';
+import { SafeText } from '@/ui/SafeText';
+import { Time } from '@/ui/Time';
+import { DeliveryBadge } from './Delivery';
+import { NO_VERSION } from './data';
+import { messages } from './messages';
+import type { Workbench } from './use-workbench';
+
+interface Props {
+  bench: Workbench;
+}
+
+export function Badges({ bench: { configuration, editing } }: Props) {
+  const t = useMessages(messages);
+  return (
+    <>
+      {Boolean(configuration?.gray.length) && (
+        <StateBadge tone="warning" icon={FlaskConical}>
+          {t.gray}
+        </StateBadge>
+      )}
+      {editing.draft && (
+        <StateBadge tone="info" icon={Pencil}>
+          {t.draft}
+        </StateBadge>
+      )}
+    </>
+  );
+}
+
+export function Summary({ bench: { name, configuration, listeners, publication } }: Props) {
+  const t = useMessages(messages);
+  return (
+    <div className="summary">
+      <SafeText mono>{name.group}</SafeText>
+      {configuration && configuration.version !== NO_VERSION && (
+        <>
+          <span>
+            {t.version(configuration.version)} · <SafeText limit={60}>{configuration.author ?? t.anonymous}</SafeText> ·{' '}
+            <Time value={configuration.time} />
+          </span>
+          {!publication && <DeliveryBadge listeners={listeners} />}
+        </>
+      )}
+    </div>
+  );
+}
+
+export function AttributeLine({ bench: { configuration } }: Props) {
+  const t = useMessages(messages);
+  if (!configuration) return null;
+  const { description, application, tags } = configuration;
+  if (!description && !application && tags.length === 0) return null;
+  return (
+    <div className="toolbar">
+      <span className="grow">
+        <SafeText>{description}</SafeText>
+      </span>
+      {application && (
+        <span className="muted">
+          {t.application} <SafeText>{application}</SafeText>
+        </span>
+      )}
+      {tags.map((tag) => (
+        <Tag key={tag}>
+          <SafeText>{tag}</SafeText>
+        </Tag>
+      ))}
+    </div>
+  );
+}
+
+export function Actions({ bench }: Props) {
+  const t = useMessages(messages);
+  const common = useMessages(commonMessages);
+  const navigate = useNavigate();
+  const { mayAdminister } = useSession();
+  const { name, configuration, editing, needs } = bench;
+  if (editing.draft) {
+    return (
+      <>
+        <Button onPress={bench.askToDiscard}>{t.discard}</Button>
+        <Button variant="primary" icon={FileDiff} onPress={bench.review}>
+          {t.review}
+        </Button>
+      </>
+    );
+  }
+  if (!configuration) return null;
+  return (
+    <>
+      <Menu
+        icon={Ellipsis}
+        label={t.more}
+        entries={[
+          {
+            label: t.download,
+            icon: Download,
+            onAction: () => saveFile(name.name, new Blob([bench.release?.content ?? ''])),
+          },
+          { label: t.compare, icon: GitCompareArrows, onAction: () => navigate({ to: '/compare', search: name }) },
+          { label: t.clone, icon: Copy, onAction: () => bench.setDialog('clone') },
+          mayAdminister && {
+            label: t.whoCan,
+            icon: ShieldQuestion,
+            onAction: () => navigate({ to: '/administration', search: { ...name, tab: 'who-can' } }),
+          },
+          { label: common.remove, icon: Trash2, danger: true, needs, onAction: () => bench.setDialog('remove') },
+        ]}
+      />
+      <Button
+        variant="primary"
+        icon={Pencil}
+        needs={needs}
+        disabled={!needs && !bench.canEdit}
+        onPress={() => bench.begin()}
+      >
+        {common.edit}
+      </Button>
+    </>
+  );
+}

@@ -1,0 +1,106 @@
+// What an author must know about the draft at once: another publication, or that the draft is at risk.
+import { useState } from 'react';
+import { useMessages } from '@/i18n/messages';
+import { Button } from '@/ui/Button';
+import { Dialog } from '@/ui/Dialog';
+import { saveFile } from '@/ui/download';
+import { commonMessages } from '@/ui/messages';
+import { SafeText } from '@/ui/SafeText';
+import { Banner } from '@/ui/states';
+import { type Format, type Name, NO_VERSION, type Release } from '../data';
+import { DiffView } from '../editor/DiffView';
+import { messages } from '../messages';
+import type { DraftState } from './use-draft';
+import type { Merge } from './use-merge';
+
+export function useNewerText(): (newer: Release) => string {
+  const t = useMessages(messages);
+  return ({ author, version }) =>
+    version === NO_VERSION ? t.removedMeanwhile : t.publishedMeanwhile(author ?? t.anonymous, version);
+}
+
+interface Props {
+  name: Name;
+  format: Format;
+  editing: DraftState;
+  merge: Merge;
+  onDiscard: () => void;
+}
+
+export function DraftNotices({ name, format, editing, merge: { newer, start }, onDiscard }: Props) {
+  const t = useMessages(messages);
+  const common = useMessages(commonMessages);
+  const newerText = useNewerText();
+  const [showsTheirs, setShowsTheirs] = useState(false);
+  const { draft, waiting } = editing;
+  const save = (text: string) => saveFile(name.name, new Blob([text]));
+  return (
+    <>
+      {newer && (
+        <Banner
+          tone="warning"
+          action={
+            newer.version !== NO_VERSION && (
+              <div className="row banner-actions">
+                <Button small onPress={() => setShowsTheirs(true)}>
+                  {t.theirChanges}
+                </Button>
+                <Button small onPress={start}>
+                  {t.merge}
+                </Button>
+              </div>
+            )
+          }
+        >
+          <SafeText>{newerText(newer)}</SafeText>
+        </Banner>
+      )}
+      {showsTheirs && newer && draft && (
+        <Dialog
+          title={<SafeText>{newerText(newer)}</SafeText>}
+          namespace={name.namespace}
+          size="full"
+          onClose={() => setShowsTheirs(false)}
+        >
+          <DiffView
+            format={format}
+            before={{ label: t.version(draft.baseVersion), content: draft.base }}
+            after={{ label: t.version(newer.version), content: newer.content }}
+          />
+        </Dialog>
+      )}
+      {!editing.isStored && (
+        <Banner
+          tone="warning"
+          action={
+            <Button small onPress={() => save(editing.flush()?.content ?? '')}>
+              {t.download}
+            </Button>
+          }
+        >
+          {t.draftNotKept}
+        </Banner>
+      )}
+      {waiting?.error && (
+        <Banner
+          tone="warning"
+          action={
+            <div className="row banner-actions">
+              <Button small onPress={waiting.retry}>
+                {common.retry}
+              </Button>
+              <Button small onPress={() => save(waiting.stored.patch.map(([, , insert]) => insert).join('\n'))}>
+                {t.downloadChanges}
+              </Button>
+              <Button small onPress={onDiscard}>
+                {t.discard}
+              </Button>
+            </div>
+          }
+        >
+          {t.draftStranded} <SafeText>{waiting.error.message}</SafeText>
+        </Banner>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,116 @@
+// Shows a content, and lets the user edit it. What it gives back has the bytes of the original on all untouched lines.
+import { defaultKeymap, history, historyKeymap, indentWithTab } from '@codemirror/commands';
+import { bracketMatching } from '@codemirror/language';
+import { lintGutter, setDiagnostics } from '@codemirror/lint';
+import { search, searchKeymap } from '@codemirror/search';
+import { Compartment, EditorState, type Extension, type Text } from '@codemirror/state';
+import { EditorView, highlightActiveLine, highlightActiveLineGutter, keymap } from '@codemirror/view';
+import { type Ref, useEffect, useEffectEvent, useImperativeHandle, useLayoutEffect, useRef, useState } from 'react';
+import type { Schema } from '@/api/client';
+import { useMessages } from '@/i18n/messages';
+import { visible } from '@/text/visible';
+import type { Format } from '../data';
+import { messages } from '../messages';
+import { plainText, withBytesOf } from '../text/bytes';
+import { BASICS, labelled, languageOf, READ_ONLY } from './extensions';
+
+export interface EditorHandle {
+  goTo(line: number, column?: number): void;
+}
+
+interface Props {
+  /** While the user edits, it is taken only when `generation` changes. */
+  content: string;
+  generation: number;
+  format: Format;
+  readOnly: boolean;
+  mistake: Schema['SyntaxMistake'] | null | undefined;
+  /** The line to open at. */
+  line: number | undefined;
+  /** `read` makes the content, which takes a while for a long one. */
+  onEdit: (read: () => string) => void;
+  ref: Ref<EditorHandle>;
+}
+
+const settings = new Compartment();
+const TOOLS: Extension = [
+  BASICS,
+  history(),
+  lintGutter(),
+  bracketMatching(),
+  highlightActiveLine(),
+  highlightActiveLineGutter(),
+  search({ top: true }),
+  keymap.of([...searchKeymap, ...defaultKeymap, ...historyKeymap]),
+  settings.of([]),
+];
+
+export function CodeEditor({ content, generation, format, readOnly, mistake, line, onEdit, ref }: Props) {
+  const t = useMessages(messages);
+  const host = useRef<HTMLDivElement>(null);
+  const [view, setView] = useState<EditorView>();
+  const original = useRef(content);
+  const edited = useEffectEvent((doc: Text) => {
+    const bytes = original.current;
+    onEdit(() => withBytesOf(bytes, doc.toString()));
+  });
+  const show = useEffectEvent((target: EditorView, isNew: boolean) => {
+    original.current = content;
+    const doc = plainText(content);
+    if (!isNew && target.state.doc.toString() === doc) return;
+    const listener = EditorView.updateListener.of((update) => update.docChanged && edited(update.state.doc));
+    const anchor = Math.min(target.state.selection.main.head, doc.length);
+    // A new state has no history, so undo cannot take back the lines of another author.
+    target.setState(EditorState.create({ doc, selection: { anchor }, extensions: [TOOLS, listener] }));
+  });
+  useLayoutEffect(() => {
+    const created = new EditorView({ parent: host.current ?? undefined, extensions: BASICS });
+    show(created, true);
+    setView(created);
+    return () => created.destroy();
+  }, []);
+  const shown = readOnly ? content : generation;
+  useLayoutEffect(() => {
+    if (!view) return;
+    show(view, false);
+  }, [view, shown]);
+  // A new state needs its settings again.
+  useLayoutEffect(() => {
+    const mode = readOnly
+      ? READ_ONLY
+      : [keymap.of([indentWithTab]), EditorView.contentAttributes.of({ 'aria-description': t.editorKeys })];
+    view?.dispatch({
+      effects: settings.reconfigure([mode, languageOf(format, view.state.doc.length), labelled(t.content, t.phrases)]),
+    });
+  }, [view, shown, readOnly, format, t]);
+  useEffect(() => {
+    if (view && line) goTo(view, line);
+  }, [view, line]);
+  useEffect(() => {
+    // The arrow keys of the tabs must be able to pass this tab.
+    if (!readOnly && !document.activeElement?.closest('[role=tab], [role=dialog]')) view?.focus();
+  }, [view, readOnly]);
+  useEffect(() => {
+    if (!view) return;
+    const marked = mistake && lineAt(view, mistake.line);
+    view.dispatch(
+      setDiagnostics(
+        view.state,
+        marked ? [{ from: marked.from, to: marked.to, severity: 'error', message: visible(mistake.message) }] : [],
+      ),
+    );
+  }, [view, mistake]);
+  useImperativeHandle(ref, () => ({ goTo: (target, column) => view && goTo(view, target, column) }), [view]);
+  return <div ref={host} className={readOnly && !line ? 'code resting' : 'code'} />;
+}
+
+function lineAt({ state: { doc } }: EditorView, line: number) {
+  return doc.line(Math.max(1, Math.min(line, doc.lines)));
+}
+
+function goTo(view: EditorView, line: number, column = 1): void {
+  const { from, to } = lineAt(view, line);
+  const anchor = Math.min(from + Math.max(column, 1) - 1, to);
+  view.dispatch({ selection: { anchor }, effects: EditorView.scrollIntoView(anchor, { y: 'center' }) });
+  view.focus();
+}

@@ -1,0 +1,51 @@
+// The syntax check. A node does it, so that the console and the rule of a namespace never disagree.
+import { LoaderCircle } from 'lucide-react';
+import { useMemo } from 'react';
+import { call, type Schema } from '@/api/client';
+import { type Preview, usePreview } from '@/api/preview';
+import { useMessages } from '@/i18n/messages';
+import { useSession } from '@/session/session';
+import { StateBadge } from '@/ui/Badge';
+import { SafeText } from '@/ui/SafeText';
+import type { Format, Name } from '../data';
+import { messages } from '../messages';
+
+export type SyntaxCheck = Preview<Schema['CheckResult']>;
+
+/** Checks nothing without a content. */
+export function useSyntaxCheck(
+  { namespace, group, name }: Name,
+  type: Format,
+  content: string | undefined,
+  pauseMs = 0,
+): SyntaxCheck {
+  const { hasEnded } = useSession();
+  const isWanted = !hasEnded && type !== 'text' && type !== 'html';
+  const request = useMemo(
+    () =>
+      isWanted && content
+        ? call('POST', 'configuration/check', { query: { namespace, group, name }, body: { content, type } })
+        : undefined,
+    [isWanted, namespace, group, name, type, content],
+  );
+  return usePreview(request, pauseMs);
+}
+
+export function SyntaxState({ check: { data, error, pending } }: { check: SyntaxCheck }) {
+  const t = useMessages(messages);
+  if (data?.error) {
+    return (
+      <StateBadge tone="bad">
+        <SafeText limit={300}>{t.mistake(data.error.line, data.error.column, data.error.message)}</SafeText>
+      </StateBadge>
+    );
+  }
+  if (pending)
+    return (
+      <StateBadge tone="neutral" icon={LoaderCircle}>
+        {t.checking}
+      </StateBadge>
+    );
+  if (error) return <StateBadge tone="warning">{t.checkFailed}</StateBadge>;
+  return data ? <StateBadge tone="good">{t.valid}</StateBadge> : <StateBadge tone="neutral">{t.notChecked}</StateBadge>;
+}

@@ -1,0 +1,133 @@
+// The last look before a content reaches clients: namespace, diff, syntax, listeners and a note.
+import { type ReactNode, useState } from 'react';
+import { useAction } from '@/api/action';
+import { type ApiCall, hasStatus } from '@/api/client';
+import { useMessages } from '@/i18n/messages';
+import { Button } from '@/ui/Button';
+import { CopyAsCurl } from '@/ui/copy';
+import { Dialog } from '@/ui/Dialog';
+import { TextField } from '@/ui/fields';
+import { commonMessages } from '@/ui/messages';
+import { SafeText } from '@/ui/SafeText';
+import { Banner, ErrorNotice } from '@/ui/states';
+import { ListenerCount } from '../Delivery';
+import { type Format, type Name, NO_VERSION } from '../data';
+import { type DiffSide, DiffView } from '../editor/DiffView';
+import { SyntaxState, useSyntaxCheck } from '../editor/syntax';
+import { messages } from '../messages';
+import '../configuration.css';
+
+interface Props<T> {
+  title: string;
+  name: Name;
+  format: Format;
+  before: DiffSide;
+  after: DiffSide;
+  note: [string, (note: string) => void];
+  /** None while the input is incomplete. */
+  request: ApiCall<T> | undefined;
+  verify: () => Promise<boolean>;
+  confirm: string;
+  cancel?: string;
+  /** The reviewed version is no longer the published one. Nothing is sent until the user has taken the action. */
+  outdated: { text: string; action: string; onAction: () => void } | undefined;
+  /** Above the diff. */
+  notices?: ReactNode;
+  /** Beside the note. */
+  fields?: ReactNode;
+  /** Gets no answer if only `verify` has found the change. */
+  onDone: (answer: T | undefined) => void;
+  onClose: () => void;
+}
+
+export function ReviewDialog<T>(props: Props<T>) {
+  const { name, format, before, after, request, onClose } = props;
+  const t = useMessages(messages);
+  const common = useMessages(commonMessages);
+  const action = useAction();
+  const check = useSyntaxCheck(name, format, after.content);
+  const mistake = !check.pending && check.data?.error;
+  const isRefused = Boolean(mistake && check.data?.refuses);
+  // The event of the own publication can come before its answer.
+  const outdated = action.pending ? undefined : props.outdated;
+  const ready = outdated !== undefined || (request !== undefined && !check.pending && !isRefused);
+  const submit = async () => {
+    if (outdated) {
+      action.reset();
+      outdated.onAction();
+    } else if (ready && request && !action.pending) {
+      const answers = await action.run([request], props.verify);
+      if (answers) props.onDone(answers[0]);
+    }
+  };
+  const footer = (
+    <>
+      <CopyAsCurl calls={request ? [request] : []} />
+      <span className="grow" />
+      <Button onPress={onClose}>{props.cancel ?? common.cancel}</Button>
+      <Button
+        type="submit"
+        variant={mistake && !outdated ? 'danger' : 'primary'}
+        disabled={!ready}
+        pending={action.pending}
+      >
+        {outdated?.action ?? (mistake && !isRefused ? t.publishAnyway : props.confirm)}
+      </Button>
+    </>
+  );
+  return (
+    <Dialog
+      title={<SafeText>{props.title}</SafeText>}
+      namespace={name.namespace}
+      size="full"
+      footer={footer}
+      onSubmit={submit}
+      onClose={onClose}
+    >
+      <div className="review-summary" role="status">
+        <span className="muted">
+          {common.group} <SafeText mono>{name.group}</SafeText>
+        </span>
+        <ListenerCount name={name} />
+        <SyntaxState check={check} />
+      </div>
+      {isRefused && <Banner tone="bad">{t.refusesMistakes}</Banner>}
+      {outdated ? (
+        <Banner tone="warning">
+          <SafeText>{outdated.text}</SafeText>
+        </Banner>
+      ) : (
+        props.notices
+      )}
+      <DiffView before={before} after={after} format={format} />
+      <div className="review-fields">
+        <TextField
+          label={t.note}
+          placeholder={t.notePlaceholder}
+          maxLength={1_000}
+          value={props.note[0]}
+          onChange={props.note[1]}
+          autoFocus
+        />
+        {props.fields}
+      </div>
+      <ErrorNotice error={outdated && hasStatus(action.error, 409) ? null : action.error} />
+    </Dialog>
+  );
+}
+
+/** Holds what a review shows still, so that nobody confirms what they have not seen. `version` tells two states apart. */
+export function useSeen<T>(current: T, version: (value: T) => string) {
+  const t = useMessages(messages);
+  const [seen, setSeen] = useState(current);
+  const outdated =
+    version(seen) === version(current)
+      ? undefined
+      : { text: t.changedMeanwhile, action: t.reviewAgain, onAction: () => setSeen(current) };
+  return [seen, outdated] as const;
+}
+
+export function usePublishedLabel(): (version: string) => string {
+  const t = useMessages(messages);
+  return (version) => (version === NO_VERSION ? t.notPublished : t.published(version));
+}

@@ -1,0 +1,42 @@
+// The review of a former version that is published anew: a rollback, or the return of a removed configuration.
+import { useState } from 'react';
+import { call } from '@/api/client';
+import { useMessages } from '@/i18n/messages';
+import type { Publication } from '../Delivery';
+import { type Format, isPublished, type Name, NO_VERSION, type Release } from '../data';
+import { messages } from '../messages';
+import { ReviewDialog, usePublishedLabel, useSeen } from './ReviewDialog';
+
+interface Props {
+  name: Name;
+  format: Format;
+  current: Release;
+  former: Release;
+  onDone: (publication: Publication) => void;
+  onClose: () => void;
+}
+
+export function RollbackReview({ name, format, current, former, onDone, onClose }: Props) {
+  const t = useMessages(messages);
+  const publishedLabel = usePublishedLabel();
+  const [seen, outdated] = useSeen(current, (release) => release.version);
+  const [note, setNote] = useState('');
+  const isRemoved = seen.version === NO_VERSION;
+  const body = { version: former.version, baseVersion: seen.version, note: note.trim() || undefined };
+  return (
+    <ReviewDialog
+      title={(isRemoved ? t.restoreTitle : t.rollBackTitle)(name.name, former.version)}
+      name={name}
+      format={format}
+      before={{ label: publishedLabel(seen.version), content: seen.content }}
+      after={{ label: t.version(former.version), content: former.content }}
+      note={[note, setNote]}
+      request={call('POST', 'configuration/restore', { query: name, body })}
+      verify={() => isPublished(name, former.content, seen.version)}
+      confirm={isRemoved ? t.restore : t.rollBack}
+      outdated={outdated}
+      onDone={(answer) => onDone({ version: answer?.version, isGray: false })}
+      onClose={onClose}
+    />
+  );
+}

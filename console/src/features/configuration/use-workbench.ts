@@ -1,0 +1,83 @@
+// The state that the header, the tabs and the dialogs of a configuration share.
+import { useEffect, useEffectEvent, useState } from 'react';
+import { keyIn } from '@/app/url-state';
+import { type Publication, useListenerCounts } from './Delivery';
+import {
+  FORMATS,
+  formatOf,
+  type Name,
+  NO_RELEASE,
+  NO_VERSION,
+  type Release,
+  tagOf,
+  useConfiguration,
+  useGrayRelease,
+  useNeedsWrite,
+} from './data';
+import { attributesOf } from './draft/attributes';
+import type { DraftFields } from './draft/storage';
+import { hasChanges, useDraft } from './draft/use-draft';
+import { useMerge } from './draft/use-merge';
+import { useConfigurationParams } from './url';
+
+export type Workbench = ReturnType<typeof useWorkbench>;
+
+/** `name` and `gray` must not change. With `gray`, the content of that gray release is shown and edited. */
+export function useWorkbench(name: Name, gray: string | undefined) {
+  const [params, setParams] = useConfigurationParams();
+  const query = useConfiguration(name);
+  const grayQuery = useGrayRelease(name, gray);
+  const configuration = query.data;
+  const shown = gray ? grayQuery.data : configuration;
+  const release: Release | undefined = shown === null ? NO_RELEASE : shown;
+  const editing = useDraft({ ...name, gray }, release);
+  const [dialog, setDialog] = useState<'review' | 'discard' | 'clone' | 'remove'>();
+  const [publication, setPublication] = useState<Publication>();
+  const closeDialog = () => setDialog(undefined);
+  const merge = useMerge(name.namespace, editing, release, closeDialog);
+  const needs = useNeedsWrite(name.namespace, configuration?.may);
+  const newFormat = keyIn(params.create, FORMATS);
+  const attributes = attributesOf(configuration, newFormat ?? formatOf(name.name) ?? 'text');
+  const canEdit = Boolean(release && !needs && !configuration?.encrypted && !editing.waiting && !(gray && !shown));
+
+  const begin = (fields?: Partial<DraftFields>) => {
+    if (!release || !canEdit) return;
+    const tag = gray && tagOf(gray);
+    const audience: Partial<DraftFields> = tag
+      ? { audience: 'tag', tag }
+      : { audience: 'ips', ips: grayQuery.data?.ips.join(', ') };
+    if (!editing.draft) editing.begin(release, gray ? audience : fields);
+    else if (fields) editing.change(fields);
+    setPublication(undefined);
+    if (params.tab) setParams({ tab: undefined }, 'push');
+  };
+  const beginNew = useEffectEvent(begin);
+  const isNew = Boolean(newFormat) && release?.version === NO_VERSION && canEdit;
+  useEffect(() => {
+    if (isNew) beginNew();
+  }, [isNew]);
+
+  return {
+    name,
+    gray,
+    query,
+    grayQuery,
+    configuration,
+    release,
+    attributes,
+    format: editing.draft?.attributes.type ?? attributes.type,
+    needs,
+    canEdit,
+    editing,
+    merge,
+    listeners: useListenerCounts(name, publication),
+    publication,
+    setPublication,
+    dialog,
+    setDialog,
+    closeDialog,
+    begin,
+    review: () => editing.flush() && setDialog('review'),
+    askToDiscard: () => (hasChanges(editing.flush()) || editing.waiting ? setDialog('discard') : editing.discard()),
+  };
+}

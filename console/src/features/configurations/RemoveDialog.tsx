@@ -1,0 +1,83 @@
+// Removes configurations, and brings removed ones back.
+import { useState } from 'react';
+import { call } from '@/api/client';
+import { ListenerCount } from '@/features/configuration/Delivery';
+import { fetchRelease, type Name, NO_VERSION } from '@/features/configuration/data';
+import { useMessages } from '@/i18n/messages';
+import { ActionDialog } from '@/ui/ActionDialog';
+import { TextField } from '@/ui/fields';
+import { nameOf } from '@/ui/links';
+import { commonMessages } from '@/ui/messages';
+import { messages } from './messages';
+import { NamedList } from './NamedList';
+
+interface Props {
+  namespace: string;
+  /** With the versions that the user has seen. */
+  targets: (Name & { version: string })[];
+  onClose: () => void;
+  onDone?: () => void;
+}
+
+/** The calls are sent in order, so the last one tells whether all were made. */
+async function lastExists(targets: Name[]): Promise<boolean> {
+  const last = targets.at(-1);
+  return last !== undefined && (await fetchRelease(nameOf(last))).version !== NO_VERSION;
+}
+
+export function RemoveDialog({ targets: given, ...dialog }: Props) {
+  const t = useMessages(messages);
+  const common = useMessages(commonMessages);
+  const [targets] = useState(given);
+  const [typedNote, setNote] = useState('');
+  const note = typedNote.trim() || undefined;
+  const [first] = targets;
+  return (
+    <ActionDialog
+      {...dialog}
+      title={t.removeTitle(targets.length)}
+      calls={targets.map((target) =>
+        call('DELETE', 'configuration', { query: { ...nameOf(target), baseVersion: target.version, note } }),
+      )}
+      verify={async () => !(await lastExists(targets))}
+      typedCount={targets.length}
+      confirm={common.remove}
+      danger
+      done={t.removed(targets.length)}
+    >
+      <NamedList names={targets} />
+      {first && targets.length === 1 && (
+        <div>
+          <ListenerCount name={nameOf(first)} />
+        </div>
+      )}
+      <p>{t.removeText}</p>
+      <TextField label={t.note} maxLength={1_000} value={typedNote} onChange={setNote} autoFocus />
+    </ActionDialog>
+  );
+}
+
+export function RestoreDialog({ targets, ...dialog }: Props) {
+  const t = useMessages(messages);
+  const [typedNote, setNote] = useState('');
+  const note = typedNote.trim() || undefined;
+  return (
+    <ActionDialog
+      {...dialog}
+      title={t.restoreTitle(targets.length)}
+      calls={targets.map((target) =>
+        call('POST', 'configuration/restore', {
+          query: nameOf(target),
+          body: { version: target.version, baseVersion: NO_VERSION, note },
+        }),
+      )}
+      verify={() => lastExists(targets)}
+      confirm={t.restore}
+      done={t.restored(targets.length)}
+    >
+      <NamedList names={targets} />
+      <p>{t.restoreText}</p>
+      <TextField label={t.note} maxLength={1_000} value={typedNote} onChange={setNote} autoFocus />
+    </ActionDialog>
+  );
+}
