@@ -35,7 +35,7 @@ export const serviceRoutes = [
   createRoute({
     getParentRoute,
     path: '/instances',
-    validateSearch: params('text', 'state'),
+    validateSearch: params('text', 'state', 'scope'),
     component: lazyRouteComponent(() => import('@/features/instances/InstancesPage'), 'InstancesPage'),
   }),
   createRoute({

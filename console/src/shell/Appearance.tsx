@@ -1,5 +1,5 @@
 // The switches for language and theme.
-import { Languages, Monitor, Moon, Sun, SunMoon } from 'lucide-react';
+import { Contrast, Languages, Monitor, Moon, Sun } from 'lucide-react';
 import { language, useMessages } from '@/i18n/messages';
 import { Button } from '@/ui/Button';
 import { Menu } from '@/ui/Menu';
@@ -22,7 +22,7 @@ export function Appearance() {
       <Button icon={Languages} variant="quiet" onPress={() => language.set(language.get() === 'en' ? 'zh' : 'en')}>
         {t.otherLanguage}
       </Button>
-      <Menu icon={SunMoon} label={t.theme} variant="quiet" entries={entries} />
+      <Menu icon={Contrast} label={t.theme} variant="quiet" entries={entries} />
     </>
   );
 }

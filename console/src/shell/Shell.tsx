@@ -40,7 +40,9 @@ export function Shell() {
         <SideBar />
         <p className="side-footer" title={session.version}>
           <span className="mono">{session.node}</span>
-          <span>{session.version}</span>
+          <span>
+            {t.version} {session.version}
+          </span>
         </p>
       </aside>
       <header className="top-bar">

@@ -6,6 +6,9 @@ import { commonMessages } from './messages';
 import { Loaded, MissingNodes, Skeleton } from './states';
 import { Table, type TableProps } from './Table';
 
+/** So few need no count. */
+const FEW_ROWS = 8;
+
 interface Props<Row> extends Omit<TableProps<Row>, 'rows' | 'onNearEnd' | 'outdated' | 'footer'> {
   list: PagedList<Row>;
   /** Shown in place of a table without rows. */
@@ -32,7 +35,7 @@ export function ListTable<Row>({ list, empty, ...table }: Props<Row>) {
               rows={rows}
               outdated={list.outdated}
               onNearEnd={list.loadMore}
-              footer={footer(rows.length)}
+              footer={(rows.length > FEW_ROWS || list.hasMore) && footer(rows.length)}
             />
           )}
           {rows.length === 0 && (list.hasMore || list.outdated ? <Skeleton /> : empty)}

@@ -6,6 +6,7 @@ import { type KeyboardEvent, type MouseEvent, type ReactNode, useEffect, useMemo
 import { useMessages } from '@/i18n/messages';
 import { Button } from './Button';
 import { commonMessages } from './messages';
+import { useIsNarrow } from './narrow';
 import { steadyRows } from './steady-rows';
 
 const ROW_HEIGHT = 32;
@@ -39,8 +40,11 @@ export interface TableProps<Row> {
 export function Table<Row>(props: TableProps<Row>) {
   const { label, rowKey, selection, wrap, onNearEnd, footer } = props;
   const t = useMessages(commonMessages);
-  const narrow = matchMedia('(max-width: 720px)').matches;
-  const columns = props.columns.filter((column) => column !== false).filter((column) => !(narrow && column.secondary));
+  const narrow = useIsNarrow();
+  const columns = props.columns
+    .filter((column) => column !== false)
+    .filter((column) => !(narrow && column.secondary))
+    .map((column) => (narrow && !wrap ? { ...column, width: undefined } : column));
   const { rows, gone, withheld, hold, release } = useHeldRows(props);
   const scroller = useRef<HTMLDivElement>(null);
   const virtualizer = useVirtualizer({
@@ -80,7 +84,7 @@ export function Table<Row>(props: TableProps<Row>) {
           aria-label={label}
           aria-rowcount={rows.length + 1}
           className={wrap ? 'wrap' : undefined}
-          style={{ minWidth }}
+          style={narrow && !wrap ? undefined : { minWidth }}
         >
           <TableHead {...props} columns={columns} />
           <tbody>

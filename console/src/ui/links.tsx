@@ -3,6 +3,7 @@ import { Link } from '@tanstack/react-router';
 import type { Schema } from '@/api/client';
 import { DEFAULT_GROUP, useNamespace, useNamespaceName } from '@/session/namespace';
 import { hostAndPort } from '@/text/address';
+import { Tag } from './Badge';
 import { SafeText } from './SafeText';
 
 /** Only the three parts of a name, of something that has more fields. */
@@ -14,25 +15,39 @@ export function nameKey({ namespace, group, name }: Schema['Name']): string {
   return JSON.stringify([namespace, group, name]);
 }
 
-/** The name, followed by namespace and group where they are not the obvious ones. */
-export function QualifiedName({ name, bare }: { name: Schema['Name']; bare?: boolean }) {
+/** Namespace and group of a name, where they are not the obvious ones. */
+function usePlace(): (name: Pick<Schema['Name'], 'namespace' | 'group'>) => string {
   const current = useNamespace();
   const namespaceName = useNamespaceName();
-  const place = [
-    name.namespace !== current && namespaceName(name.namespace),
-    name.group !== DEFAULT_GROUP && name.group,
-  ];
-  const qualifier = place.filter(Boolean).join(' / ');
+  return ({ namespace, group }) =>
+    [namespace !== current && namespaceName(namespace), group !== DEFAULT_GROUP && group].filter(Boolean).join(' / ');
+}
+
+/** The name, followed by its place unless it is `bare`. */
+export function QualifiedName({ name, bare }: { name: Schema['Name']; bare?: boolean }) {
+  const place = usePlace()(name);
   return (
     <>
       <SafeText limit={200}>{name.name}</SafeText>
-      {qualifier && !bare && (
+      {place && !bare && (
         <span className="qualifier">
           {' '}
-          <SafeText limit={200}>{qualifier}</SafeText>
+          <SafeText limit={200}>{place}</SafeText>
         </span>
       )}
     </>
+  );
+}
+
+/** The place of a name that stands in a sentence, where it would break the sentence. */
+export function PlaceTag({ name }: { name: Pick<Schema['Name'], 'namespace' | 'group'> }) {
+  const place = usePlace()(name);
+  return (
+    place && (
+      <Tag>
+        <SafeText limit={200}>{place}</SafeText>
+      </Tag>
+    )
   );
 }
 
@@ -51,10 +66,10 @@ export function ServiceLink({ name, tab, bare }: NameLinkProps) {
   );
 }
 
-export function ConfigurationLink({ name, tab }: NameLinkProps) {
+export function ConfigurationLink({ name, tab, bare }: NameLinkProps) {
   return (
     <Link to="/configuration" search={{ ...nameOf(name), tab }}>
-      <QualifiedName name={name} />
+      <QualifiedName name={name} bare={bare} />
     </Link>
   );
 }

@@ -5,10 +5,8 @@ import { call } from '@/api/client';
 import { usePagedList } from '@/api/paged-list';
 import { useSetParams } from '@/app/url-state';
 import { useMessages } from '@/i18n/messages';
-import { useNamespace } from '@/session/namespace';
 import { FilterField } from '@/ui/FilterField';
-import { choicesOf, Segmented } from '@/ui/fields';
-import { commonMessages } from '@/ui/messages';
+import { NamespaceScope, useScopedNamespace } from '@/ui/NamespaceScope';
 import { Page, Toolbar } from '@/ui/Page';
 import { Empty, NoMatch } from '@/ui/states';
 import { ClientTable } from './ClientTable';
@@ -16,11 +14,9 @@ import { clientMessages } from './messages';
 
 export function ClientsPage() {
   const t = useMessages(clientMessages);
-  const common = useMessages(commonMessages);
   const search = useSearch({ from: '/clients' });
   const setParams = useSetParams<typeof search>();
-  const chosen = useNamespace();
-  const namespace = search.scope === 'all' ? undefined : chosen;
+  const namespace = useScopedNamespace(search.scope);
   const list = usePagedList(call('GET', 'clients', { query: { namespace, text: search.text } }), {
     live: false,
     pollMs: 3_000,
@@ -33,16 +29,9 @@ export function ClientsPage() {
     </Empty>
   );
   return (
-    <Page title={t.title} namespace={namespace}>
+    <Page title={t.title} namespace={namespace} actions={<NamespaceScope scope={search.scope} />}>
       <Toolbar>
         <FilterField label={t.filter} value={search.text} onChange={(text) => setParams({ text })} />
-        <Segmented
-          inline
-          label={t.scope}
-          value={namespace ? '' : 'all'}
-          choices={choicesOf({ all: common.allNamespaces }, t.thisNamespace)}
-          onChange={(scope) => setParams({ scope })}
-        />
       </Toolbar>
       <ClientTable list={list} empty={empty} />
     </Page>

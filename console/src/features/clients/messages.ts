@@ -5,8 +5,7 @@ export const clientMessages = defineMessages({
   en: {
     title: 'Clients',
     filter: 'Address, application or SDK',
-    scope: 'Scope',
-    thisNamespace: 'This namespace',
+
     application: 'Application',
     sdk: 'SDK',
     registers: 'Registers',
@@ -31,8 +30,7 @@ export const clientMessages = defineMessages({
   zh: {
     title: '客户端',
     filter: '地址、应用名或 SDK',
-    scope: '范围',
-    thisNamespace: '当前命名空间',
+
     application: '应用名',
     sdk: '客户端版本',
     registers: '注册',

@@ -8,6 +8,7 @@ import { keyIn, useSetParams } from '@/app/url-state';
 import { useMessages } from '@/i18n/messages';
 import { ofMembers } from '@/live/relevance';
 import { useNeeds, useSession } from '@/session/session';
+import { Tag } from '@/ui/Badge';
 import { Button } from '@/ui/Button';
 import { choicesOf } from '@/ui/fields';
 import { Page } from '@/ui/Page';
@@ -44,7 +45,15 @@ export function ClusterPage() {
     </>
   );
   return (
-    <Page title={t.title} description={<SafeText>{session.cluster}</SafeText>} actions={actions}>
+    <Page
+      title={t.title}
+      badges={
+        <Tag>
+          <SafeText>{session.cluster}</SafeText>
+        </Tag>
+      }
+      actions={actions}
+    >
       <Tabs
         label={t.title}
         tabs={choicesOf(t.tabs).map(({ value, label }) => ({ id: value, label }))}

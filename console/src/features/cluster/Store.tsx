@@ -38,7 +38,7 @@ export function Store({ node }: { node: string | undefined }) {
   const columns: (Column<Member> | false)[] = [
     { header: t.member, width: 230, cell: ({ address }) => <SafeText mono>{address}</SafeText> },
     { header: common.state, width: 130, cell: state },
-    { header: t.store, width: 100, secondary: true, cell: role },
+    { header: t.role, width: 100, secondary: true, cell: role },
     { header: t.id, secondary: true, cell: ({ id }) => <span className="mono muted">{id}</span> },
     {
       header: t.position,

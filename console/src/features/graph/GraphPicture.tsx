@@ -1,7 +1,7 @@
 // The graph as boxes and arrows. A box is a link, and the pointer on it marks its arrows.
 import { Link, type LinkOptions } from '@tanstack/react-router';
 import { AppWindow, Locate } from 'lucide-react';
-import { useMemo, useState } from 'react';
+import { useLayoutEffect, useMemo, useRef, useState } from 'react';
 import { call } from '@/api/client';
 import { useApi } from '@/api/query';
 import { ServiceState } from '@/features/services/health';
@@ -13,7 +13,7 @@ import { nameKey, nameOf, QualifiedName } from '@/ui/links';
 import { SafeText } from '@/ui/SafeText';
 import { Banner } from '@/ui/states';
 import type { Caller, Edge } from './edges';
-import { BOX, layOut } from './layout';
+import { BOX, layOut, type Picture } from './layout';
 import { graphMessages } from './messages';
 import './graph.css';
 
@@ -27,13 +27,19 @@ function linkOf(caller: Caller): LinkOptions {
 export function GraphPicture({ edges, focus }: { edges: Edge[]; focus: string | undefined }) {
   const t = useMessages(graphMessages);
   const namespace = useNamespace();
-  const { width, height, boxes, arrows, isCut } = useMemo(() => layOut(edges), [edges]);
+  const picture = useMemo(() => layOut(edges), [edges]);
+  const { width, height, boxes, isCut } = picture;
   const services = useApi(call('GET', 'services', { query: { namespace, limit: 1_000 } }), {
     live: inNamespace(namespace),
   });
   const summaries = new Map(services.data?.items.map((service) => [nameKey(service), service]));
+  const places = new Set(
+    edges
+      .flatMap(({ from, to }) => (from.kind === 'service' ? [from.service, to] : [to]))
+      .map((name) => nameKey({ ...name, name: '' })),
+  );
+  const [frame, zoom] = useZoomToFit(width);
   const [pointed, setPointed] = useState<string>();
-  const isMarked = ({ from, to }: { from: string; to: string }) => [from, to].includes(pointed ?? focus ?? '');
   const secondLine = (key: string, caller: Caller) => {
     if (caller.kind !== 'service')
       return (
@@ -56,36 +62,9 @@ export function GraphPicture({ edges, focus }: { edges: Edge[]; focus: string | 
   return (
     <>
       {isCut && <Banner tone="info">{t.cutPicture(boxes.length)}</Banner>}
-      <div className="graph fill">
-        <div style={{ width, height }}>
-          <svg width={width} height={height} aria-hidden="true">
-            {['plain', 'marked'].map((name) => (
-              <marker
-                key={name}
-                id={`arrow-${name}`}
-                className={name}
-                viewBox="0 0 8 8"
-                refX="8"
-                refY="4"
-                markerWidth="8"
-                markerHeight="8"
-                markerUnits="userSpaceOnUse"
-                orient="auto"
-              >
-                <path d="M0 .5 8 4 0 7.5z" />
-              </marker>
-            ))}
-            {arrows
-              .toSorted((a, b) => Number(isMarked(a)) - Number(isMarked(b)))
-              .map((arrow) => {
-                const name = isMarked(arrow) ? 'marked' : 'plain';
-                return (
-                  <path key={arrow.from + arrow.to} d={arrow.path} className={name} markerEnd={`url(#arrow-${name})`}>
-                    <title>{t.clientCount(arrow.count)}</title>
-                  </path>
-                );
-              })}
-          </svg>
+      <div className="graph fill" ref={frame}>
+        <div style={{ width, height, zoom }}>
+          <Arrows picture={picture} marked={pointed ?? focus} />
           {boxes.map(({ key, caller, x, y }) => (
             <Link
               key={key}
@@ -100,7 +79,7 @@ export function GraphPicture({ edges, focus }: { edges: Edge[]; focus: string | 
             >
               <strong>
                 {caller.kind === 'service' ? (
-                  <QualifiedName name={caller.service} />
+                  <QualifiedName name={caller.service} bare={places.size === 1} />
                 ) : (
                   <SafeText limit={200}>{caller.kind === 'ip' ? caller.ip : caller.application}</SafeText>
                 )}
@@ -112,4 +91,52 @@ export function GraphPicture({ edges, focus }: { edges: Edge[]; focus: string | 
       </div>
     </>
   );
+}
+
+/** `marked` is the box whose arrows stand out. */
+function Arrows({ picture: { width, height, arrows }, marked }: { picture: Picture; marked: string | undefined }) {
+  const t = useMessages(graphMessages);
+  const isMarked = ({ from, to }: { from: string; to: string }) => from === marked || to === marked;
+  return (
+    <svg width={width} height={height} aria-hidden="true">
+      {['plain', 'marked'].map((name) => (
+        <marker
+          key={name}
+          id={`arrow-${name}`}
+          className={name}
+          viewBox="0 0 8 8"
+          refX="8"
+          refY="4"
+          markerWidth="8"
+          markerHeight="8"
+          markerUnits="userSpaceOnUse"
+          orient="auto"
+        >
+          <path d="M0 .5 8 4 0 7.5z" />
+        </marker>
+      ))}
+      {arrows
+        .toSorted((a, b) => Number(isMarked(a)) - Number(isMarked(b)))
+        .map((arrow) => {
+          const name = isMarked(arrow) ? 'marked' : 'plain';
+          return (
+            <path key={arrow.from + arrow.to} d={arrow.path} className={name} markerEnd={`url(#arrow-${name})`}>
+              <title>{t.clientCount(arrow.count)}</title>
+            </path>
+          );
+        })}
+    </svg>
+  );
+}
+
+/** A picture that is too wide shrinks while its text can be read, and scrolls beyond that. */
+function useZoomToFit(width: number) {
+  const frame = useRef<HTMLDivElement>(null);
+  const [room, setRoom] = useState(width);
+  useLayoutEffect(() => {
+    const observer = new ResizeObserver(([entry]) => setRoom(entry?.contentRect.width ?? 0));
+    if (frame.current) observer.observe(frame.current);
+    return () => observer.disconnect();
+  }, []);
+  return [frame, Math.min(1, Math.max(0.75, (room - 2) / width))] as const;
 }

@@ -6,7 +6,7 @@ import { type Caller, callerKey, type Edge } from './edges';
 export const MOST_BOXES = 60;
 /** More arrows cannot be read, and take seconds to place. */
 const MOST_ARROWS = 200;
-export const BOX = { width: 168, height: 48 };
+export const BOX = { width: 156, height: 48 };
 
 interface Point {
   x: number;
@@ -39,9 +39,9 @@ export function layOut(edges: Edge[]): Picture {
   const graph = new Graph().setGraph({
     rankdir: 'LR',
     nodesep: 20,
-    ranksep: 56,
+    ranksep: 48,
     edgesep: 14,
-    marginx: 24,
+    marginx: 16,
     marginy: 24,
   });
   // A fixed order keeps the picture still while the counts change.

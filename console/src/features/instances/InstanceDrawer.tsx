@@ -71,7 +71,7 @@ export function InstanceDrawer({ instance: key, onClose }: { instance: InstanceK
       <Loaded query={found}>{() => instance && <Values instance={instance} />}</Loaded>
       {explanation && (
         <Section title={t.history}>
-          <EventFeed events={explanation.events} most={20} exact />
+          <EventFeed events={explanation.events} most={20} exact bare />
         </Section>
       )}
       {dialog}
@@ -92,8 +92,10 @@ function Overrides({ overrides }: { overrides: Override[] }) {
                 <div className="grow">
                   <OverrideKind override={override} />
                   <p className="muted">
-                    <SafeText>{[override.by, override.reason, `${t.until} `].filter(Boolean).join(' · ')}</SafeText>
-                    <Until override={override} />
+                    <SafeText>
+                      {[override.by, override.reason, override.until && `${t.until} `].filter(Boolean).join(' · ')}
+                    </SafeText>
+                    {override.until && <Until override={override} />}
                   </p>
                 </div>
                 <EndButton override={override} onPress={() => setEnding(override)} />

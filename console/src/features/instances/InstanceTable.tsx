@@ -40,8 +40,8 @@ interface Filters {
 }
 
 interface Props {
-  /** Without it, all services. */
-  service?: Pick<QueryOf<'instances'>, 'namespace' | 'group' | 'name'>;
+  /** A part that is left out matches all. */
+  service: Pick<QueryOf<'instances'>, 'namespace' | 'group' | 'name'>;
   clusters?: string[];
   filters: Filters;
   options: ReadOptions;
@@ -60,7 +60,7 @@ export function InstanceTable({ service, clusters = [], filters, options, childr
   const [keys, setKeys] = useState<ReadonlySet<string>>(new Set());
   const selected = keys.size > 0 ? (list.data?.filter((row) => keys.has(rowKeyOf(row))) ?? []) : [];
   const [dialog, openDialog] = useInstanceDialog(() => setKeys(new Set()));
-  const columns = useColumns(service !== undefined);
+  const columns = useColumns(service.name !== undefined);
   const isFiltered = filters.text || state || filters.cluster;
   const reset = () => setParams({ text: undefined, state: undefined, cluster: undefined });
   const clusterChoices = [{ value: '', label: common.all }, ...clusters.map((name) => ({ value: name, label: name }))];
@@ -117,15 +117,15 @@ function useColumns(ofOneService: boolean): (Column<Instance> | false)[] {
   const weight = ({ effective, registered }: Instance) => (
     <>
       {effective.weight !== registered.weight && (
-        <s className="muted" title={t.registeredAs(String(registered.weight))}>
-          {registered.weight}
-        </s>
-      )}{' '}
+        <span className="muted" title={t.registeredAs(String(registered.weight))}>
+          {registered.weight} →{' '}
+        </span>
+      )}
       {effective.weight}
     </>
   );
   return [
-    { header: common.address, width: 180, cell: (row) => <InstanceLink instance={row} here={ofOneService} /> },
+    { header: common.address, width: 200, cell: (row) => <InstanceLink instance={row} here={ofOneService} /> },
     !ofOneService && { header: common.service, width: 200, cell: (row) => <ServiceLink name={row} /> },
     { header: common.state, width: 130, cell: (row) => <InstanceState state={row.state} /> },
     {
@@ -138,7 +138,7 @@ function useColumns(ofOneService: boolean): (Column<Instance> | false)[] {
         </span>
       ),
     },
-    { header: t.weight, width: 80, align: 'end', secondary: true, cell: weight },
+    { header: t.weight, width: 90, align: 'end', secondary: true, cell: weight },
     {
       header: common.cluster,
       width: 110,

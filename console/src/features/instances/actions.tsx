@@ -1,5 +1,5 @@
 // The buttons for one or many instances, and the dialogs that they open.
-import { Ban, Pause, Play, Scale, Tags, Trash2 } from 'lucide-react';
+import { Ban, CirclePause, CirclePlay, Scale, Tags, Trash2 } from 'lucide-react';
 import { type ReactNode, useState } from 'react';
 import { useMessages } from '@/i18n/messages';
 import { useNeeds } from '@/session/session';
@@ -12,7 +12,7 @@ import { RemoveDialog } from './RemoveDialog';
 
 type OpenDialog = (action: Change | 'remove', instances: Instance[]) => void;
 
-const ICONS = { enable: Play, disable: Pause, quarantine: Ban, weight: Scale, metadata: Tags };
+const ICONS = { enable: CirclePlay, disable: CirclePause, quarantine: Ban, weight: Scale, metadata: Tags };
 
 /** The dialog keeps the instances as they were when it opened, whatever the page reads meanwhile. */
 export function useInstanceDialog(onDone?: () => void): [ReactNode, OpenDialog] {

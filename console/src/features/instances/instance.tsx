@@ -1,6 +1,6 @@
 // What names an instance, and its state as a badge.
 import { Link } from '@tanstack/react-router';
-import { Ban, Pause } from 'lucide-react';
+import { Ban, CirclePause } from 'lucide-react';
 import type { QueryOf, Schema } from '@/api/client';
 import { useMessages } from '@/i18n/messages';
 import { hostAndPort, ipIn } from '@/text/address';
@@ -37,7 +37,7 @@ export function filterOf(typed: string | undefined): Pick<QueryOf<'instances'>, 
 const BADGES = {
   healthy: { tone: 'good' },
   unhealthy: { tone: 'bad' },
-  disabled: { tone: 'warning', icon: Pause },
+  disabled: { tone: 'warning', icon: CirclePause },
   quarantined: { tone: 'warning', icon: Ban },
   gone: { tone: 'bad' },
   weightless: { tone: 'warning' },

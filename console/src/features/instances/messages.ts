@@ -4,7 +4,7 @@ import { defineMessages, formatNumber, plural } from '@/i18n/messages';
 export const instanceMessages = defineMessages({
   en: {
     title: 'Instances',
-    ofAllNamespaces: 'Of all services, in all namespaces that you may read.',
+
     filter: 'IP, network, key=value or text',
     states: { healthy: 'Healthy', unhealthy: 'Unhealthy', disabled: 'Disabled', quarantined: 'Quarantined' },
     otherStates: { gone: 'Gone', weightless: 'Weight 0', orphaned: 'Node lost' },
@@ -14,7 +14,7 @@ export const instanceMessages = defineMessages({
     enabled: 'Enabled',
     registeredAs: (value: string) => `registered: ${value}`,
     none: 'No instance is registered',
-    askedBy: (author: string) => `${author} asked for it.`,
+    askedBy: (author: string) => `Requested by ${author}.`,
     values: 'Values',
     value: 'Value',
     registered: 'Registered',
@@ -63,7 +63,7 @@ export const instanceMessages = defineMessages({
   },
   zh: {
     title: '实例',
-    ofAllNamespaces: '来自你有权查看的所有命名空间和服务。',
+
     filter: 'IP、网段、key=value 或文本',
     states: { healthy: '健康', unhealthy: '不健康', disabled: '已下线', quarantined: '已隔离' },
     otherStates: { gone: '已消失', weightless: '权重为 0', orphaned: '节点失联' },

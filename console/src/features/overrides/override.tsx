@@ -1,5 +1,5 @@
 // One override: what it does, and the button that ends it.
-import { Ban, CircleCheck, Pause, Scale, Shield, ShieldAlert, Tags } from 'lucide-react';
+import { Ban, CircleCheck, CirclePause, Scale, Shield, ShieldAlert, Tags } from 'lucide-react';
 import { call, type Schema, send } from '@/api/client';
 import { useMessages } from '@/i18n/messages';
 import { useNeeds } from '@/session/session';
@@ -17,7 +17,7 @@ import { overrideMessages } from './messages';
 export type Override = Schema['OverrideInfo'];
 
 const BADGES = {
-  disabled: { tone: 'warning', icon: Pause },
+  disabled: { tone: 'warning', icon: CirclePause },
   enabled: { tone: 'neutral', icon: CircleCheck },
   weight: { tone: 'neutral', icon: Scale },
   metadata: { tone: 'neutral', icon: Tags },

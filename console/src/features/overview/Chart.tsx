@@ -7,10 +7,12 @@ import { formatClock } from '@/i18n/time';
 import { theme } from '@/shell/theme';
 
 const HEIGHT = 116;
+/** All series count whole things. */
+const STEPS = Array.from({ length: 9 }, (_, power) => [1, 2, 5].map((step) => step * 10 ** power)).flat();
 const COMPACT = new Intl.NumberFormat('en-US', { notation: 'compact' });
 
 /** The name of a colour in styles/tokens.css. */
-export type LineColour = 'accent' | 'bad' | 'warning' | 'text-muted' | 'border-strong';
+export type LineColour = 'accent' | 'bad' | 'warning' | 'text' | 'border-input';
 
 interface Props {
   /** In seconds. */
@@ -42,11 +44,19 @@ function optionsOf(host: HTMLElement, colours: string[], onCursor: (index: numbe
     cursor: { y: false, drag: { x: false }, points: { size: 6 } },
     scales: { y: { range: (_, __, most) => [0, Math.max(4, (most ?? 0) * 1.15)] } },
     axes: [
-      { ...axis, size: 20, space: 64, grid: { show: false }, values: (_, ticks) => ticks.map(clock) },
+      {
+        ...axis,
+        size: 20,
+        space: 64,
+        incrs: [1, 2, 5, 10, 15, 30, 60, 120, 240, 360, 720].map((minutes) => minutes * 60),
+        grid: { show: false },
+        values: (_, ticks) => ticks.map(clock),
+      },
       {
         ...axis,
         size: 36,
-        space: 28,
+        space: 22,
+        incrs: STEPS,
         grid: { stroke: paint('border'), width: 1 },
         values: (_, ticks) => ticks.map(COMPACT.format),
       },

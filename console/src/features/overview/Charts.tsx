@@ -13,11 +13,11 @@ type ChartLines = Partial<Record<Schema['SeriesName'], LineColour>>;
 const GROUPS: Record<'discovery' | 'system', ChartLines[]> = {
   discovery: [
     { instances: 'accent', unhealthyInstances: 'bad', hiddenInstances: 'warning' },
-    { connections: 'accent', subscriptions: 'text-muted', services: 'border-strong' },
+    { subscriptions: 'accent', connections: 'text', services: 'border-input' },
     { pushes: 'accent', failedPushes: 'bad' },
   ],
   system: [
-    { configurations: 'accent', listeners: 'text-muted' },
+    { configurations: 'accent', listeners: 'text' },
     { storeWrites: 'accent' },
     { memoryMib: 'accent' },
     { nodesUp: 'accent' },

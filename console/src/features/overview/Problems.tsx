@@ -6,7 +6,7 @@ import type { Schema } from '@/api/client';
 import { useMessages } from '@/i18n/messages';
 import { TONE_ICONS } from '@/ui/Badge';
 import { Button } from '@/ui/Button';
-import { QualifiedName } from '@/ui/links';
+import { PlaceTag, QualifiedName } from '@/ui/links';
 import { Section } from '@/ui/Page';
 import { SafeText } from '@/ui/SafeText';
 import { Banner, MissingNodes } from '@/ui/states';
@@ -52,16 +52,17 @@ export function Problems({ overview: { problems, problemsTotal, missing } }: { o
                 <span className="grow">
                   <strong>
                     {problem.subject ? (
-                      <QualifiedName name={problem.subject} />
+                      <QualifiedName name={problem.subject} bare />
                     ) : (
                       problem.kind !== 'noLeader' && <SafeText mono>{problem.node}</SafeText>
                     )}
                   </strong>{' '}
                   {t.kinds[problem.kind](problem.count ?? 0)}
                 </span>
+                {problem.subject && <PlaceTag name={problem.subject} />}
                 {problem.since && (
                   <span className="muted">
-                    {t.since} <Time value={problem.since} />
+                    <Time value={problem.since} />
                   </span>
                 )}
                 <ChevronRight aria-hidden />

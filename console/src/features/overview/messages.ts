@@ -10,7 +10,7 @@ export const overviewMessages = defineMessages({
     noKnownProblem: 'The nodes that answer know no problem.',
     showAll: (count: number) => `Show all ${formatNumber(count)}`,
     more: (count: number) => `and ${formatNumber(count)} more`,
-    since: 'since',
+
     kinds: {
       minority: () => 'is cut off from most other nodes',
       noLeader: () => 'The store has no leader, so it takes no writes',
@@ -66,7 +66,7 @@ export const overviewMessages = defineMessages({
     noKnownProblem: '有响应的节点未发现异常。',
     showAll: (count) => `显示全部 ${formatNumber(count)} 项`,
     more: (count) => `另有 ${formatNumber(count)} 项`,
-    since: '始于',
+
     kinds: {
       minority: () => '与多数节点失联',
       noLeader: () => '存储没有 Leader，暂时无法写入',

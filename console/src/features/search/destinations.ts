@@ -21,7 +21,12 @@ export function obviousDestination(text: string, t: Words): Destination | undefi
   const ip = ipIn(text);
   if (ip) return { label: ip, detail: t.aboutAddress, icon: Locate, link: { to: '/address', search: { ip } } };
   if (!/^[^=\s]+=/.test(text)) return undefined;
-  return { label: text, detail: t.withMetadata, icon: Tags, link: { to: '/instances', search: { text } } };
+  return {
+    label: text,
+    detail: t.withMetadata,
+    icon: Tags,
+    link: { to: '/instances', search: { text, scope: 'all' } },
+  };
 }
 
 export function textSearch(text: string, t: Words): Destination {
@@ -52,7 +57,7 @@ export function destinationOf(hit: Schema['SearchHit'], t: Words, namespaceName:
         label: text,
         detail: t.metadata(hit.instances),
         icon: Tags,
-        link: { to: '/instances', search: { text } },
+        link: { to: '/instances', search: { text, scope: 'all' } },
       };
     }
     case 'application': {

@@ -136,7 +136,7 @@ function Instances({ service, detail }: { service: Name; detail: Schema['Service
           </Link>
         }
       >
-        <Loaded query={events}>{({ items }) => <EventFeed events={items} most={4} />}</Loaded>
+        <Loaded query={events}>{({ items }) => <EventFeed events={items} most={4} bare />}</Loaded>
       </Section>
       {isAdding && <AddInstanceDialog service={service} onClose={() => setIsAdding(false)} />}
     </>

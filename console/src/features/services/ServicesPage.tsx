@@ -17,6 +17,7 @@ import { choicesOf, Segmented } from '@/ui/fields';
 import { ListTable } from '@/ui/ListTable';
 import { nameKey, ServiceLink } from '@/ui/links';
 import { commonMessages } from '@/ui/messages';
+import { useIsNarrow } from '@/ui/narrow';
 import { Page, Toolbar } from '@/ui/Page';
 import { SafeText } from '@/ui/SafeText';
 import type { Column } from '@/ui/Table';
@@ -51,14 +52,14 @@ export function ServicesPage() {
   const request = call('GET', 'services', { query: { namespace, text: search.text, state: state && [state] } });
   // A service without instances comes and goes without an event.
   const list = usePagedList(request, { live: inNamespace(namespace), pollMs: 15_000 });
+  const isNarrow = useIsNarrow();
   const [isCreating, setIsCreating] = useState(false);
   const columns: Column<Service>[] = [
     {
       header: common.name,
       cell: (row) => (
         <>
-          <ServiceLink name={row} bare={!matchMedia('(max-width: 720px)').matches} />{' '}
-          {row.persistent && <Tag>{t.persistent}</Tag>}
+          <ServiceLink name={row} bare={!isNarrow} /> {row.persistent && <Tag>{t.persistent}</Tag>}
         </>
       ),
     },

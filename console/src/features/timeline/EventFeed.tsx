@@ -1,14 +1,22 @@
 // A few of the latest events, for a corner of a page.
 import type { Schema } from '@/api/client';
 import { useMessages } from '@/i18n/messages';
-import { SafeText } from '@/ui/SafeText';
 import { Empty } from '@/ui/states';
 import { Time } from '@/ui/Time';
-import { detailsOf, EventIcon, EventSentence } from './EventSentence';
+import { EventSentence } from './EventSentence';
 import { entriesOf } from './entries';
 import { timelineMessages } from './messages';
 
-export function EventFeed({ events, most, exact }: { events: Schema['Event'][]; most: number; exact?: boolean }) {
+interface Props {
+  events: Schema['Event'][];
+  most: number;
+  /** Shows exact times. */
+  exact?: boolean;
+  /** All events are of one service, so its namespace and group are left out. */
+  bare?: boolean;
+}
+
+export function EventFeed({ events, most, exact, bare }: Props) {
   const t = useMessages(timelineMessages);
   if (events.length === 0) return <Empty title={t.none} />;
   return (
@@ -19,16 +27,11 @@ export function EventFeed({ events, most, exact }: { events: Schema['Event'][]; 
           (entry) =>
             'event' in entry && (
               <li key={entry.key}>
-                <EventIcon event={entry.event} />
-                <div className="event-text">
-                  <EventSentence
-                    event={entry.event}
-                    instance={entry.type === 'burst' ? t.instances(entry.instances) : undefined}
-                  />
-                  <span className="muted">
-                    <SafeText limit={300}>{detailsOf(entry.event, t)}</SafeText>
-                  </span>
-                </div>
+                <EventSentence
+                  event={entry.event}
+                  bare={bare}
+                  instance={entry.type === 'burst' ? t.instances(entry.instances) : undefined}
+                />
                 <Time value={entry.time} exact={exact} />
               </li>
             ),

@@ -13,7 +13,7 @@ import {
 import { Fragment, type ReactNode } from 'react';
 import type { Schema } from '@/api/client';
 import { useMessages } from '@/i18n/messages';
-import { AddressLink, ConfigurationLink, ServiceLink } from '@/ui/links';
+import { AddressLink, ConfigurationLink, PlaceTag, ServiceLink } from '@/ui/links';
 import { SafeText } from '@/ui/SafeText';
 import { timelineMessages } from './messages';
 import './timeline.css';
@@ -37,7 +37,7 @@ const MARKS = {
   memberLeft: ['neutral', Server],
 } as const;
 
-export function EventIcon({ event }: { event: Event }) {
+function EventIcon({ event }: { event: Event }) {
   const [tone, Icon] = MARKS[event.kind] ?? MARKS.changed;
   // An orderly shutdown is no alarm.
   return (
@@ -79,7 +79,7 @@ export function authorOf(by: Schema['EventAuthor'] | null | undefined): string |
 }
 
 /** The cause, the author, the reason and the changed values. */
-export function detailsOf(event: Event, t: Words): string {
+function detailsOf(event: Event, t: Words): string {
   const author = authorOf(event.by);
   const isObvious = event.cause === 'registered' || event.subject.type === 'member' || event.cause === 'operator';
   const details = [
@@ -95,12 +95,19 @@ export function detailsOf(event: Event, t: Words): string {
 function Subject({ subject }: { subject: Event['subject'] }) {
   if (subject.type === 'member') return <SafeText mono>{subject.address}</SafeText>;
   if (subject.type === 'namespace') return <SafeText>{subject.namespace}</SafeText>;
-  if (subject.type === 'configuration') return <ConfigurationLink name={subject} />;
-  return 'name' in subject && <ServiceLink name={subject} />;
+  if (subject.type === 'configuration') return <ConfigurationLink name={subject} bare />;
+  return 'name' in subject && <ServiceLink name={subject} bare />;
 }
 
-/** `instance` stands in place of the event's own instance. */
-export function EventSentence({ event, instance }: { event: Event; instance?: ReactNode }) {
+interface Props {
+  event: Event;
+  /** Stands in place of the event's own instance. */
+  instance?: ReactNode;
+  /** Leaves out namespace and group, which the page names. */
+  bare?: boolean;
+}
+
+export function EventSentence({ event, instance, bare }: Props) {
   const t = useMessages(timelineMessages);
   const { subject } = event;
   const parts: Record<string, ReactNode> = {
@@ -109,8 +116,17 @@ export function EventSentence({ event, instance }: { event: Event; instance?: Re
   };
   const template = t.sentences[sentenceOf(event)] ?? t.sentences.other;
   return (
-    <span className="sentence">
-      {template.split(/(\{\w+\})/).map((part) => part && <Fragment key={part}>{parts[part] ?? part}</Fragment>)}
-    </span>
+    <>
+      <EventIcon event={event} />
+      <div className="event-text">
+        <span className="sentence">
+          {template.split(/(\{\w+\})/).map((part) => part && <Fragment key={part}>{parts[part] ?? part}</Fragment>)}
+        </span>
+        <span className="grow muted">
+          <SafeText limit={500}>{detailsOf(event, t)}</SafeText>
+        </span>
+        {!bare && 'group' in subject && <PlaceTag name={subject} />}
+      </div>
+    </>
   );
 }

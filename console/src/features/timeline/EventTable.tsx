@@ -12,7 +12,7 @@ import { commonMessages } from '@/ui/messages';
 import { SafeText } from '@/ui/SafeText';
 import { Empty } from '@/ui/states';
 import { Time } from '@/ui/Time';
-import { detailsOf, EventIcon, EventSentence } from './EventSentence';
+import { EventSentence } from './EventSentence';
 import { type Entry, entriesOf } from './entries';
 import { timelineMessages } from './messages';
 
@@ -44,16 +44,20 @@ export function EventTable({
   const describe = (entry: Entry) => {
     if (entry.type === 'begin')
       return (
-        <StateBadge tone="neutral" icon={History}>
-          {t.begins}
-        </StateBadge>
+        <div className="event">
+          <StateBadge tone="neutral" icon={History}>
+            {t.begins}
+          </StateBadge>
+        </div>
       );
     if (entry.type === 'gap') {
       const text = t.gap(formatExact(new Date(entry.gap.from)), t.gapReasons[entry.gap.reason]);
       return (
-        <StateBadge tone="warning" icon={Unplug}>
-          {text}
-        </StateBadge>
+        <div className="event">
+          <StateBadge tone="warning" icon={Unplug}>
+            {text}
+          </StateBadge>
+        </div>
       );
     }
     const fold = entry.type === 'burst' && (
@@ -63,16 +67,10 @@ export function EventTable({
     );
     return (
       <div className={entry.type === 'event' && entry.inBurst ? 'event in-burst' : 'event'}>
-        <EventIcon event={entry.event} />
-        <div className="event-text">
-          <EventSentence event={entry.event} instance={fold || undefined} />
-          <span className="muted">
-            <SafeText limit={500}>{detailsOf(entry.event, t)}</SafeText>
-          </span>
-          <small className="event-time muted">
-            <Time value={entry.time} exact />
-          </small>
-        </div>
+        <EventSentence event={entry.event} instance={fold || undefined} />
+        <small className="event-time muted">
+          <Time value={entry.time} exact />
+        </small>
       </div>
     );
   };

@@ -21,10 +21,31 @@ function continues(newer: Event, older: Event): boolean {
   return likeness(newer, a) === likeness(older, b) && Date.parse(newer.time) - Date.parse(older.time) <= BURST_PAUSE_MS;
 }
 
+/** An override makes two events: its own, and the change of the instance. Readers need only the first. */
+function withoutEchoes(events: Event[]): Event[] {
+  const moment = ({ subject, time }: Event, shift = 0) =>
+    subject.type === 'instance' &&
+    JSON.stringify([
+      subject.namespace,
+      subject.group,
+      subject.name,
+      subject.ip,
+      subject.port,
+      Math.floor(Date.parse(time) / 1000) + shift,
+    ]);
+  const overrides = new Set(
+    events.filter(({ kind }) => kind === 'override').flatMap((event) => [moment(event), moment(event, 1)]),
+  );
+  return events.filter(
+    (event) =>
+      !(event.kind === 'changed' && ['operator', 'expired'].includes(event.cause) && overrides.has(moment(event))),
+  );
+}
+
 /** `events` are the newest first, and so is the result. `opened` has the keys of bursts that show their events. */
 export function entriesOf(events: Event[], gaps: Schema['Gap'][], opened: ReadonlySet<string>): Entry[] {
   const runs: Event[][] = [];
-  for (const event of events) {
+  for (const event of withoutEchoes(events)) {
     const last = runs.at(-1)?.at(-1);
     if (last && continues(last, event)) runs.at(-1)?.push(event);
     else runs.push([event]);
