@@ -33,7 +33,8 @@ export async function startProxy(nodes: ClusterNode[], options: ProxyOptions = {
     const node = nodes.find((candidate) => candidate.isRunning);
     const path = incoming.url?.startsWith(`${prefix}/`) && incoming.url.slice(prefix.length);
     if (!path || !node) outgoing.writeHead(path ? 502 : 404).end();
-    else if (FRESH_FILES && path === '/') servePage(FRESH_FILES, node, outgoing).catch(() => outgoing.destroy());
+    else if (FRESH_FILES && path === '/')
+      servePage(FRESH_FILES, node, outgoing).catch((error) => outgoing.writeHead(502).end(String(error)));
     else if (FRESH_FILES && path.startsWith('/assets/')) serveAsset(FRESH_FILES, basename(path), outgoing);
     else forward(node, `/nacos${path}`, incoming, outgoing);
   });
