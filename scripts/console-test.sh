@@ -21,6 +21,7 @@ while [ $# -gt 0 ]; do
   shift
 done
 
+needs curl curl
 if [ -z "${CHROMIUM:-}" ]; then
   needs chromium chromium fonts-noto-cjk
   CHROMIUM=$(command -v chromium)

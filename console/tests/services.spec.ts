@@ -1,3 +1,5 @@
+import { exec } from 'node:child_process';
+import { promisify } from 'node:util';
 import { expect, test } from './harness/fixtures';
 import { rowsOf, searchFor, sideLink } from './harness/locators';
 
@@ -190,6 +192,8 @@ test('rows stay under the pointer, and the URL restores filter, scroll position 
   await expect(page.getByRole('dialog', { name: '10.0.10.2:1101' })).toContainText('Healthy');
   await page.keyboard.press('Escape');
   await expect(page.getByRole('dialog')).toHaveCount(0);
+  await page.dispatchEvent('body', 'keydown', { key: '/', isComposing: true });
+  await expect(page.getByRole('searchbox')).not.toBeFocused();
   await page.keyboard.press('/');
   await expect(page.getByRole('searchbox')).toBeFocused();
 });
@@ -258,4 +262,25 @@ test('after a write without an answer, the page reads again and tells the outcom
   reachesNode = true;
   await dialog.getByRole('button', { name: 'Disable' }).click();
   await expect(dialog).toContainText('1 instance changed.');
+});
+
+test('an action copied as curl does the same in a shell, with a token of its own', async ({
+  page,
+  user,
+  connect,
+  cluster,
+}) => {
+  await (await connect()).register('orders', { ip: '10.0.16.1', port: 80 });
+  await page.context().grantPermissions(['clipboard-read', 'clipboard-write']);
+  await user.open({ path: '/service?name=orders&instance=10.0.16.1:80@DEFAULT' });
+  await page.getByRole('button', { name: 'Disable' }).click();
+  await page.getByLabel('Reason').fill(`it's $HOME, "quoted"`);
+  await page.getByRole('button', { name: 'Copy as curl' }).click();
+  await expect(page.getByText('Copied')).toBeVisible();
+  const command = await page.evaluate(() => navigator.clipboard.readText());
+  await page.getByRole('button', { name: 'Cancel' }).click();
+
+  const env = { PATH: process.env.PATH, ROLLCALL_TOKEN: cluster.token };
+  await promisify(exec)(command, { env });
+  await expect(page.locator('.why')).toContainText(/Disabled.*“it's \$HOME, "quoted"”/);
 });

@@ -10,7 +10,7 @@ import { useIsNarrow } from './narrow';
 import { steadyRows } from './steady-rows';
 
 const ROW_HEIGHT = 32;
-const FLEXIBLE_MIN_WIDTH = 160;
+const FLEXIBLE_MIN_WIDTH = 130;
 
 export interface Column<Row> {
   header: string;

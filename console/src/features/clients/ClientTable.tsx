@@ -39,6 +39,7 @@ export function ClientTable({ list, empty }: { list: PagedList<Client>; empty: R
         { header: t.application, cell: (row) => <SafeText>{row.application}</SafeText> },
         {
           header: t.sdk,
+          width: 205,
           secondary: true,
           cell: (row) => (
             <span className="muted">

@@ -57,11 +57,12 @@ export function SubscriberTable({ list, by, compact, empty }: Props) {
       columns={[
         by === 'service'
           ? { header: common.service, cell: (row) => <ServiceLink name={row.service} /> }
-          : { header: common.address, width: 150, cell: (row) => <AddressLink ip={row.ip} /> },
+          : { header: common.address, width: 145, cell: (row) => <AddressLink ip={row.ip} /> },
         { header: t.application, secondary: by === 'service', cell: (row) => <SafeText>{row.application}</SafeText> },
         !compact &&
           by === 'client' && {
             header: t.sdk,
+            width: 205,
             secondary: true,
             cell: (row) => (
               <span className="muted">
@@ -71,13 +72,13 @@ export function SubscriberTable({ list, by, compact, empty }: Props) {
           },
         {
           header: common.state,
-          width: 110,
+          width: 105,
           cell: ({ push }) => <StateBadge {...BADGES[push.state]}>{t.pushStates[push.state]}</StateBadge>,
         },
-        !compact && { header: t.lastPush, width: 260, secondary: true, cell: lastPush },
+        !compact && { header: t.lastPush, width: 250, secondary: true, cell: lastPush },
         !compact && {
           header: common.node,
-          width: 150,
+          width: 145,
           secondary: true,
           cell: (row) => <span className="mono muted">{row.node}</span>,
         },

@@ -34,21 +34,21 @@ export function OverridesPage() {
   const columns: Column<Override>[] = [
     {
       header: common.service,
-      width: 150,
+      width: 160,
       cell: ({ group, name }) =>
         name ? <ServiceLink name={{ namespace, group: group ?? DEFAULT_GROUP, name }} /> : t.allServices,
     },
-    { header: common.address, width: 165, cell: ({ ip, port }) => ip && <AddressLink ip={ip} port={port} /> },
+    { header: common.address, width: 180, cell: ({ ip, port }) => ip && <AddressLink ip={ip} port={port} /> },
     { header: t.what, width: 135, cell: (row) => <OverrideKind override={row} /> },
     {
       header: t.who,
-      width: 110,
+      width: 100,
       cell: (row) => (row.by ? <SafeText>{row.by}</SafeText> : <span className="muted">{common.unknown}</span>),
     },
     { header: t.why, cell: (row) => <SafeText>{row.reason}</SafeText> },
     {
       header: t.since,
-      width: 95,
+      width: 90,
       secondary: true,
       cell: (row) => (
         <span className="muted">
@@ -56,7 +56,7 @@ export function OverridesPage() {
         </span>
       ),
     },
-    { header: t.until, width: 95, cell: (row) => <Until override={row} /> },
+    { header: t.until, width: 90, cell: (row) => <Until override={row} /> },
     {
       header: common.actions,
       width: 90,
@@ -84,7 +84,7 @@ export function OverridesPage() {
           onChange={(kind) => setParams({ kind })}
         />
       </Toolbar>
-      <ListTable label={t.title} list={list} columns={columns} rowKey={overrideKey} empty={empty} />
+      <ListTable wrap label={t.title} list={list} columns={columns} rowKey={overrideKey} empty={empty} />
       {ending && <EndOverrideDialog override={ending} onClose={() => setEnding(undefined)} />}
     </Page>
   );

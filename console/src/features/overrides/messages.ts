@@ -4,7 +4,7 @@ import { defineMessages } from '@/i18n/messages';
 export const overrideMessages = defineMessages({
   en: {
     title: 'Overrides',
-    description: 'All that makes clients see something else than what is registered.',
+    description: 'Where clients get something other than what is registered.',
     filter: 'Service, address, author or reason',
     kinds: {
       disabled: 'Disabled',

@@ -27,7 +27,7 @@ export function SearchBox({ pages }: Props) {
   useShortcut('mod+k', () => setIsOpen(true));
   return (
     <>
-      <Button className="button search-button" aria-label={t.search} onPress={() => setIsOpen(true)}>
+      <Button className="button search-button" onPress={() => setIsOpen(true)}>
         <Search aria-hidden />
         <span>{t.search}</span>
         <kbd aria-hidden>{navigator.userAgent.includes('Mac') ? '⌘ K' : 'Ctrl K'}</kbd>

@@ -28,3 +28,17 @@ test('an opened burst shows its events, and a gap stands at its end', () => {
   const entries = entriesOf(EVENTS, [gap, gap], new Set(['burst e60']));
   expect(entries.map((entry) => entry.key)).toEqual(['e63', 'burst e60', 'e62', 'e61', 'e60', `gap ${at(20)}`, 'e10']);
 });
+
+test('the change that an override causes is not told twice, but a change by the client is', () => {
+  const override = { ...down(5), id: 'override', kind: 'override' as const, cause: 'operator' as const };
+  const changes = (['operator', 'registered'] as const).map((cause) => ({
+    ...down(5),
+    id: cause,
+    kind: 'changed' as const,
+    cause,
+  }));
+  expect(entriesOf([...changes, override], [], new Set()).map((entry) => entry.key)).toEqual([
+    'registered',
+    'override',
+  ]);
+});

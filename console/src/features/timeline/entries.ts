@@ -34,7 +34,9 @@ function withoutEchoes(events: Event[]): Event[] {
       Math.floor(Date.parse(time) / 1000) + shift,
     ]);
   const overrides = new Set(
-    events.filter(({ kind }) => kind === 'override').flatMap((event) => [moment(event), moment(event, 1)]),
+    events
+      .filter(({ kind }) => kind === 'override')
+      .flatMap((event) => [-1, 0, 1].map((shift) => moment(event, shift))),
   );
   return events.filter(
     (event) =>
