@@ -93,7 +93,7 @@ limits! {
     SwitchBytes: constant "switch_bytes", 1 << 10, "bytes",
         "value of a switch";
     ReasonBytes: constant "reason_bytes", 256, "bytes",
-        "reason of a quarantine";
+        "reason of a quarantine or another override";
     UdpDatagrams: constant "udp_datagrams", 1_000, "a second",
         "pushes over UDP to one IP address. Further pushes wait for the next second";
     Sockets: setting "socket_limit_per_address", 20_000, "sockets",
@@ -125,7 +125,7 @@ limits! {
     Namespaces: setting "namespace_limit", 10_000, "namespaces",
         "namespaces with a service, and as many that were created. Removed ones count for some days";
     ClusterSettings: setting "cluster_settings_limit", 100_000, "clusters",
-        "clusters with settings. Removed ones count for some days";
+        "clusters with settings, and overrides with an author. Removed ones count for some days";
     Quarantines: setting "quarantine_limit", 10_000, "quarantines",
         "quarantines. Ended ones count for some days";
 }

@@ -115,6 +115,18 @@ impl Catalog {
             .collect()
     }
 
+    /// At most `limit` services whose [`ServiceKey::as_str`] starts with `prefix` and is not before `from`, sorted.
+    pub fn range(&self, prefix: &str, from: &str, limit: usize) -> Vec<ServiceKey> {
+        let services = &self.listed.read().services;
+        services
+            .range::<str, _>((Bound::Included(from.max(prefix)), Bound::Unbounded))
+            .map(|(service, _)| service)
+            .take_while(|service| service.as_str().starts_with(prefix))
+            .take(limit)
+            .cloned()
+            .collect()
+    }
+
     /// The namespaces with a service, sorted.
     pub fn namespaces(&self) -> Vec<SmolStr> {
         self.listed.read().namespaces.keys().cloned().collect()

@@ -54,6 +54,15 @@ impl Registry {
         }
     }
 
+    /// Shows readers of this member the current list of a service before its guard time is over. Returns false when they
+    /// see it already.
+    pub fn release_now(&self, service: &ServiceKey, turn: &mut Turn<'_>) -> bool {
+        let until = self.held_until(service);
+        until
+            .inspect(|until| self.let_go(*until, service, turn))
+            .is_some()
+    }
+
     /// Takes over the changed record of a guard. If the guard has become shorter, readers of its services see the
     /// current list at once. Otherwise a last list stays until its former end.
     pub(crate) fn renew_guard(&self, key: &RecordKey, turn: &mut Turn<'_>) {

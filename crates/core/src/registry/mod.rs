@@ -9,7 +9,7 @@
 //! | `edit` | one change of one service; every change of rows uses this file |
 //! | `publish`, `beat_rows_and_overrides`, `deregistration`, `beat_expiry`, `records`, `empty_list_guard`, `cleaning` | writes of this member |
 //! | `publish_from_members`, `apply_operation`, `orphans`, `rows_by_origin` | data from other members |
-//! | `publishers`, `census`, `operator_data` | reports for operators, and backups |
+//! | `publishers`, `census`, `inspection`, `operator_data` | reports for operators, and backups |
 //!
 //! Each file uses only files that come before it in this table.
 
@@ -29,6 +29,7 @@ mod empty_list_guard;
 mod event_recording;
 mod held_lists;
 mod host_texts;
+mod inspection;
 mod metadata_pool;
 mod operation;
 mod operator_data;
@@ -62,6 +63,7 @@ pub use deregistration::RowHolder;
 pub use digest::{Digests, root_of};
 pub use held_lists::GUARD_MAX;
 pub use host_texts::HostTexts;
+pub use inspection::{RowCounts, RowDetails, RowOverride, ServiceStatus};
 pub use operation::{RowOp, Versioned, VersionedKind, VersionedValue};
 pub use orphans::Fleet;
 pub use overrides::{Override, OverrideEdit};

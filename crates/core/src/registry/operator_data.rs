@@ -1,13 +1,15 @@
-//! All operator data of this member, for a backup, and overrides that come back from one.
+//! All operator data of this member, for a backup, and overrides that are written without the owner of their service.
 
 use std::sync::Arc;
 
-use crate::model::instance::RowKey;
+use crate::model::instance::{Instance, RowKey};
 use crate::model::service_key::ServiceKey;
 use crate::registry::operation::{RowOp, VersionedValue};
 use crate::registry::overrides::Override;
+use crate::registry::row::overlaid;
 use crate::registry::state::Registry;
 use crate::registry::turn::Turn;
+use crate::registry::write_rules::{Refusal, WriteRules};
 
 impl Registry {
     /// The records and the overrides of a bucket, sorted by kind and key. Leaves out removals.
@@ -32,5 +34,40 @@ impl Registry {
     pub fn restore_override(&self, service: &ServiceKey, row: &RowKey, value: Override, turn: &mut Turn<'_>) {
         let value = VersionedValue::Override(Arc::new(value));
         self.edit(service, turn, |edit| self.write_newest(edit, row, value));
+    }
+
+    /// Replaces the override of a row by what `change` makes of it; `None` removes it. `change` also gets the registered
+    /// instance, if the row exists, and must not call the registry. The write is newer than every version that this
+    /// member knows.
+    ///
+    /// # Errors
+    /// [`Refusal`] when the row that readers would see breaks `rules`. Then nothing changes.
+    pub fn change_override(
+        &self,
+        (service, row): (&ServiceKey, &RowKey),
+        rules: WriteRules<'_>,
+        change: impl FnOnce(Option<&Instance>, Option<&Override>) -> Option<Override>,
+        turn: &mut Turn<'_>,
+    ) -> Result<(), Refusal> {
+        let hash = row.stable_hash(service);
+        let done = self.edit_existing(service, turn, |edit| {
+            let former = edit.rows.overrides.get(row).map(|over| over.value.clone());
+            let registered = edit.rows.find(hash).and_then(|row| row.shown());
+            let registered = registered.map(|shown| shown.instance.clone());
+            let Some(value) = change(registered.as_deref(), former.as_deref()) else {
+                self.end_override(edit, row, None);
+                return Ok(());
+            };
+            rules.check_metadata(&value.metadata)?;
+            if let Some(registered) = &registered {
+                let before = overlaid(registered, former.as_deref());
+                rules.check_change(&before, &overlaid(registered, Some(&value)))?;
+            }
+            if former.as_deref() != Some(&value) {
+                self.write_newest(edit, row, VersionedValue::Override(Arc::new(value)));
+            }
+            Ok(())
+        });
+        done.unwrap_or(Ok(()))
     }
 }

@@ -153,7 +153,13 @@ impl Registry {
 
     /// All records, sorted by key.
     pub fn all_records(&self) -> Vec<(RecordKey, Record)> {
-        let copy = |key: &RecordKey, record: &Record| Some((key.clone(), record.clone()));
+        self.records_where(|_, _| true)
+    }
+
+    /// The records for which `is_meant` is true, sorted by key. `is_meant` must not call the registry.
+    pub fn records_where(&self, is_meant: impl Fn(&RecordKey, &Record) -> bool) -> Vec<(RecordKey, Record)> {
+        let copy =
+            |key: &RecordKey, record: &Record| is_meant(key, record).then(|| (key.clone(), record.clone()));
         self.records.live(None, copy)
     }
 

@@ -166,6 +166,9 @@ pub struct ServiceView {
     chunks: Vec<Arc<Chunk>>,
     len: usize,
     unhealthy: usize,
+    n_disabled: usize,
+    /// Number of rows that are enabled and healthy.
+    n_serving: usize,
     text_size: usize,
     /// If the share of healthy instances is not above this number, readers see all as healthy. `None` for no such
     /// protection.
@@ -184,6 +187,8 @@ impl ServiceView {
             chunks: Vec::new(),
             len: 0,
             unhealthy: 0,
+            n_disabled: 0,
+            n_serving: 0,
             text_size: 0,
             protection: None,
             budget,
@@ -205,6 +210,11 @@ impl ServiceView {
     /// Number of rows, disabled ones included.
     pub fn len(&self) -> usize {
         self.len
+    }
+
+    /// Numbers of rows that are enabled and healthy, and of disabled rows.
+    pub(super) fn n_serving_and_disabled(&self) -> (usize, usize) {
+        (self.n_serving, self.n_disabled)
     }
 
     /// True when there is no row.
@@ -340,6 +350,7 @@ impl ServiceView {
         next.chunks = self.chunks.clone();
         next.len = self.len;
         next.unhealthy = self.unhealthy;
+        (next.n_disabled, next.n_serving) = (self.n_disabled, self.n_serving);
         next.text_size = self.text_size;
         next.protection = protection;
         for (key, row) in changes {
@@ -392,8 +403,12 @@ impl ServiceView {
             self.merge_with_next(at_chunk);
         }
         self.len = self.len + usize::from(row.is_some()) - usize::from(former.is_some());
-        self.unhealthy = self.unhealthy + usize::from(row.is_some_and(|i| !i.healthy))
-            - usize::from(former.as_ref().is_some_and(|i| !i.healthy));
+        let recount = |n: usize, counts: fn(&Arc<Instance>) -> bool| {
+            n + usize::from(row.is_some_and(counts)) - usize::from(former.as_ref().is_some_and(counts))
+        };
+        self.unhealthy = recount(self.unhealthy, |i| !i.healthy);
+        self.n_disabled = recount(self.n_disabled, |i| !i.enabled);
+        self.n_serving = recount(self.n_serving, |i| i.enabled && i.healthy);
         self.text_size =
             self.text_size + row.map_or(0, |i| text_size(i)) - former.map_or(0, |i| text_size(&i));
     }

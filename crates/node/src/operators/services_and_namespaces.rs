@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use rollcall_core::registry::{
     ClusterSettings, GUARD_MAX, Guarded, HiddenRows, Kind, NamespaceSettings, Override, Quarantine, Record,
-    RecordKey, RowOp, ServiceSettings, Source,
+    RecordKey, RowOp, ServiceSettings, Source, WriteRules,
 };
 use rollcall_core::{Instance, Limit, Millis, RowKey, ServiceKey};
 use smol_str::SmolStr;
@@ -18,6 +18,9 @@ use crate::turn::Turn;
 
 /// Id of the namespace that always exists.
 pub const DEFAULT_NAMESPACE: &str = "public";
+
+/// Group of the services whose cluster settings hold the notes of overrides. No request may change these settings.
+pub const NOTES_GROUP: &str = "ROLLCALL_OVERRIDE_NOTES";
 
 /// A namespace as operators see it.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -92,6 +95,11 @@ impl Records {
         };
         self.base.write_rules().check_instance(&instance)?;
         self.check_service(service)
+    }
+
+    /// The rules for everything that clients and operators write.
+    pub fn write_rules(&self) -> WriteRules<'_> {
+        self.base.write_rules()
     }
 
     /// Refuses one more record of a kind that has too many.
@@ -189,9 +197,9 @@ impl Records {
         self.set(&RecordKey::Service(service.clone()), record, turn)
     }
 
-    /// True when a service is listed.
+    /// True when a service is listed, and requests may change its settings.
     pub fn is_service(&self, service: &ServiceKey) -> bool {
-        self.base.registry.catalog().contains(service)
+        service.group() != NOTES_GROUP && self.base.registry.catalog().contains(service)
     }
 
     /// Refuses an instance that is not of the kind of the service. Instances count more than settings, because two
@@ -268,7 +276,8 @@ impl Records {
 
     /// All quarantines, sorted by service.
     pub fn quarantines(&self) -> Vec<(ServiceKey, HiddenRows, Arc<Quarantine>)> {
-        let records = self.base.registry.all_records().into_iter();
+        let is_quarantine = |key: &RecordKey, _: &Record| matches!(key, RecordKey::Quarantine(..));
+        let records = self.base.registry.records_where(is_quarantine).into_iter();
         records
             .filter_map(|(key, record)| match (key, record) {
                 (RecordKey::Quarantine(service, rows), Record::Quarantine(why)) => Some((service, rows, why)),

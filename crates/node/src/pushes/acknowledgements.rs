@@ -51,7 +51,7 @@ impl Pushes {
         };
         let next = match outcome {
             Outcome::Acked => {
-                subscriber.progress.arrived();
+                subscriber.progress.arrived(turn.now);
                 (!subscriber.progress.has(current)).then_some(slot)
             }
             Outcome::Refused | Outcome::TimedOut => Some(subscriber.progress.failed(push.changed, now)),

@@ -123,7 +123,7 @@ impl Pushes {
             let Some(request_id) = self.connections.expect(connection, awaited) else {
                 continue;
             };
-            let changed = subscriber.progress.sent(version);
+            let changed = subscriber.progress.sent(version, turn.now);
             subscriber.outstanding = Some(Outstanding {
                 request_id,
                 changed,

@@ -230,6 +230,13 @@ impl Topics {
         topic.last_pushed = Some(now);
     }
 
+    /// Calls `visit` with each subscribed service, in no order.
+    pub(super) fn each(&self, mut visit: impl FnMut(&ServiceKey, &Topic)) {
+        for topic in &self.table {
+            visit(topic.key(), &topic.value().lock());
+        }
+    }
+
     /// The sum of `count` over all services.
     pub(super) fn sum(&self, count: impl Fn(&Topic) -> usize) -> usize {
         self.table.iter().map(|t| count(&t.value().lock())).sum()

@@ -7,6 +7,7 @@
 
 pub(crate) mod acknowledgements;
 mod fan_out;
+pub(crate) mod last_pushes;
 pub(crate) mod latencies;
 mod merging;
 mod metrics;
@@ -26,8 +27,10 @@ use crate::base::Base;
 use crate::clients::connections::Connections;
 use crate::lists::Lists;
 use crate::operators::switches::Switches;
+pub use crate::pushes::last_pushes::SubscriptionCounts;
 use crate::pushes::latencies::{PushCosts, PushWay, RecentCosts};
 use crate::pushes::merging::Topics;
+pub use crate::pushes::subscriber_progress::{LastPush, PushState};
 pub use crate::pushes::udp_subscribers::Poll;
 use crate::pushes::udp_subscribers::{UdpCounts, UdpTargets};
 use crate::request::ConnectionId;

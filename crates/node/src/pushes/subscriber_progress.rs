@@ -1,6 +1,8 @@
 //! Version of a list that one subscriber has, and the time of its next push.
 
-use rollcall_core::{Micros, Millis};
+use std::num::{NonZeroU32, NonZeroU64};
+
+use rollcall_core::{Micros, Millis, Now};
 
 /// Pause after a failed push. Doubles with each further failure, up to [`RETRY_MAX`].
 const RETRY_FIRST: Millis = Millis(1_000);
@@ -18,6 +20,36 @@ pub(super) struct Progress {
     is_first_due: bool,
     failures: u32,
     not_before: Millis,
+    /// Time of the last push, as in [`Now::fine`].
+    sent_at: Option<NonZeroU64>,
+    /// Microseconds until the last push was acknowledged.
+    acked_after: Option<NonZeroU32>,
+}
+
+/// Whether a subscriber has the current list.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum PushState {
+    /// It has.
+    Current,
+    /// The list has changed, and is not sent yet.
+    Waiting,
+    /// A list is sent, and not acknowledged yet.
+    Sent,
+    /// The last push that has ended was refused, or not acknowledged in time.
+    Failing,
+}
+
+/// The last push to a subscriber.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct LastPush {
+    /// Whether the subscriber has the current list.
+    pub state: PushState,
+    /// Wall time of the push; `None` before the first one.
+    pub sent_at: Option<Millis>,
+    /// Time until it was acknowledged, if it was.
+    pub acked_after: Option<Micros>,
+    /// Number of failed pushes since the last acknowledged one.
+    pub failures: u32,
 }
 
 /// Time of the next push to a subscriber.
@@ -40,6 +72,8 @@ impl Progress {
             is_first_due,
             failures: 0,
             not_before: Millis(0),
+            sent_at: None,
+            acked_after: None,
         }
     }
 
@@ -61,7 +95,8 @@ impl Progress {
     }
 
     /// Notes that a version was sent. Returns the time of the oldest change in this push.
-    pub(super) fn sent(&mut self, version: u64) -> Option<Micros> {
+    pub(super) fn sent(&mut self, version: u64, now: Now) -> Option<Micros> {
+        (self.sent_at, self.acked_after) = (NonZeroU64::new(now.fine.0.max(1)), None);
         self.version = Some(version);
         self.is_first_due = false;
         self.behind_since.take()
@@ -73,8 +108,40 @@ impl Progress {
     }
 
     /// Notes that the last push arrived.
-    pub(super) fn arrived(&mut self) {
+    pub(super) fn arrived(&mut self, now: Now) {
         self.failures = 0;
+        let micros = self.age(now).map(|age| u32::try_from(age).unwrap_or(u32::MAX));
+        self.acked_after = micros.and_then(|micros| NonZeroU32::new(micros.max(1)));
+    }
+
+    /// Notes that the last push was not acknowledged, and is not repeated.
+    pub(super) fn given_up(&mut self) {
+        self.failures = self.failures.saturating_add(1);
+    }
+
+    /// The last push. `version` is that of the current list.
+    pub(super) fn last_push(&self, version: u64, is_unacked: bool, now: Now) -> LastPush {
+        LastPush {
+            state: match (self.failures, is_unacked, self.has(version)) {
+                (1.., _, _) => PushState::Failing,
+                (0, true, _) => PushState::Sent,
+                (0, false, true) => PushState::Current,
+                (0, false, false) => PushState::Waiting,
+            },
+            sent_at: self.age(now).map(|age| now.wall - Millis(age / 1_000)),
+            acked_after: self.acked_after.map(|micros| Micros(micros.get().into())),
+            failures: self.failures,
+        }
+    }
+
+    /// True when the last push that has ended has failed.
+    pub(super) fn is_failing(&self) -> bool {
+        self.failures > 0
+    }
+
+    /// Microseconds since the last push.
+    fn age(&self, now: Now) -> Option<u64> {
+        self.sent_at.map(|sent| now.fine.0.saturating_sub(sent.get()))
     }
 
     /// True when the subscriber has this version of the list.

@@ -119,7 +119,7 @@ impl Pushes {
             let stamp = *stamp.get_or_insert_with(|| {
                 now.0.saturating_mul(STAMPS_PER_MS) + self.udp_counts.sent.get() % STAMPS_PER_MS
             });
-            let changed = subscriber.progress.sent(version);
+            let changed = subscriber.progress.sent(version, turn.now);
             let push = UdpPush {
                 target: target.clone(),
                 stamp,
@@ -165,7 +165,7 @@ impl Pushes {
     pub fn udp_acked(&self, target: &UdpTarget, stamp: u64, now: Now) {
         if let Some((_, mut topic, unacked)) = self.udp_ended(target, stamp) {
             if let Some(subscriber) = topic.udp.get_mut(target) {
-                subscriber.progress.arrived();
+                subscriber.progress.arrived(now);
             }
             self.udp_counts.acked.add();
             self.costs.acked(PushWay::Udp, unacked.changed, now);
@@ -241,6 +241,7 @@ impl Pushes {
             return;
         };
         if unacked.is_repeated || !self.may_send(target, turn.now.mono) {
+            subscriber.progress.given_up();
             self.udp_counts.timed_out.add();
             return;
         }

@@ -49,6 +49,8 @@ pub struct Poll<'a> {
     pub clusters: ClusterFilter,
     /// Name and version of the client.
     pub agent: SmolStr,
+    /// Name of its application; may be empty.
+    pub app: SmolStr,
     /// Who polls.
     pub identity: Identity,
 }
@@ -152,6 +154,8 @@ struct Target {
     last_poll: Millis,
     /// Name and version of the client.
     agent: SmolStr,
+    /// Name of its application in its last poll.
+    app: SmolStr,
 }
 
 /// Unacknowledged pushes, by deadline, and by address and stamp.
@@ -205,6 +209,7 @@ impl Targets {
         match self.table.get_mut(target) {
             Some(entry) => {
                 entry.last_poll = now;
+                entry.app = poll.app.clone();
                 let is_new = !entry.services.contains_key(poll.service);
                 if is_new && is_full {
                     return false;
@@ -225,6 +230,7 @@ impl Targets {
                     look: end,
                     last_poll: now,
                     agent: poll.agent.clone(),
+                    app: poll.app.clone(),
                 };
                 self.table.insert(target.clone(), entry);
                 self.looks.insert((end, target.clone()));
@@ -304,6 +310,16 @@ impl UdpTargets {
         let entry = targets.table.get(target)?;
         let services = entry.services.keys().cloned().collect();
         Some((entry.agent.clone(), entry.last_poll, services))
+    }
+
+    /// The name of the application at an address; may be empty.
+    pub(super) fn application(&self, target: &UdpTarget) -> SmolStr {
+        let targets = self.targets.lock();
+        targets
+            .table
+            .get(target)
+            .map(|entry| entry.app.clone())
+            .unwrap_or_default()
     }
 
     pub(super) fn metrics(&self, out: &mut Metrics) {

@@ -339,7 +339,7 @@ impl Reports {
     }
 }
 
-fn address_id(ip: &str, port: u16) -> SmolStr {
+pub(super) fn address_id(ip: &str, port: u16) -> SmolStr {
     format_smolstr!("{ip}:{port}#true")
 }
 
@@ -348,6 +348,6 @@ fn stored_id(ip: &str, port: u16) -> SmolStr {
 }
 
 /// Time when a connection was opened. The number of a client contains this time.
-fn opened(client: ClientId) -> Millis {
+pub(super) fn opened(client: ClientId) -> Millis {
     Millis(client.number >> 16)
 }

@@ -1,6 +1,7 @@
 //! Reports for operators: members, rows with their publishers, digests, owners and clients.
 
 pub mod clients;
+pub mod local_clients;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -236,6 +237,11 @@ impl Reports {
         let from = |id| view.address(id).cloned().unwrap_or_default();
         let repairs = self.base.engine.repairs().into_iter();
         repairs.map(|repair| (from(repair.from), repair)).collect()
+    }
+
+    /// Advertised address of a member.
+    pub fn address_of(&self, member: MemberId) -> Option<SmolStr> {
+        self.base.engine.view().address(member).cloned()
     }
 
     /// Advertised address of the owner of a service.

@@ -514,6 +514,7 @@ fn kf_100_a_service_with_thousands_of_subscribers_is_pushed_some_at_a_time() {
     for port in 1..=N {
         let (now, actions) = (clock(fixture.now), &mut Actions::default());
         let poll = Poll {
+            app: Default::default(),
             identity: Default::default(),
             service: &service(),
             clusters: "".into(),

@@ -67,6 +67,7 @@ impl Alone {
 
     fn poll_as(&self, agent: &str, port: u16, name: &str, clusters: &str) {
         let poll = Poll {
+            app: Default::default(),
             identity: Default::default(),
             service: &service(name),
             clusters: clusters.into(),

@@ -2,8 +2,7 @@
 
 use std::net::{IpAddr, Ipv4Addr};
 
-use rollcall_core::{ClusterFilter, ServiceKey};
-use rollcall_node::rights::Identity;
+use rollcall_core::{ClusterFilter, ServiceKey, limits};
 use rollcall_node::{Poll, UdpTarget};
 use rollcall_runtime::executor::Executor;
 use rollcall_runtime::udp_push::ip_text;
@@ -11,6 +10,7 @@ use rollcall_wire::api_version::Api;
 use smol_str::SmolStr;
 
 use crate::http::request::client_address::Caller;
+use crate::http::request::params::Params;
 
 /// The oldest version of a kind of clients that gets pushes.
 #[derive(Clone, Copy, Debug)]
@@ -72,7 +72,7 @@ pub(crate) fn port_name(api: Api) -> &'static str {
 /// for pushes in the request. Does nothing for clients that get no pushes.
 pub(crate) fn polled(
     exec: &Executor,
-    (caller, identity): (&Caller, &Identity),
+    (caller, params): (&Caller, &Params),
     ip: Option<&str>,
     port: i64,
     service: &ServiceKey,
@@ -93,7 +93,8 @@ pub(crate) fn polled(
             service,
             clusters,
             agent: caller.agent.clone(),
-            identity: identity.clone(),
+            app: limits::clipped(params.get("app").unwrap_or_default()).into(),
+            identity: params.sender().identity.clone(),
         };
         exec.with_node(|node, turn| node.pushes.udp_polled(&target, poll, turn));
     }

@@ -36,14 +36,7 @@ pub(crate) fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure>
     let reply = instance::list(app, params, service, &clusters)?;
     if let Some(caller) = params.caller() {
         let ip = params.get("clientIP");
-        udp_poll::polled(
-            app.exec(),
-            (caller, &params.sender().identity),
-            ip,
-            port,
-            service,
-            clusters,
-        );
+        udp_poll::polled(app.exec(), (caller, params), ip, port, service, clusters);
     }
     Ok(reply)
 }

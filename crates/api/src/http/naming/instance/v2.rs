@@ -22,14 +22,7 @@ pub(crate) fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure>
     let reply = instance::list(app, params, service, &clusters)?;
     if let (Some(caller), Some(port)) = (params.caller(), params.integer("port")?) {
         let ip = params.get("ip");
-        udp_poll::polled(
-            app.exec(),
-            (caller, &params.sender().identity),
-            ip,
-            port,
-            service,
-            clusters,
-        );
+        udp_poll::polled(app.exec(), (caller, params), ip, port, service, clusters);
     }
     Ok(reply)
 }

@@ -1,0 +1,63 @@
+//! Tells operators who subscribes, and whether each subscriber has the current list.
+
+use rollcall_core::{Now, ServiceKey};
+use smol_str::SmolStr;
+
+use crate::pushes::Pushes;
+use crate::pushes::subscriber_progress::LastPush;
+use crate::request::{ConnectionId, UdpTarget};
+
+/// Who gets the pushes of a subscription.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) enum Recipient {
+    Connection(ConnectionId),
+    Udp(UdpTarget),
+}
+
+/// Numbers of subscriptions to one service at this node.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct SubscriptionCounts {
+    /// All of them.
+    pub total: usize,
+    /// Those whose last push has failed.
+    pub failing: usize,
+}
+
+impl Pushes {
+    /// The subscriptions to a service, each with its clusters text and its last push.
+    pub(crate) fn last_pushes(&self, service: &ServiceKey, now: Now) -> Vec<(Recipient, SmolStr, LastPush)> {
+        let Some(topic) = self.topics.get(service) else {
+            return Vec::new();
+        };
+        let version = { self.base.registry.service(service) }.map_or(0, |s| s.shown().version());
+        let topic = topic.lock();
+        let connected = topic.subscribers.iter().map(|s| {
+            let clusters = s.clusters.as_ref().map_or("", |clusters| clusters.as_str());
+            let last = s.progress.last_push(version, s.outstanding.is_some(), now);
+            (Recipient::Connection(s.connection), clusters.into(), last)
+        });
+        let polling = topic.udp.iter().map(|(target, s)| {
+            let last = s.progress.last_push(version, s.unacked.is_some(), now);
+            (Recipient::Udp(target.clone()), s.clusters.as_str().into(), last)
+        });
+        connected.chain(polling).collect()
+    }
+
+    /// The name of the application at an address that subscribes over UDP; may be empty.
+    pub(crate) fn udp_application(&self, target: &UdpTarget) -> SmolStr {
+        self.udp.application(target)
+    }
+
+    /// Calls `visit` with each subscribed service, in no order. `visit` must not call the node.
+    pub fn count_subscriptions(&self, mut visit: impl FnMut(&ServiceKey, SubscriptionCounts)) {
+        self.topics.each(|service, topic| {
+            let connected = topic.subscribers.iter().map(|s| &s.progress);
+            let all = connected.chain(topic.udp.values().map(|s| &s.progress));
+            let counts = SubscriptionCounts {
+                total: topic.subscribers.len() + topic.udp.len(),
+                failing: all.filter(|progress| progress.is_failing()).count(),
+            };
+            visit(service, counts);
+        });
+    }
+}
