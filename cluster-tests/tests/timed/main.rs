@@ -3,5 +3,6 @@
 mod configuration_load;
 mod many_clients;
 mod memory;
+mod native_load;
 mod overload;
 mod persistent_load;
