@@ -3,5 +3,6 @@
 mod administration;
 mod api;
 mod console_files;
+mod naming;
 mod nodes;
 mod session;

@@ -13,6 +13,7 @@ use crate::audit::Audit;
 use crate::auth::Users;
 use crate::configs::Configurations;
 use crate::namespaces::Namespaces;
+use crate::naming::series::Series;
 use crate::scans::Scans;
 
 /// The settings of the features. The default writes no audit log.
@@ -50,6 +51,7 @@ struct Features {
     scans: Scans,
     process: Process,
     started: Millis,
+    series: Series,
 }
 
 impl Application {
@@ -68,6 +70,7 @@ impl Application {
             scans: Scans::new(node.clone()),
             process: settings.process,
             started: clock.now().wall,
+            series: Series::default(),
             peers,
             executor,
         }))
@@ -101,6 +104,11 @@ impl Application {
     /// The audit log.
     pub fn audit(&self) -> &Audit {
         &self.0.audit
+    }
+
+    /// The last 24 hours of this node.
+    pub fn series(&self) -> &Series {
+        &self.0.series
     }
 
     /// Limits the work that reads all rows or services.

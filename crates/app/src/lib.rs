@@ -11,6 +11,7 @@ mod leader_wait;
 pub mod member_answers;
 pub mod member_questions;
 pub mod namespaces;
+pub mod naming;
 pub mod persistent_instances;
 pub mod scans;
 pub mod sender;

@@ -6,6 +6,7 @@ use rollcall_peer::Peers;
 use crate::application::Application;
 use crate::cluster;
 use crate::member_questions::{Question, answer};
+use crate::naming;
 
 /// The name of a question, and the function that answers its argument.
 type Row = (
@@ -20,7 +21,12 @@ pub const fn row<Q: Question>() -> Row {
 
 const QUESTIONS: &[Row] = &[
     // Services, instances and clients.
-
+    row::<naming::clients::ClientsHere>(),
+    row::<naming::graph::GraphHere>(),
+    row::<naming::override_changes::ReleaseList>(),
+    row::<naming::overview::OverviewHere>(),
+    row::<naming::search::Wanted>(),
+    row::<naming::subscribers::SubscribersHere>(),
     // Events.
 
     // Configurations.

@@ -10,6 +10,7 @@ use rollcall_api::http::request::cors_and_csrf::BrowserRules;
 use rollcall_app::application::{self, Application, FeatureSettings};
 use rollcall_app::follow_store;
 use rollcall_app::member_answers;
+use rollcall_app::naming::upkeep;
 use rollcall_core::Millis;
 use rollcall_core::registry::RowOp;
 use rollcall_net::listen::bytes_in_flight::InFlight;
@@ -219,6 +220,8 @@ impl Process {
         let log_levels = Arc::new(log_levels);
         let application = Application::new(exec.clone(), peers, features(config, &log_levels));
         let ticking = tokio::spawn(SUPERVISOR.service("ticks", tick(exec.clone())));
+        let upkeep = SUPERVISOR.service("the ends of overrides", upkeep::run(application.clone()));
+        tasks.spawn(stop.clone().run_until_cancelled_owned(upkeep));
         let app = client_app(config, &application, log_levels);
         if let Some(peers) = application.peers() {
             peers.answer_questions_with(app.http().clone());

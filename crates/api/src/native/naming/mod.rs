@@ -1,8 +1,210 @@
 //! Handlers for services, instances, overrides, subscribers and clients.
 
-use crate::native::Row;
+use rollcall_api_types::Page;
+use rollcall_api_types::naming::{
+    AddInstance, ChangeInstances, ClientInfo, CreateService, DeregisterInstance, EndOverride, GetGraph,
+    GetInstance, GetOverview, GetService, Graph, InstanceInfo, ListClients, ListInstances, ListOverrides,
+    ListServices, ListSubscribers, OverrideInfo, Overview, RemoveService, Search, SearchResult,
+    ServiceDetail, ServiceSelector, ServiceSummary, SetGuard, SetHealthCheck, SubscriberInfo,
+    TouchedInstances, UpdateService,
+};
+use rollcall_app::naming::error::NamingError;
+use rollcall_app::naming::{
+    clients, graph, instance_changes, instances, override_changes, overrides, overview, search,
+    service_changes, services, subscribers,
+};
+use rollcall_node::{Subject, Verb};
+use serde::Serialize;
+use serde_json::Value;
+
+use crate::native::request::Notes;
+use crate::native::row::service;
+use crate::native::{Failure, Request, Row, row};
+
+/// Largest number of changed instances that an entry of the audit log names.
+const NOTED_INSTANCES: usize = 8;
 
 /// The rows of this area.
 pub(super) fn rows() -> Vec<Row> {
-    Vec::new()
+    use Verb::{Operate, Read, Remove, Write};
+    vec![
+        row::<GetOverview>(Read, |q| anything_in(q.namespace.as_deref()), get_overview),
+        row::<Search>(Read, |q| anything_in(q.namespace.as_deref()), find),
+        row::<ListClients>(Read, |q| anything_in(q.namespace.as_deref()), list_clients),
+        row::<ListSubscribers>(Read, |q| selected(&q.services), list_subscribers),
+        row::<GetGraph>(Read, |q| Subject::Services(q.namespace.as_deref()), get_graph),
+        row::<ListServices>(Read, |q| selected(&q.services), list_services),
+        row::<GetService>(Read, service, get_service),
+        row::<CreateService>(Write, service, create_service),
+        row::<UpdateService>(Write, service, update_service),
+        row::<RemoveService>(Remove, service, remove_service),
+        row::<SetHealthCheck>(Write, |q| service(&q.service), set_health_check),
+        row::<ListInstances>(Read, |q| selected(&q.services), list_instances),
+        row::<ChangeInstances>(Write, |q| selected(&q.services), change_instances),
+        row::<GetInstance>(Read, |q| service(&q.service), get_instance),
+        row::<AddInstance>(Write, service, add_instance),
+        row::<DeregisterInstance>(Remove, |q| service(&q.service), deregister_instance),
+        row::<ListOverrides>(Read, |q| selected(&q.services), list_overrides),
+        row::<EndOverride>(
+            Remove,
+            |q| named(&q.namespace, q.group.as_deref(), q.name.as_deref()),
+            end_override,
+        ),
+        row::<SetGuard>(
+            Operate,
+            |q| named(&q.namespace, q.group.as_deref(), q.name.as_deref()),
+            set_guard,
+        ),
+    ]
+}
+
+/// The subject of a request about services and configurations alike.
+fn anything_in(namespace: Option<&str>) -> Subject<'_> {
+    namespace.map_or(Subject::Namespaces, Subject::Namespace)
+}
+
+fn selected(services: &ServiceSelector) -> Subject<'_> {
+    match (services.namespace.as_deref(), services.group.as_deref()) {
+        (Some(namespace), group @ Some(_)) => named(namespace, group, services.name.as_deref()),
+        (namespace, _) => Subject::Services(namespace),
+    }
+}
+
+/// A service, or without a name all of a namespace.
+fn named<'a>(namespace: &'a str, group: Option<&'a str>, name: Option<&'a str>) -> Subject<'a> {
+    name.map_or(Subject::Services(Some(namespace)), |name| Subject::Service {
+        namespace,
+        group: group.unwrap_or_default(),
+        name,
+    })
+}
+
+impl From<NamingError> for Failure {
+    fn from(error: NamingError) -> Self {
+        match error {
+            NamingError::Request(error) => error.into(),
+            NamingError::Node(error) => error.into(),
+        }
+    }
+}
+
+/// Adds the texts and numbers of a body to the entry in the audit log.
+fn note_scalars(notes: &Notes, body: &impl Serialize) {
+    let Ok(Value::Object(fields)) = serde_json::to_value(body) else {
+        return;
+    };
+    for (name, value) in fields {
+        match value {
+            Value::String(text) => notes.parameter(&name, text),
+            Value::Number(_) | Value::Bool(true) => notes.parameter(&name, value),
+            _ => {}
+        }
+    }
+}
+
+async fn get_overview(request: Request<GetOverview>) -> Result<Overview, Failure> {
+    Ok(overview::get(request.app.application(), &request.sender, &request.query).await?)
+}
+
+async fn find(request: Request<Search>) -> Result<SearchResult, Failure> {
+    Ok(search::search(request.app.application(), &request.sender, &request.query).await?)
+}
+
+async fn list_clients(request: Request<ListClients>) -> Result<Page<ClientInfo>, Failure> {
+    Ok(clients::list(request.app.application(), &request.sender, &request.query).await?)
+}
+
+async fn list_subscribers(request: Request<ListSubscribers>) -> Result<Page<SubscriberInfo>, Failure> {
+    Ok(subscribers::list(request.app.application(), &request.sender, &request.query).await?)
+}
+
+async fn get_graph(request: Request<GetGraph>) -> Result<Graph, Failure> {
+    Ok(graph::get(request.app.application(), &request.sender, &request.query).await?)
+}
+
+async fn list_services(request: Request<ListServices>) -> Result<Page<ServiceSummary>, Failure> {
+    Ok(services::list(request.app.application(), request.sender, request.query).await?)
+}
+
+async fn get_service(request: Request<GetService>) -> Result<ServiceDetail, Failure> {
+    Ok(services::get(request.app.application(), request.sender, &request.query).await?)
+}
+
+async fn create_service(request: Request<CreateService>) -> Result<ServiceDetail, Failure> {
+    let app = request.app.application();
+    service_changes::create(app, &request.query, &request.body)?;
+    Ok(services::get(app, request.sender, &request.query).await?)
+}
+
+async fn update_service(request: Request<UpdateService>) -> Result<ServiceDetail, Failure> {
+    let app = request.app.application();
+    service_changes::update(app, &request.query, &request.body)?;
+    Ok(services::get(app, request.sender, &request.query).await?)
+}
+
+async fn remove_service(request: Request<RemoveService>) -> Result<(), Failure> {
+    Ok(service_changes::remove(
+        request.app.application(),
+        &request.query,
+    )?)
+}
+
+async fn set_health_check(request: Request<SetHealthCheck>) -> Result<ServiceDetail, Failure> {
+    let app = request.app.application();
+    service_changes::set_check(app, &request.query, &request.body)?;
+    Ok(services::get(app, request.sender, &request.query.service).await?)
+}
+
+async fn list_instances(request: Request<ListInstances>) -> Result<Page<InstanceInfo>, Failure> {
+    Ok(instances::list(request.app.application(), request.sender, request.query).await?)
+}
+
+async fn change_instances(request: Request<ChangeInstances>) -> Result<TouchedInstances, Failure> {
+    let (app, notes) = (request.app.application(), &request.notes);
+    note_scalars(notes, &request.body);
+    let done = instance_changes::change(app, &request.sender, &request.query, &request.body).await?;
+    notes.parameter("touched", done.touched);
+    for (number, key) in (1..=NOTED_INSTANCES).zip(&done.instances) {
+        let instance = format!("{} {}:{} {}", key.service, key.ip, key.port, key.cluster);
+        notes.parameter(&format!("instance{number}"), instance);
+    }
+    Ok(done)
+}
+
+async fn get_instance(request: Request<GetInstance>) -> Result<InstanceInfo, Failure> {
+    Ok(instances::get(
+        request.app.application(),
+        &request.sender,
+        &request.query,
+    )?)
+}
+
+async fn add_instance(request: Request<AddInstance>) -> Result<InstanceInfo, Failure> {
+    let app = request.app.application();
+    note_scalars(&request.notes, &request.body);
+    let added = instance_changes::add(app, &request.sender, &request.query, &request.body).await?;
+    Ok(instances::get(app, &request.sender, &added)?)
+}
+
+async fn deregister_instance(request: Request<DeregisterInstance>) -> Result<(), Failure> {
+    Ok(instance_changes::deregister(request.app.application(), &request.sender, &request.query).await?)
+}
+
+async fn list_overrides(request: Request<ListOverrides>) -> Result<Page<OverrideInfo>, Failure> {
+    Ok(overrides::list(request.app.application(), request.sender, request.query).await?)
+}
+
+async fn end_override(request: Request<EndOverride>) -> Result<(), Failure> {
+    Ok(override_changes::end(request.app.application(), &request.sender, &request.query).await?)
+}
+
+async fn set_guard(request: Request<SetGuard>) -> Result<OverrideInfo, Failure> {
+    let app = request.app.application();
+    note_scalars(&request.notes, &request.body);
+    Ok(override_changes::set_guard(
+        app,
+        &request.sender,
+        &request.query,
+        &request.body,
+    )?)
 }

@@ -1,0 +1,146 @@
+//! Members that are dead, hang, start again, or run a former release.
+
+use std::path::PathBuf;
+
+use anyhow::{Context, Result, ensure};
+use cluster_tests::cluster::SOON;
+use cluster_tests::{Cluster, Instance, Service, binary, eventually};
+use reqwest::Method;
+use serde_json::json;
+
+use super::tools::{all_list, lines, named, patch, subscriber};
+use crate::api::Api;
+
+/// Names the program of a former release.
+const FORMER_PROGRAM: &str = "CLUSTER_TESTS_FORMER_PROGRAM";
+
+const ASKING_ALL: [&str; 5] = [
+    "subscribers",
+    "clients",
+    "graph",
+    "search?q=web",
+    "overview?minutes=0",
+];
+
+async fn check_missing(api: &Api, path: &str, wanted: &[String]) -> Result<()> {
+    let missing = lines(&api.get(path).await?["missing"], &["/node", "/reason"]);
+    ensure!(missing == wanted, "{path}: {missing:?}");
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_hanging_or_dead_member_is_named_and_overrides_outlive_every_process() -> Result<()> {
+    let (cluster, service) = (Cluster::start(3).await, Service::unique("orders"));
+    let (api, instance) = (Api::of(cluster.node(0)), Instance::at("10.28.12.1", 80).patient());
+    let mut clients = Vec::new();
+    for node in cluster.nodes() {
+        clients.push(subscriber(node, "web", &service).await?);
+    }
+    let silent = [format!("{} silent", cluster.node(2).address())];
+    cluster.node(2).freeze();
+    check_missing(&api, "subscribers", &silent).await?;
+    cluster.node(2).kill();
+    for path in ASKING_ALL {
+        check_missing(&api, path, &silent).await?;
+    }
+    ensure!(api.get("subscribers").await?["total"] == 2);
+    eventually("a problem", SOON, || async {
+        let problems = lines(&api.get("overview").await?["problems"], &["/kind", "/node"]);
+        ensure!(
+            problems.contains(&format!("nodeAway {}", cluster.node(2).address())),
+            "{problems:?}"
+        );
+        Ok(())
+    })
+    .await;
+
+    cluster.node(0).http().register(&service, &instance).await?.ok()?;
+    let change = json!({"action": "disable", "reason": "new kernel", "duration": "1h"});
+    let done = patch(&api, "instances?ip=10.28.12.1", change).await?;
+    let wanted = format!(
+        "disabled new kernel {}",
+        done["until"].as_str().context("no end")?
+    );
+    let fields = ["/kind", "/reason", "/until"];
+    all_list(&cluster, "overrides", &fields, &[&wanted]).await;
+    drop(clients);
+    for node in &cluster.nodes()[..2] {
+        node.terminate();
+    }
+    for node in &cluster.nodes()[..2] {
+        node.wait_exit(6 * SOON).await;
+    }
+    for node in cluster.nodes() {
+        node.start();
+    }
+    cluster.ready().await;
+    all_list(&cluster, "overrides", &fields, &[&wanted]).await;
+    Ok(())
+}
+
+#[tokio::test]
+#[ignore = "run by scripts/test.sh --upgrade"]
+async fn members_of_a_former_release_are_named_and_carry_the_notes_of_overrides() -> Result<()> {
+    let former = PathBuf::from(std::env::var_os(FORMER_PROGRAM).context(FORMER_PROGRAM)?);
+    let cluster = Cluster::builder(3).hold_back(1).hold_back(2).launch();
+    for node in &cluster.nodes()[1..] {
+        node.use_program(&former);
+        node.start();
+    }
+    cluster.ready().await;
+    let (api, old) = (Api::of(cluster.node(0)), cluster.node(1));
+    let mut older: Vec<_> = cluster.nodes()[1..]
+        .iter()
+        .map(|node| format!("{} older", node.address()))
+        .collect();
+    older.sort();
+    for path in ASKING_ALL {
+        check_missing(&api, path, &older).await?;
+    }
+    let (service, instance) = (
+        Service::unique("orders"),
+        Instance::at("10.28.13.1", 80).patient(),
+    );
+    old.http().register(&service, &instance).await?.ok()?;
+    cluster.eventually_listed(&service, &["10.28.13.1:80"]).await;
+    let at = format!("instances?{}&ip=10.28.13.1", named(&service));
+    patch(
+        &api,
+        &at,
+        json!({"action": "weight", "weight": 5, "reason": "canary"}),
+    )
+    .await?;
+    patch(&api, &at, json!({"action": "disable", "duration": "3s"})).await?;
+    cluster.eventually_listed(&service, &[] as &[&str]).await;
+    cluster.eventually_listed(&service, &["10.28.13.1:80"]).await;
+    cluster.equal(SOON).await;
+
+    // The former release restores its own backup, with the note in it.
+    let http = old.operator();
+    cluster.all_vote().await;
+    let backup = http.call("GET /rollcall/backup").await?.with_status(200)?.text;
+    let note = backup
+        .lines()
+        .find(|line| line.contains("canary"))
+        .context("no note in the backup")?;
+    http.send(
+        http.request(Method::POST, "/rollcall/backup")
+            .form(&[("lines", note)]),
+    )
+    .await?
+    .ok()?;
+    cluster.equal(SOON).await;
+    for node in cluster.nodes() {
+        node.terminate();
+        node.wait_exit(6 * SOON).await;
+    }
+    // Only a disk that the former release has written is left.
+    std::fs::remove_dir_all(cluster.node(0).dir().join("data"))?;
+    for node in cluster.nodes() {
+        node.use_program(binary::rollcall());
+        node.start();
+    }
+    cluster.ready().await;
+    all_list(&cluster, "overrides", &["/kind", "/reason"], &["weight canary"]).await;
+    Ok(())
+}

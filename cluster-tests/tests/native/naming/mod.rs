@@ -1,0 +1,10 @@
+//! Services, instances, overrides, subscribers and clients in the native API.
+
+mod bad_input;
+mod clients;
+mod lists;
+mod members;
+mod overrides;
+mod rights;
+mod services;
+mod tools;

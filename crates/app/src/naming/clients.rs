@@ -1,0 +1,321 @@
+//! Lists the clients of all members, with what they register, subscribe and listen to.
+//!
+//! A caller who may not read the state of the cluster sees a client only if it uses something that the caller may read.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use rollcall_api_types::naming::{ClientIdentity, ClientInfo, ClientTransport, ClientsQuery, InstanceKey};
+use rollcall_api_types::{ApiError, Name, Page, Time};
+use rollcall_core::{ConfigurationKey, Now};
+use rollcall_node::reports::local_clients::LocalClient;
+use rollcall_node::rights::Scope;
+use rollcall_node::{Node, Subject};
+use serde::{Deserialize, Serialize};
+use smol_str::SmolStr;
+
+use crate::application::Application;
+use crate::member_questions::{Answers, Question, ask_all, ask_one};
+use crate::naming::filters::{IpFilter, ServiceFilter, TextFilter, bounded};
+use crate::naming::member_pages::{Part, merge};
+use crate::naming::names;
+use crate::naming::rights::shows_all;
+use crate::sender::Sender;
+
+/// Largest number of items in each list of one client.
+const USES_MAX: usize = 1_000;
+
+/// Number of names after which the part of a member ends, so that it fits into a message.
+const NAMES_MAX: usize = 10_000;
+
+/// IP address, client and member.
+type Key = (String, String, String);
+
+fn key_of(found: &ClientInfo) -> Key {
+    let who = &found.identity;
+    (who.ip.clone(), who.client.clone(), who.node.clone())
+}
+
+/// Selects clients by what they say of themselves.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub(super) struct ClientFilter {
+    ip: IpFilter,
+    application: Option<String>,
+    text: TextFilter,
+}
+
+impl ClientFilter {
+    pub(super) fn read(
+        ip: Option<&str>,
+        application: Option<&str>,
+        text: Option<&str>,
+    ) -> Result<Self, ApiError> {
+        Ok(ClientFilter {
+            ip: IpFilter::read(ip)?,
+            application: bounded("application", application)?.map(str::to_owned),
+            text: TextFilter::read("text", text)?,
+        })
+    }
+
+    pub(super) fn is_any(&self) -> bool {
+        self.ip.is_any() && self.application.is_none() && self.text.is_any()
+    }
+
+    pub(super) fn has(&self, client: &LocalClient) -> bool {
+        let texts = [
+            client.id(),
+            client.ip(),
+            client.agent(),
+            client.application().unwrap_or_default(),
+        ];
+        (self.ip.has(client.ip()) || client.remote_ip().is_some_and(|ip| self.ip.has(ip)))
+            && self
+                .application
+                .as_deref()
+                .is_none_or(|name| client.application() == Some(name))
+            && texts.into_iter().any(|text| self.text.is_in(text))
+    }
+
+    fn has_polls_from(&self, ip: &str) -> bool {
+        self.ip.has(ip) && self.application.is_none() && self.text.is_in(ip)
+    }
+}
+
+/// A client of this node.
+pub(super) enum Client {
+    Pushed(LocalClient),
+    /// All long polls from one address.
+    Polling(SmolStr, BTreeSet<ConfigurationKey>),
+}
+
+impl Client {
+    /// IP address and id.
+    pub(super) fn order(&self) -> (&str, &str) {
+        match self {
+            Client::Pushed(client) => (client.ip(), client.id()),
+            Client::Polling(ip, _) => (ip, ip),
+        }
+    }
+
+    pub(super) fn application(&self) -> Option<&str> {
+        match self {
+            Client::Pushed(client) => client.application(),
+            Client::Polling(..) => None,
+        }
+    }
+
+    pub(super) fn identity(&self, node: &Node) -> ClientIdentity {
+        match self {
+            Client::Pushed(client) => identity(node, client),
+            Client::Polling(ip, _) => ClientIdentity {
+                client: ip.to_string(),
+                transport: ClientTransport::LongPoll,
+                ip: ip.to_string(),
+                application: None,
+                sdk: None,
+                node: node.address().to_owned(),
+            },
+        }
+    }
+}
+
+pub(super) fn identity(node: &Node, client: &LocalClient) -> ClientIdentity {
+    ClientIdentity {
+        client: client.id().to_owned(),
+        transport: client
+            .connection()
+            .map_or(ClientTransport::Udp, |_| ClientTransport::Grpc),
+        ip: client.ip().to_owned(),
+        application: client.application().map(str::to_owned),
+        sdk: Some(client.agent())
+            .filter(|sdk| !sdk.is_empty())
+            .map(str::to_owned),
+        node: node.address().to_owned(),
+    }
+}
+
+/// Reads the clients of this node for one caller.
+pub(super) struct Clients<'a> {
+    pub(super) node: &'a Node,
+    pub(super) scope: &'a Scope,
+    /// Only its namespace counts.
+    pub(super) within: &'a ServiceFilter,
+}
+
+impl Clients<'_> {
+    /// The clients that match a filter and that the caller may see, in no order.
+    pub(super) fn all(&self, filter: &ClientFilter) -> Vec<Client> {
+        let mut polls: BTreeMap<SmolStr, BTreeSet<ConfigurationKey>> = BTreeMap::new();
+        for (ip, key) in self.node.configurations.polled_keys() {
+            if filter.has_polls_from(&ip) && self.shows(key.namespace(), &key) {
+                polls.entry(ip).or_default().insert(key);
+            }
+        }
+        let shows_every_client = self.within.namespace.is_none() && shows_all(self.scope);
+        let pushed = self.node.reports.local_clients().into_iter();
+        let pushed =
+            pushed.filter(|client| filter.has(client) && (shows_every_client || self.uses_any(client)));
+        let polling = polls.into_iter().map(|(ip, keys)| Client::Polling(ip, keys));
+        pushed.map(Client::Pushed).chain(polling).collect()
+    }
+
+    fn shows<'s>(&self, namespace: &str, subject: impl Into<Subject<'s>>) -> bool {
+        self.within.has_namespace(namespace) && self.scope.shows(subject)
+    }
+
+    fn uses_any(&self, client: &LocalClient) -> bool {
+        self.subscribed(client).next().is_some()
+            || self.registered(client).next().is_some()
+            || self.listened(client).next().is_some()
+    }
+
+    fn subscribed(&self, client: &LocalClient) -> impl Iterator<Item = Name> {
+        let all = client.subscribed().into_iter();
+        let shown = all.filter(|service| self.shows(service.namespace(), service));
+        shown.map(|service| names::name_of(&service))
+    }
+
+    fn registered(&self, client: &LocalClient) -> impl Iterator<Item = InstanceKey> {
+        let all = client
+            .connection()
+            .and_then(|(_, id)| self.node.registry().publications_of(id));
+        let shown = all
+            .into_iter()
+            .flatten()
+            .filter(|(service, _)| self.shows(service.namespace(), service));
+        shown.map(|(service, instance)| names::instance_key(&service, &instance))
+    }
+
+    fn listened(&self, client: &LocalClient) -> impl Iterator<Item = Name> {
+        let all = client
+            .connection()
+            .map(|(id, _)| self.node.configurations.keys_of(id));
+        let shown = all
+            .into_iter()
+            .flatten()
+            .filter(|key| self.shows(key.namespace(), key));
+        shown.map(|key| names::configuration_name(&key))
+    }
+
+    fn info(&self, client: &Client, now: Now) -> ClientInfo {
+        let mut info = ClientInfo {
+            identity: client.identity(self.node),
+            remote_ip: None,
+            connected_at: None,
+            active_at: None,
+            registers: Vec::new(),
+            subscribes: Vec::new(),
+            listens: Vec::new(),
+            truncated: false,
+        };
+        match client {
+            Client::Polling(_, keys) => info.listens = keys.iter().map(names::configuration_name).collect(),
+            Client::Pushed(client) => {
+                info.remote_ip = client.remote_ip().map(str::to_owned);
+                info.connected_at = client.opened().map(|time| Time(time.0));
+                info.active_at = Some(Time((now.wall - client.idle(now)).0));
+                info.registers = self.registered(client).take(USES_MAX + 1).collect();
+                info.subscribes = self.subscribed(client).take(USES_MAX + 1).collect();
+                info.listens = self.listened(client).collect();
+            }
+        }
+        info.listens.sort_unstable();
+        info.truncated = info
+            .registers
+            .len()
+            .max(info.subscribes.len())
+            .max(info.listens.len())
+            > USES_MAX;
+        info.registers.truncate(USES_MAX);
+        info.subscribes.truncate(USES_MAX);
+        info.listens.truncate(USES_MAX);
+        info
+    }
+}
+
+/// One page of the clients that the sender may see.
+///
+/// # Errors
+/// A filter or the cursor is wrong.
+pub async fn list(
+    app: &Application,
+    sender: &Sender,
+    query: &ClientsQuery,
+) -> Result<Page<ClientInfo>, ApiError> {
+    let question = ClientsHere {
+        within: ServiceFilter::of_namespace(query.namespace.clone())?,
+        filter: ClientFilter::read(
+            query.ip.as_deref(),
+            query.application.as_deref(),
+            query.text.as_deref(),
+        )?,
+        after: query.paging.after()?,
+        limit: query.paging.limit.get(),
+    };
+    let is_first = question.after.is_none();
+    let parts = match query.node.as_deref() {
+        None => ask_all(app, sender, question).await,
+        Some(node) => {
+            if !app
+                .executor()
+                .node()
+                .peers
+                .list()
+                .iter()
+                .any(|member| member == node)
+            {
+                return Err(ApiError::not_found("no member has this address").at("node"));
+            }
+            let (answers, missing) = match ask_one(app, sender, node, question).await {
+                Ok(part) => (vec![(node.into(), part)], Vec::new()),
+                Err(member) => (Vec::new(), vec![member]),
+            };
+            Answers { answers, missing }
+        }
+    };
+    Ok(merge(parts, (query.paging.limit, is_first), key_of))
+}
+
+/// Asks a member for its part of a page.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct ClientsHere {
+    within: ServiceFilter,
+    filter: ClientFilter,
+    after: Option<Key>,
+    limit: usize,
+}
+
+impl Question for ClientsHere {
+    const NAME: &'static str = "clients";
+    type Answer = Part<ClientInfo, Key>;
+
+    async fn answer(self, app: &Application, scope: Scope) -> Self::Answer {
+        let exec = app.executor().clone();
+        app.scans()
+            .page(move |node, _| self.part(node, &scope, exec.now()))
+            .await
+    }
+}
+
+impl ClientsHere {
+    fn part(&self, node: &Node, scope: &Scope, now: Now) -> Part<ClientInfo, Key> {
+        let within = &self.within;
+        let reader = Clients { node, scope, within };
+        let mut rest = reader.all(&self.filter);
+        let total = Some(rest.len());
+        if let Some((ip, id, member)) = &self.after {
+            rest.retain(|client| (client.order(), node.address()) > ((ip, id), member));
+        }
+        rest.sort_unstable_by(|a, b| a.order().cmp(&b.order()));
+        let (mut items, mut n_names) = (Vec::new(), 0);
+        for client in rest.iter().take(self.limit) {
+            let info = reader.info(client, now);
+            n_names += info.registers.len() + info.subscribes.len() + info.listens.len();
+            items.push(info);
+            if n_names >= NAMES_MAX {
+                break;
+            }
+        }
+        let cut = items.last().filter(|_| items.len() < rest.len()).map(key_of);
+        Part { items, cut, total }
+    }
+}

@@ -1,0 +1,429 @@
+//! Changes one instance or many, registers persistent ones, and deregisters.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use rollcall_api_types::naming::{
+    InstanceAction, InstanceChange, InstanceKey, InstanceQuery, InstanceSelector, NewInstance,
+    TouchedInstances,
+};
+use rollcall_api_types::{ApiError, ErrorCode, Name};
+use rollcall_core::registry::{Kind, Override, Publisher};
+use rollcall_core::{Instance, Metadata, RowKey, ServiceKey, limits};
+use rollcall_node::{HttpWrite, Node, NodeError, RowTarget, Turn};
+use rollcall_runtime::executor::Executor;
+
+use crate::application::Application;
+use crate::naming::aspects::Aspect;
+use crate::naming::error::NamingError;
+use crate::naming::filters::{IpFilter, ServiceFilter};
+use crate::naming::notes::Intent;
+use crate::naming::override_changes::{edited, end_target, quarantine, set_aspect};
+use crate::naming::overrides::quarantines_of;
+use crate::naming::service_changes::{check_namespace, metadata_limit};
+use crate::naming::target::Target;
+use crate::naming::{instances, names, rights, rows};
+use crate::persistent_instances;
+use crate::sender::Sender;
+
+/// Largest number of instances that one request changes.
+const TOUCHED_MAX: usize = 10_000;
+
+/// Longest wait for the owner of a service. Normally it answers much sooner.
+const WRITE_LIMIT: Duration = Duration::from_secs(5);
+
+type Row = (ServiceKey, RowKey);
+
+/// What a request does with each of its instances.
+enum Action {
+    Disable,
+    Enable,
+    Quarantine,
+    Weight(f64),
+    Metadata(Metadata, Vec<String>),
+    Reset(Aspect),
+}
+
+impl Action {
+    /// Refuses fields that the action would ignore.
+    fn read(change: &InstanceChange, metadata_limit: usize) -> Result<Self, ApiError> {
+        let action = match change.action {
+            InstanceAction::Disable => Action::Disable,
+            InstanceAction::Enable => Action::Enable,
+            InstanceAction::Quarantine => Action::Quarantine,
+            InstanceAction::Weight => {
+                let missing = || ApiError::invalid("weight", "the action weight needs it");
+                Action::Weight(names::weight(change.weight.ok_or_else(missing)?)?)
+            }
+            InstanceAction::Metadata if change.metadata.is_empty() && change.remove_keys.is_empty() => {
+                return Err(ApiError::invalid(
+                    "metadata",
+                    "the action metadata needs it, or removeKeys",
+                ));
+            }
+            InstanceAction::Metadata => Action::Metadata(
+                names::metadata(&change.metadata, metadata_limit)?,
+                change.remove_keys.clone(),
+            ),
+            InstanceAction::ResetWeight => Action::Reset(Aspect::Weight),
+            InstanceAction::ResetMetadata => Action::Reset(Aspect::Metadata),
+        };
+        let takes_pairs = matches!(action, Action::Metadata(..));
+        let ignored = [
+            (
+                "weight",
+                change.weight.is_some() && !matches!(action, Action::Weight(_)),
+            ),
+            ("metadata", !change.metadata.is_empty() && !takes_pairs),
+            ("removeKeys", !change.remove_keys.is_empty() && !takes_pairs),
+            (
+                "duration",
+                change.duration.is_some() && matches!(action, Action::Enable | Action::Reset(_)),
+            ),
+        ];
+        match ignored.into_iter().find(|(_, is_ignored)| *is_ignored) {
+            Some((field, _)) => Err(ApiError::invalid(field, "this action does not take it")),
+            None => Ok(action),
+        }
+    }
+
+    /// Finds the refusals that do not depend on the other instances, before anything changes.
+    fn check(&self, node: &Node, sender: &Sender, (service, row): &Row) -> Result<(), NamingError> {
+        rights::check_write(sender, service)?;
+        let Some(details) = node
+            .registry()
+            .service(service)
+            .and_then(|service| service.details(row))
+        else {
+            return Ok(());
+        };
+        match self {
+            Action::Enable if details.is_hidden => rights::check_operator(sender),
+            Action::Metadata(pairs, _) => {
+                let after = Instance {
+                    metadata: details.effective.metadata.overlaid(pairs),
+                    ..(*details.effective).clone()
+                };
+                let rules = node.records.write_rules();
+                let checked = rules
+                    .check_metadata(pairs)
+                    .and_then(|()| rules.check_change(&details.effective, &after));
+                let at = format!("{}:{} of service {}", row.ip, row.port, names::name_of(service));
+                Ok(checked
+                    .map_err(|refusal| ApiError::invalid("metadata", format!("for {at}: {refusal}")))?)
+            }
+            _ => Ok(()),
+        }
+    }
+
+    fn apply(
+        &self,
+        node: &Node,
+        (service, row): &Row,
+        intent: &Intent,
+        turn: &mut Turn<'_>,
+    ) -> Result<(), NodeError> {
+        let target = |aspect| Target::Row(service.clone(), row.clone(), aspect);
+        let set = |aspect, edit: &dyn Fn(&mut Override), turn: &mut Turn<'_>| {
+            set_aspect(node, (service, row, aspect), edit, intent, turn)
+        };
+        match self {
+            Action::Disable => set(Aspect::Disabled, &|over| over.enabled = false, turn),
+            Action::Weight(weight) => set(Aspect::Weight, &|over| over.weight = *weight, turn),
+            Action::Quarantine => quarantine(node, (service, row), intent, turn),
+            Action::Reset(aspect) => end_target(node, &target(*aspect), turn),
+            Action::Metadata(pairs, removed) => {
+                let edit = |over: &mut Override| {
+                    let kept = over
+                        .metadata
+                        .iter()
+                        .filter(|(key, _)| !removed.iter().any(|gone| gone == key));
+                    over.metadata = Metadata::from_pairs(kept.cloned()).overlaid(pairs);
+                };
+                match edited(node, (service, row), edit) {
+                    Some((over, _)) if over.metadata.is_empty() => {
+                        end_target(node, &target(Aspect::Metadata), turn)
+                    }
+                    _ => set(Aspect::Metadata, &edit, turn),
+                }
+            }
+            Action::Enable => {
+                let details = node
+                    .registry()
+                    .service(service)
+                    .and_then(|service| service.details(row));
+                match details.is_some_and(|details| !details.shown.instance.enabled) {
+                    true => set(Aspect::Enabled, &|over| over.enabled = true, turn)?,
+                    false => end_target(node, &target(Aspect::Disabled), turn)?,
+                }
+                let quarantines = quarantines_of(service, row);
+                quarantines
+                    .iter()
+                    .try_for_each(|quarantine| end_target(node, quarantine, turn))
+            }
+        }
+    }
+}
+
+/// The checked selection of a request.
+struct Selection {
+    services: ServiceFilter,
+    ip: IpFilter,
+    port: Option<u16>,
+    cluster: Option<String>,
+    /// The instances in the body; empty for all.
+    named: BTreeSet<Row>,
+}
+
+impl Selection {
+    fn read(selector: &InstanceSelector, named: &[InstanceKey]) -> Result<Self, ApiError> {
+        let ip = IpFilter::read(selector.ip.as_deref())?;
+        if ip.is_any() && named.is_empty() {
+            return Err(ApiError::invalid(
+                "ip",
+                "it is required, unless the body has instances",
+            ));
+        }
+        if matches!(&ip, IpFilter::Network(_, text) if text.contains('/')) {
+            return Err(ApiError::invalid(
+                "ip",
+                "want one address; to change a network, name its instances",
+            ));
+        }
+        let row = |key: &InstanceKey| {
+            let row = RowKey {
+                ip: names::ip(&key.ip)?.into(),
+                port: key.port,
+                cluster: names::cluster(&key.cluster)?.into(),
+            };
+            Ok((names::service_key(&key.service)?, row))
+        };
+        let named = named.iter().map(row).collect::<Result<_, ApiError>>();
+        Ok(Selection {
+            services: ServiceFilter::read(&selector.services)?,
+            ip,
+            port: selector.port,
+            cluster: selector
+                .cluster
+                .as_deref()
+                .map(names::cluster)
+                .transpose()?
+                .map(str::to_owned),
+            named: named.map_err(|error| ApiError::invalid("instances", error))?,
+        })
+    }
+
+    fn has(&self, ip: &str, port: u16, cluster: &str) -> bool {
+        self.ip.has(ip)
+            && self.port.is_none_or(|own| own == port)
+            && self.cluster.as_ref().is_none_or(|own| own == cluster)
+    }
+
+    /// The rows that exist and that the sender may see, sorted.
+    fn rows(&self, node: &Node, sender: &Sender) -> Vec<Row> {
+        let registry = node.registry();
+        if !self.named.is_empty() {
+            let is_meant = |(service, row): &&Row| {
+                self.services.has(service)
+                    && sender.scope.shows(service)
+                    && self.has(&row.ip, row.port, &row.cluster)
+                    && registry
+                        .service(service)
+                        .is_some_and(|service| service.details(row).is_some())
+            };
+            return self.named.iter().filter(is_meant).cloned().collect();
+        }
+        let mut found = Vec::new();
+        for service in self
+            .services
+            .walk(node, &sender.scope, "")
+            .filter_map(|key| registry.service(&key))
+        {
+            rows::each(&service, |instance, _| {
+                if found.len() <= TOUCHED_MAX && self.has(&instance.ip, instance.port, &instance.cluster) {
+                    found.push((service.key.clone(), instance.row_key()));
+                }
+            });
+        }
+        found
+    }
+}
+
+/// Changes all instances that a request selects.
+///
+/// # Errors
+/// A value is wrong, nothing matches, or the sender lacks a right: then nothing has changed. When the node reaches a limit
+/// midway, the error says how many instances have changed.
+pub async fn change(
+    app: &Application,
+    sender: &Sender,
+    selector: &InstanceSelector,
+    change: &InstanceChange,
+) -> Result<TouchedInstances, NamingError> {
+    let exec = app.executor().clone();
+    let action = Action::read(change, metadata_limit(app))?;
+    if matches!(action, Action::Quarantine) {
+        rights::check_operator(sender)?;
+    }
+    let selection = Selection::read(selector, &change.instances)?;
+    let intent = Intent::read(
+        exec.node(),
+        sender,
+        (change.reason.as_deref(), change.duration),
+        exec.now(),
+    )?;
+    let (sender, is_dry_run, missing) = (sender.clone(), change.dry_run, no_match(selector));
+    let changing = app.scans().run(move |node| {
+        let rows = selection.rows(node, &sender);
+        if rows.is_empty() {
+            return Err(missing.into());
+        }
+        if rows.len() > TOUCHED_MAX {
+            let message = format!("more than {TOUCHED_MAX} instances match; change them in parts");
+            return Err(ApiError::new(ErrorCode::TooLarge, message).into());
+        }
+        rows.iter().try_for_each(|row| action.check(node, &sender, row))?;
+        if !is_dry_run {
+            apply(&exec, &sender, (&action, &intent), &rows)?;
+        }
+        let key = |(service, row): &Row| InstanceKey {
+            service: names::name_of(service),
+            ip: row.ip.to_string(),
+            port: row.port,
+            cluster: row.cluster.to_string(),
+        };
+        Ok(TouchedInstances {
+            touched: rows.len(),
+            instances: rows.iter().map(key).collect(),
+            until: intent.until,
+        })
+    });
+    changing.await
+}
+
+fn apply(
+    exec: &Executor,
+    sender: &Sender,
+    (action, intent): (&Action, &Intent),
+    rows: &[Row],
+) -> Result<(), ApiError> {
+    let by = sender.event_author(intent.reason.as_deref());
+    for (n_done, row) in rows.iter().enumerate() {
+        let done = exec.with_node_as(by.clone(), |node, turn| action.apply(node, row, intent, turn));
+        done.map_err(|error| {
+            let message = format!("only {n_done} of {} instances have changed: {error}", rows.len());
+            ApiError::new(ErrorCode::TooLarge, message)
+        })?;
+    }
+    Ok(())
+}
+
+fn no_match(selector: &InstanceSelector) -> ApiError {
+    let InstanceSelector {
+        services,
+        ip,
+        port,
+        cluster,
+    } = selector;
+    let port = port.map(|port| port.to_string());
+    let parts = [
+        ("namespace", &services.namespace),
+        ("group", &services.group),
+        ("name", &services.name),
+        ("ip", ip),
+        ("port", &port),
+        ("cluster", cluster),
+    ];
+    let given = parts
+        .into_iter()
+        .filter_map(|(field, value)| Some(format!(" {field}={}", value.as_ref()?)));
+    ApiError::not_found(format!("no instance matches{}", given.collect::<String>()))
+}
+
+/// Registers a persistent instance, and returns its name.
+///
+/// # Errors
+/// A value is wrong, the service has ephemeral instances, or the store does not take the write.
+pub async fn add(
+    app: &Application,
+    sender: &Sender,
+    name: &Name,
+    new: &NewInstance,
+) -> Result<InstanceQuery, NamingError> {
+    let service = names::service_key(name)?;
+    let instance = Instance {
+        cluster: names::cluster_or_default(new.cluster.as_deref())?,
+        weight: names::weight(new.weight.unwrap_or(1.0))?,
+        enabled: new.enabled.unwrap_or(true),
+        metadata: names::metadata(&new.metadata, metadata_limit(app))?,
+        ..Instance::at(names::ip(&new.ip)?, new.port)
+    };
+    limits::check_address(&instance.ip).map_err(NodeError::from)?;
+    limits::check_instance(&instance).map_err(NodeError::from)?;
+    check_namespace(app, service.namespace())?;
+    if app
+        .executor()
+        .node()
+        .records
+        .check_kind(&service, Kind::Persistent)
+        .is_err()
+    {
+        return Err(ApiError::conflict(format!("service {name} takes only ephemeral instances")).into());
+    }
+    let added = InstanceQuery {
+        service: name.clone(),
+        ip: new.ip.clone(),
+        port: new.port,
+        cluster: Some(instance.cluster.to_string()),
+    };
+    persistent_instances::register(app.executor(), &service, instance, sender.event_author(None)).await?;
+    Ok(added)
+}
+
+/// Deregisters an instance.
+///
+/// # Errors
+/// There is no such instance, a live connection publishes it, or the write fails.
+pub async fn deregister(
+    app: &Application,
+    sender: &Sender,
+    query: &InstanceQuery,
+) -> Result<(), NamingError> {
+    let (exec, by) = (app.executor(), sender.event_author(None));
+    let (service, row) = instances::find(exec.node(), query)?;
+    let details = exec
+        .node()
+        .registry()
+        .service(&service)
+        .and_then(|service| service.details(&row));
+    let publications: Vec<_> = details
+        .into_iter()
+        .flat_map(|row| row.others.into_iter().chain([row.shown]))
+        .collect();
+    if publications
+        .iter()
+        .any(|one| matches!(one.publisher, Publisher::Connection(_)) && !one.is_orphan)
+    {
+        let (ip, port) = (&row.ip, row.port);
+        let message =
+            format!("a live connection registers {ip}:{port}; stop its program, or quarantine the instance");
+        return Err(ApiError::conflict(message).into());
+    }
+    if publications.iter().any(|one| one.publisher == Publisher::Store) {
+        return Ok(persistent_instances::deregister(exec, &service, &row.ip, row.port, by).await?);
+    }
+    let target = RowTarget {
+        ip: row.ip,
+        port: row.port,
+        cluster: Some(row.cluster),
+    };
+    let (ticket, answer) = exec.ticket();
+    let write = HttpWrite::Deregister { service, target };
+    exec.with_node_as(by, |node, turn| node.writes.take(ticket, write, turn));
+    let Ok(Ok((result, _))) = tokio::time::timeout(WRITE_LIMIT, answer).await else {
+        exec.forget(ticket);
+        return Err(ApiError::unavailable("the owner of the service has not responded in time").into());
+    };
+    result?;
+    Ok(())
+}

@@ -1,0 +1,287 @@
+//! Lists instances, and shows one.
+
+use std::ops::ControlFlow;
+use std::time::Instant;
+
+use rollcall_api_types::naming::{
+    InstanceAttributes, InstanceInfo, InstancePublisher, InstanceQuery, InstanceStatus, InstancesQuery,
+    PublisherKind,
+};
+use rollcall_api_types::{ApiError, Cursor, Page, Time};
+use rollcall_core::registry::{Publication, Publisher, Service};
+use rollcall_core::{Instance, Now, RowAddress, RowKey, ServiceKey};
+use rollcall_node::Node;
+
+use crate::application::Application;
+use crate::naming::filters::{IpFilter, ServiceFilter, TextFilter, bounded, is_among, just_after};
+use crate::naming::overrides::Overrides;
+use crate::naming::{names, rows};
+use crate::sender::Sender;
+
+/// Largest number of conditions on metadata in one request.
+const CONDITIONS_MAX: usize = 16;
+
+/// The place after a row of a service, or without one after all its rows.
+type Place = (String, Option<(String, u16, String)>);
+
+/// The checked filters of a list.
+struct InstanceFilter {
+    services: ServiceFilter,
+    ip: IpFilter,
+    port: Option<u16>,
+    cluster: Option<String>,
+    states: Vec<InstanceStatus>,
+    metadata: Vec<(String, Option<String>)>,
+    text: TextFilter,
+}
+
+impl InstanceFilter {
+    fn read(query: &InstancesQuery) -> Result<Self, ApiError> {
+        if query.metadata.len() > CONDITIONS_MAX {
+            return Err(ApiError::invalid(
+                "metadata",
+                format!("at most {CONDITIONS_MAX} conditions"),
+            ));
+        }
+        let condition = |text: &String| {
+            bounded("metadata", Some(text))?;
+            let (key, value) = text
+                .split_once('=')
+                .map_or((text.as_str(), None), |(key, value)| (key, Some(value)));
+            match key.is_empty() {
+                true => Err(ApiError::invalid("metadata", "want key=value, or key")),
+                false => Ok((key.to_owned(), value.map(str::to_owned))),
+            }
+        };
+        Ok(InstanceFilter {
+            services: ServiceFilter::read(&query.services)?,
+            ip: IpFilter::read(query.ip.as_deref())?,
+            port: query.port,
+            cluster: query
+                .cluster
+                .as_deref()
+                .map(names::cluster)
+                .transpose()?
+                .map(str::to_owned),
+            states: query.state.clone(),
+            metadata: query.metadata.iter().map(condition).collect::<Result<_, _>>()?,
+            text: TextFilter::read("text", query.text.as_deref())?,
+        })
+    }
+
+    fn has(&self, instance: &Instance, state: InstanceStatus) -> bool {
+        let has_pair = |(key, wanted): &(String, Option<String>)| {
+            let value = instance.metadata.get(key);
+            value.is_some_and(|value| wanted.as_ref().is_none_or(|wanted| wanted == value))
+        };
+        self.ip.has(&instance.ip)
+            && self.port.is_none_or(|port| port == instance.port)
+            && self
+                .cluster
+                .as_ref()
+                .is_none_or(|cluster| *cluster == instance.cluster)
+            && is_among(&self.states, &state)
+            && self.metadata.iter().all(has_pair)
+            && (self.text.is_in_address(&instance.ip, instance.port)
+                || self.text.is_in(&instance.cluster)
+                || instance
+                    .metadata
+                    .iter()
+                    .any(|(key, value)| self.text.is_in_pair(key, '=', value)))
+    }
+
+    /// At most `limit` instances after a place, and the place for the next page. Past `deadline`, the page ends after a
+    /// service. The caller may see that service, so the cursor gives no name away.
+    fn page(
+        &self,
+        reader: &Overrides<'_>,
+        after: Option<&Place>,
+        (limit, deadline): (usize, Option<Instant>),
+    ) -> (Vec<InstanceInfo>, Option<Place>) {
+        let from = match after {
+            Some((service, Some(_))) => service.clone(),
+            Some((service, None)) => just_after(service),
+            None => String::new(),
+        };
+        let (mut items, mut last) = (Vec::new(), None);
+        let mut services = self
+            .services
+            .walk(reader.node, &reader.sender.scope, &from)
+            .peekable();
+        while let Some(key) = services.next() {
+            let Some(service) = reader.node.registry().service(&key) else {
+                continue;
+            };
+            let seen = after
+                .filter(|(service, _)| service == key.as_str())
+                .and_then(|(_, row)| row.as_ref());
+            let seen = seen.map(|(ip, port, cluster)| (ip.as_str(), *port, cluster.as_str()));
+            let flow = rows::try_each(&service, |instance, state| {
+                if seen.is_some_and(|seen| rows::order(instance) <= seen) || !self.has(instance, state) {
+                    return ControlFlow::Continue(());
+                }
+                if items.len() == limit {
+                    return ControlFlow::Break(());
+                }
+                items.extend(info(reader, &service, &instance.row_key()));
+                last = Some((key.clone(), instance.row_key()));
+                ControlFlow::Continue(())
+            });
+            if flow.is_break() {
+                let place = |(key, row): (ServiceKey, RowKey)| {
+                    (
+                        key.as_str().to_owned(),
+                        Some((row.ip.into(), row.port, row.cluster.into())),
+                    )
+                };
+                return (items, last.map(place));
+            }
+            if deadline.is_some_and(|deadline| Instant::now() >= deadline) && services.peek().is_some() {
+                return (items, Some((key.as_str().to_owned(), None)));
+            }
+        }
+        (items, None)
+    }
+
+    /// The number of all matching instances, if the filter has only one service.
+    fn total(&self, reader: &Overrides<'_>) -> Option<usize> {
+        let key = self.services.one().filter(|key| reader.sender.scope.shows(key))?;
+        let (service, mut total) = (reader.node.registry().service(&key)?, 0);
+        rows::each(&service, |instance, state| {
+            total += usize::from(self.has(instance, state))
+        });
+        Some(total)
+    }
+}
+
+/// One page of the instances that the caller may see.
+///
+/// # Errors
+/// A filter or the cursor is wrong.
+pub async fn list(
+    app: &Application,
+    sender: Sender,
+    query: InstancesQuery,
+) -> Result<Page<InstanceInfo>, ApiError> {
+    let (filter, after) = (InstanceFilter::read(&query)?, query.paging.after::<Place>()?);
+    let (limit, now) = (query.paging.limit.get(), app.executor().now());
+    let page = app.scans().page(move |node, deadline| {
+        let reader = Overrides {
+            node,
+            sender: &sender,
+            now,
+        };
+        let (items, next) = filter.page(&reader, after.as_ref(), (limit, Some(deadline)));
+        let is_whole = after.is_none() && next.is_none();
+        Page {
+            total: is_whole.then_some(items.len()).or_else(|| filter.total(&reader)),
+            next: next.as_ref().map(Cursor::of),
+            items,
+            missing: Vec::new(),
+        }
+    });
+    Ok(page.await)
+}
+
+/// The first `most` instances that match a query, however long that takes. Ignores its paging. Call this in a scan.
+///
+/// # Errors
+/// A filter is wrong.
+pub fn all_matching(
+    node: &Node,
+    sender: &Sender,
+    query: &InstancesQuery,
+    now: Now,
+    most: usize,
+) -> Result<Vec<InstanceInfo>, ApiError> {
+    let reader = Overrides { node, sender, now };
+    Ok(InstanceFilter::read(query)?.page(&reader, None, (most, None)).0)
+}
+
+/// One instance.
+///
+/// # Errors
+/// A name is wrong, or there is no such instance.
+pub fn get(app: &Application, sender: &Sender, query: &InstanceQuery) -> Result<InstanceInfo, ApiError> {
+    let (node, now) = (app.executor().node(), app.executor().now());
+    let (key, row) = find(node, query)?;
+    let service = node.registry().service(&key);
+    let found = service.and_then(|service| info(&Overrides { node, sender, now }, &service, &row));
+    found.ok_or_else(|| not_found(query))
+}
+
+/// The row that a request names.
+pub(super) fn find(node: &Node, query: &InstanceQuery) -> Result<(ServiceKey, RowKey), ApiError> {
+    let service = names::service_key(&query.service)?;
+    let address = RowAddress {
+        ip: names::ip(&query.ip)?,
+        port: query.port,
+        cluster: query.cluster.as_deref().map(names::cluster).transpose()?,
+    };
+    let row = node.registry().target(&service, address);
+    Ok((service, row.ok_or_else(|| not_found(query))?))
+}
+
+fn not_found(query: &InstanceQuery) -> ApiError {
+    let InstanceQuery {
+        service,
+        ip,
+        port,
+        cluster,
+    } = query;
+    ApiError::not_found(match cluster {
+        Some(cluster) => format!("service {service} has no instance {ip}:{port} in cluster {cluster}"),
+        None => format!("service {service} has no instance {ip}:{port}, or has it in several clusters"),
+    })
+}
+
+fn info(reader: &Overrides<'_>, service: &Service, row: &RowKey) -> Option<InstanceInfo> {
+    let details = service.details(row)?;
+    let overrides = reader.of_row(&service.key, row, details.is_hidden);
+    let state = rows::state_of(&details.effective, details.is_hidden);
+    // This node has not seen the changes from before its start. Then the newest write that explains the state counts.
+    let written = match state {
+        InstanceStatus::Disabled | InstanceStatus::Quarantined => {
+            overrides.iter().filter_map(|o| o.since).max()
+        }
+        InstanceStatus::Healthy | InstanceStatus::Unhealthy => None,
+    };
+    let since = details.since.map(|time| Time(time.0)).or(written);
+    let publications = std::iter::once(&details.shown).chain(&details.others);
+    Some(InstanceInfo {
+        key: names::instance_key(&service.key, &details.effective),
+        state,
+        healthy: details.effective.healthy,
+        since: since.unwrap_or(names::time_of(details.shown.stamp)),
+        persistent: details.shown.publisher == Publisher::Store,
+        registered: attributes(&details.shown.instance),
+        effective: attributes(&details.effective),
+        publishers: publications.map(|one| publisher(reader.node, one)).collect(),
+        overrides,
+        may: reader.sender.may(&service.key),
+    })
+}
+
+fn attributes(instance: &Instance) -> InstanceAttributes {
+    InstanceAttributes {
+        weight: instance.weight,
+        enabled: instance.enabled,
+        metadata: names::pairs_of(&instance.metadata),
+    }
+}
+
+fn publisher(node: &Node, publication: &Publication) -> InstancePublisher {
+    let (kind, member) = match publication.publisher {
+        Publisher::Connection(client) => (PublisherKind::Connection, Some(client.origin)),
+        Publisher::Beats => (PublisherKind::Heartbeat, Some(publication.stamp.member)),
+        Publisher::Store => (PublisherKind::Store, None),
+    };
+    InstancePublisher {
+        kind,
+        node: member
+            .and_then(|member| node.reports.address_of(member))
+            .map(Into::into),
+        orphan: publication.is_orphan,
+        registered_at: names::time_of(publication.stamp),
+    }
+}

@@ -1,0 +1,33 @@
+//! What operators ask and do about services, instances and clients.
+//!
+//! | files | contents |
+//! |---|---|
+//! | `error`, `rights`, `names`, `filters`, `rows` | checks of the caller and of the input, and walks through the registry |
+//! | `target`, `notes`, `aspects` | what an override is about; its author, reason and end; the parts of a row's override |
+//! | `overrides`, `instances`, `services` | lists and details, from the data of this node |
+//! | `override_changes`, `instance_changes`, `service_changes` | writes |
+//! | `member_pages`, `subscribers`, `clients`, `graph`, `search`, `series`, `overview` | questions to all members |
+//! | `upkeep` | the task that ends overrides and takes samples |
+
+mod aspects;
+pub mod clients;
+pub mod error;
+mod filters;
+pub mod graph;
+pub mod instance_changes;
+pub mod instances;
+mod member_pages;
+mod names;
+mod notes;
+pub mod override_changes;
+pub mod overrides;
+pub mod overview;
+mod rights;
+mod rows;
+pub mod search;
+pub mod series;
+pub mod service_changes;
+pub mod services;
+pub mod subscribers;
+mod target;
+pub mod upkeep;

@@ -1,0 +1,251 @@
+//! Author, reason and end of overrides.
+//!
+//! The formats of overrides have no room for these, and a member of an earlier release must hold the same records as all
+//! others. So a note is kept as the settings of a cluster, of a service that does not exist. Every release replicates,
+//! stores, saves and restores such a record, and none shows it.
+//!
+//! A note has a digest of the value that it is about. It no longer counts once the value has changed, for example by a call of
+//! the Nacos API.
+
+use std::sync::Arc;
+
+use rollcall_api_types::naming::OverrideKey;
+use rollcall_api_types::{ApiError, Span, Time};
+use rollcall_core::registry::{self, ClusterSettings, Override, Record, RecordKey};
+use rollcall_core::{Limit, Metadata, Now, ServiceKey};
+use rollcall_node::operators::services_and_namespaces::NOTES_GROUP;
+use rollcall_node::{Node, NodeError, Turn};
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+
+use crate::naming::aspects::Aspect;
+use crate::naming::target::Target;
+use crate::sender::Sender;
+
+/// Shortest and longest duration of an override, in milliseconds.
+const DURATIONS: std::ops::RangeInclusive<u64> = 1_000..=365 * 86_400_000;
+
+/// Who sets an override, why, and until when.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(super) struct Intent {
+    pub(super) by: String,
+    pub(super) reason: Option<String>,
+    pub(super) since: Time,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) until: Option<Time>,
+}
+
+/// The intent of one override. It is stored as JSON, so add only optional fields.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(super) struct Note {
+    pub(super) about: OverrideKey,
+    #[serde(flatten)]
+    pub(super) intent: Intent,
+    /// Digest of the value that was set.
+    value: String,
+    /// Digest of the whole override of a row, if it was made for this part alone.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    alone: Option<String>,
+}
+
+impl Intent {
+    /// The intent of a request. Without a login, the author is the address of the sender.
+    pub(super) fn read(
+        node: &Node,
+        sender: &Sender,
+        (reason, duration): (Option<&str>, Option<Span>),
+        now: Now,
+    ) -> Result<Self, ApiError> {
+        let reason = reason.map(str::trim).filter(|reason| !reason.is_empty());
+        let length = node
+            .limits()
+            .check(Limit::ReasonBytes, reason.map_or(0, str::len));
+        length.map_err(|above| ApiError::invalid("reason", above))?;
+        if reason.is_some_and(|reason| reason.contains(char::is_control)) {
+            return Err(ApiError::invalid(
+                "reason",
+                "want one line without control characters",
+            ));
+        }
+        if duration.is_some_and(|duration| !DURATIONS.contains(&duration.0)) {
+            return Err(ApiError::invalid("duration", "want 1s to 365d"));
+        }
+        let user = sender.event_author(None).and_then(|author| author.user.clone());
+        let since = cluster_time(node, now);
+        Ok(Intent {
+            by: user.map_or_else(|| sender.from.to_string(), Into::into),
+            reason: reason.map(str::to_owned),
+            until: duration.map(|duration| Time(since.0 + duration.0)),
+            since,
+        })
+    }
+}
+
+/// The time by the fastest clock of all members, by which overrides end.
+pub(super) fn cluster_time(node: &Node, now: Now) -> Time {
+    Time(node.registry().clock().wall(now.wall).0)
+}
+
+impl Note {
+    /// The note about a part of the override of a row. `is_alone`: the row has no other override.
+    pub(super) fn of_row(
+        target: &Target,
+        intent: &Intent,
+        (aspect, over): (Aspect, &Override),
+        is_alone: bool,
+    ) -> Self {
+        Note {
+            alone: is_alone.then(|| whole_digest(over)),
+            ..Note::new(target, intent, &aspect.value(over))
+        }
+    }
+
+    /// The note about a quarantine or a guard.
+    pub(super) fn of_record(target: &Target, intent: &Intent, record: &Record) -> Self {
+        Note::new(target, intent, &record_value(record))
+    }
+
+    fn new(target: &Target, intent: &Intent, value: &str) -> Self {
+        Note {
+            about: target.key(),
+            intent: intent.clone(),
+            value: digest(value),
+            alone: None,
+        }
+    }
+
+    pub(super) fn fits_row(&self, aspect: Aspect, over: &Override) -> bool {
+        self.value == digest(&aspect.value(over))
+    }
+
+    pub(super) fn fits_record(&self, record: &Record) -> bool {
+        self.value == digest(&record_value(record))
+    }
+
+    /// True when the override was made for this note, and has not changed since.
+    pub(super) fn is_all_of(&self, over: &Override) -> bool {
+        self.alone
+            .as_ref()
+            .is_some_and(|alone| *alone == whole_digest(over))
+    }
+
+    /// The stored note about a target, whether it still counts or not.
+    pub(super) fn stored(node: &Node, target: &Target) -> Option<Note> {
+        Note::decode(&node.registry().record(&record_key(&target.key()))?)
+    }
+
+    /// The notes for which `is_meant` is true, each with the service that carries it. `is_meant` gets a number below 256
+    /// that spreads notes evenly, and whether the note may have an end.
+    pub(super) fn all(node: &Node, is_meant: impl Fn(usize, bool) -> bool) -> Vec<(ServiceKey, Note)> {
+        let found = node.registry().records_where(|key, record| match (key, record) {
+            (RecordKey::Cluster(carrier, _), Record::Cluster(settings)) if carrier.group() == NOTES_GROUP => {
+                is_meant(carrier.bucket(), settings.health_checker.contains("\"until\""))
+            }
+            _ => false,
+        });
+        let notes = found
+            .iter()
+            .filter_map(|(key, record)| Some((key.service()?.clone(), Note::decode(record)?)));
+        notes.collect()
+    }
+
+    pub(super) fn store(&self, node: &Node, turn: &mut Turn<'_>) -> Result<(), NodeError> {
+        let settings = ClusterSettings {
+            health_checker: serde_json::to_string(self).unwrap_or_default().into(),
+            check_port: 0,
+            uses_instance_port: true,
+            metadata: Metadata::default(),
+        };
+        let record = Record::Cluster(Arc::new(settings));
+        node.records.set(&record_key(&self.about), Some(record), turn)
+    }
+
+    /// Removes the note about an override, if there is one.
+    pub(super) fn remove(node: &Node, about: &OverrideKey, turn: &mut registry::Turn<'_>) {
+        let key = record_key(about);
+        if node.registry().record(&key).is_some() {
+            node.registry().set_record(&key, None, turn);
+        }
+    }
+
+    fn decode(record: &Record) -> Option<Note> {
+        match record {
+            Record::Cluster(settings) => serde_json::from_str(&settings.health_checker).ok(),
+            _ => None,
+        }
+    }
+}
+
+/// The record of a note. Notes spread over 256 services, and so over the buckets of replication.
+fn record_key(about: &OverrideKey) -> RecordKey {
+    let OverrideKey {
+        namespace,
+        group,
+        name,
+        ip,
+        port,
+        cluster,
+        kind,
+    } = about;
+    let id = digest(
+        &serde_json::to_string(&(namespace, group, name, ip, port, cluster, kind)).unwrap_or_default(),
+    );
+    let carrier = ServiceKey::new("", NOTES_GROUP, id.get(..2).unwrap_or_default());
+    RecordKey::Cluster(carrier, id.into())
+}
+
+fn record_value(record: &Record) -> String {
+    match record {
+        Record::Quarantine(why) => format!("{} {}", why.until.unwrap_or_default().0, why.reason),
+        Record::ListGuard(time) => time.0.to_string(),
+        _ => String::new(),
+    }
+}
+
+fn whole_digest(over: &Override) -> String {
+    digest(&Aspect::ALL.map(|aspect| aspect.value(over)).join(" "))
+}
+
+/// 128 bits of SHA-256 in hexadecimal digits.
+fn digest(text: &str) -> String {
+    let hash = Sha256::digest(text.as_bytes());
+    let first = hash
+        .iter()
+        .take(16)
+        .fold(0_u128, |number, byte| number << 8 | u128::from(*byte));
+    format!("{first:032x}")
+}
+
+#[cfg(test)]
+mod tests {
+    use rollcall_core::{Instance, RowKey};
+
+    use super::*;
+    use crate::naming::aspects::neutral;
+
+    #[test]
+    fn what_is_stored_never_changes() {
+        let row: RowKey = Instance::at("10.0.0.7", 80).row_key();
+        let target = Target::Row(ServiceKey::new("", "", "orders"), row, Aspect::Weight);
+        let intent = Intent {
+            by: "ann".into(),
+            reason: None,
+            since: Time(1_000),
+            until: Some(Time(2_000)),
+        };
+        let note = Note::of_row(&target, &intent, (Aspect::Weight, &neutral(None)), true);
+        let stored = concat!(
+            r#"{"about":{"namespace":"public","group":"DEFAULT_GROUP","name":"orders","#,
+            r#""ip":"10.0.0.7","port":80,"cluster":"DEFAULT","kind":"weight"},"by":"ann","reason":null,"#,
+            r#""since":"1970-01-01T00:00:01.000Z","until":"1970-01-01T00:00:02.000Z","#,
+            r#""value":"6b86b273ff34fce19d6b804eff5a3f57","alone":"9a411739a17d6a397c47ddeeacd42bf8"}"#,
+        );
+        assert_eq!(serde_json::to_string(&note).unwrap(), stored);
+        assert_eq!(serde_json::from_str::<Note>(stored).unwrap(), note);
+        let carrier = ServiceKey::new("public", "ROLLCALL_OVERRIDE_NOTES", "14");
+        assert_eq!(
+            record_key(&note.about),
+            RecordKey::Cluster(carrier, "145fd836fabd4dd18a99c5ad37f1ee62".into())
+        );
+    }
+}

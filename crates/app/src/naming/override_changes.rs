@@ -1,0 +1,231 @@
+//! Sets and ends single overrides, each with its note.
+//!
+//! The node that gets a request writes it, without the owner of the service, so operators can act while members are away.
+//! Of two changes of one row at the same moment, the later one wins.
+
+use std::sync::Arc;
+
+use rollcall_api_types::naming::{GuardQuery, NewGuard, OverrideInfo, OverrideKey};
+use rollcall_api_types::{ApiError, Name, Span};
+use rollcall_core::registry::{self, GUARD_MAX, HiddenRows, Override, Quarantine, Record, RecordKey};
+use rollcall_core::{Millis, RowKey, ServiceKey};
+use rollcall_node::rights::Scope;
+use rollcall_node::{Node, NodeError, Turn};
+use serde::{Deserialize, Serialize};
+
+use crate::application::Application;
+use crate::member_questions::{Question, ask_all};
+use crate::naming::aspects::{Aspect, neutral};
+use crate::naming::error::NamingError;
+use crate::naming::notes::{Intent, Note};
+use crate::naming::overrides::Overrides;
+use crate::naming::service_changes::check_namespace;
+use crate::naming::target::{Target, guarded};
+use crate::naming::{names, rights};
+use crate::sender::Sender;
+
+/// Ends an override.
+///
+/// # Errors
+/// The key is wrong, the caller lacks the right, or there is no such override.
+pub async fn end(app: &Application, sender: &Sender, key: &OverrideKey) -> Result<(), NamingError> {
+    let (target, exec) = (Target::read(key)?, app.executor());
+    if target.is_for_operators() {
+        rights::check_operator(sender)?;
+    }
+    rights::check_write(sender, target.subject())?;
+    let (node, now) = (exec.node(), exec.now());
+    let was_set = match &target {
+        Target::KeptList(service) => {
+            let released = ask_all(app, sender, ReleaseList(names::name_of(service))).await;
+            released.answers.iter().any(|(_, was_kept)| *was_kept)
+        }
+        _ if (Overrides { node, sender, now }).get(&target).is_none() => false,
+        _ => exec.with_node_as(sender.event_author(None), |node, turn| {
+            end_target(node, &target, turn).map(|()| true)
+        })?,
+    };
+    let missing = || ApiError::not_found(format!("there is no such override on {}", target.subject())).into();
+    was_set.then_some(()).ok_or_else(missing)
+}
+
+/// Makes a member show the current list of a service. Each member keeps the last list by itself.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct ReleaseList(Name);
+
+impl Question for ReleaseList {
+    const NAME: &'static str = "releaseList";
+    /// True when the member has kept the last list until now.
+    type Answer = bool;
+
+    async fn answer(self, app: &Application, _: Scope) -> bool {
+        let service = names::known_key(&self.0);
+        app.executor()
+            .with_node(|node, turn| node.registry().release_now(&service, turn))
+    }
+}
+
+/// Sets a guard against empty lists. The door has checked that the sender is an operator.
+///
+/// # Errors
+/// A value is wrong, or there is no such namespace.
+pub fn set_guard(
+    app: &Application,
+    sender: &Sender,
+    query: &GuardQuery,
+    guard: &NewGuard,
+) -> Result<OverrideInfo, NamingError> {
+    let guarded = guarded(&query.namespace, query.group.as_deref(), query.name.as_deref())?;
+    if guard.keep_for.0 > GUARD_MAX.0 {
+        return Err(ApiError::invalid("keepFor", format!("at most {}", Span(GUARD_MAX.0))).into());
+    }
+    let (node, now) = (app.executor().node(), app.executor().now());
+    let intent = Intent::read(node, sender, (guard.reason.as_deref(), guard.duration), now)?;
+    check_namespace(app, query.namespace.trim())?;
+    let (target, key) = (Target::Guard(guarded.clone()), RecordKey::ListGuard(guarded));
+    let by = sender.event_author(intent.reason.as_deref());
+    app.executor().with_node_as(by, |node, turn| {
+        set_record(
+            node,
+            (&target, &key),
+            Record::ListGuard(Millis(guard.keep_for.0)),
+            &intent,
+            turn,
+        )
+    })?;
+    let set = Overrides { node, sender, now }.get(&target);
+    Ok(set.ok_or_else(|| ApiError::conflict("somebody has just ended this guard"))?)
+}
+
+/// Hides one row from readers.
+pub(super) fn quarantine(
+    node: &Node,
+    (service, row): (&ServiceKey, &RowKey),
+    intent: &Intent,
+    turn: &mut Turn<'_>,
+) -> Result<(), NodeError> {
+    let rows = HiddenRows {
+        ip: row.ip.clone(),
+        port: row.port,
+        cluster: Some(row.cluster.clone()),
+    };
+    let why = Quarantine {
+        until: intent.until.map(|until| Millis(until.0)),
+        reason: intent.reason.as_deref().unwrap_or_default().into(),
+    };
+    let target = Target::Quarantine(service.clone(), rows.clone());
+    let key = RecordKey::Quarantine(service.clone(), rows);
+    set_record(
+        node,
+        (&target, &key),
+        Record::Quarantine(Arc::new(why)),
+        intent,
+        turn,
+    )
+}
+
+fn set_record(
+    node: &Node,
+    (target, key): (&Target, &RecordKey),
+    record: Record,
+    intent: &Intent,
+    turn: &mut Turn<'_>,
+) -> Result<(), NodeError> {
+    node.records.check(key, &record)?;
+    Note::of_record(target, intent, &record).store(node, turn)?;
+    node.records.set(key, Some(record), turn)
+}
+
+/// The override that a row gets from `edit`, and whether it is the first one. `None` when the row is gone.
+pub(super) fn edited(
+    node: &Node,
+    (service, row): (&ServiceKey, &RowKey),
+    edit: impl FnOnce(&mut Override),
+) -> Option<(Override, bool)> {
+    let service = node.registry().service(service)?;
+    let former = service
+        .override_of(row)
+        .map(|over| Arc::unwrap_or_clone(over.value));
+    let is_first = former.is_none();
+    let mut over = former.unwrap_or(neutral(Some(&service.details(row)?.shown.instance)));
+    edit(&mut over);
+    Some((over, is_first))
+}
+
+/// Sets one part of the override of a row with `edit`. Does nothing when the row is gone.
+pub(super) fn set_aspect(
+    node: &Node,
+    (service, row, aspect): (&ServiceKey, &RowKey, Aspect),
+    edit: impl Fn(&mut Override),
+    intent: &Intent,
+    turn: &mut Turn<'_>,
+) -> Result<(), NodeError> {
+    let Some((over, is_first)) = edited(node, (service, row), &edit) else {
+        return Ok(());
+    };
+    // The note comes first, so that no override lacks its end. A note without its override does not count.
+    let target = Target::Row(service.clone(), row.clone(), aspect);
+    Note::of_row(&target, intent, (aspect, &over), is_first).store(node, turn)?;
+    let done = node.registry().change_override(
+        (service, row),
+        node.records.write_rules(),
+        |registered, former| {
+            let mut over = former.cloned().unwrap_or_else(|| neutral(registered));
+            edit(&mut over);
+            Some(over)
+        },
+        turn,
+    );
+    Ok(done?)
+}
+
+/// Ends an override and removes its note. Does nothing when it is not set.
+pub(super) fn end_target(
+    node: &Node,
+    target: &Target,
+    turn: &mut registry::Turn<'_>,
+) -> Result<(), NodeError> {
+    match target {
+        Target::Row(service, row, aspect) => end_aspect(node, (service, row, *aspect), turn)?,
+        _ => {
+            if let Some(key) = target
+                .record_key()
+                .filter(|key| node.registry().record(key).is_some())
+            {
+                node.registry().set_record(&key, None, turn);
+            }
+        }
+    }
+    Note::remove(node, &target.key(), turn);
+    Ok(())
+}
+
+/// Gives one part of an override the registered value. Removes the override when no other part is left, so that later
+/// registrations count in full.
+fn end_aspect(
+    node: &Node,
+    (service, row, aspect): (&ServiceKey, &RowKey, Aspect),
+    turn: &mut registry::Turn<'_>,
+) -> Result<(), NodeError> {
+    let note_of = |aspect| Note::stored(node, &Target::Row(service.clone(), row.clone(), aspect));
+    let own = note_of(aspect);
+    let others = Aspect::ALL.into_iter().filter(|other| *other != aspect);
+    let others: Vec<_> = others.map(|other| (other, note_of(other))).collect();
+    let done = node.registry().change_override(
+        (service, row),
+        node.records.write_rules(),
+        |registered, former| {
+            let former = former?;
+            let rest = aspect.reset(former, registered);
+            let is_noted = |(other, note): &(Aspect, Option<Note>)| {
+                note.as_ref().is_some_and(|note| note.fits_row(*other, &rest))
+            };
+            // An override pins the weight that was registered then. That is no reason to keep it.
+            let was_all = own.is_some_and(|note| note.is_all_of(former));
+            let differs = !was_all && others.iter().any(|(other, _)| other.differs(&rest, registered));
+            (differs || others.iter().any(is_noted)).then_some(rest)
+        },
+        turn,
+    );
+    Ok(done?)
+}

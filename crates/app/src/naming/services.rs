@@ -1,0 +1,187 @@
+//! Lists services, and shows one.
+
+use std::collections::BTreeMap;
+use std::time::Instant;
+
+use rollcall_api_types::naming::{
+    HealthCheck, HealthCheckKind, InstanceStatus, ServiceCluster, ServiceDetail, ServiceState,
+    ServiceSummary, ServicesQuery,
+};
+use rollcall_api_types::{ApiError, Cursor, Name, Page, Time};
+use rollcall_core::registry::{ClusterSettings, RowCounts, RowOverride, Service};
+use rollcall_core::{Now, ServiceKey};
+use rollcall_node::Node;
+use serde_json::Value;
+use smol_str::SmolStr;
+
+use crate::application::Application;
+use crate::naming::aspects::Aspect;
+use crate::naming::filters::{ServiceFilter, TextFilter, is_among, just_after};
+use crate::naming::overrides::Overrides;
+use crate::naming::rights::shows_all;
+use crate::naming::target::Target;
+use crate::naming::{names, rows};
+use crate::sender::Sender;
+
+/// One page of the services that the caller may see.
+///
+/// # Errors
+/// A filter or the cursor is wrong.
+pub async fn list(
+    app: &Application,
+    sender: Sender,
+    query: ServicesQuery,
+) -> Result<Page<ServiceSummary>, ApiError> {
+    let filter = ServiceFilter::read(&query.services)?;
+    let text = TextFilter::read("text", query.text.as_deref())?;
+    let from = query.paging.after::<String>()?.map(|last| just_after(&last));
+    let now = app.executor().now();
+    let page = app.scans().page(move |node, deadline| {
+        let (mut items, mut last, mut next) = (Vec::new(), None::<ServiceKey>, None);
+        for key in filter.walk(node, &sender.scope, from.as_deref().unwrap_or_default()) {
+            let is_named = text.is_in(key.name()) || text.is_in(key.group());
+            let service = is_named.then(|| node.registry().service(&key)).flatten();
+            let service = service.filter(|service| is_among(&query.state, &state_of(service.status().rows)));
+            let is_full = service.is_some() && items.len() == query.paging.limit.get();
+            if let Some(last) = last.filter(|_| is_full || Instant::now() >= deadline) {
+                next = Some(Cursor::of(&last.as_str()));
+                break;
+            }
+            items.extend(service.map(|service| summary(node, &sender, &service, now)));
+            last = Some(key);
+        }
+        let is_unfiltered = filter.takes_whole_namespaces() && text.is_any() && query.state.is_empty();
+        let total = match (&from, &next) {
+            (None, None) => Some(items.len()),
+            _ => (is_unfiltered && shows_all(&sender.scope)).then(|| n_services(node, &filter)),
+        };
+        Page {
+            items,
+            next,
+            total,
+            missing: Vec::new(),
+        }
+    });
+    Ok(page.await)
+}
+
+fn n_services(node: &Node, filter: &ServiceFilter) -> usize {
+    let counts = node.registry().catalog().n_by_namespace().into_iter();
+    counts
+        .filter(|(id, _)| filter.has_namespace(id))
+        .map(|(_, n)| n)
+        .sum()
+}
+
+fn state_of(rows: RowCounts) -> ServiceState {
+    match (rows.total(), rows.healthy) {
+        (0, _) => ServiceState::Empty,
+        (_, 0) => ServiceState::Down,
+        (total, healthy) if healthy < total => ServiceState::Degraded,
+        _ => ServiceState::Healthy,
+    }
+}
+
+pub(super) fn summary(node: &Node, sender: &Sender, service: &Service, now: Now) -> ServiceSummary {
+    let status = service.status();
+    let n_aspects = |over: &RowOverride| {
+        let all = Aspect::ALL.iter();
+        all.filter(|aspect| aspect.differs(&over.value, over.registered.as_deref()))
+            .count()
+    };
+    ServiceSummary {
+        service: names::name_of(&service.key),
+        state: state_of(status.rows),
+        instances: rows::counts_of(status.rows),
+        overrides: status.n_quarantines + service.overrides().iter().map(n_aspects).sum::<usize>(),
+        persistent: status.is_persistent,
+        changed_at: status.changed_at.map(|time| Time(time.0)),
+        kept_until: node
+            .registry()
+            .held_until(&service.key)
+            .map(|until| names::wall_time(until, now)),
+        may: sender.may(&service.key),
+    }
+}
+
+/// One service.
+///
+/// # Errors
+/// The name is wrong, or there is no such service.
+pub async fn get(app: &Application, sender: Sender, name: &Name) -> Result<ServiceDetail, ApiError> {
+    let (key, now) = (names::service_key(name)?, app.executor().now());
+    let detail = app.scans().page(move |node, _| {
+        let registry = node.registry();
+        let service = registry
+            .service(&key)
+            .filter(|service| service.status().is_listed);
+        let service = service.ok_or_else(|| not_found(&key))?;
+        let settings = registry.service_settings(&key);
+        let reader = Overrides {
+            node,
+            sender: &sender,
+            now,
+        };
+        Ok(ServiceDetail {
+            summary: summary(node, &sender, &service, now),
+            protect_threshold: settings
+                .as_ref()
+                .map(|settings| settings.protect_threshold.clamp(0.0, 1.0)),
+            metadata: settings
+                .map(|settings| names::pairs_of(&settings.metadata))
+                .unwrap_or_default(),
+            clusters: clusters(node, &service),
+            guard: registry
+                .guard_of(&key)
+                .and_then(|(guarded, _)| reader.get(&Target::Guard(guarded))),
+            owner: node.reports.owner(&key).map(Into::into),
+        })
+    });
+    detail.await
+}
+
+pub(super) fn not_found(service: &ServiceKey) -> ApiError {
+    ApiError::not_found(format!("there is no service {}", names::name_of(service)))
+}
+
+fn clusters(node: &Node, service: &Service) -> Vec<ServiceCluster> {
+    let set = node.registry().set_clusters(&service.key).into_iter();
+    let mut counts: BTreeMap<SmolStr, RowCounts> = set.map(|name| (name, RowCounts::default())).collect();
+    rows::each(service, |instance, state| {
+        let counts = counts.entry(instance.cluster.clone()).or_default();
+        *match state {
+            InstanceStatus::Healthy => &mut counts.healthy,
+            InstanceStatus::Unhealthy => &mut counts.unhealthy,
+            InstanceStatus::Disabled => &mut counts.disabled,
+            InstanceStatus::Quarantined => &mut counts.quarantined,
+        } += 1;
+    });
+    let cluster = |(name, counts): (SmolStr, RowCounts)| {
+        let settings = node.records.cluster_settings(&service.key, &name);
+        ServiceCluster {
+            name: name.into(),
+            instances: rows::counts_of(counts),
+            check: settings.as_deref().map(health_check).unwrap_or_default(),
+        }
+    };
+    counts.into_iter().map(cluster).collect()
+}
+
+/// Reads a health check from the form in which the Nacos API has it.
+fn health_check(settings: &ClusterSettings) -> HealthCheck {
+    let checker: Value = serde_json::from_str(&settings.health_checker).unwrap_or_default();
+    let text = |field| checker.get(field)?.as_str().filter(|text| !text.is_empty());
+    let status = checker.get("expectedResponseCode").and_then(Value::as_u64);
+    HealthCheck {
+        kind: match text("type") {
+            Some("HTTP") => HealthCheckKind::Http,
+            Some("MYSQL") => HealthCheckKind::Mysql,
+            Some("TCP") | None => HealthCheckKind::Tcp,
+            Some(_) => HealthCheckKind::None,
+        },
+        port: (!settings.uses_instance_port).then_some(settings.check_port),
+        path: text("path").map(str::to_owned),
+        headers: text("headers").map(str::to_owned),
+        expected_status: status.and_then(|status| status.try_into().ok()),
+    }
+}

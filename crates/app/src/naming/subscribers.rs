@@ -1,0 +1,176 @@
+//! Lists the subscriptions at all members, with their last push.
+
+use std::collections::BTreeSet;
+use std::time::Instant;
+
+use rollcall_api_types::naming::{LastPush, PushState, SubscriberInfo, SubscribersQuery};
+use rollcall_api_types::{ApiError, Name, Page, Time};
+use rollcall_core::{Now, ServiceKey};
+use rollcall_node::reports::local_clients::LocalClient;
+use rollcall_node::rights::Scope;
+use rollcall_node::{Node, pushes};
+use serde::{Deserialize, Serialize};
+
+use crate::application::Application;
+use crate::member_questions::{Question, ask_all};
+use crate::naming::clients::{ClientFilter, identity};
+use crate::naming::filters::{ServiceFilter, is_among};
+use crate::naming::member_pages::{Part, merge};
+use crate::naming::names;
+use crate::sender::Sender;
+
+/// Service, IP address, client, member and clusters.
+type Key = (Name, String, String, String, String);
+
+fn key_of(found: &SubscriberInfo) -> Key {
+    let who = &found.identity;
+    (
+        found.service.clone(),
+        who.ip.clone(),
+        who.client.clone(),
+        who.node.clone(),
+        found.clusters.clone(),
+    )
+}
+
+/// The key after all subscriptions to a service.
+fn end_of(service: &ServiceKey) -> Key {
+    (
+        names::name_of(service),
+        char::MAX.to_string(),
+        String::new(),
+        String::new(),
+        String::new(),
+    )
+}
+
+/// One page of the subscriptions to services that the sender may see.
+///
+/// # Errors
+/// A filter or the cursor is wrong.
+pub async fn list(
+    app: &Application,
+    sender: &Sender,
+    query: &SubscribersQuery,
+) -> Result<Page<SubscriberInfo>, ApiError> {
+    let question = SubscribersHere {
+        services: ServiceFilter::read(&query.services)?,
+        clients: ClientFilter::read(query.ip.as_deref(), query.application.as_deref(), None)?,
+        states: query.state.clone(),
+        after: query.paging.after()?,
+        limit: query.paging.limit.get(),
+    };
+    let is_first = question.after.is_none();
+    let mut parts = ask_all(app, sender, question).await;
+    for (_, part) in &mut parts.answers {
+        part.items
+            .retain(|found| sender.scope.shows(&names::known_key(&found.service)));
+    }
+    Ok(merge(parts, (query.paging.limit, is_first), key_of))
+}
+
+/// Asks a member for its part of a page.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct SubscribersHere {
+    services: ServiceFilter,
+    clients: ClientFilter,
+    states: Vec<PushState>,
+    after: Option<Key>,
+    limit: usize,
+}
+
+impl Question for SubscribersHere {
+    const NAME: &'static str = "subscribers";
+    type Answer = Part<SubscriberInfo, Key>;
+
+    async fn answer(self, app: &Application, scope: Scope) -> Self::Answer {
+        let exec = app.executor().clone();
+        app.scans()
+            .page(move |node, deadline| self.part(node, &scope, exec.now(), deadline))
+            .await
+    }
+}
+
+impl SubscribersHere {
+    fn part(&self, node: &Node, scope: &Scope, now: Now, deadline: Instant) -> Part<SubscriberInfo, Key> {
+        let (mut services, total) = self.subscribed(node, scope);
+        if let Some((from, ..)) = &self.after {
+            services.retain(|service| order(service) >= (&from.namespace, &from.group, &from.name));
+        }
+        services.sort_unstable_by(|a, b| order(a).cmp(&order(b)));
+        let (mut items, mut cut) = (Vec::new(), None);
+        for (at, service) in services.iter().enumerate() {
+            items.extend(self.of_service(node, service, now));
+            if items.len() > self.limit {
+                items.truncate(self.limit);
+                cut = items.last().map(key_of);
+            } else if at + 1 < services.len() && Instant::now() >= deadline {
+                // The page before may have ended at this very key.
+                cut = Some(end_of(service)).filter(|end| self.after.as_ref() != Some(end));
+            }
+            if cut.is_some() {
+                break;
+            }
+        }
+        Part { items, cut, total }
+    }
+
+    /// The services that may have matching subscriptions, and the number of those if that is cheap to know.
+    fn subscribed(&self, node: &Node, scope: &Scope) -> (Vec<ServiceKey>, Option<usize>) {
+        let is_meant = |service: &ServiceKey| self.services.has(service) && scope.shows(service);
+        if !self.clients.is_any() {
+            let clients = node.reports.local_clients();
+            let subscribed = clients
+                .iter()
+                .filter(|client| self.clients.has(client))
+                .flat_map(LocalClient::subscribed);
+            let services: BTreeSet<_> = subscribed.filter(is_meant).collect();
+            return (services.into_iter().collect(), None);
+        }
+        let (mut services, mut total) = (Vec::new(), 0);
+        node.pushes.count_subscriptions(|service, counts| {
+            if is_meant(service) {
+                services.push(service.clone());
+                total += counts.total;
+            }
+        });
+        (services, self.states.is_empty().then_some(total))
+    }
+
+    fn of_service(&self, node: &Node, service: &ServiceKey, now: Now) -> Vec<SubscriberInfo> {
+        let all = node.reports.subscriptions(service, now).into_iter();
+        let mut found: Vec<_> = all
+            .filter(|one| {
+                self.clients.has(&one.client) && is_among(&self.states, &last_push(one.last_push).state)
+            })
+            .map(|one| SubscriberInfo {
+                identity: identity(node, &one.client),
+                service: names::name_of(service),
+                clusters: one.clusters.into(),
+                push: last_push(one.last_push),
+            })
+            .collect();
+        found.retain(|one| self.after.as_ref().is_none_or(|after| key_of(one) > *after));
+        found.sort_by_cached_key(key_of);
+        found
+    }
+}
+
+/// Sorts like [`Name`].
+fn order(service: &ServiceKey) -> (&str, &str, &str) {
+    (service.namespace(), service.group(), service.name())
+}
+
+fn last_push(push: pushes::LastPush) -> LastPush {
+    LastPush {
+        state: match push.state {
+            pushes::PushState::Current => PushState::Current,
+            pushes::PushState::Waiting => PushState::Waiting,
+            pushes::PushState::Sent => PushState::Sent,
+            pushes::PushState::Failing => PushState::Failing,
+        },
+        sent_at: push.sent_at.map(|time| Time(time.0)),
+        ack_ms: push.acked_after.map(|time| time.0 as f64 / 1e3),
+        failures: push.failures,
+    }
+}

@@ -1,0 +1,155 @@
+//! The task that ends overrides whose time is over, removes notes that no longer count, and samples the series.
+
+use std::time::Duration;
+
+use futures_util::future::join;
+use rollcall_api_types::naming::SeriesName;
+use rollcall_core::events::Cause;
+use rollcall_core::registry::RowCounts;
+use rollcall_node::Node;
+use rollcall_node::rights::Scope;
+use rollcall_runtime::executor::Executor;
+use tokio::time::sleep;
+use tracing::warn;
+
+use crate::application::Application;
+use crate::naming::notes::{Note, cluster_time};
+use crate::naming::override_changes::end_target;
+use crate::naming::target::Target;
+
+/// Time between two looks at the notes with an end.
+const ROUND: Duration = Duration::from_millis(500);
+
+/// Number of rounds in which each note without an end gets one look.
+const ROUNDS: usize = 32;
+
+/// Milliseconds for which the other members leave a note to its owner. They act too, because the owner may be of a release
+/// that knows no notes.
+const OWNER_FIRST: u64 = 3_000;
+
+/// Milliseconds for which a new note may lack its override, which is still on its way.
+const NEW_NOTE: u64 = 10_000;
+
+/// Largest number of notes that one round handles.
+const AT_A_TIME: usize = 1_000;
+
+/// Time between two samples.
+const SAMPLE_PERIOD: Duration = Duration::from_secs(15);
+
+/// Runs until it is dropped.
+pub async fn run(app: Application) {
+    let ending = async {
+        for round in (0..ROUNDS).cycle() {
+            sleep(ROUND).await;
+            if app.executor().node().is_ready() {
+                end_overrides(app.executor(), round);
+            }
+        }
+    };
+    let sampling = async {
+        loop {
+            // A node that still loads would show a dip that never was.
+            if !app.executor().node().is_ready() {
+                sleep(ROUND).await;
+                continue;
+            }
+            let application = app.clone();
+            app.scans().run(move |_| sample(&application)).await;
+            sleep(SAMPLE_PERIOD).await;
+        }
+    };
+    join(ending, sampling).await;
+}
+
+fn end_overrides(exec: &Executor, round: usize) {
+    let node = exec.node();
+    let now = cluster_time(node, exec.now()).0;
+    let notes = Note::all(node, |number, has_end| has_end || number % ROUNDS == round).into_iter();
+    let due = notes.filter_map(|(carrier, note)| {
+        let is_owner = node
+            .reports
+            .owner(&carrier)
+            .is_some_and(|owner| owner == node.address());
+        let now = now.saturating_sub(if is_owner { 0 } else { OWNER_FIRST });
+        let target = Target::read(&note.about).ok()?;
+        let counts = still_counts(node, &target, &note);
+        let is_due = match counts {
+            true => note.intent.until.is_some_and(|until| until.0 <= now),
+            false => note.intent.since.0 + NEW_NOTE <= now,
+        };
+        is_due.then_some((target, note, counts))
+    });
+    for (target, note, counts) in due.take(AT_A_TIME) {
+        let ended = exec.with_node(|node, turn| {
+            if Note::stored(node, &target).as_ref() != Some(&note) {
+                return Ok(()); // Somebody has just set the override anew.
+            }
+            if !counts {
+                Note::remove(node, &note.about, turn);
+                return Ok(());
+            }
+            node.registry()
+                .because(Cause::Expired, turn, |turn| end_target(node, &target, turn))
+        });
+        if let Err(error) = ended {
+            warn!(subject = %target.subject(), %error, "an override cannot end");
+        }
+    }
+}
+
+fn still_counts(node: &Node, target: &Target, note: &Note) -> bool {
+    let registry = node.registry();
+    match target {
+        Target::Row(service, row, aspect) => {
+            let over = registry
+                .service(service)
+                .and_then(|service| service.override_of(row));
+            over.is_some_and(|over| note.fits_row(*aspect, &over.value))
+        }
+        _ => {
+            let record = target.record_key().and_then(|key| registry.record(&key));
+            record.is_some_and(|record| note.fits_record(&record))
+        }
+    }
+}
+
+fn sample(app: &Application) {
+    let (node, now) = (app.executor().node(), app.executor().now());
+    let mut rows = RowCounts::default();
+    node.registry()
+        .each_service(|service| rows += service.status().rows);
+    let metrics = node.metrics(now);
+    let sum = |names: &[&str]| names.iter().filter_map(|name| metrics.get(name)).sum();
+    app.series().sample(now.wall, |name| match name {
+        SeriesName::Services => node.registry().catalog().len() as u64,
+        SeriesName::Instances => rows.total() as u64,
+        SeriesName::UnhealthyInstances => rows.unhealthy as u64,
+        SeriesName::HiddenInstances => (rows.disabled + rows.quarantined) as u64,
+        SeriesName::Configurations => {
+            app.configurations()
+                .count(&Scope::Everything, None)
+                .configurations as u64
+        }
+        SeriesName::NodesUp => node
+            .reports
+            .members(now)
+            .iter()
+            .filter(|member| member.ready)
+            .count() as u64,
+        SeriesName::Connections => sum(&["rollcall_connections"]),
+        SeriesName::Subscriptions => sum(&["rollcall_subscriptions", "rollcall_udp_subscriptions"]),
+        SeriesName::Listeners => sum(&[
+            "rollcall_configuration_listeners",
+            "rollcall_configuration_long_polls",
+        ]),
+        SeriesName::Pushes => sum(&["rollcall_pushes_sent", "rollcall_udp_pushes_sent"]),
+        SeriesName::FailedPushes => sum(&[
+            "rollcall_pushes_failed",
+            "rollcall_pushes_timed_out",
+            "rollcall_udp_pushes_failed",
+            "rollcall_udp_pushes_timed_out",
+        ]),
+        SeriesName::StoreWrites => app.executor().persistent_store().status().writes.done,
+        SeriesName::MemoryMib => (node.memory.used() >> 20) as u64,
+    });
+}
