@@ -15,3 +15,4 @@ pub mod naming;
 pub mod persistent_instances;
 pub mod scans;
 pub mod sender;
+pub mod store_digests;

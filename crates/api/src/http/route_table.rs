@@ -406,7 +406,7 @@ pub(crate) static OWN_PATHS: &[Route] = &[
     process!(V1, "/rollcall/owner", GET(READ SERVICE) now rollcall::rows::owner),
     operators!(V1, "/rollcall/subscribers", GET(READ CLUSTER) now service::subscribers::here),
     process!(V1, "/rollcall/evenOut", POST(OPERATE CLUSTER) now connections::moving::even_out_here),
-    process!(V1, "/rollcall/digests", GET(READ CLUSTER) now rollcall::digests::get),
+    process!(V1, "/rollcall/digests", GET(READ CLUSTER) waits rollcall::digests::get),
     process!(V1, "/rollcall/repairs", GET(READ CLUSTER) now rollcall::digests::repairs),
     process!(V1, "/rollcall/agreement", GET(READ CLUSTER) waits rollcall::digests::agreement),
     process!(V1, "/rollcall/store",

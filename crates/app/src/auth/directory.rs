@@ -22,7 +22,7 @@ pub const MACHINE_PREFIX: &str = "rollcall_";
 pub type Rows = BTreeMap<Key, Row>;
 
 /// The version of these rows; 0 when there are none.
-pub(super) fn version(rows: &Rows) -> u64 {
+pub(crate) fn version(rows: &Rows) -> u64 {
     match rows.get(&Key::Version) {
         Some(Row::Version(version)) => *version,
         _ => 0,

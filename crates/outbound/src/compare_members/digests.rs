@@ -1,5 +1,6 @@
 //! Types for digests in HTTP answers.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -41,6 +42,9 @@ pub struct Digests {
     pub ready: bool,
     /// The members that wrote the rows of the node.
     pub origins: Vec<Origin>,
+    /// The digests of configurations and users, by subject. Only on request, and not from earlier releases.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub store: Option<BTreeMap<String, Hex>>,
 }
 
 /// A member, and the digest of the rows that it wrote.

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use rollcall_node::reports::STORE_NAME;
 use rollcall_platform::printable::Printable;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep};
 
 pub use self::round::{Difference, NodeAnswer};
@@ -27,7 +27,7 @@ const ANSWER_LIMITS: (Duration, Duration) = (Duration::from_secs(1), Duration::f
 const MAX_LISTED: usize = 1_000;
 
 /// Result of a comparison.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Verdict {
     /// All nodes serve and have the same data.
@@ -39,7 +39,7 @@ pub enum Verdict {
 }
 
 /// The result of a comparison.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Comparison {
     /// True when the verdict is [`Verdict::Agree`].
     pub agree: bool,
@@ -51,6 +51,9 @@ pub struct Comparison {
     pub nodes: Vec<NodeAnswer>,
     /// The differences between serving nodes, at most 1,000.
     pub differences: Vec<Difference>,
+    /// The serving nodes of an earlier release, whose configurations and users cannot be compared.
+    #[serde(default, rename = "storesNotCompared")]
+    pub stores_not_compared: Vec<String>,
 }
 
 /// Compares the nodes at these addresses (`host:port` of the main port). Ends when they agree, or soon after
@@ -99,8 +102,7 @@ impl Comparison {
                 ready,
                 error: None,
             }],
-            found: Found::new(),
-            is_unclear: false,
+            ..Round::default()
         })
     }
 
@@ -120,6 +122,7 @@ impl Comparison {
             reason: reason(verdict, &nodes, &differences, round.is_unclear),
             nodes,
             differences,
+            stores_not_compared: round.older,
         }
     }
 }
@@ -166,6 +169,9 @@ impl fmt::Display for Comparison {
         for node in &self.nodes {
             let state = match (&node.error, node.ready) {
                 (Some(error), _) => error,
+                (None, true) if self.stores_not_compared.contains(&node.address) => {
+                    "serves; an older release, so its configurations and users are not compared"
+                }
                 (None, true) => "serves",
                 (None, false) => "is loading or leaving, not compared",
             };

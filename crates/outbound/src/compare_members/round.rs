@@ -4,15 +4,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use reqwest::Method;
-use serde::Serialize;
+use rollcall_node::reports::STORE_NAME;
 use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
 use tokio::time::timeout;
 
 use super::digests::{Digests, Hex, Origin};
 use crate::ask_members::{Asker, Question};
 
 /// A node that was asked.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct NodeAnswer {
     /// Address of the node.
     pub address: String,
@@ -24,7 +25,7 @@ pub struct NodeAnswer {
 }
 
 /// Rows that one member wrote and that differ between nodes.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Difference {
     /// The service, namespace or switch of the rows.
     pub subject: String,
@@ -37,12 +38,15 @@ pub struct Difference {
 }
 
 /// Result of one round of requests.
+#[derive(Default)]
 pub(super) struct Round {
     pub(super) nodes: Vec<NodeAnswer>,
     /// The differences between serving nodes.
     pub(super) found: Found,
     /// True when digests differ, but a node did not answer which rows.
     pub(super) is_unclear: bool,
+    /// The serving nodes that have no digests of configurations and users.
+    pub(super) older: Vec<String>,
 }
 
 /// The id of the member that wrote the rows, and the service, namespace or switch.
@@ -60,21 +64,26 @@ impl Round {
         });
         Round {
             nodes: nodes.collect(),
-            found: Found::new(),
-            is_unclear: false,
+            ..Round::default()
         }
     }
 
     /// Asks all nodes at the same time, and finds the differences between serving nodes.
     pub(super) async fn ask(asker: &Asker, addresses: &[String], limit: Duration) -> Self {
-        let answers = asker.ask_all::<Digests>(addresses, &digests(&[])).await;
+        let answers = asker
+            .ask_all::<Digests>(addresses, &digests(&[("withStore", "true")]))
+            .await;
         let mut serving: Vec<(&str, Vec<Origin>)> = Vec::new();
-        let mut nodes = Vec::new();
+        let (mut nodes, mut stores, mut older) = (Vec::new(), Vec::new(), Vec::new());
         for (address, answer) in addresses.iter().zip(answers) {
             let (ready, error) = match answer {
                 Ok(digests) => {
                     if digests.ready {
                         serving.push((address, digests.origins));
+                        match digests.store {
+                            Some(store) => stores.push((address.as_str(), store)),
+                            None => older.push(address.clone()),
+                        }
                     }
                     (digests.ready, None)
                 }
@@ -87,11 +96,14 @@ impl Round {
             });
         }
         let found = timeout(limit, differences(asker, &serving)).await;
-        let (found, is_unclear) = found.unwrap_or((Found::new(), true));
+        let (mut found, is_unclear) = found.unwrap_or((Found::new(), true));
+        let (at, stores): (Vec<_>, Vec<_>) = stores.into_iter().unzip();
+        found.extend(differing_subjects((Hex(0), STORE_NAME), &at, &stores));
         Round {
             nodes,
             found,
             is_unclear,
+            older,
         }
     }
 }
@@ -122,21 +134,27 @@ async fn differences(asker: &Asker, serving: &[(&str, Vec<Origin>)]) -> (Found, 
                 is_unclear = true;
                 continue;
             };
-            for subject in differing_names(&subjects) {
-                let digest = |(at, of): (&&str, &BTreeMap<String, Hex>)| {
-                    ((*at).to_owned(), of.get(subject).copied().unwrap_or(Hex(0)))
-                };
-                let difference = Difference {
-                    subject: subject.clone(),
-                    origin: member.clone(),
-                    changing: false,
-                    digests: at.iter().zip(&subjects).map(digest).collect(),
-                };
-                found.insert((id, subject.clone()), difference);
-            }
+            found.extend(differing_subjects((id, &member), &at, &subjects));
         }
     }
     (found, is_unclear)
+}
+
+/// The subjects of one origin that differ. `subjects` has the digests at each node of `at`.
+fn differing_subjects((id, origin): (Hex, &str), at: &[&str], subjects: &[BTreeMap<String, Hex>]) -> Found {
+    let difference = |subject: &String| {
+        let digest = |(at, of): (&&str, &BTreeMap<String, Hex>)| {
+            ((*at).to_owned(), of.get(subject).copied().unwrap_or(Hex(0)))
+        };
+        let difference = Difference {
+            subject: subject.clone(),
+            origin: origin.to_owned(),
+            changing: false,
+            digests: at.iter().zip(subjects).map(digest).collect(),
+        };
+        ((id, subject.clone()), difference)
+    };
+    differing_names(subjects).into_iter().map(difference).collect()
 }
 
 /// The answers of all nodes, if all answer.

@@ -45,6 +45,7 @@ fn digests_come_back_as_they_were_written() {
     let digests = Digests {
         ready: true,
         origins: origins(&[(u64::MAX, 1)]),
+        store: None,
     };
     let text = serde_json::to_string(&digests).unwrap_or_default();
     assert!(text.contains("\"ffffffffffffffff\""), "{text}");
@@ -62,8 +63,8 @@ fn seen(address: &str, ready: bool, error: Option<&str>) -> NodeAnswer {
 fn verdict(nodes: &[NodeAnswer], is_unclear: bool) -> (Verdict, String) {
     let round = Round {
         nodes: nodes.to_vec(),
-        found: Found::new(),
         is_unclear,
+        ..Round::default()
     };
     let found = Comparison::of(round);
     assert_eq!(found.agree, found.verdict == Verdict::Agree);
@@ -120,7 +121,7 @@ fn what_differs_and_changes_all_the_time_is_told_from_what_stays_apart() {
         Comparison::of(Round {
             nodes: vec![seen("a:1", true, None), seen("b:2", true, None)],
             found: all_change.iter().enumerate().map(difference).collect(),
-            is_unclear: false,
+            ..Round::default()
         })
     };
     for (all_change, text) in [

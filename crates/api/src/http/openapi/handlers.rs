@@ -339,7 +339,7 @@ pub(super) static ABOUT: &[About] = &[
     about(&["connections::moving::even_out_here"],
         "Balances the connections of this node only", "", "loaderFactor", Answer::Json),
     about(&["rollcall::digests::get"],
-        "Returns digests of the data by member, by bucket or by service", "", "origin bucket", Answer::Json),
+        "Returns digests of the data by member, by bucket or by service", "", "origin bucket withStore", Answer::Json),
     about(&["rollcall::digests::repairs"],
         "Lists the last differences between members that were repaired", "", "", Answer::Json),
     about(&["rollcall::digests::agreement"], "Checks whether all members have the same data", "", "", Answer::Json),

@@ -78,6 +78,7 @@ pub(super) static PARAMS: &[(&str, &str, Kind, &str)] = &[
     ("networks", "Networks from which a token is valid, separated by commas. Default: all", Kind::Text, "10.0.0.0/8"),
     ("contains", "Text that the entries must have", Kind::Text, "refused"),
     ("limit", "Largest number of entries. Default: 100", Kind::Whole, "100"),
+    ("withStore", "Also return digests of configurations and users", Kind::Truth, "true"),
     ("withUsers", "Include users and permissions. Default: true", Kind::Truth, "true"),
     ("withHashes", "Include the hashes of passwords, and machine tokens. Default: false", Kind::Truth, "false"),
     ("password", "Password", Kind::Text, "secret"),

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use rollcall_app::store_digests;
 use rollcall_core::MemberId;
 use rollcall_outbound::compare_members;
 use rollcall_outbound::compare_members::digests::{Digests, Hex, Origin};
@@ -14,13 +15,19 @@ use crate::status_codes::HttpFailure;
 
 /// GET digests: one digest for the rows that each member wrote. With `origin`, one digest for each bucket of that
 /// member. With `origin` and `bucket`, one digest for each service in that bucket. Comparisons of members use these
-/// digests.
+/// digests. `withStore` adds those of configurations and users.
 ///
 /// # Errors
 /// 400 for an illegal origin or bucket.
-pub fn get(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+pub async fn get(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let node = app.exec().node();
     let Some(origin) = params.get("origin") else {
+        let mut store = None;
+        if params.choice("withStore", false)? {
+            let application = app.application().clone();
+            let digests = app.look(move |_| store_digests::all(&application)).await;
+            store = Some(digests.into_iter().map(|(name, sum)| (name, Hex(sum))).collect());
+        }
         let all = node.reports.digests().into_iter();
         let origins = all.map(|origin| Origin {
             id: Hex(origin.id.0),
@@ -30,6 +37,7 @@ pub fn get(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
         return Ok(Reply::bare(&Digests {
             ready: node.is_ready(),
             origins: origins.collect(),
+            store,
         }));
     };
     let origin = Hex::read(origin).ok_or_else(|| HttpFailure::invalid("origin is no hexadecimal number"))?;

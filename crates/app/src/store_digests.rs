@@ -1,0 +1,41 @@
+//! Digests of the configurations and users that this node has from the replicated store, for comparisons of members.
+
+use std::collections::BTreeMap;
+
+use md5::{Digest, Md5};
+use rollcall_consensus::parts::configurations::Audience;
+
+use crate::application::Application;
+use crate::auth::directory;
+
+/// One digest for the configurations of each namespace, and one for users, by a name for people. Releases compare them with
+/// each other, so names and digests must stay as they are. Reads all configurations: run this on a thread for blocking work.
+pub fn all(application: &Application) -> BTreeMap<String, u64> {
+    let table = application.configurations().table();
+    let mut digests = BTreeMap::new();
+    for namespace in table.n_by_namespace().into_keys() {
+        let mut sum = 0_u64;
+        for (key, release) in table
+            .find(&namespace, |_, _| true)
+            .into_iter()
+            .chain(table.gray(&namespace))
+        {
+            let readers: &str = match &release.audience {
+                Some(Audience::Addresses(addresses)) => addresses,
+                Some(Audience::Tag(tag)) => tag,
+                None => "",
+            };
+            let names = format!("{} {} {readers} ", key.group(), key.data_id());
+            let digest: [u8; 16] = Md5::new_with_prefix(names)
+                .chain_update(release.md5)
+                .finalize()
+                .into();
+            sum = sum.wrapping_add(u128::from_le_bytes(digest) as u64);
+        }
+        digests.insert(format!("the configurations of namespace {namespace}"), sum);
+    }
+    // Each change raises the version. A digest of the rows would be a digest of secrets.
+    let version = directory::version(&application.users().directory().rows);
+    digests.extend((version > 0).then(|| ("users and their rights".to_owned(), version)));
+    digests
+}
