@@ -6,7 +6,7 @@ use super::cluster::{
     Repair, StoreMemberId, StoreStatus, Switch, SwitchName, SwitchValue,
 };
 use super::namespaces::{Namespace, NamespaceId, NamespaceTexts, NewNamespaceId};
-use super::session::{FirstPassword, PasswordChange, Session, SignInRequest};
+use super::session::{FirstPassword, IssuedTokens, PasswordChange, Session, SignInRequest, TokenRequest};
 use super::users::{
     Account, AccountName, CreatedToken, MachineToken, NewMachineToken, NewUser, Permission, Role, User,
     UserChange, Warnings, WhoCanQuery,
@@ -23,6 +23,8 @@ crate::endpoints! {
     SignIn: POST "session" (NoQuery, Json<SignInRequest>) -> Json<Session>;
     /// Removes the cookie of the session.
     SignOut: DELETE "session" (NoQuery, Nothing) -> Nothing;
+    /// Issues a token for a password or for a refresh token, as `rollcall login` uses them.
+    IssueToken: POST "session/token" (NoQuery, Json<TokenRequest>) -> Json<IssuedTokens>;
     /// Changes the caller's own password, and ends the other sessions and tokens of the user.
     ChangePassword: PUT "session/password" (AccountName, Json<PasswordChange>) -> Nothing;
     /// Creates the first administrator.

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::users::Permission;
 use crate::may::May;
+use crate::scalars::Span;
 
 /// The caller, and the node that responds.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
@@ -83,6 +84,34 @@ pub struct SignInRequest {
     /// A machine token, the token of a login, or the operator token of the node that gets the request.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub token: Option<String>,
+}
+
+/// A name with its password, or else a refresh token.
+#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct TokenRequest {
+    /// The name of a user.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub username: Option<String>,
+    /// The password of the user.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub password: Option<String>,
+    /// The `refreshToken` of an earlier response.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub refresh_token: Option<String>,
+}
+
+/// A token for `Authorization: Bearer`, and the means to get the next one.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct IssuedTokens {
+    /// The token.
+    pub token: String,
+    /// For how long it is valid.
+    pub expires_in: Span,
+    /// Gets new tokens for 30 days from the login, until the password changes or the user's tokens are revoked. Null for
+    /// a machine token that was sent as a password.
+    pub refresh_token: Option<String>,
 }
 
 /// A new password, with the proof of the present one.

@@ -7,6 +7,7 @@ use rollcall_domain::users::rules::UserError;
 use rollcall_node::rights::{Access, Denial, Identity, Scope, Session};
 use rollcall_node::{Login, Subject};
 use rollcall_wire::credentials::Credentials;
+use smol_str::SmolStr;
 
 use crate::audit::{Audit, Entry, Verdict};
 use crate::auth::Users;
@@ -81,20 +82,7 @@ impl Users {
         let (identity, scope, entry) = checked.await?;
         let life = self.settings.token_life.0 / 1_000;
         let token = match identity {
-            Identity::User(sub, Session::Own { since, .. }) => {
-                self.provide_key().await?;
-                let exp = self.exec.now().wall.0 / 1_000 + life;
-                let claims = Claims {
-                    sub,
-                    exp,
-                    since: Some(since),
-                    id: Some(fastrand::u64(..1 << 53)),
-                };
-                self.directory()
-                    .tokens
-                    .sign(&claims)
-                    .ok_or(LoginError::NotReady)?
-            }
+            Identity::User(name, Session::Own { since, .. }) => self.new_token(name, since).await?,
             _ => password.to_owned(), // A machine token keeps its networks and its end.
         };
         audit.note(entry, Verdict::Done);
@@ -103,6 +91,18 @@ impl Users {
             lifetime: announced(life),
             is_administrator: scope.may(Access::Write, Subject::Users),
         })
+    }
+
+    /// Signs a token for a user who is known to have the not-before time `since`.
+    pub(super) async fn new_token(&self, name: SmolStr, since: u64) -> Result<String, LoginError> {
+        self.provide_key().await?;
+        let claims = Claims {
+            sub: name,
+            exp: self.exec.now().wall.0 / 1_000 + self.settings.token_life.0 / 1_000,
+            since: Some(since),
+            id: Some(fastrand::u64(..1 << 53)),
+        };
+        self.directory().tokens.sign(&claims).ok_or(LoginError::NotReady)
     }
 }
 

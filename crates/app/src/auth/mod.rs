@@ -5,6 +5,7 @@
 //! | [`credentials`] | from a token, a password or a certificate to an identity |
 //! | [`login`] | issues a token for a name and a password; the lifetime of a token |
 //! | [`sessions`] | signed sessions for browsers |
+//! | `refresh.rs` | refresh tokens, for the command line |
 //! | `passwords.rs`, `login_delays.rs` | bcrypt, and delays after wrong passwords |
 //! | [`directory`], `copies.rs`, `follow.rs` | the copy of all rows in memory, and from when on the node may use it |
 //! | [`accounts`] | lists of users, roles and machine tokens; changes of a user |
@@ -23,6 +24,7 @@ pub mod login;
 mod login_delays;
 pub mod machine_tokens;
 mod passwords;
+mod refresh;
 pub mod sessions;
 pub mod warnings;
 

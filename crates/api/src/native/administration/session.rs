@@ -5,8 +5,8 @@ use std::sync::LazyLock;
 use http::HeaderMap;
 use http::header::SET_COOKIE;
 use rollcall_api_types::administration::{
-    AuthMode, ChangePassword, CreateFirstAdministrator, GetOpenApi, GetSession, Session, SignIn,
-    SignInRequest, SignOut, User,
+    AuthMode, ChangePassword, CreateFirstAdministrator, GetOpenApi, GetSession, IssueToken, IssuedTokens,
+    Session, SignIn, SignInRequest, SignOut, User,
 };
 use rollcall_api_types::{ApiError, ErrorCode, May, openapi};
 use rollcall_app::auth::accounts::shown_user;
@@ -27,6 +27,7 @@ pub(super) fn rows() -> Vec<Row> {
         row::<GetSession>(Verb::Read, |_| Subject::Public, get),
         row::<SignIn>(Verb::Connect, |_| Subject::Public, sign_in),
         row::<SignOut>(Verb::Connect, |_| Subject::Public, sign_out),
+        row::<IssueToken>(Verb::Connect, |_| Subject::Public, issue_token),
         row::<ChangePassword>(
             Verb::Write,
             |query| Subject::Password(&query.name),
@@ -129,6 +130,22 @@ async fn sign_out(request: Request<SignOut>) -> Result<(), Failure> {
         &request.notes,
     );
     Ok(())
+}
+
+async fn issue_token(request: Request<IssueToken>) -> Result<IssuedTokens, Failure> {
+    let (app, body, from) = (&request.app, &request.body, request.sender.from);
+    Ok(match (&body.username, &body.password, &body.refresh_token) {
+        (Some(name), Some(password), None) => {
+            app.users()
+                .issue_tokens((name, password), from, app.audit())
+                .await?
+        }
+        (None, None, Some(token)) => app.users().refresh(token, from, app.audit()).await?,
+        _ => {
+            let message = "send username and password, or else refreshToken";
+            return Err(ApiError::new(ErrorCode::Invalid, message).into());
+        }
+    })
 }
 
 async fn change_password(request: Request<ChangePassword>) -> Result<(), Failure> {
