@@ -51,6 +51,8 @@ fn without_settings(mut command: Command) -> Command {
             command.env_remove(name);
         }
     }
+    // A profile of `rollcall login` would send commands to the cluster of whoever runs the tests.
+    command.env("XDG_CONFIG_HOME", "/dev/null");
     command
 }
 

@@ -124,7 +124,7 @@ async fn what_is_no_address_is_a_usage_error_and_nodes_that_are_not_there_agree_
     for wrong in [
         "localhost",
         "127.0.0.1:http",
-        "http://127.0.0.1:8848",
+        "ftp://127.0.0.1:8848",
         "0.0.0.0:8848",
     ] {
         let addresses = ["127.0.0.1:8848", wrong].map(String::from);

@@ -2,6 +2,7 @@
 
 mod administration;
 mod api;
+mod cli;
 mod console_files;
 mod naming;
 mod nodes;

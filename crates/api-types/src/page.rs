@@ -72,6 +72,18 @@ impl<T> Page<T> {
         }
     }
 
+    /// Adds the page that follows this one. Returns the cursor after it.
+    pub fn append(&mut self, following: Page<T>) -> Option<Cursor> {
+        self.items.extend(following.items);
+        for member in following.missing {
+            if !self.missing.contains(&member) {
+                self.missing.push(member);
+            }
+        }
+        (self.next, self.total) = (following.next, following.total);
+        self.next.clone()
+    }
+
     /// The same page with other items.
     pub fn map<U>(self, change: impl FnMut(T) -> U) -> Page<U> {
         Page {

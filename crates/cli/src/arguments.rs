@@ -1,81 +1,83 @@
-//! The tree of subcommands, and the job that a command line names.
+//! The tree of subcommands, and its help.
+
+use std::ffi::OsString;
 
 use clap::error::ErrorKind;
-use clap::{ArgMatches, Command};
-use rollcall_settings::flags::Flags;
+use clap::{Arg, ArgAction, ArgMatches, Command};
 use rollcall_settings::secret_slips;
 
-use crate::common_flags::{flags, with_settings};
-use crate::{backup, config, health, restore, settings, store, users, verify};
+use crate::{
+    backup, cluster, common_flags, completion, config, demo, health, journal, login, naming, register,
+    restore, settings, store, users, verify,
+};
 
-/// Job of the process.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) enum Job {
-    /// Run a node.
-    Serve(Flags),
-    /// Print the settings with which a node would run.
-    Settings(Flags),
-    /// Ask the node with these settings whether it serves.
-    Health(Flags),
-    /// Show the replicated store as the node with these settings sees it.
-    Store(Flags),
-    /// Remove a member from the replicated store.
-    RemoveFromStore {
-        /// The id that `rollcall store` shows.
-        id: String,
-        /// The settings of the node that is asked.
-        flags: Flags,
-    },
-    /// Save persistent data and operator data in a file.
-    Backup {
-        /// Path of the file; `-` for standard output.
-        file: String,
-        /// True to save the hashes of passwords and machine tokens too.
-        with_hashes: bool,
-        /// The settings of the node that is asked.
-        flags: Flags,
-    },
-    /// Bring back the data in a file.
-    Restore {
-        /// Path of the file.
-        file: String,
-        /// True to restore into a cluster that has data.
-        merges: bool,
-        /// The settings of the node that is asked.
-        flags: Flags,
-    },
-    /// Read or change configurations.
-    Configurations {
-        /// What to do.
-        command: Box<config::Command>,
-        /// The settings of the node that is asked.
-        flags: Flags,
-    },
-    /// Read or change users and their rights, or read the audit log.
-    Users {
-        /// What to do.
-        command: Box<users::Command>,
-        /// The settings of the node that is asked.
-        flags: Flags,
-    },
-    /// Compare nodes.
-    Verify(verify::Verify),
+/// The help of the program itself. The list that clap makes would fill three screens.
+const OVERVIEW: &str = "\
+Service discovery and configuration for clients of Nacos
+
+Usage: rollcall [SETTINGS]   runs a node. --config FILE has settings, --port 0 takes free ports
+       rollcall COMMAND      asks the node on this machine, or --node URL, or that of a login
+
+What is registered      status, services, instances, subscribers, clients, overrides
+What has happened       why, events, watch
+Steer traffic           disable, enable, quarantine, weight
+Register a program      register, deregister
+Configurations          config, namespaces
+The cluster             members, health, drain, switches, store, verify, backup, restore, settings
+Users                   users, roles, rights, tokens, who-can, audit
+This machine            login, logout, whoami, completion, demo
+
+Examples:
+  rollcall instances orders
+  rollcall why 10.0.0.7
+  rollcall login --node https://n1:8848 --user ann
+
+`rollcall COMMAND --help` explains a command, --help-all lists all settings, --version the version.
+Exit codes: 0 done, 1 failed or different, 2 incomplete, 64 wrong arguments or settings.
+";
+
+/// The settings that commands need most. Completion offers only these.
+const USUAL_SETTINGS: [&str; 6] = [
+    "config",
+    "port",
+    "operator_token_file",
+    "tls_authority",
+    "tls_certificate",
+    "tls_key",
+];
+
+/// The commands, with these flags for settings. Each command takes all global flags, before or after its name.
+fn commands(settings: impl Iterator<Item = Arg>) -> Command {
+    let help_all = Arg::new("help_all")
+        .long("help-all")
+        .help("Print help with the settings of a node, such as --config, --tls-authority")
+        .action(ArgAction::Help);
+    let globals = common_flags::connection()
+        .into_iter()
+        .chain([help_all])
+        .chain(settings);
+    Command::new("rollcall")
+        .about("Service discovery and configuration for clients of Nacos")
+        .args(
+            globals
+                .zip(100..)
+                .map(|(flag, order)| flag.global(true).display_order(order)),
+        )
+        .subcommands(naming::describe())
+        .subcommands(journal::describe())
+        .subcommand(register::describe())
+        .subcommand(config::arguments::describe())
+        .subcommands(cluster::describe())
+        .subcommands([health::describe(), store::describe(), verify::describe()])
+        .subcommands([backup::describe(), restore::describe(), settings::describe()])
+        .subcommands(users::describe())
+        .subcommands(login::describe())
+        .subcommands([completion::describe(), demo::describe()])
 }
 
-/// Describes the command line: one flag for each key and for each source of settings, and the other commands.
-fn command() -> Command {
-    with_settings(Command::new("rollcall"))
-        .about("A service registry for clients of Nacos")
-        .version(env!("CARGO_PKG_VERSION"))
-        .args_conflicts_with_subcommands(true)
-        .subcommand(settings::describe())
-        .subcommand(health::describe())
-        .subcommand(store::describe())
-        .subcommand(backup::describe())
-        .subcommand(restore::describe())
-        .subcommand(verify::describe())
-        .subcommand(config::arguments::describe())
-        .subcommands(users::describe())
+/// The tree from which scripts for completion are made.
+pub(crate) fn for_completion() -> Command {
+    commands(common_flags::settings().filter(|flag| USUAL_SETTINGS.contains(&flag.get_id().as_str())))
 }
 
 /// Reads the command line. The first argument is the program name, after which `--version` prints `version`.
@@ -83,82 +85,52 @@ fn command() -> Command {
 /// # Errors
 /// A text to print: an error, or the help.
 pub(crate) fn parse(
-    arguments: impl IntoIterator<Item = std::ffi::OsString>,
+    arguments: impl IntoIterator<Item = OsString>,
     version: &str,
-) -> Result<Job, clap::Error> {
+) -> Result<ArgMatches, clap::Error> {
     let arguments: Vec<_> = arguments.into_iter().collect();
-    let matches = command()
-        .version(version.to_owned())
-        .try_get_matches_from(&arguments);
+    let tree = match arguments.iter().any(|argument| argument == "--help-all") {
+        true => commands(common_flags::settings()),
+        false => commands(common_flags::settings().map(|flag| flag.hide(true))).override_help(OVERVIEW),
+    };
+    let mut tree = tree.version(version.to_owned());
+    let matches = tree.try_get_matches_from_mut(&arguments);
     let matches = matches.map_err(|error| secret_slips::without_secrets(error, &arguments))?;
-    if let Some(("verify", matches)) = matches.subcommand() {
-        let text = "verify compares nodes with each other: name at least two, and each of them once";
-        let job = verify::read(matches).map(Job::Verify);
-        return job.ok_or_else(|| command().error(ErrorKind::ValueValidation, text));
+    let is_given = |flag: &Arg| matches.contains_id(flag.get_id().as_str());
+    match common_flags::connection().into_iter().find(is_given) {
+        Some(flag) if matches.subcommand().is_none() => {
+            let id = flag.get_id();
+            let text =
+                format!("--{id} needs a command, such as `services`. Without one, rollcall runs a node");
+            Err(tree.error(ErrorKind::MissingSubcommand, text))
+        }
+        _ => Ok(matches),
     }
-    if let Some(("config", matches)) = matches.subcommand()
-        && let Some((command, matches)) = config::arguments::read(matches)
-    {
-        return Ok(Job::Configurations {
-            command: Box::new(command),
-            flags: flags(matches),
-        });
-    }
-    if let Some((command, matches)) = users::read(&matches) {
-        return Ok(Job::Users {
-            command: Box::new(command),
-            flags: flags(matches),
-        });
-    }
-    if let Some(("store", matches)) = matches.subcommand() {
-        return Ok(match matches.subcommand() {
-            Some((_, remove)) => Job::RemoveFromStore {
-                id: remove.get_one::<String>("id").cloned().unwrap_or_default(),
-                flags: flags(remove),
-            },
-            None => Job::Store(flags(matches)),
-        });
-    }
-    let file = |matches: &ArgMatches| matches.get_one::<String>("file").cloned().unwrap_or_default();
-    Ok(match matches.subcommand() {
-        Some(("backup", matches)) => Job::Backup {
-            with_hashes: matches.get_flag("with_hashes"),
-            file: file(matches),
-            flags: flags(matches),
-        },
-        Some(("restore", matches)) => Job::Restore {
-            file: file(matches),
-            merges: matches.get_flag("merge"),
-            flags: flags(matches),
-        },
-        Some(("settings", matches)) => Job::Settings(flags(matches)),
-        Some(("health", matches)) => Job::Health(flags(matches)),
-        _ => Job::Serve(flags(&matches)),
-    })
 }
 
 #[cfg(test)]
 mod tests {
-    use rollcall_settings::tls::CommandTls;
-
     use super::*;
+    use crate::common_flags::{flags, text};
 
-    fn read(arguments: &[&str]) -> Result<Job, clap::Error> {
-        parse(
-            std::iter::once("rollcall")
-                .chain(arguments.iter().copied())
-                .map(Into::into),
-            "1",
-        )
+    fn read(arguments: &[&str]) -> Result<ArgMatches, clap::Error> {
+        parse(["rollcall"].iter().chain(arguments).map(Into::into), "1")
+    }
+
+    /// The words that name each command, from the program itself downward.
+    fn paths(command: &Command) -> Vec<Vec<&str>> {
+        let below = command.get_subcommands().flat_map(|below| {
+            paths(below)
+                .into_iter()
+                .map(|path| [vec![below.get_name()], path].concat())
+        });
+        [Vec::new()].into_iter().chain(below).collect()
     }
 
     #[test]
     fn every_key_has_a_flag() {
-        command().debug_assert();
-        let Ok(Job::Serve(flags)) = read(&["--grpc-port", "9000", "--config", "f", "--members=a:1,b:2"])
-        else {
-            panic!("no flags");
-        };
+        commands(common_flags::settings()).debug_assert();
+        let flags = flags(&read(&["--grpc-port", "9000", "--config", "f", "--members=a:1,b:2"]).unwrap());
         assert_eq!(flags.config.as_deref(), Some("f"));
         let settings: Vec<_> = flags
             .settings
@@ -169,69 +141,70 @@ mod tests {
     }
 
     #[test]
-    fn nodes_to_verify_are_named_by_commas_or_blanks() {
-        let job = |nodes: &[&str], patience| {
-            Job::Verify(verify::Verify {
-                nodes: nodes.iter().map(|&node| node.to_owned()).collect(),
-                patience,
-                tls: CommandTls::default(),
-                token: None,
-            })
-        };
-        let read = |arguments: &[&str]| read(arguments).ok();
-        assert_eq!(
-            read(&["verify", "a:1,b:2", "c:3"]),
-            Some(job(&["a:1", "b:2", "c:3"], 10))
-        );
-        assert_eq!(
-            read(&["verify", "a:1", "b:2", "--patience", "3"]),
-            Some(job(&["a:1", "b:2"], 3))
-        );
-        for wrong in ["a", "a:b", "a:1,", "http://a:1", "a:70000"] {
-            assert_eq!(read(&["verify", "b:2", wrong]), None, "{wrong}");
+    fn the_help_of_each_command_fits_one_screen_and_names_the_flag_for_nodes() {
+        let mut faults = Vec::new();
+        for path in paths(&for_completion()) {
+            let help = read(&[&path[..], &["--help"]].concat()).unwrap_err();
+            assert_eq!(help.kind(), ErrorKind::DisplayHelp, "{path:?}");
+            let help = help.to_string();
+            let widest = help.lines().map(str::len).max().unwrap();
+            if help.lines().count() > 30 || widest > 100 || !help.contains("--node") {
+                faults.push(format!(
+                    "{path:?}: {} lines, {widest} columns",
+                    help.lines().count()
+                ));
+            }
         }
-        assert_eq!(read(&["--port", "1", "verify", "a:1", "b:2"]), None);
+        assert_eq!(faults, [""; 0]);
     }
 
     #[test]
-    fn one_node_alone_agrees_with_nobody() {
-        assert!(read(&["verify"]).is_err());
-        for nodes in ["a:1", "a:1,a:1", "a:1,b:2,a:1"] {
-            let refused = read(&["verify", nodes]).unwrap_err().to_string();
-            assert!(refused.contains("name at least two"), "{refused}");
-        }
-    }
-
-    #[test]
-    fn a_member_is_removed_from_the_store_by_its_id() {
-        assert!(
-            matches!(read(&["store", "--port", "1"]), Ok(Job::Store(flags)) if flags.settings.len() == 1)
-        );
-        let job = read(&["store", "remove", "1f", "--port", "1"]);
-        assert!(
-            matches!(job, Ok(Job::RemoveFromStore { id, flags }) if id == "1f" && flags.settings.len() == 1)
-        );
-        assert!(read(&["store", "remove"]).is_err());
-    }
-
-    #[test]
-    fn a_backup_names_its_file_and_the_settings_of_the_node() {
-        assert!(
-            matches!(read(&["backup", "-", "--port", "1"]), Ok(Job::Backup { file, flags, .. }) if file == "-" && flags.settings.len() == 1)
-        );
-        for (arguments, expected) in [
-            (&["restore", "f"][..], false),
-            (&["restore", "--merge", "f"], true),
-        ] {
+    fn the_overview_and_the_manual_name_each_command() {
+        let manual = include_str!("../../../docs/cli.md");
+        let words: Vec<_> = OVERVIEW.split([' ', ',', '\n']).collect();
+        for path in paths(&for_completion()).iter().skip(1) {
+            assert!(words.contains(&path[0]), "{path:?}");
             assert!(
-                matches!(read(arguments), Ok(Job::Restore { file, merges, .. }) if file == "f" && merges == expected)
+                manual.contains(&format!("`{}", path.join(" "))),
+                "docs/cli.md lacks {path:?}"
             );
         }
-        assert!(read(&["backup"]).is_err() && read(&["restore"]).is_err());
     }
 
     #[test]
-    fn an_unknown_flag_is_named() {
-        assert!(read(&["--colour", "red"]).is_err_and(|error| error.to_string().contains("--colour")));
+    fn all_settings_have_help_on_request() {
+        let help = read(&["backup", "--help-all"]).unwrap_err().to_string();
+        assert!(
+            help.contains("--with-hashes") && help.contains("--gate-limit"),
+            "{help}"
+        );
+    }
+
+    #[test]
+    fn global_flags_stand_before_or_after_the_command() {
+        for arguments in [
+            ["--profile", "p", "store", "remove", "1f"],
+            ["store", "remove", "1f", "--profile", "p"],
+        ] {
+            let matches = read(&arguments).unwrap();
+            let remove = matches.subcommand().unwrap().1.subcommand().unwrap().1;
+            assert_eq!(text(remove, "profile").as_deref(), Some("p"));
+        }
+        assert!(read(&["--node", "a:1"]).is_err_and(|error| error.to_string().contains("needs a command")));
+    }
+
+    #[test]
+    fn a_missing_argument_and_an_unknown_flag_are_named() {
+        for (arguments, named) in [
+            (&["backup"][..], "<file>"),
+            (&["restore"], "<file>"),
+            (&["store", "remove"], "<id>"),
+            (&["--colour", "red"], "--colour"),
+        ] {
+            assert!(
+                read(arguments).is_err_and(|error| error.to_string().contains(named)),
+                "{arguments:?}"
+            );
+        }
     }
 }

@@ -4,17 +4,16 @@ use std::fs::OpenOptions;
 use std::io::{self, IsTerminal, Write};
 use std::time::Duration;
 
-use clap::{Arg, ArgAction, Command};
+use clap::Command;
 use reqwest::Method;
 use rollcall_domain::backup::PATH;
 use rollcall_domain::backup::whole_file::{Check, Fault};
 use rollcall_platform::files::new_file::NewFile;
 use rollcall_platform::printable::Printable;
 use rollcall_platform::root_cause::root_cause;
-use rollcall_settings::Config;
 
-use crate::common_flags::{file, with_settings};
-use crate::operator::{ClientError, OperatorClient, Refusal, Retry};
+use crate::common_flags::{file, switch};
+use crate::connection::{Connection, Refusal, Retry};
 use crate::output::complain;
 use crate::progress::Progress;
 
@@ -30,8 +29,6 @@ const OUTPUT: [&str; 2] = ["-", "/dev/stdout"];
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum BackupError {
     #[error(transparent)]
-    Client(#[from] ClientError),
-    #[error(transparent)]
     Refused(#[from] Refusal),
     #[error("the node has broken off the backup: {}", root_cause(.0))]
     BrokenOff(reqwest::Error),
@@ -44,30 +41,25 @@ pub(crate) enum BackupError {
 
 /// Describes the command.
 pub(crate) fn describe() -> Command {
-    let backup = Command::new("backup").about(
-        "Saves persistent data and all settings of operators in a file, while the cluster runs. Asks the node on this \
-         machine with these settings. Exit code: 0 for a whole backup, 1 for none, 64 for wrong settings",
-    );
-    let hashes = Arg::new("with_hashes")
-        .long("with-hashes")
-        .help("also save hashes of passwords and machine tokens. Else restored users need new passwords")
-        .action(ArgAction::SetTrue);
-    with_settings(backup)
-        .arg(hashes)
-        .arg(file("the backup, - for standard output").required(true))
+    let hashes = "also save hashes of passwords and machine tokens, so that they go on working";
+    Command::new("backup")
+        .about("Saves persistent data and all settings of operators in a file, while the cluster runs")
+        .args([
+            file("the backup, - for standard output").required(true),
+            switch("with_hashes", hashes),
+        ])
 }
 
-/// Saves the data of the cluster of the node with these settings in a file or a pipe. `-` stands for standard output. Returns
+/// Saves the data of the cluster in a file or a pipe. `-` stands for standard output. Returns
 /// what to print.
 ///
 /// # Errors
 /// The reason why there is no backup. An existing file is then as it was.
-pub(crate) async fn run(config: &Config, file: &str, with_hashes: bool) -> Result<String, BackupError> {
-    let client = OperatorClient::new(config)?;
+pub(crate) async fn run(client: &Connection, file: &str, with_hashes: bool) -> Result<String, BackupError> {
     let is_output = OUTPUT.contains(&file);
     let check = match is_output {
-        true => download(&client, with_hashes, &mut io::stdout(), None).await,
-        false => download_to(&client, with_hashes, file).await,
+        true => download(client, with_hashes, &mut io::stdout(), None).await,
+        false => download_to(client, with_hashes, file).await,
     }?;
     let secrets = check.left_out().secrets().map(|secrets| {
         format!("left out: {secrets}. After a restore, they would no longer work; --with-hashes saves them\n")
@@ -83,7 +75,7 @@ pub(crate) async fn run(config: &Config, file: &str, with_hashes: bool) -> Resul
     Ok(format!("saved {n_items} items in {file}\n{history}{secrets}"))
 }
 
-async fn download_to(client: &OperatorClient, with_hashes: bool, file: &str) -> Result<Check, BackupError> {
+async fn download_to(client: &Connection, with_hashes: bool, file: &str) -> Result<Check, BackupError> {
     let unwritten = |error| BackupError::Write(file.into(), error);
     // A new file would take the place of a pipe or a device.
     if std::fs::metadata(file).is_ok_and(|metadata| !metadata.is_file()) {
@@ -98,7 +90,7 @@ async fn download_to(client: &OperatorClient, with_hashes: bool, file: &str) -> 
 
 /// Copies the backup of a node, and checks that it is whole. `file` is `None` for standard output.
 async fn download(
-    client: &OperatorClient,
+    client: &Connection,
     with_hashes: bool,
     to: &mut impl Write,
     file: Option<&str>,

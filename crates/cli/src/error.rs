@@ -1,10 +1,8 @@
 //! Why a command fails.
 
 use std::io;
-use std::net::SocketAddr;
 use std::path::PathBuf;
 
-use reqwest::StatusCode;
 use rollcall_outbound::RequestError;
 use rollcall_platform::files::saved_file::TextError;
 use rollcall_platform::printable::Printable;
@@ -14,7 +12,8 @@ use rollcall_settings::ConfigError;
 use crate::backup::BackupError;
 use crate::config::import::ImportError;
 use crate::config::server::Name;
-use crate::operator::{ClientError, Refusal};
+use crate::connection::{ClientError, Refusal};
+use crate::exit_code::{BAD_SETTINGS, FAILURE, NO_SUCH_PROGRAM, NOT_EXECUTABLE};
 use crate::restore::RestoreError;
 use crate::users::UsersError;
 
@@ -25,22 +24,27 @@ pub(crate) enum CommandError {
     Settings(#[from] ConfigError),
     /// The system gives no async runtime.
     #[error(transparent)]
-    Runtime(#[from] io::Error),
-    /// As `Runtime`, for `verify`, whose exit code 1 means that the data differ.
+    Runtime(io::Error),
+    #[error("cannot listen for signals: {0}")]
+    Signals(io::Error),
+    #[error("cannot write standard output: {0}")]
+    Output(io::Error),
+    /// The arguments do not fit together.
+    #[error("{}", Printable(.0))]
+    Usage(String),
+    /// A failure that only one command has, in its words.
+    #[error("{}", Printable(.0))]
+    Failed(String),
+    #[error("cannot run {}: {}", Printable(.0), .1)]
+    Program(String, io::Error),
     #[error(transparent)]
-    NoComparison(io::Error),
-    #[error(transparent)]
-    HttpClient(reqwest::Error),
-    #[error(transparent)]
-    OperatorClient(#[from] ClientError),
-    #[error(transparent)]
+    Client(#[from] ClientError),
+    #[error("{}", Printable(.0))]
+    Library(#[from] rollcall_client::Error),
+    #[error("{}", Printable(.0))]
     Refused(#[from] Refusal),
     #[error(transparent)]
     Response(#[from] RequestError),
-    #[error("{0} does not answer: {1}")]
-    Unreachable(SocketAddr, RequestError),
-    #[error("{0} does not serve yet, status {1}")]
-    NotReady(SocketAddr, StatusCode),
     #[error("{}", Printable(.0))]
     Backup(#[from] BackupError),
     #[error("{}", Printable(.0))]
@@ -51,10 +55,8 @@ pub(crate) enum CommandError {
     Import(#[from] ImportError),
     #[error("{}: {rule}", Printable(.data_id))]
     InvalidName { data_id: String, rule: String },
-    #[error(
-        "there is no namespace {id}. Check the id, or create the namespace with POST {context_path}/v3/admin/core/namespace"
-    )]
-    NoNamespace { id: String, context_path: String },
+    #[error("there is no namespace {0}. Check the id, or create it with `rollcall namespaces add {0}`")]
+    NoNamespace(String),
     #[error("there is no configuration {} in group {} of namespace {}", .0.data_id, .0.group, .0.namespace)]
     NoConfiguration(Name),
     #[error("there is no history, name a file to compare with")]
@@ -80,4 +82,19 @@ pub(crate) enum CommandError {
     Read(String, TextError),
     #[error("cannot write {0}: {1}")]
     Write(String, io::Error),
+}
+
+impl CommandError {
+    /// The exit code.
+    pub(crate) fn exit_code(&self) -> u8 {
+        match self {
+            CommandError::Settings(_)
+            | CommandError::Usage(_)
+            | CommandError::Library(rollcall_client::Error::Invalid { .. }) => BAD_SETTINGS,
+            CommandError::Client(error) if error.is_usage() => BAD_SETTINGS,
+            CommandError::Program(_, error) if error.kind() == io::ErrorKind::NotFound => NO_SUCH_PROGRAM,
+            CommandError::Program(..) => NOT_EXECUTABLE,
+            _ => FAILURE,
+        }
+    }
 }

@@ -1,52 +1,58 @@
-//! `rollcall health`: asks the node with these settings whether it serves. Containers use this as their health check.
+//! `rollcall health`: asks nodes whether they serve. Containers use this as their health check.
 
 use std::time::Duration;
 
-use clap::Command;
+use clap::{ArgMatches, Command};
+use futures_util::future::join_all;
 use reqwest::Method;
 use rollcall_outbound::http_client::HttpClient;
-use rollcall_settings::Config;
 use rollcall_settings::tls::{CommandTls, Files};
 
-use crate::common_flags::with_settings;
+use crate::connection::node_url::NodeUrl;
+use crate::connection::target::Target;
+use crate::connection::{ClientError, READINESS};
 use crate::error::CommandError;
-use crate::operator::reachable;
+use crate::invocation::Outcome;
 
 /// Longest time to wait for the answer.
 const LIMIT: Duration = Duration::from_secs(3);
 
 /// Describes the command.
 pub(crate) fn describe() -> Command {
-    with_settings(Command::new("health").about(
-        "Asks the node on this machine with these settings whether it serves. Exit code: 0 if it does, 1 if not, 64 for \
-         wrong settings",
-    ))
+    Command::new("health").about("Succeeds if the node serves; with several nodes, if all do")
 }
 
-/// Asks the node on this machine that has these settings.
-///
-/// # Errors
-/// The reason why the node does not serve.
-pub(crate) async fn ask(config: &Config) -> Result<(), CommandError> {
-    let address = reachable(config.address(config.port));
-    let url = format!(
-        "{}://{address}{}/v2/console/health/readiness",
-        config.tls.scheme(),
-        config.context_path
-    );
-    // The question has no secret, and a node is healthy also while its files are being replaced.
-    let tls = CommandTls {
-        files: match config.tls.requires_client_certificates {
-            true => config.tls.commands.files.clone(),
-            false => Files::default(),
+/// Runs the command. It needs no credentials.
+pub(crate) async fn run(arguments: &ArgMatches) -> Result<Outcome, CommandError> {
+    let target = Target::read(arguments)?;
+    let tls = match target.is_local {
+        // The question has no secret, and a node is healthy also while its files are being replaced.
+        true => CommandTls {
+            files: match target.config.tls.requires_client_certificates {
+                true => target.tls.files.clone(),
+                false => Files::default(),
+            },
+            trusts_any_server: true,
         },
-        trusts_any_server: true,
+        false => target.tls.clone(),
     };
-    let client = HttpClient::new(&tls, LIMIT).map_err(CommandError::HttpClient)?;
-    let answer = client.send(client.request(Method::GET, &url)).await;
-    let answer = answer.map_err(|error| CommandError::Unreachable(address, error))?;
-    match answer.status().is_success() {
-        true => Ok(()),
-        false => Err(CommandError::NotReady(address, answer.status())),
+    let client = HttpClient::new(&tls, LIMIT).map_err(ClientError::Http)?;
+    let troubles = join_all(target.nodes.iter().map(|node| trouble(&client, node))).await;
+    match troubles.into_iter().flatten().collect::<Vec<_>>().as_slice() {
+        [] => Ok(Outcome::silent()),
+        troubles => Err(CommandError::Failed(troubles.join("; "))),
+    }
+}
+
+/// Why a node does not serve.
+async fn trouble(client: &HttpClient, node: &NodeUrl) -> Option<String> {
+    let (address, url) = (&node.address, format!("{node}{READINESS}"));
+    match client.send(client.request(Method::GET, &url)).await {
+        Ok(answer) if answer.status().is_success() => None,
+        Ok(answer) => Some(format!(
+            "{address} does not serve yet, status {}",
+            answer.status()
+        )),
+        Err(error) => Some(format!("{address} does not answer: {error}")),
     }
 }

@@ -2,27 +2,45 @@
 //!
 //! | files | contents |
 //! |---|---|
-//! | `run.rs` | runs a command, and gives its exit code |
+//! | `run.rs`, `exit_code.rs` | runs a command, and gives its exit code |
 //! | `arguments.rs`, `common_flags.rs` | the tree of subcommands; the flags that several of them have |
-//! | `error.rs`, `output.rs`, `progress.rs` | why a command fails; what it prints |
-//! | `operator.rs` | requests to a node, with the token of operators |
-//! | all others | one subcommand each; `users/` also has `roles`, `rights`, `tokens`, `who-can` and `audit` |
+//! | `invocation.rs`, `error.rs` | what a command works with and returns; why it fails |
+//! | `connection/`, `password.rs` | the way to nodes: addresses, failover, credentials, the native API |
+//! | `library.rs`, `signals.rs` | `rollcall-client` and signals, for commands that go on running |
+//! | `output/`, `progress.rs` | what commands print |
+//! | `naming/`, `journal/`, `cluster/`, `config/`, `users/` | the commands of one area each |
+//! | all others | one subcommand each |
 
 mod arguments;
 mod backup;
+mod cluster;
 mod common_flags;
+mod completion;
 mod config;
+mod connection;
+mod demo;
 mod error;
+mod exit_code;
 mod health;
-mod operator;
+mod invocation;
+mod journal;
+mod library;
+mod login;
+mod naming;
 mod output;
+mod password;
 mod progress;
+mod register;
 mod restore;
 mod run;
 mod settings;
+mod signals;
 mod store;
 mod users;
 mod verify;
 
+pub use exit_code::BAD_SETTINGS;
+pub use output::colour::is_wanted as wants_colour;
 pub use output::complain;
-pub use run::{BAD_SETTINGS, run};
+pub use run::run;
+pub use signals::Signals;

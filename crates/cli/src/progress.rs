@@ -1,9 +1,11 @@
 //! A line on standard error that shows how far a long command has come.
 
-use std::io::{IsTerminal, Write};
+use std::io::Write;
 use std::time::Duration;
 
 use tokio::time::Instant;
+
+use crate::output::colour::is_smart_terminal;
 
 /// The line is drawn at most this often.
 const REDRAW_AFTER: Duration = Duration::from_millis(100);
@@ -28,7 +30,7 @@ impl Progress {
             what: what.to_owned(),
             total,
             done: 0,
-            on_terminal: std::io::stderr().is_terminal(),
+            on_terminal: is_smart_terminal(&std::io::stderr()),
             drawn_at: None,
         }
     }

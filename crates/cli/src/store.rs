@@ -1,17 +1,18 @@
-//! `rollcall store`: asks the node on this machine about the replicated store, and prints the answer as text.
+//! `rollcall store`: asks a node about the replicated store, and prints the answer as text.
 
 use std::fmt::Write;
 
-use clap::{Arg, Command};
+use clap::Command;
 use reqwest::{Method, Response};
 use rollcall_outbound::RequestError;
 use rollcall_platform::printable::Printable;
-use rollcall_settings::Config;
 use serde::Deserialize;
+use serde_json::Value;
 
-use crate::common_flags::with_settings;
+use crate::common_flags::{json, word};
 use crate::error::CommandError;
-use crate::operator::OperatorClient;
+use crate::invocation::{Invocation, Outcome};
+use crate::output::Output;
 
 /// The parts of the answer that are printed.
 #[derive(Debug, Deserialize)]
@@ -40,45 +41,35 @@ struct Member {
 
 /// Describes the command.
 pub(crate) fn describe() -> Command {
-    let id = Arg::new("id")
-        .value_name("id")
-        .help("the id that `rollcall store` shows")
-        .required(true);
-    let remove = Command::new("remove").about(
-        "Removes a member that is gone for ever. Exit code: 0 if it is removed, 1 if not, 64 for wrong settings",
-    );
-    let store = Command::new("store").about(
-        "Asks the node on this machine with these settings about the replicated store: its leader, its members, and what \
-         is wrong. Exit code: 0 for an answer, 1 for none, 64 for wrong settings",
-    );
-    with_settings(store)
-        .args_conflicts_with_subcommands(true)
-        .subcommand(with_settings(remove).arg(id))
+    let remove = Command::new("remove").about("Removes a member that is gone for ever");
+    Command::new("store")
+        .about("Shows the replicated store as the node sees it: leader, members, and what is wrong")
+        .arg(json())
+        .subcommand(remove.arg(word("id", "the id that `rollcall store` shows")))
 }
 
-/// The state of the store, as the node with these settings sees it.
-///
-/// # Errors
-/// The reason why there is no answer.
-pub(crate) async fn status(config: &Config) -> Result<String, CommandError> {
-    let answer = ask(config, Method::GET, &[]).await?;
+/// `rollcall store`.
+pub(crate) async fn status(call: &Invocation<'_>) -> Result<Outcome, CommandError> {
+    let answer = ask(call, Method::GET, &[]).await?;
     let body = answer.bytes().await.map_err(RequestError::Http)?;
-    let status = serde_json::from_slice(&body).map_err(RequestError::NotANode)?;
-    Ok(status_lines(&status))
+    let whole: Value = serde_json::from_slice(&body).map_err(RequestError::NotANode)?;
+    let status = Status::deserialize(&whole).map_err(RequestError::NotANode)?;
+    Ok(call.show(&whole, |_| Output::Text(status_lines(&status))).into())
 }
 
-/// Removes the member with this id from the store.
-///
-/// # Errors
-/// The reason why the member stays.
-pub(crate) async fn remove(config: &Config, id: &str) -> Result<(), CommandError> {
-    ask(config, Method::DELETE, &[("id", id)]).await.map(drop)
+/// `rollcall store remove`.
+pub(crate) async fn remove(call: &Invocation<'_>) -> Result<Outcome, CommandError> {
+    ask(call, Method::DELETE, &[("id", &call.given("id"))]).await?;
+    Ok(Outcome::silent())
 }
 
-async fn ask(config: &Config, method: Method, params: &[(&str, &str)]) -> Result<Response, CommandError> {
-    let client = OperatorClient::new(config)?;
-    let request = client.request(method, "/rollcall/store").query(params);
-    Ok(client.send(request).await?)
+async fn ask(
+    call: &Invocation<'_>,
+    method: Method,
+    params: &[(&str, &str)],
+) -> Result<Response, CommandError> {
+    let request = call.connection.request(method, "/rollcall/store").query(params);
+    Ok(call.connection.send(request).await?)
 }
 
 fn status_lines(status: &Status) -> String {

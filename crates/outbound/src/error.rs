@@ -5,7 +5,10 @@ use rollcall_platform::root_cause::root_cause;
 /// Why a request to a node has no usable response.
 #[derive(Debug, thiserror::Error)]
 pub enum RequestError {
-    /// The connection or the exchange has failed, with the innermost cause.
+    /// There is no connection, so nothing was sent. Has the innermost cause.
+    #[error("{0}")]
+    Connect(String),
+    /// The exchange has failed, with the innermost cause.
     #[error("{0}")]
     Transport(String),
     /// The TLS library knows no CA of the server.

@@ -25,6 +25,9 @@ type Failure = Box<dyn std::error::Error + Send + Sync>;
 /// Names by which the TLS library says that it knows no CA of a server. Its errors arrive here wrapped in `io::Error`.
 const UNTRUSTED: [&str; 2] = ["UnknownIssuer", "CaUsedAsEndEntity"];
 
+/// Longest time to set up a TCP connection.
+const CONNECT_LIMIT: Duration = Duration::from_secs(10);
+
 /// Sends requests. Follows no redirect and uses no proxy. Clones are cheap.
 #[derive(Clone, Debug)]
 pub struct HttpClient {
@@ -34,6 +37,11 @@ pub struct HttpClient {
     tls: CommandTls,
     limit: Duration,
 }
+
+/// The files for TLS cannot be used.
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
+struct TlsFilesError(String);
 
 /// The begin of all URLs of a node. `address` is `host:port`, and gets `scheme` unless it has one.
 pub fn base_url(scheme: &str, address: &str) -> String {
@@ -52,7 +60,7 @@ impl HttpClient {
         let clear = Client::builder()
             .no_proxy()
             .redirect(redirect::Policy::none())
-            .connect_timeout(limit)
+            .connect_timeout(limit.min(CONNECT_LIMIT))
             .read_timeout(limit);
         Ok(HttpClient {
             clear: clear.build()?,
@@ -72,15 +80,26 @@ impl HttpClient {
     /// # Errors
     /// The reason why there is no response.
     pub async fn send(&self, request: RequestBuilder) -> Result<Response, RequestError> {
-        let answer = match request.build() {
-            Ok(request) if request.url().scheme() == "https" => self.send_with_tls(request).await,
-            Ok(request) => self.clear.execute(request).await.map_err(Failure::from),
-            Err(error) => Err(error.into()),
+        self.execute(request.build()?).await
+    }
+
+    /// As [`HttpClient::send`], for a request that is built.
+    ///
+    /// # Errors
+    /// The reason why there is no response.
+    pub async fn execute(&self, request: Request) -> Result<Response, RequestError> {
+        let answer = match request.url().scheme() {
+            "https" => self.send_with_tls(request).await,
+            _ => self.clear.execute(request).await.map_err(Failure::from),
         };
         answer.map_err(|error| {
             let cause = root_cause(&*error).to_string();
+            let is_unsent = error.downcast_ref().is_some_and(reqwest::Error::is_connect)
+                || error.downcast_ref().is_some_and(legacy::Error::is_connect)
+                || error.is::<TlsFilesError>();
             match UNTRUSTED.iter().any(|name| cause.contains(name)) {
                 true => RequestError::UntrustedServer(cause),
+                false if is_unsent => RequestError::Connect(cause),
                 false => RequestError::Transport(cause),
             }
         })
@@ -92,13 +111,14 @@ impl HttpClient {
             let mut tcp = HttpConnector::new();
             tcp.enforce_http(false);
             tcp.set_nodelay(true);
+            tcp.set_connect_timeout(Some(CONNECT_LIMIT));
             let connector = HttpsConnectorBuilder::new().with_tls_config(config).https_only();
             Ok(legacy::Client::builder(TokioExecutor::new())
                 .build(connector.enable_http1().wrap_connector(tcp)))
         });
         let answering = client
             .as_ref()
-            .map_err(TlsError::to_string)?
+            .map_err(|error| TlsFilesError(error.to_string()))?
             .request(request.try_into()?);
         let answer = tokio::time::timeout(self.limit, answering).await??;
         Ok(Response::from(answer.map(|body| {

@@ -57,7 +57,7 @@ pub fn start(config: &Config) -> Result<(Log, WorkerGuard), ParseError> {
         false => format!("{QUIET},{}", config.log_level),
     };
     let filter: EnvFilter = with_present_targets(&levels).parse()?;
-    let is_terminal = std::io::IsTerminal::is_terminal(&std::io::stderr());
+    let has_colour = rollcall_cli::wants_colour(&std::io::stderr());
     // Never wait for the reader of the log, because it may hang or be gone.
     let (writer, guard) = NonBlockingBuilder::default()
         .lossy(true)
@@ -69,7 +69,7 @@ pub fn start(config: &Config) -> Result<(Log, WorkerGuard), ParseError> {
         .with_timer(LogTimes(config.time_zone.clone()))
         .with_writer(writer)
         .log_internal_errors(false)
-        .with_ansi(is_terminal);
+        .with_ansi(has_colour);
     let lines = match config.log_format {
         LogFormat::Text => lines.map_fmt_fields(Escaped).boxed(),
         LogFormat::Json => lines.json().flatten_event(true).map_event_format(Escaped).boxed(),

@@ -11,6 +11,7 @@ use rollcall_app::application::{self, Application, FeatureSettings};
 use rollcall_app::follow_store;
 use rollcall_app::member_answers;
 use rollcall_app::naming::upkeep;
+use rollcall_cli::Signals;
 use rollcall_core::Millis;
 use rollcall_core::registry::RowOp;
 use rollcall_net::listen::bytes_in_flight::InFlight;
@@ -41,7 +42,7 @@ use crate::log::Log;
 use crate::ports;
 pub use crate::ports::Sockets;
 use crate::service_manager;
-use crate::shutdown::{self, Signals};
+use crate::shutdown;
 use crate::start_error::StartError;
 
 /// Longest time between two ticks.
@@ -101,7 +102,7 @@ pub async fn run(mut config: Config, log: Log) -> Result<(), StartError> {
         // Tasks end when the store fails, so the store has the cause.
         biased;
         signal = signals.received() => {
-            info!(signal, "ending");
+            info!(signal = shutdown::signal_name(signal), "ending");
             None
         }
         taken = taken(&app) => Some(taken.into()),

@@ -82,14 +82,3 @@ pub fn split(address: &str) -> Option<(&str, &str)> {
 pub fn without_brackets(host: &str) -> &str {
     host.trim_start_matches('[').trim_end_matches(']')
 }
-
-/// Reads the address of a node for a command: `host:port`, after `https://` for TLS.
-///
-/// # Errors
-/// As [`address`].
-pub fn node_address(text: &str) -> Result<String, ValueError> {
-    match text.strip_prefix("https://") {
-        Some(rest) => Ok(format!("https://{}", address(rest, None)?)),
-        None => address(text, None).map(String::from),
-    }
-}

@@ -4,22 +4,24 @@
 //! |---|---|
 //! | `arguments.rs` | the arguments |
 //! | `server.rs` | requests to this cluster, and to a Nacos server |
+//! | `lists.rs`, `native.rs`, `watch.rs` | `list` and `history`; the subcommands over the native API; `watch` |
 //! | `import/` | the way of all imports into the cluster, and imports of files |
 //! | `take_over/` | the import from a running Nacos server |
 
 pub(crate) mod arguments;
 pub(crate) mod import;
+mod lists;
+mod native;
 pub(crate) mod server;
 mod take_over;
+mod watch;
 
-use std::fmt::Write as _;
 use std::fs;
 use std::io::{self, Read, Write as _};
 use std::path::Path;
 use std::process::Command as Program;
 
 use reqwest::Method;
-use rollcall_core::Millis;
 use rollcall_core::model::configuration_key::namespace_of;
 use rollcall_core::model::service_key::DEFAULT_NAMESPACE;
 use rollcall_domain::configs::draft::{self, kind_of};
@@ -28,15 +30,14 @@ use rollcall_domain::configs::syntax;
 use rollcall_domain::import::{broken_rule, content_of};
 use rollcall_platform::files::new_file::NewFile;
 use rollcall_platform::printable::Printable;
-use rollcall_settings::Config;
-use rollcall_wire::timestamp::timestamp;
 use serde_json::Value;
 use similar::TextDiff;
 
 use self::server::{Configuration, Entry, Name, Server, parameters, user};
 use self::take_over::Source;
 use crate::error::CommandError;
-use crate::operator::OperatorClient;
+use crate::exit_code::{FAILURE, SUCCESS};
+use crate::invocation::{Invocation, Outcome};
 use crate::output::Output;
 use crate::progress::Progress;
 
@@ -47,80 +48,14 @@ const NO_MD5: &str = "none";
 /// Largest number of entries of a history that are shown.
 const ENTRIES: &str = "500";
 
-/// A command about configurations.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Command {
-    /// What to do.
-    pub job: Job,
-    /// The configuration. Commands about many use its namespace only.
-    pub name: Name,
-    /// Address of the main port of a node. `None`: the node on this machine.
-    pub node: Option<String>,
-}
-
-/// What to do.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Job {
-    /// List the configurations of the namespace.
-    #[default]
-    List,
-    /// Print the text, or that of an entry in the history.
-    Get(Option<String>),
-    /// Publish the text of a file.
-    Put {
-        /// Path of the file.
-        file: String,
-        /// Type of the text.
-        kind: Option<String>,
-        /// MD5 that the present text must have.
-        md5: Option<String>,
-    },
-    /// Change the text in an editor.
-    Edit,
-    /// Show the last change, or how the text in a file differs.
-    Diff(Option<String>),
-    /// List the changes.
-    History,
-    /// Take back the last change.
-    Undo,
-    /// Publish what a zip file or an SQL dump has.
-    Import {
-        /// Path of the file.
-        file: String,
-        /// What to do with configurations that exist.
-        policy: String,
-    },
-    /// Say what [`Job::Import`] would do.
-    CheckImport {
-        /// Path of the file.
-        file: String,
-        /// What to do with configurations that exist.
-        policy: String,
-    },
-    /// Take over all configurations of a Nacos server.
-    TakeOver(Source),
-    /// Save the configurations of the namespace as a zip file.
-    Export(String),
-    /// Say that no more configurations of a former server are to come.
-    Complete,
-}
-
-/// Does what the command says. Returns what to print.
-///
-/// # Errors
-/// The reason why it is not done.
-pub(crate) async fn run(config: &Config, command: &Command) -> Result<Output, CommandError> {
-    let client = OperatorClient::to(config, command.node.as_deref())?;
-    let (server, name) = (Server::new(client, &config.context_path), &command.name);
-    let needs_namespace = matches!(
-        command.job,
-        Job::List
-            | Job::Export(_)
-            | Job::Put { .. }
-            | Job::Edit
-            | Job::Import { .. }
-            | Job::CheckImport { .. }
-    );
+/// Runs the subcommand `action`.
+pub(crate) async fn run(call: &Invocation<'_>, action: &str) -> Result<Outcome, CommandError> {
+    let full = call.name("data_id");
+    let name = &Name {
+        namespace: full.namespace,
+        group: full.group,
+        data_id: full.name,
+    };
     if !name.data_id.is_empty() {
         let key = draft::key(&name.namespace, &name.group, &name.data_id);
         key.map_err(|refusal| CommandError::InvalidName {
@@ -128,53 +63,80 @@ pub(crate) async fn run(config: &Config, command: &Command) -> Result<Output, Co
             rule: broken_rule(&refusal),
         })?;
     }
-    if needs_namespace && is_unknown(&server, &name.namespace).await {
-        return Err(CommandError::NoNamespace {
-            id: name.namespace.clone(),
-            context_path: config.context_path.to_string(),
-        });
+    match action {
+        "remove" => return native::remove(call).await,
+        "search" => return native::search(call).await,
+        "listeners" => return native::listeners(call).await,
+        "watch" => return watch::run(call).await,
+        _ => {}
     }
-    let text = match &command.job {
-        Job::List => list(&server, name).await?,
-        Job::Get(number) => {
-            let content = match number {
-                None => present(&server, name).await?.content,
-                Some(number) => entry(&server, name, number).await?.content,
+    let server = &Server::new(call.connection.clone(), &call.context_path().await?);
+    let against = call.text("against");
+    if against.is_some()
+        || ["list", "export", "put", "edit", "import"].contains(&action) && call.text("from").is_none()
+    {
+        for namespace in [&name.namespace].into_iter().chain(&against) {
+            if is_unknown(server, namespace).await {
+                return Err(CommandError::NoNamespace(namespace.clone()));
+            }
+        }
+    }
+    let text = match action {
+        "list" => return Ok(lists::list(call, server, &name.namespace).await?.into()),
+        "history" => return Ok(lists::history(call, entries(server, name).await?).into()),
+        "get" => {
+            let content = match call.text("entry") {
+                None => present(server, name).await?.content,
+                Some(number) => entry(server, name, &number).await?.content,
             };
-            return Ok(Output::Raw(content.unwrap_or_default()));
+            return Ok(Output::Raw(content.unwrap_or_default()).into());
         }
-        Job::Put { file, kind, md5 } => {
-            let text = read(file)?;
-            put(&server, name, text, kind.as_deref(), md5.as_deref()).await?
+        "diff" => match against {
+            Some(other) => return native::compare(call, other).await,
+            None => return diff(call, server, name).await,
+        },
+        "put" => {
+            let (text, kind, md5) = (read(&call.given("file"))?, call.text("type"), call.text("md5"));
+            put(server, name, text, kind.as_deref(), md5.as_deref()).await?
         }
-        Job::Edit => edit(&server, name).await?,
-        Job::Diff(file) => diff(&server, name, file.as_deref()).await?,
-        Job::History => history(&server, name).await?,
-        Job::Undo => {
-            let mut form = parameters(name).to_vec();
-            let user = user();
-            form.push(("srcUser", &user));
-            let request = server
-                .own_request(Method::POST, "/rollcall/configurations/undo")
-                .form(&form);
-            server.send::<Value>(request).await?;
-            String::new()
-        }
-        Job::Import { file, policy } | Job::CheckImport { file, policy } => {
-            let is_check = matches!(command.job, Job::CheckImport { .. });
-            import::file::run(&server, &name.namespace, file, policy, is_check).await?
-        }
-        Job::TakeOver(_) if namespace_of(&name.namespace) != DEFAULT_NAMESPACE => {
-            return Err(CommandError::NamespaceWithFrom);
-        }
-        Job::TakeOver(source) => take_over::run(&server, source, &config.tls.commands).await?,
-        Job::Export(file) => export(&server, &name.namespace, file).await?,
-        Job::Complete => {
-            server.declare_complete().await?;
-            String::new()
-        }
+        "edit" => edit(server, name).await?,
+        "undo" => undo(server, name).await?,
+        "import" => import(call, server, &name.namespace).await?,
+        "export" => export(server, &name.namespace, &call.given("file")).await?,
+        _ => server.declare_complete().await.map(|()| String::new())?,
     };
-    Ok(Output::Text(text))
+    Ok(Output::Text(text).into())
+}
+
+async fn undo(server: &Server, name: &Name) -> Result<String, CommandError> {
+    let (mut form, user) = (parameters(name).to_vec(), user());
+    form.push(("srcUser", &user));
+    let request = server.own_request(Method::POST, "/rollcall/configurations/undo");
+    server.send::<Value>(request.form(&form)).await?;
+    Ok(String::new())
+}
+
+async fn import(call: &Invocation<'_>, server: &Server, namespace: &str) -> Result<String, CommandError> {
+    let (overwrites, is_check) = (call.is_set("overwrite"), call.is_set("check"));
+    let Some(url) = call.text("from") else {
+        let policy = if overwrites {
+            "OVERWRITE".into()
+        } else {
+            call.given("policy").to_uppercase()
+        };
+        return Ok(import::file::run(server, namespace, &call.given("file"), &policy, is_check).await?);
+    };
+    if namespace_of(&call.given("namespace")) != DEFAULT_NAMESPACE {
+        return Err(CommandError::NamespaceWithFrom);
+    }
+    let login = call.text("user").zip(call.text("password_file"));
+    let source = Source {
+        url,
+        login,
+        overwrites,
+        is_check,
+    };
+    Ok(take_over::run(server, &source, &call.target.config.tls.commands).await?)
 }
 
 /// True for a namespace that nobody has created, and that has no configuration.
@@ -192,33 +154,6 @@ async fn present(server: &Server, name: &Name) -> Result<Configuration, CommandE
         .find(name)
         .await?
         .ok_or_else(|| CommandError::NoConfiguration(name.clone()))
-}
-
-async fn list(server: &Server, name: &Name) -> Result<String, CommandError> {
-    let mut list = String::new();
-    for Configuration {
-        group,
-        data_id,
-        r#type,
-        md5,
-        ..
-    } in server.list(&name.namespace).await?
-    {
-        let texts = [group, data_id, r#type, md5].map(Option::unwrap_or_default);
-        let _ = writeln!(list, "{}", Printable(texts.join("  ")));
-    }
-    let request = server.own_request(Method::GET, "/rollcall/configurations/gray");
-    for gray in server
-        .send::<Vec<Value>>(request.query(&[("namespaceId", &name.namespace)]))
-        .await?
-    {
-        let field = |name| gray.get(name).and_then(Value::as_str).unwrap_or_default();
-        let [group, data_id, md5, tag, addresses] =
-            ["groupName", "dataId", "md5", "tag", "betaIps"].map(field);
-        let line = format_args!("{group}  {data_id}  gray  {md5}  for {tag}{addresses}");
-        let _ = writeln!(list, "{}", Printable(line));
-    }
-    Ok(list)
 }
 
 /// Publishes a text. The attributes of the configuration stay as they are.
@@ -320,13 +255,14 @@ fn open_editor(path: &Path) -> io::Result<()> {
     }
 }
 
-async fn diff(server: &Server, name: &Name, file: Option<&str>) -> Result<String, CommandError> {
+async fn diff(call: &Invocation<'_>, server: &Server, name: &Name) -> Result<Outcome, CommandError> {
+    let file = call.text("file");
     let now = server
         .find(name)
         .await?
         .and_then(|now| now.content)
         .unwrap_or_default();
-    let (old, new, labels) = match file {
+    let (old, new, labels) = match file.as_deref() {
         Some(file) => (now, read(file)?, ("published", file)),
         None => (
             former_text(server, name, &now).await?,
@@ -335,7 +271,12 @@ async fn diff(server: &Server, name: &Name, file: Option<&str>) -> Result<String
         ),
     };
     let diff = TextDiff::from_lines(&old, &new);
-    Ok(diff.unified_diff().header(labels.0, labels.1).to_string())
+    let diff = diff.unified_diff().header(labels.0, labels.1).to_string();
+    let differs = call.is_set("exit_code") && old != new;
+    Ok(Outcome {
+        output: Output::Diff(diff),
+        code: if differs { FAILURE } else { SUCCESS },
+    })
 }
 
 /// The last text for everybody that differs from the present one. Empty before the creation.
@@ -377,30 +318,6 @@ async fn entry(server: &Server, name: &Name, number: &str) -> Result<Entry, Comm
         .request(Method::GET, "/v3/admin/cs/history")
         .query(&parameters(name));
     Ok(server.send(request.query(&[("nid", number)])).await?)
-}
-
-async fn history(server: &Server, name: &Name) -> Result<String, CommandError> {
-    let mut list = String::new();
-    for entry in entries(server, name).await? {
-        let what = match entry.op_type.trim() {
-            "I" => "created",
-            "D" => "removed",
-            _ => "changed",
-        };
-        let gray = if entry.is_gray() { " (gray)" } else { "" };
-        let time = timestamp(Millis(u64::try_from(entry.modify_time).unwrap_or_default()));
-        let [user, ip] = [entry.src_user, entry.src_ip].map(|text| text.filter(|text| !text.is_empty()));
-        let (user, ip) = (
-            Printable(user.unwrap_or_else(|| "?".into())),
-            Printable(ip.unwrap_or_else(|| "?".into())),
-        );
-        let _ = writeln!(
-            list,
-            "{}  {time}  {what}{gray}  by {user} from {ip}",
-            Printable(entry.id)
-        );
-    }
-    Ok(list)
 }
 
 /// Writes the zip file while it arrives.

@@ -9,7 +9,7 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use crate::operator::{OperatorClient, Refusal, Retry};
+use crate::connection::{Connection, Refusal, Retry};
 
 /// Number of configurations on a page of a list of v1, which has their texts.
 const OLD_PAGE: usize = 200;
@@ -104,7 +104,7 @@ impl<T> Page<T> {
 /// A server.
 #[derive(Clone, Debug)]
 pub(crate) struct Server {
-    client: OperatorClient,
+    client: Connection,
     /// Path before all paths, such as `/nacos`.
     context_path: String,
     /// True for a Nacos server before 3.0.
@@ -113,7 +113,7 @@ pub(crate) struct Server {
 
 impl Server {
     /// A node of this program, or a Nacos server from 3.0 on.
-    pub(crate) fn new(client: OperatorClient, context_path: &str) -> Self {
+    pub(crate) fn new(client: Connection, context_path: &str) -> Self {
         Server {
             client,
             context_path: context_path.to_owned(),
@@ -125,7 +125,7 @@ impl Server {
     ///
     /// # Errors
     /// The server does not answer, or refuses both forms.
-    pub(super) async fn detect(client: OperatorClient, context_path: &str) -> Result<Self, Refusal> {
+    pub(super) async fn detect(client: Connection, context_path: &str) -> Result<Self, Refusal> {
         let mut server = Server::new(client, context_path);
         let refused = match server.namespaces().await {
             Ok(_) => return Ok(server),
@@ -162,7 +162,7 @@ impl Server {
     /// The reason in the answer, or why there is none.
     pub(crate) async fn send<T: DeserializeOwned>(&self, request: RequestBuilder) -> Result<T, Refusal> {
         let body = self.fetch(request).await?;
-        let unclear = |error: serde_json::Error| fault(format!("the answer is unclear: {error}"));
+        let unclear = |error: serde_json::Error| Refusal::new(format!("the answer is unclear: {error}"));
         let mut answer: Value = serde_json::from_slice(&body).map_err(unclear)?;
         // Pages of v1 have nothing around them.
         if let Some(data) = answer.get_mut("data") {
@@ -178,7 +178,10 @@ impl Server {
     pub(crate) async fn fetch(&self, request: RequestBuilder) -> Result<Vec<u8>, Refusal> {
         match self.open(request).await?.bytes().await {
             Ok(body) => Ok(body.into()),
-            Err(error) => Err(fault(format!("the answer broke off: {}", root_cause(&error)))),
+            Err(error) => Err(Refusal::new(format!(
+                "the answer broke off: {}",
+                root_cause(&error)
+            ))),
         }
     }
 
@@ -188,7 +191,7 @@ impl Server {
             // Requests of this program can be repeated, because their bodies are in memory.
             let copy = request
                 .try_clone()
-                .ok_or_else(|| fault("the request cannot be sent".to_owned()))?;
+                .ok_or_else(|| Refusal::new("the request cannot be sent"))?;
             self.client.send(copy).await
         });
         sent.await.map_err(|refusal| Refusal {
@@ -302,7 +305,7 @@ impl Server {
                 true => Ok(None),
                 false => serde_json::from_slice(&body)
                     .map(Some)
-                    .map_err(|error| fault(format!("the answer is unclear: {error}"))),
+                    .map_err(|error| Refusal::new(format!("the answer is unclear: {error}"))),
             };
         }
         match self.send(request).await {
@@ -358,9 +361,9 @@ impl Server {
     }
 }
 
-/// Name of the user for the history.
+/// Name of the user for the history. If it is empty, the node names the token.
 pub(super) fn user() -> String {
-    std::env::var("USER").unwrap_or_else(|_| "rollcall".into())
+    std::env::var("USER").unwrap_or_default()
 }
 
 /// The parameters of v3 for the names of a configuration.
@@ -378,14 +381,6 @@ fn old_parameters(name: &Name) -> [(&'static str, &str); 3] {
         ("group", &name.group),
         ("tenant", &name.namespace),
     ]
-}
-
-fn fault(text: String) -> Refusal {
-    Refusal {
-        text,
-        is_passing: false,
-        status: None,
-    }
 }
 
 /// The reason in the body of an error.

@@ -2,18 +2,19 @@
 
 mod source;
 
-use clap::{Arg, ArgAction, Command};
+use std::path::Path;
+
+use clap::Command;
 use reqwest::Method;
 use reqwest::header::CONTENT_TYPE;
 use rollcall_domain::backup::whole_file::is_end;
 use rollcall_domain::backup::{LINES, PATH};
 use rollcall_platform::printable::Printable;
-use rollcall_settings::Config;
 
 use self::source::{Source, SourceError};
 use crate::backup::RETRY;
-use crate::common_flags::{file, with_settings};
-use crate::operator::{ClientError, OperatorClient, Refusal};
+use crate::common_flags::{file, switch};
+use crate::connection::{Connection, Refusal};
 use crate::progress::Progress;
 
 /// Largest length of a request with several lines, in bytes. A longer line travels alone.
@@ -22,8 +23,6 @@ const REQUEST: usize = 400 << 10;
 /// Why not all is restored.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum RestoreError {
-    #[error(transparent)]
-    Client(#[from] ClientError),
     #[error(transparent)]
     Refused(#[from] Refusal),
     #[error("the node does not say whether the cluster is empty")]
@@ -47,28 +46,26 @@ pub(crate) enum RestoreError {
 
 /// Describes the command.
 pub(crate) fn describe() -> Command {
-    let merge = Arg::new("merge")
-        .long("merge")
-        .help("restore into a cluster that has data: replaces what the backup has too, and keeps the rest")
-        .action(ArgAction::SetTrue);
-    let restore = Command::new("restore").about(
-        "Brings the data of a backup back to an empty cluster. Asks the node on this machine with these settings. Exit \
-         code: 0 if all is restored, 1 if not, 64 for wrong settings",
-    );
-    with_settings(restore)
+    let merge = "into a cluster with data: replace what the backup has too, and keep the rest";
+    Command::new("restore")
+        .about("Brings the data of a backup back to an empty cluster")
         .arg(file("the backup, also packed with gzip; - for standard input").required(true))
-        .arg(merge)
+        .arg(switch("merge", merge))
 }
 
-/// Brings the data in a file or a pipe back to the cluster of the node with these settings. `-` stands for standard input.
-/// Refuses a cluster that has data already, unless `merges`. Returns what to print.
+/// Brings the data in a file or a pipe back to the cluster. `-` stands for standard input.
+/// Refuses a cluster that has data already, unless `merges`. `spare` is as in [`Source::open`]. Returns what to print.
 ///
 /// # Errors
 /// The reason. Unless the text says how much is restored, nothing has changed.
-pub(crate) async fn run(config: &Config, file: &str, merges: bool) -> Result<String, RestoreError> {
-    let source = Source::open(file, config.data_dir.as_deref())?;
-    let client = OperatorClient::new(config)?;
-    upload(&client, &source, merges).await?;
+pub(crate) async fn run(
+    client: &Connection,
+    file: &str,
+    spare: Option<&Path>,
+    merges: bool,
+) -> Result<String, RestoreError> {
+    let source = Source::open(file, spare)?;
+    upload(client, &source, merges).await?;
     let (n_items, left_out) = (source.check.n_items(), source.check.left_out());
     let secrets = left_out.secrets().map(|secrets| {
         format!(
@@ -87,7 +84,7 @@ pub(crate) async fn run(config: &Config, file: &str, merges: bool) -> Result<Str
 }
 
 /// Lets the node check all items, and then write them.
-async fn upload(client: &OperatorClient, source: &Source, merges: bool) -> Result<(), RestoreError> {
+async fn upload(client: &Connection, source: &Source, merges: bool) -> Result<(), RestoreError> {
     if !merges {
         refuse_data(client).await?;
     }
@@ -102,7 +99,7 @@ async fn upload(client: &OperatorClient, source: &Source, merges: bool) -> Resul
 }
 
 /// Refuses a cluster that has persistent data or operator data. Users do not count: a new cluster has its administrator.
-async fn refuse_data(client: &OperatorClient) -> Result<(), RestoreError> {
+async fn refuse_data(client: &Connection) -> Result<(), RestoreError> {
     let mut answer = RETRY
         .run(async || {
             client
@@ -128,7 +125,7 @@ async fn refuse_data(client: &OperatorClient) -> Result<(), RestoreError> {
 
 /// Sends all items to the node, many at a time, and counts them.
 async fn send_all(
-    client: &OperatorClient,
+    client: &Connection,
     source: &Source,
     is_check: bool,
     n_sent: &mut u64,
@@ -153,7 +150,7 @@ async fn send_all(
     }
 }
 
-async fn send(client: &OperatorClient, body: &[u8], is_check: bool) -> Result<(), RestoreError> {
+async fn send(client: &Connection, body: &[u8], is_check: bool) -> Result<(), RestoreError> {
     let send = async || {
         let request = client
             .request(Method::POST, PATH)

@@ -4,20 +4,65 @@ mod start_files;
 
 use std::fmt::Write;
 
-use clap::Command;
+use clap::{ArgMatches, Command};
+use rollcall_api_types::administration::{AtNode, GetNodeSettings};
 use rollcall_platform::printable::Printable;
 use rollcall_settings::flags::Flags;
 use rollcall_settings::keys::{KEYS, is_secret};
-use rollcall_settings::{Config, ConfigError, defaults_and_checks};
+use rollcall_settings::{Config, ConfigError, defaults_and_checks, environment};
 
-use crate::common_flags::with_settings;
+use crate::common_flags::flags;
+use crate::connection::target::names_other_nodes;
+use crate::error::CommandError;
+use crate::invocation::{Invocation, Outcome};
+use crate::output::Output;
 
 /// Describes the command.
 pub(crate) fn describe() -> Command {
-    with_settings(Command::new("settings").about(
-        "Prints each setting with which a node would run, and where the setting comes from. Takes the same flags, \
-         checks the files that they name, and writes nothing. Exit code: 64 for wrong settings",
+    Command::new("settings")
+        .about("Prints each setting with which a node would run, and where it comes from")
+        .after_help(
+            "It takes the flags of a node, checks the files that they name, and writes nothing.\n\
+             With --node or --profile, it shows the settings of that running node.",
+        )
+}
+
+/// Runs the command. The default profile does not count, because this is the check before a start.
+pub(crate) async fn run(arguments: &ArgMatches) -> Result<Outcome, CommandError> {
+    if !names_other_nodes(arguments)? {
+        return Ok(Output::Text(list(&flags(arguments), environment::of_process())?).into());
+    }
+    let connection = Invocation::new(arguments)?.connection;
+    let running = connection
+        .call::<GetNodeSettings>(&AtNode::default(), &())
+        .await?;
+    let lines = running.settings.into_iter().map(|setting| {
+        let is_set = setting.source.is_some();
+        let value = setting.value.or_else(|| is_set.then(String::new));
+        line(
+            &setting.key,
+            value,
+            &setting.default,
+            setting.source.as_deref().unwrap_or("default"),
+        )
+    });
+    Ok(Output::Text(format!(
+        "# the settings of {}\n{}",
+        Printable(running.node),
+        lines.collect::<String>()
     ))
+    .into())
+}
+
+/// One setting as a line of a settings file.
+fn line(key: &str, value: Option<String>, default: &str, source: &str) -> String {
+    let is_value = default.starts_with(|c: char| c.is_ascii_digit() || c == '/');
+    let source = Printable(source);
+    match value.or_else(|| is_value.then(|| default.to_owned())) {
+        Some(_) if is_secret(key) => format!("# {key} is set  # {source}\n"),
+        Some(text) => format!("{key} = {}  # {source}\n", toml::Value::String(text)),
+        None => format!("# {key}: {default}  # {source}\n"),
+    }
 }
 
 /// Lists all settings in the form of a settings file. Comments name the sources. Defaults that are no value, such as
@@ -25,7 +70,7 @@ pub(crate) fn describe() -> Command {
 ///
 /// # Errors
 /// The first setting that is refused, or that names a file with which a node would not start.
-pub(crate) fn list(
+fn list(
     flags: &Flags,
     environment: impl IntoIterator<Item = (String, String)>,
 ) -> Result<String, ConfigError> {
@@ -37,19 +82,9 @@ pub(crate) fn list(
         let _ = writeln!(list, "# {}", Printable(note));
     }
     for key in KEYS {
-        let source = Printable(draft.source(key.name));
         let given = draft.given(key.name).map(|given| given.text.trim().to_owned());
-        let _ = match given.or_else(|| derived(key.name, &config)) {
-            Some(_) if is_secret(key.name) => {
-                writeln!(list, "# {} is set  # {source}", key.name)
-            }
-            Some(text) => writeln!(list, "{} = {}  # {source}", key.name, toml::Value::String(text)),
-            None if key.default.starts_with(|c: char| c.is_ascii_digit()) || key.default.starts_with('/') => {
-                let default = toml::Value::String(key.default.to_owned());
-                writeln!(list, "{} = {default}  # {source}", key.name)
-            }
-            None => writeln!(list, "# {}: {}  # {source}", key.name, key.default),
-        };
+        let value = given.or_else(|| derived(key.name, &config));
+        list += &line(key.name, value, key.default, &draft.source(key.name));
     }
     Ok(list)
 }

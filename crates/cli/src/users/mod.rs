@@ -2,23 +2,26 @@
 
 mod table;
 
-use std::io::{BufRead, Read};
-use std::path::Path;
-
-use clap::{Arg, ArgAction, ArgMatches};
+use clap::{Arg, ArgAction, ArgMatches, Command};
 use reqwest::Method;
+use rollcall_api_types::Time;
 use rollcall_core::Millis;
 use rollcall_domain::audit_entry::Found;
-use rollcall_platform::files::saved_file::{self, STANDARD_INPUT, UnreadableFile};
-use rollcall_platform::printable::Printable;
-use rollcall_settings::Config;
 use rollcall_wire::timestamp::timestamp;
 use serde_json::Value;
 
-use self::table::{Input, ROWS, Row, SET_PASSWORD};
-use crate::common_flags::{node, with_settings};
-use crate::operator::{ClientError, OperatorClient, Refusal};
-use crate::output::complain;
+use self::table::{AUDIT, Input, ROWS, Row, SET_PASSWORD};
+use crate::common_flags::{json, option, text, value};
+use crate::connection::{Connection, Refusal};
+use crate::output::table::{Table, cell};
+use crate::output::times::past;
+use crate::output::{Output, note};
+use crate::password::{PasswordError, read_secret};
+
+/// The subcommand that does the same as its parent.
+const LIST: &str = "list";
+/// The most entries of the audit log that a node returns.
+const MAX_AUDIT_ENTRIES: &str = "5000";
 
 /// Why a command is not done.
 #[derive(Debug, thiserror::Error)]
@@ -27,16 +30,12 @@ pub(crate) enum UsersError {
         "name the file with the new password: --password-file FILE or --hash-file FILE, with - for standard input"
     )]
     NoFile,
+    #[error("there is no command {0}")]
+    Unknown(String),
     #[error("give only one of --password-file and --hash-file")]
     TwoFiles,
-    #[error("{0} is empty")]
-    Empty(String),
-    #[error("cannot read standard input: {0}")]
-    Input(std::io::Error),
     #[error(transparent)]
-    File(#[from] UnreadableFile),
-    #[error(transparent)]
-    Client(#[from] ClientError),
+    Password(#[from] PasswordError),
     #[error(transparent)]
     Refused(#[from] Refusal),
     #[error(transparent)]
@@ -45,34 +44,26 @@ pub(crate) enum UsersError {
     NotANode(serde_json::Error),
 }
 
-/// A command with its arguments.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Command {
-    row: &'static Row,
-    given: Vec<(Input, String)>,
-    node: Option<String>,
-}
-
 /// Describes the commands.
-pub(crate) fn describe() -> Vec<clap::Command> {
+pub(crate) fn describe() -> Vec<Command> {
     let one = |name, row: &Row| {
-        let settings = with_settings(clap::Command::new(name)).mut_args(|arg| {
-            let is_usual =
-                ["config", "port", "data_dir", "operator_token_file"].contains(&arg.get_id().as_str());
-            arg.hide(!is_usual)
-        });
-        settings
+        let command = Command::new(name)
             .about(row.about)
-            .args(row.inputs.iter().filter_map(argument))
-            .arg(node())
+            .args(row.inputs.iter().filter_map(argument));
+        match row.name {
+            AUDIT => command
+                .arg(option("since", "time", "only from then on, such as 2h").value_parser(past))
+                .arg(json().hide(true)),
+            _ => command.args((!row.columns.is_empty()).then(json)),
+        }
     };
     let with_those_below = |top: &Row| {
         let below = ROWS
             .iter()
             .filter_map(|row| Some(one(row.name.strip_prefix(top.name)?.strip_prefix(' ')?, row)));
-        one(top.name, top)
-            .args_conflicts_with_subcommands(true)
-            .subcommands(below)
+        let below: Vec<_> = below.collect();
+        let list = (!below.is_empty()).then(|| one(LIST, top).about("Lists them"));
+        one(top.name, top).subcommands(list).subcommands(below)
     };
     ROWS.iter()
         .filter(|row| !row.name.contains(' '))
@@ -90,52 +81,25 @@ fn argument(input: &Input) -> Option<Arg> {
     })
 }
 
-/// Reads the command line. Returns the command, and the arguments that have its settings. `None` for other commands.
-pub(crate) fn read(matches: &ArgMatches) -> Option<(Command, &ArgMatches)> {
-    let (first, matches) = matches.subcommand()?;
-    let (name, matches) = match matches.subcommand() {
-        Some((second, matches)) => (format!("{first} {second}"), matches),
-        None => (first.to_owned(), matches),
-    };
-    let row = ROWS.iter().find(|row| row.name == name)?;
-    let text = |name| matches.get_one::<String>(name).cloned();
-    let given = row.inputs.iter().filter_map(|input| {
-        let value = match *input {
-            Input::Word(name, _) | Input::Named(name, _) | Input::File(name, ..) => text(name)?,
-            Input::Flag(name, ..) => matches.get_flag(name).then(|| "false".to_owned())?,
-            Input::Fixed(_, value) => value.to_owned(),
-        };
-        Some((*input, value))
-    });
-    Some((
-        Command {
-            row,
-            given: given.collect(),
-            node: text("node"),
-        },
-        matches,
-    ))
-}
-
-/// Does what the command says. Returns what to print.
+/// Runs the command that these words name.
 ///
 /// # Errors
 /// The reason why it is not done.
-pub(crate) async fn run(config: &Config, command: &Command) -> Result<String, UsersError> {
-    check_files(command)?;
-    let mut form = Vec::new();
-    for (input, value) in &command.given {
-        form.push(match *input {
-            Input::File(name, ..) => (name, read_secret(value)?),
-            Input::Word(name, _) | Input::Named(name, _) | Input::Flag(name, ..) | Input::Fixed(name, _) => {
-                (name, value.clone())
-            }
-        });
+pub(crate) async fn run(
+    client: &Connection,
+    words: &[&str],
+    arguments: &ArgMatches,
+) -> Result<Output, UsersError> {
+    let name = words.strip_suffix(&[LIST]).unwrap_or(words).join(" ");
+    let row = ROWS
+        .iter()
+        .find(|row| row.name == name)
+        .ok_or(UsersError::Unknown(name))?;
+    let (mut form, since) = (form(row, arguments)?, value::<Time>(arguments, "since"));
+    if since.is_some() && text(arguments, "limit").is_none() {
+        form.push(("limit", MAX_AUDIT_ENTRIES.into()));
     }
-    let (client, (method, path)) = (
-        OperatorClient::to(config, command.node.as_deref())?,
-        command.row.request,
-    );
+    let (method, path) = row.request;
     let request = client.request(
         method.parse().unwrap_or(Method::GET),
         &format!("/rollcall/{path}"),
@@ -147,100 +111,74 @@ pub(crate) async fn run(config: &Config, command: &Command) -> Result<String, Us
     };
     let response = client.send(request).await?;
     for warning in rollcall_domain::users::warning::read(response.headers()) {
-        warn(format_args!("warning: {warning}"));
+        note(format_args!("warning: {warning}"));
     }
     let text = response.text().await?;
-    let output = match (path, command.row.columns) {
-        ("audit", _) => serde_json::from_str(&text).and_then(audit_lines),
-        (_, "") => Ok(format!("{}\n", Printable(&text))),
-        (_, columns) => serde_json::from_str(&text).map(|items: Vec<Value>| table(columns, &items)),
+    let output = match (row.name, row.columns) {
+        (AUDIT, _) => serde_json::from_str(&text).map(|found| audit_lines(found, since)),
+        (_, "") => Ok(Output::line(&text)),
+        (_, columns) => serde_json::from_str(&text).map(|items: Vec<Value>| match value(arguments, "json") {
+            Some(true) => Output::json(&items),
+            _ => table(columns, &items),
+        }),
     };
     output.map_err(UsersError::NotANode)
 }
 
-/// Says in the words of the command line which files with a password or a hash it needs.
-fn check_files(command: &Command) -> Result<(), UsersError> {
-    let n_files = command
-        .given
-        .iter()
-        .filter(|(input, _)| matches!(input, Input::File(..)))
-        .count();
-    match n_files {
-        0 if command.row.name == SET_PASSWORD => Err(UsersError::NoFile),
-        0 | 1 => Ok(()),
-        _ => Err(UsersError::TwoFiles),
+/// The parameters of the request. Says in the words of the command line which files with a password or a hash it needs.
+fn form(row: &Row, arguments: &ArgMatches) -> Result<Vec<(&'static str, String)>, UsersError> {
+    let is_given_file =
+        |input: &&Input| matches!(input, Input::File(name, ..) if arguments.contains_id(name));
+    match row.inputs.iter().filter(is_given_file).count() {
+        0 if row.name == SET_PASSWORD => return Err(UsersError::NoFile),
+        0 | 1 => {}
+        _ => return Err(UsersError::TwoFiles),
     }
-}
-
-/// The first line of a secret, without white space at both ends. Password managers print more lines below it.
-fn read_secret(file: &str) -> Result<String, UsersError> {
-    let path = Path::new(file);
-    let text = match file {
-        // Somebody who types must not have to close the input.
-        STANDARD_INPUT => {
-            let mut lines = saved_file::open(path)?.take(saved_file::MAX_BYTES).lines();
-            let line = lines.find(|line| !line.as_ref().is_ok_and(|line| line.trim().is_empty()));
-            line.transpose().map_err(UsersError::Input)?.unwrap_or_default()
-        }
-        _ => saved_file::read_secret(path)?,
-    };
-    match text
-        .split(['\r', '\n'])
-        .map(str::trim)
-        .find(|line| !line.is_empty())
-    {
-        Some(line) => Ok(line.to_owned()),
-        None if file == STANDARD_INPUT => Err(UsersError::Empty("standard input".into())),
-        None => Err(UsersError::Empty(file.into())),
+    let mut form = Vec::new();
+    for input in row.inputs {
+        let (name, value) = match *input {
+            Input::Word(name, _) | Input::Named(name, _) => (name, text(arguments, name)),
+            Input::File(name, ..) => (
+                name,
+                text(arguments, name).as_deref().map(read_secret).transpose()?,
+            ),
+            Input::Flag(name, ..) => (name, arguments.get_flag(name).then(|| "false".to_owned())),
+            Input::Fixed(name, value) => (name, Some(value.to_owned())),
+        };
+        form.extend(value.map(|value| (name, value)));
     }
+    Ok(form)
 }
 
-fn warn(text: impl std::fmt::Display) {
-    complain(Printable(text));
-}
-
-fn audit_lines(found: Found) -> serde_json::Result<String> {
+fn audit_lines(found: Found, since: Option<Time>) -> Output {
     for member in found.missing {
-        warn(format_args!(
+        note(format_args!(
             "{member} has not answered, so its entries are missing"
         ));
     }
-    found
+    let wanted = found
         .entries
         .iter()
-        .map(|entry| Ok(format!("{}\n", Printable(serde_json::to_string(entry)?))))
-        .collect()
+        .filter(|entry| entry.time.parse().ok() >= since);
+    Output::Text(wanted.map(|entry| entry.line() + "\n").collect())
 }
 
-fn table(columns: &str, items: &[Value]) -> String {
-    let mut lines = vec![String::new(); items.len() + 1];
-    for column in columns.split(' ') {
-        let cells: Vec<_> = [column.to_owned()]
-            .into_iter()
-            .chain(items.iter().map(|item| cell(&item[column])))
-            .collect();
-        let width = cells
-            .iter()
-            .map(|cell| cell.chars().count())
-            .max()
-            .unwrap_or_default()
-            .min(60);
-        for (line, cell) in lines.iter_mut().zip(cells) {
-            line.push_str(&format!("{cell:width$}  "));
-        }
-    }
-    lines
-        .iter()
-        .map(|line| line.trim_end().to_owned() + "\n")
-        .collect()
+fn table(columns: &str, items: &[Value]) -> Output {
+    let row = |item: &Value| {
+        columns
+            .split(' ')
+            .map(|column| cell(in_words(&item[column])))
+            .collect()
+    };
+    Output::Table(Table::new(columns, items.iter().map(row)))
 }
 
-fn cell(value: &Value) -> String {
+fn in_words(value: &Value) -> String {
     match value {
-        Value::String(text) => Printable(text).to_string(),
+        Value::String(text) => text.clone(),
         Value::Bool(is_so) => if *is_so { "yes" } else { "no" }.to_owned(),
         Value::Number(time) => timestamp(Millis(time.as_u64().unwrap_or_default())),
-        Value::Array(items) if !items.is_empty() => items.iter().map(cell).collect::<Vec<_>>().join(", "),
-        _ => "-".to_owned(),
+        Value::Array(items) => items.iter().map(in_words).collect::<Vec<_>>().join(", "),
+        _ => String::new(),
     }
 }

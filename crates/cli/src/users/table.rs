@@ -49,6 +49,9 @@ const fn row(
 /// The command that needs one of its two files.
 pub(super) const SET_PASSWORD: &str = "users password";
 
+/// The command that prints lines of JSON.
+pub(super) const AUDIT: &str = "audit";
+
 const USER: Input = Word("username", "name of the user");
 const ROLE: Input = Word(
     "role",
@@ -97,16 +100,16 @@ pub(super) static ROWS: &[Row] = &[
     row("rights remove", ("DELETE", "rights"), RIGHT, "", "Takes a permission from a role"),
     row("tokens", ("GET", "tokens"), &[], "tokenName roles networks expiresAt", "Lists or changes machine tokens"),
     row("tokens add", ("POST", "tokens"),
-        &[TOKEN, ROLES, Named("networks", "networks from which the token is valid, such as 10.0.0.0/8 [default: all]"),
+        &[TOKEN, ROLES, Named("networks", "where it is valid, such as 10.0.0.0/8 [default: everywhere]"),
             Named("seconds", "time for which the token is valid [default: no end]")], "",
         "Creates a machine token, and prints it. Nobody can show it again"),
     row("tokens remove", ("DELETE", "tokens"), &[TOKEN], "", "Revokes a machine token"),
     row("tokens rotate-key", ("POST", "tokenKey"), &[], "",
-        "Makes a new key for tokens of users. Tokens of the present key stay valid until the next rotation"),
+        "Makes a new key for tokens of users. The former key is valid until the next rotation"),
     row("who-can", ("GET", "whoCan"),
         &[Word("action", "read or write"), Word("resource", "such as dev:DEFAULT_GROUP:naming/orders, cluster, or users")],
         "kind name", "Lists the users and machine tokens that may do something"),
-    row("audit", ("GET", "audit"),
+    row(AUDIT, ("GET", "audit"),
         &[Named("contains", "text that the entries must have"), Named("limit", "number of entries [default: 100]")], "",
         "Prints the newest entries of the audit logs of all members, as lines of JSON"),
 ];

@@ -16,7 +16,7 @@ PATIENT = '{"preserved.heart.beat.timeout":"600000","preserved.ip.delete.timeout
 def fill(node: Node, backup: Path) -> None:
     wait_for("readiness", lambda: bool(node.call("GET /nacos/v1/console/health/readiness")))
     operator_data(node)
-    if "\n  backup " in node.output("--help"):
+    if "\n  backup " in node.help():
         replicated_data(node)
         users(node, backup.with_name("machine.token"))
         node.command("backup", str(backup), "--with-hashes")

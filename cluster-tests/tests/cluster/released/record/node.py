@@ -41,6 +41,10 @@ class Node:
         done = subprocess.run([self.program, *arguments], cwd=self.home, stdout=subprocess.PIPE, text=True, check=True)
         return done.stdout
 
+    def help(self, *words: str) -> str:
+        """The help of a command, with all of its flags and subcommands."""
+        return self.output(*words, "--help-all" if "--help-all" in self.output("-h") else "-h")
+
     def command(self, *arguments: str) -> str:
         """Runs a command beside this node."""
         return self.output(*arguments, *self.address)

@@ -24,7 +24,7 @@ def routes(node: Node) -> Iterator[str]:
 
 def commands(node: Node, words: list[str], of_node: set[str]) -> Iterator[str]:
     """One line for each command. A flag with a value has an example. `+node` stands for all flags of a node."""
-    text = node.output(*words, "-h")
+    text = node.help(*words)
     flags = set()
     for entry in re.split(r"\n(?= +(?:-\w, )?--)", text)[1:]:
         name, *rest = entry.partition("\n")[0].split("--", 1)[1].split()
@@ -32,7 +32,7 @@ def commands(node: Node, words: list[str], of_node: set[str]) -> Iterator[str]:
         has_value = bool(rest) and rest[0].startswith("<")
         example = choice[1] if choice else "localhost:1" if name == "node" else "1"
         flags.add(f"--{name}={example}" if has_value else f"--{name}")
-    flags -= {"--help", "--version"}
+    flags -= {"--help", "--help-all", "--version"}
     listed = ["+node", *sorted(flags - of_node)] if words and of_node <= flags else sorted(flags)
     yield " ".join(["command", *words, *listed])
     section = re.search(r"^Commands:\n(.*?)\n\n", text, re.DOTALL | re.MULTILINE)

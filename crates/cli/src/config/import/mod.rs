@@ -17,7 +17,7 @@ use rollcall_domain::import::archive::Fault;
 use rollcall_platform::files::saved_file::UnreadableFile;
 use rollcall_platform::printable::Printable;
 
-use crate::operator::{ClientError, Refusal};
+use crate::connection::{ClientError, Refusal};
 
 /// Why an import ends with the exit code 1.
 #[derive(Debug, thiserror::Error)]

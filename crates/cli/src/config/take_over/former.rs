@@ -16,7 +16,7 @@ use smol_str::SmolStr;
 use super::encrypted::ClientPort;
 use crate::config::import::ImportError;
 use crate::config::server::{Configuration, Name, Page, Server};
-use crate::operator::{OperatorClient, Refusal};
+use crate::connection::{Connection, Refusal};
 
 /// The context path that Nacos has unless somebody has changed it.
 const USUAL_PATH: &str = "/nacos";
@@ -78,8 +78,7 @@ impl Former {
         };
         let attempt = async |path: &str| {
             let client = |token| {
-                OperatorClient::at(base.clone(), token, tls)
-                    .map_err(|error| (ImportError::Client(error), false))
+                Connection::at(base.clone(), token, tls).map_err(|error| (ImportError::Client(error), false))
             };
             let shown = format!("{base}{path}");
             let failed = |refusal: Refusal, doing: &str| {

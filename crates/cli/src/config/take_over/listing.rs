@@ -9,7 +9,7 @@ use super::former::Former;
 use crate::config::import::ImportError;
 use crate::config::import::report::Report;
 use crate::config::server::{Name, Namespace, Page};
-use crate::operator::Refusal;
+use crate::connection::Refusal;
 use crate::progress::Progress;
 
 /// In a search of Nacos, this namespace stands for all, also for those that nobody has created.

@@ -1,0 +1,96 @@
+//! `rollcall status`: how much there is, and what needs attention.
+
+use clap::Command;
+use rollcall_api_types::naming::{GetOverview, Overview, OverviewQuery, Problem, ProblemKind};
+use rollcall_platform::printable::Printable;
+
+use crate::common_flags::{json, option};
+use crate::error::CommandError;
+use crate::invocation::{Invocation, Outcome};
+use crate::naming::selection::{arguments_for, short_name};
+use crate::output::colour::Tone;
+use crate::output::times::age;
+use crate::output::{Output, counted};
+
+/// Describes the command.
+pub(super) fn describe() -> Command {
+    Command::new("status")
+        .about("Shows how much the cluster holds, and what needs attention")
+        .args([
+            option("namespace", "id", "only this namespace").short('n'),
+            json(),
+        ])
+}
+
+/// Runs the command.
+pub(crate) async fn run(call: &Invocation<'_>) -> Result<Outcome, CommandError> {
+    let query = OverviewQuery {
+        namespace: call.text("namespace"),
+        minutes: Some(0),
+    };
+    let overview = call.connection.call::<GetOverview>(&query, &()).await?;
+    Ok(Outcome::without(call.show(&overview, lines), &overview.missing))
+}
+
+fn lines(overview: &Overview) -> Output {
+    let (counts, mut parts) = (&overview.counts, Vec::new());
+    parts.extend(
+        counts
+            .nodes_up
+            .zip(counts.nodes)
+            .map(|(up, all)| format!("{up} of {} up", counted(all, "node"))),
+    );
+    parts.extend([
+        counted(counts.services, "service"),
+        format!(
+            "{} of {} healthy",
+            counts.instances.healthy,
+            counted(counts.instances.total, "instance")
+        ),
+        counted(counts.clients, "client"),
+        counted(counts.configurations, "configuration"),
+        counted(counts.overrides, "override"),
+    ]);
+    let mut lines = vec![(Tone::Plain, parts.join(", "))];
+    let problems = overview.problems.iter();
+    lines.extend(problems.map(|problem| (Tone::Bad, format!("problem: {}", Printable(sentence(problem))))));
+    match overview.problems_total.saturating_sub(overview.problems.len()) {
+        0 if overview.problems.is_empty() => lines.push((Tone::Good, "no problems".into())),
+        0 => {}
+        n_more => lines.push((Tone::Bad, format!("and {n_more} more"))),
+    }
+    Output::Lines(lines)
+}
+
+fn sentence(problem: &Problem) -> String {
+    let node = problem.node.as_deref().unwrap_or("a member");
+    let subject = problem.subject.as_ref().map(arguments_for);
+    let (subject, name) = (
+        subject.unwrap_or_default(),
+        problem.subject.as_ref().map(short_name).unwrap_or_default(),
+    );
+    let (what, command) = match problem.kind {
+        ProblemKind::Minority => (format!("{node} is cut off from most members"), "members".into()),
+        ProblemKind::NoLeader => (
+            "the store has no leader, and takes no writes".into(),
+            "store".into(),
+        ),
+        ProblemKind::NodeAway => (format!("{node} does not serve"), "members".into()),
+        ProblemKind::MemoryShort => (format!("{node} is short of memory"), "members".into()),
+        ProblemKind::NoHealthyInstance => (
+            format!("{name} has no healthy instance"),
+            format!("why {subject}"),
+        ),
+        ProblemKind::KeptList => (
+            format!("clients still get the last list of {name}"),
+            format!("why {subject}"),
+        ),
+        ProblemKind::PushesFailing => (format!("pushes of {name} fail"), format!("subscribers {subject}")),
+        ProblemKind::ListenersBehind => (
+            format!("listeners lack the current {name}"),
+            format!("config listeners {subject}"),
+        ),
+    };
+    let since = problem.since.map(|since| format!(", for {}", age(since)));
+    format!("{what}{}. See `rollcall {command}`", since.unwrap_or_default())
+}

@@ -1,0 +1,82 @@
+//! Sets up `rollcall-client` with the nodes, the TLS and the credentials of a command.
+
+use std::convert::Infallible;
+use std::time::Duration;
+
+use clap::Arg;
+use rollcall_client::{Client, ClientBuilder, ConnectionState, Tls, Transport};
+use rollcall_net::tls::trust::command_config;
+
+use crate::common_flags::switch;
+use crate::connection::ClientError;
+use crate::error::CommandError;
+use crate::invocation::Invocation;
+use crate::output::note;
+
+/// Time between two looks at the connection of a client.
+const LOOK: Duration = Duration::from_millis(500);
+
+/// The flag for a network that does not carry gRPC.
+pub(crate) fn http_flag() -> Arg {
+    switch("http", "use HTTP/1.1 in place of gRPC, as some proxies need")
+}
+
+/// The settings of a client for the namespace of the command. It also uses the nodes at `further` (`host:port`).
+pub(crate) async fn builder(
+    call: &Invocation<'_>,
+    further: &[String],
+) -> Result<ClientBuilder, CommandError> {
+    let (target, is_http) = (&call.target, call.is_set("http"));
+    let is_https = target.nodes.iter().any(|node| node.is_https);
+    let path = call.context_path().await?;
+    let addresses = target.nodes.iter().map(|node| &node.address).chain(further);
+    let servers: Vec<_> = addresses.map(|address| format!("{address}{path}")).collect();
+    // The main port serves gRPC too, so one open port is enough, whatever `grpc_port` is.
+    let mut builder = Client::builder(servers.join(","))
+        .grpc_port_offset(0)
+        .namespace(&call.namespace());
+    if is_http {
+        builder = builder.transport(Transport::Http);
+    }
+    if is_https {
+        builder = builder.tls(Tls::from_rustls(
+            command_config(&target.tls).map_err(ClientError::Tls)?,
+        ));
+    }
+    if call.connection.token().await?.is_some() {
+        let credentials = call.connection.credentials.clone();
+        builder = builder.token_with(move || credentials.latest_token().unwrap_or_default());
+    }
+    Ok(builder)
+}
+
+/// Renews the token for clients, for ever. A client keeps its connection after the login has ended, so this only warns.
+pub(crate) async fn renew_token(call: &Invocation<'_>) -> Infallible {
+    let Err(refusal) = call.connection.keep_token_fresh().await;
+    note(refusal);
+    std::future::pending().await
+}
+
+/// As [`renew_token`], and tells when the client has lost all nodes and when it is back.
+pub(crate) async fn attend(call: &Invocation<'_>, client: &Client) -> Infallible {
+    let reporting = async {
+        let mut is_offline = false;
+        loop {
+            tokio::time::sleep(LOOK).await;
+            match (client.status().connection, is_offline) {
+                (ConnectionState::Offline { reason }, false) => {
+                    note(format_args!("no node answers: {reason}; trying on"))
+                }
+                (ConnectionState::Connected { server }, true) => {
+                    note(format_args!("connected again, to {server}"))
+                }
+                _ => continue,
+            }
+            is_offline = !is_offline;
+        }
+    };
+    tokio::select! {
+        never = reporting => never,
+        never = renew_token(call) => never,
+    }
+}

@@ -1,0 +1,161 @@
+//! `rollcall login`, `logout` and `whoami`: the profile with which commands reach a cluster from another machine.
+
+use std::io::{self, IsTerminal, Write};
+
+use clap::{ArgMatches, Command};
+use rollcall_api_types::NoQuery;
+use rollcall_api_types::administration::{AuthMode, GetSession, Session};
+use rollcall_settings::tls::File;
+
+use crate::common_flags::{json, option, text};
+use crate::connection::credentials::Credentials;
+use crate::connection::profile::{DEFAULT_PROFILE, Profile};
+use crate::connection::target::{Target, profile_file};
+use crate::connection::{ClientError, Connection};
+use crate::error::CommandError;
+use crate::invocation::{Invocation, Outcome};
+use crate::output::Output;
+use crate::password;
+
+/// Describes the commands.
+pub(crate) fn describe() -> [Command; 3] {
+    let password = option(
+        "own_password_file",
+        "path",
+        "file with the password, - for standard input",
+    );
+    let login = Command::new("login")
+        .about("Logs in, and keeps nodes, TLS files and tokens in a profile for all commands")
+        .arg(password.long("password-file"))
+        .arg(option("namespace", "id", "namespace of commands that name none").short('n'))
+        .after_help(
+            "Commands renew the token for 30 days. The profile has no password.\n\nExamples:\n  \
+             rollcall login --node https://n1:8848,https://n2:8848 --tls-authority ca.pem --user ann\n  \
+             rollcall login --profile ci --node n1:8848 --operator-token-file ci.token",
+        );
+    [
+        login,
+        Command::new("logout").about("Removes the profile, with its tokens"),
+        Command::new("whoami")
+            .about("Shows which cluster commands ask, and as who")
+            .arg(json()),
+    ]
+}
+
+/// `rollcall login`. What the arguments leave out stays as the profile has it, for the same nodes.
+pub(crate) async fn log_in(arguments: &ArgMatches) -> Result<Outcome, CommandError> {
+    let file = profile_file(arguments).map_err(ClientError::Profile)?;
+    // A login replaces a damaged profile.
+    let former = file.read().ok().flatten().map(|profile| (file.clone(), profile));
+    let target = Target::with_profile(arguments, || Ok(former))?;
+    let former = target
+        .profile
+        .clone()
+        .map(|(_, profile)| profile)
+        .unwrap_or_default();
+    let credentials = match target.given_credentials(arguments)? {
+        Some(Credentials::None(why)) => return Err(CommandError::Failed(why)),
+        Some(given) => given,
+        None => asked_credentials(arguments, &target, former.login.map(|login| login.user)).await?,
+    };
+    let connection = Connection::to(&target, credentials)?;
+    let session = connection.call::<GetSession>(&NoQuery {}, &()).await?;
+    let (login, token) = (
+        connection.credentials.login(),
+        connection.credentials.latest_token(),
+    );
+    if token.is_some() && session.caller.is_none() {
+        return Err(CommandError::Failed(format!(
+            "{} does not accept the token",
+            connection.origin()
+        )));
+    }
+    // Commands run in any directory.
+    let absolute = |file: &Option<File>| {
+        let path = std::path::absolute(&file.as_ref()?.path).ok()?;
+        Some(path.to_string_lossy().into_owned())
+    };
+    let profile = Profile {
+        nodes: target.nodes.iter().map(ToString::to_string).collect(),
+        namespace: text(arguments, "namespace").or(former.namespace),
+        tls_authority: absolute(&target.tls.files.authority),
+        tls_certificate: absolute(&target.tls.files.certificate),
+        tls_key: absolute(&target.tls.files.key),
+        token: token.filter(|_| login.is_none()),
+        login,
+    };
+    file.write(&profile).map_err(ClientError::Profile)?;
+    let usage = match file.name.as_str() {
+        DEFAULT_PROFILE => String::new(),
+        name => format!("; use it with --profile {name}"),
+    };
+    let (who, path) = (described(&session, connection.origin()), file.path.display());
+    Ok(Output::line(format_args!("{who}. Saved in {path}{usage}")).into())
+}
+
+/// The credentials for a login whose arguments name none: those of the former user, none if the node needs none, or else
+/// what somebody types.
+async fn asked_credentials(
+    arguments: &ArgMatches,
+    target: &Target,
+    former_user: Option<String>,
+) -> Result<Credentials, CommandError> {
+    let file = text(arguments, "own_password_file");
+    let user = match former_user {
+        Some(user) => user,
+        None => {
+            let anonymous = Connection::to(target, Credentials::None(String::new()))?;
+            let session = anonymous.call::<GetSession>(&NoQuery {}, &()).await?;
+            // A client certificate may name the user.
+            if file.is_none() && (session.mode != AuthMode::On || session.caller.is_some()) {
+                return Ok(anonymous.credentials);
+            }
+            let missing =
+                || CommandError::Usage("name the user in --user, or a token in --operator-token-file".into());
+            typed_user().ok_or_else(missing)?
+        }
+    };
+    let password = password::of_user(&user, file.as_deref()).map_err(ClientError::Password)?;
+    Ok(Credentials::password(user, password))
+}
+
+fn typed_user() -> Option<String> {
+    if !io::stdin().is_terminal() {
+        return None;
+    }
+    write!(io::stderr(), "User: ").ok()?;
+    let line = io::stdin().lines().next()?.ok()?;
+    Some(line.trim().to_owned()).filter(|user| !user.is_empty())
+}
+
+/// `rollcall logout`.
+pub(crate) fn log_out(arguments: &ArgMatches) -> Result<Outcome, CommandError> {
+    let file = profile_file(arguments).map_err(ClientError::Profile)?;
+    match file.remove().map_err(ClientError::Profile)? {
+        true => Ok(Output::line(format_args!("removed {}", file.path.display())).into()),
+        false => Err(CommandError::Failed(format!("there is no profile {}", file.name))),
+    }
+}
+
+/// `rollcall whoami`.
+pub(crate) async fn who_am_i(call: &Invocation<'_>) -> Result<Outcome, CommandError> {
+    let session = call.connection.call::<GetSession>(&NoQuery {}, &()).await?;
+    let profile = call
+        .target
+        .profile
+        .as_ref()
+        .map(|(file, _)| format!(", profile {}", file.name));
+    let (who, namespace) = (described(&session, call.connection.origin()), call.namespace());
+    let line = format!("{who}, namespace {namespace}{}", profile.unwrap_or_default());
+    Ok(call.show(&session, |_| Output::line(line)).into())
+}
+
+/// Such as `ann (shop) at http://n1:8848, cluster rollcall`.
+fn described(session: &Session, origin: &str) -> String {
+    let who = match &session.caller {
+        Some(caller) if caller.roles.is_empty() => caller.name.clone(),
+        Some(caller) => format!("{} ({})", caller.name, caller.roles.join(", ")),
+        None => "anonymous".into(),
+    };
+    format!("{who} at {origin}, cluster {}", session.cluster)
+}

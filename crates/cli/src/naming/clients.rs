@@ -1,0 +1,132 @@
+//! `rollcall subscribers` and `clients`. Both ask all members.
+
+use clap::{Arg, Command};
+use rollcall_api_types::naming::{
+    ClientInfo, ClientsQuery, ListClients, ListSubscribers, PushState, SubscriberInfo, SubscribersQuery,
+};
+
+use super::selection::{self, Selection, short_name};
+use crate::common_flags::{json, limit, option};
+use crate::error::CommandError;
+use crate::invocation::{Invocation, Outcome, api_name};
+use crate::output::colour::Tone;
+use crate::output::table::{Cell, Table, cell, maybe};
+use crate::output::times::age;
+
+/// The number of names that a cell shows.
+const NAMES_IN_A_CELL: usize = 2;
+
+/// Describes the commands.
+pub(super) fn describe() -> [Command; 2] {
+    let further = [
+        option("application", "name", "only this application"),
+        limit("only the first ones"),
+        json(),
+    ];
+    let subscribers = Command::new("subscribers")
+        .about("Lists who subscribes to a service, and whether the last push has arrived")
+        .args(selection::arguments())
+        .args(&further);
+    let clients = Command::new("clients")
+        .about("Lists the connected clients, with what they register, subscribe and listen to")
+        .arg(Arg::new("text").help("only clients whose address, application, SDK or id has this text"))
+        .arg(option("ip", "address", "only this IP address or network"))
+        .arg(option("namespace", "id", "only clients that use this namespace").short('n'))
+        .arg(option("member", "host:port", "only the clients of this member"))
+        .args(&further);
+    [subscribers, clients]
+}
+
+/// `rollcall subscribers`.
+pub(crate) async fn subscribers(call: &Invocation<'_>) -> Result<Outcome, CommandError> {
+    let selection = Selection::of(call);
+    let query = SubscribersQuery {
+        services: selection.services.clone(),
+        ip: selection.host(),
+        application: call.text("application"),
+        ..SubscribersQuery::default()
+    };
+    let page = call
+        .connection
+        .list::<ListSubscribers, _>(&query, call.limit())
+        .await?;
+    Ok(call.listed(
+        &page,
+        &format!("found no subscribers{selection}"),
+        |subscribers| {
+            let headings = "NAMESPACE SERVICE IP APPLICATION PUSH SENT ACK FAILURES NODE SDK";
+            Table::new(headings, subscribers.iter().map(subscriber_row))
+                .column_if("NAMESPACE", selection.has_all_namespaces())
+        },
+    ))
+}
+
+fn subscriber_row(subscriber: &SubscriberInfo) -> Vec<Cell> {
+    let (identity, push) = (&subscriber.identity, &subscriber.push);
+    let tone = match push.state {
+        PushState::Current => Tone::Good,
+        PushState::Waiting | PushState::Sent => Tone::Warning,
+        PushState::Failing => Tone::Bad,
+    };
+    vec![
+        cell(&subscriber.service.namespace),
+        cell(short_name(&subscriber.service)),
+        cell(&identity.ip),
+        maybe(identity.application.as_ref()),
+        Cell::toned(api_name(&push.state), tone),
+        maybe(push.sent_at.map(age)),
+        maybe(push.ack_ms.map(|millis| format!("{millis:.0}ms"))),
+        cell(push.failures),
+        cell(&identity.node),
+        maybe(identity.sdk.as_ref()),
+    ]
+}
+
+/// `rollcall clients`.
+pub(crate) async fn list(call: &Invocation<'_>) -> Result<Outcome, CommandError> {
+    let query = ClientsQuery {
+        namespace: call.text("namespace"),
+        ip: call.text("ip"),
+        application: call.text("application"),
+        node: call.text("member"),
+        text: call.text("text"),
+        ..ClientsQuery::default()
+    };
+    let page = call
+        .connection
+        .list::<ListClients, _>(&query, call.limit())
+        .await?;
+    Ok(call.listed(&page, "found no clients", |clients| {
+        let headings = "IP APPLICATION NODE SINCE REGISTERS SUBSCRIBES LISTENS SDK";
+        Table::new(headings, clients.iter().map(client_row))
+    }))
+}
+
+fn client_row(client: &ClientInfo) -> Vec<Cell> {
+    let identity = &client.identity;
+    vec![
+        cell(&identity.ip),
+        maybe(identity.application.as_ref()),
+        cell(&identity.node),
+        maybe(client.connected_at.map(age)),
+        first_names(
+            client
+                .registers
+                .iter()
+                .map(|key| short_name(&key.service))
+                .collect(),
+        ),
+        first_names(client.subscribes.iter().map(short_name).collect()),
+        first_names(client.listens.iter().map(short_name).collect()),
+        maybe(identity.sdk.as_ref()),
+    ]
+}
+
+/// Such as `orders,stock,+3`.
+fn first_names(mut names: Vec<String>) -> Cell {
+    names.dedup();
+    let n_more = names.len().saturating_sub(NAMES_IN_A_CELL);
+    names.truncate(NAMES_IN_A_CELL);
+    names.extend((n_more > 0).then(|| format!("+{n_more}")));
+    cell(names.join(","))
+}

@@ -1,0 +1,242 @@
+//! What a command is about: a service, an address, or both.
+
+use std::fmt;
+use std::net::IpAddr;
+
+use clap::Arg;
+use clap::builder::{PossibleValuesParser, TypedValueParser};
+use rollcall_api_types::naming::{ListServices, ServiceSelector, ServicesQuery};
+use rollcall_api_types::{DEFAULT_GROUP, Name};
+use rollcall_settings::address::{join, split, without_brackets};
+use serde::de::DeserializeOwned;
+
+use crate::common_flags::{all_namespaces, group, namespace, option};
+use crate::error::CommandError;
+use crate::invocation::Invocation;
+
+/// An IP address, a host name or a network, perhaps with a port.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct Address {
+    pub host: String,
+    pub port: Option<u16>,
+}
+
+impl From<&str> for Address {
+    fn from(text: &str) -> Self {
+        let with_port = split(text).filter(|_| text.parse::<IpAddr>().is_err());
+        let (host, port) = match with_port.and_then(|(host, port)| Some((host, port.parse().ok()?))) {
+            Some((host, port)) => (host, Some(port)),
+            None => (without_brackets(text), None),
+        };
+        Address {
+            host: host.into(),
+            port,
+        }
+    }
+}
+
+impl Address {
+    /// Host and port, for a command that needs both.
+    pub(crate) fn with_port(self) -> Result<(String, u16), CommandError> {
+        match self.port {
+            Some(port) => Ok((self.host, port)),
+            None => Err(CommandError::Usage(format!(
+                "{:?} has no port from 0 to 65535, want ip:port",
+                self.host
+            ))),
+        }
+    }
+
+    /// True for an IP address or a network. Any other word may be the name of a service.
+    fn is_numeric(&self) -> bool {
+        let ip = self.host.split('/').next().unwrap_or_default();
+        ip.parse::<IpAddr>().is_ok()
+    }
+}
+
+impl fmt::Display for Address {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.port {
+            Some(port) => f.write_str(&join(&self.host, port)),
+            None => f.write_str(&self.host),
+        }
+    }
+}
+
+/// The services and the address that a command names.
+#[derive(Clone, Debug)]
+pub(crate) struct Selection {
+    pub services: ServiceSelector,
+    pub address: Option<Address>,
+}
+
+/// The flags that narrow a selection.
+pub(crate) fn scope_flags() -> [Arg; 3] {
+    [namespace(), all_namespaces(), group("only this group")]
+}
+
+/// The arguments that [`Selection::of`] reads.
+pub(crate) fn arguments() -> impl Iterator<Item = Arg> {
+    let subject = Arg::new("subject")
+        .value_name("service or ip")
+        .help("a service, or an IP address, which is looked for in all namespaces");
+    let ip = option("ip", "address", "only this IP address, host name or network");
+    [subject, ip].into_iter().chain(scope_flags())
+}
+
+/// A flag that takes some of the names that `T` has in the API.
+pub(crate) fn choice<T>(id: &'static str, names: &'static [&'static str], help: &'static str) -> Arg
+where
+    T: DeserializeOwned + Clone + Send + Sync + 'static,
+{
+    let parser = PossibleValuesParser::new(names.iter().copied())
+        .try_map(|name| serde_json::from_value::<T>(name.into()));
+    option(id, id, help)
+        .value_delimiter(',')
+        .value_parser(parser)
+        .hide_possible_values(true)
+}
+
+impl Selection {
+    /// Reads the arguments of [`arguments`].
+    pub(crate) fn of(call: &Invocation<'_>) -> Self {
+        match (call.text("subject"), call.text("ip")) {
+            (Some(word), None) if Address::from(word.as_str()).is_numeric() => {
+                Selection::new(call, None, Some(&word))
+            }
+            (service, address) => Selection::new(call, service.as_deref(), address.as_deref()),
+        }
+    }
+
+    /// An address alone is looked for in all namespaces, unless the flag names one.
+    pub(crate) fn new(call: &Invocation<'_>, service: Option<&str>, address: Option<&str>) -> Self {
+        let (group, name) = match service.map(|service| call.group_and_name(service)) {
+            Some((group, name)) => (group, Some(name)),
+            None => (call.text("group"), None),
+        };
+        let is_everywhere = service.is_none() && address.is_some() && call.text("namespace").is_none();
+        let namespace = call.namespace_unless_all().filter(|_| !is_everywhere);
+        Selection {
+            services: ServiceSelector {
+                namespace,
+                group,
+                name,
+            },
+            address: address.map(Address::from),
+        }
+    }
+
+    pub(crate) fn host(&self) -> Option<String> {
+        self.address.as_ref().map(|address| address.host.clone())
+    }
+
+    pub(crate) fn port(&self) -> Option<u16> {
+        self.address.as_ref()?.port
+    }
+
+    /// True when a table needs a column for the namespace.
+    pub(crate) fn has_all_namespaces(&self) -> bool {
+        self.services.namespace.is_none()
+    }
+
+    /// Where else a service of this name is, as the end of a message. Empty if nowhere.
+    pub(crate) async fn elsewhere(&self, call: &Invocation<'_>) -> String {
+        let Some(name) = self.services.name.clone() else {
+            return String::new();
+        };
+        let mut query = ServicesQuery::default();
+        query.services.name = Some(name);
+        let found = call
+            .connection
+            .list::<ListServices, _>(&query, 5)
+            .await
+            .map(|page| page.items);
+        let is_other = |name: &Name| {
+            self.services
+                .namespace
+                .as_ref()
+                .is_some_and(|id| *id != name.namespace)
+                || self
+                    .services
+                    .group
+                    .as_ref()
+                    .is_some_and(|group| *group != name.group)
+        };
+        let others = found
+            .iter()
+            .flatten()
+            .map(|summary| &summary.service)
+            .filter(|name| is_other(name));
+        let places: Vec<_> = others.map(arguments_for).collect();
+        match places.is_empty() {
+            true => String::new(),
+            false => format!(". Try {}", places.join(", or ")),
+        }
+    }
+}
+
+/// Such as ` of orders at 10.0.0.7 in namespace public`, to follow a noun.
+impl fmt::Display for Selection {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let ServiceSelector {
+            namespace,
+            group,
+            name,
+        } = &self.services;
+        let address = self.address.as_ref().map(Address::to_string);
+        let parts = [
+            ("of", name),
+            ("at", &address),
+            ("in group", group),
+            ("in namespace", namespace),
+        ];
+        parts
+            .iter()
+            .try_for_each(|(before, part)| part.iter().try_for_each(|part| write!(f, " {before} {part}")))
+    }
+}
+
+/// The name as commands take it: with `group@@` unless the group is the default one.
+pub(crate) fn short_name(name: &Name) -> String {
+    match name.group.as_str() {
+        DEFAULT_GROUP => name.name.clone(),
+        group => format!("{group}@@{}", name.name),
+    }
+}
+
+/// The arguments that name a service or a configuration, whatever the default namespace of the reader is.
+pub(crate) fn arguments_for(name: &Name) -> String {
+    format!("-n {} {}", quoted(&name.namespace), quoted(&short_name(name)))
+}
+
+/// A word for a shell. Clients choose names, and people paste the commands that have them.
+pub(crate) fn quoted(word: &str) -> String {
+    match word.chars().all(|c| c.is_alphanumeric() || "_-.:@".contains(c)) {
+        true => word.into(),
+        false => format!("'{}'", word.replace('\'', r"'\''")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_address_may_have_a_port() {
+        for (text, host, port, is_numeric) in [
+            ("10.0.0.7:80", "10.0.0.7", Some(80), true),
+            ("10.0.0.0/24", "10.0.0.0/24", None, true),
+            ("fd00::7", "fd00::7", None, true),
+            ("[fd00::7]:80", "fd00::7", Some(80), true),
+            (":80", "", Some(80), false),
+            ("providers:shop.Orders:1", "providers:shop.Orders", Some(1), false),
+            ("10.0.0.7:70000", "10.0.0.7:70000", None, false),
+        ] {
+            let address = Address::from(text);
+            assert_eq!(
+                (address.host.as_str(), address.port, address.is_numeric()),
+                (host, port, is_numeric)
+            );
+        }
+    }
+}

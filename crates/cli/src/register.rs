@@ -1,0 +1,278 @@
+//! `rollcall register`: keeps an instance registered until a signal comes, or while another program runs.
+
+use std::ffi::OsString;
+use std::io::{self, IsTerminal};
+use std::os::unix::process::ExitStatusExt;
+use std::process::{ExitStatus, Stdio};
+use std::time::Duration;
+
+use clap::builder::ValueHint;
+use clap::{Arg, ArgAction, Command};
+use rollcall_api_types::Span;
+use rollcall_client::{Client, Instance, Registration, ServiceName};
+use rustix::process::{Pid, Signal, kill_process, kill_process_group};
+use tokio::net::TcpStream;
+use tokio::process::Child;
+use tokio::signal::unix::SignalKind;
+use tokio::time::{sleep, timeout};
+
+use crate::common_flags::{group, namespace, option, switch, values, word};
+use crate::error::CommandError;
+use crate::exit_code::{FAILURE, SIGNALLED};
+use crate::invocation::{Invocation, Outcome};
+use crate::library;
+use crate::naming::selection::Address;
+use crate::output::{Output, note};
+use crate::signals::Signals;
+
+/// Longest wait for the confirmation of the deregistration. The program must get its signal, even if no node answers.
+const DEREGISTRATION_LIMIT: Duration = Duration::from_secs(3);
+/// Time between two attempts to connect to the program.
+const KNOCK: Duration = Duration::from_millis(100);
+
+/// Describes the command.
+pub(crate) fn describe() -> Command {
+    let program = Arg::new("program")
+        .value_name("command")
+        .help("program to run; it gets signals after the deregistration, and sets the exit code")
+        .num_args(1..)
+        .last(true)
+        .value_parser(clap::value_parser!(OsString))
+        .value_hint(ValueHint::CommandWithArguments);
+    Command::new("register")
+        .about("Keeps an instance registered until Ctrl-C, or while a command runs")
+        .arg(word("service", "name of the service"))
+        .arg(word(
+            "address",
+            "ip:port, or :port for the address at which the node sees this machine",
+        ))
+        .args([program, namespace(), group("group [default: DEFAULT_GROUP]")])
+        .arg(option("cluster", "name", "cluster [default: DEFAULT]"))
+        .arg(
+            option("weight", "number", "share of the traffic [default: 1]")
+                .value_parser(clap::value_parser!(f64)),
+        )
+        .arg(
+            option("metadata", "key=value", "metadata; repeat it for more")
+                .short('m')
+                .action(ArgAction::Append),
+        )
+        .arg(
+            switch(
+                "when_listening",
+                "keep it disabled until its port takes connections",
+            )
+            .requires("program"),
+        )
+        .arg(
+            option(
+                "grace",
+                "time",
+                "wait between deregistration and signal, such as 5s",
+            )
+            .value_parser(str::parse::<Span>)
+            .requires("program"),
+        )
+        .arg(
+            switch(
+                "persistent",
+                "register it for good and return; nodes probe its port",
+            )
+            .conflicts_with("program"),
+        )
+        .arg(library::http_flag())
+}
+
+/// Runs the command.
+pub(crate) async fn run(call: &Invocation<'_>) -> Result<Outcome, CommandError> {
+    let name = call.name("service");
+    // The name of the application makes lists of clients readable, but allows fewer characters.
+    let is_plain = |c: char| c.is_ascii_alphanumeric() || "_-.:".contains(c);
+    let application: String = name
+        .name
+        .chars()
+        .take(128)
+        .map(|c| if is_plain(c) { c } else { '_' })
+        .collect();
+    let client = library::builder(call, &[])
+        .await?
+        .app_name(&application)
+        .build()?;
+    let instance = instance(call, &client).await?;
+    let first = instance.clone().with_enabled(!call.is_set("when_listening"));
+    let service = ServiceName::new(&name.group, &name.name);
+    let mut signals = Signals::listen().map_err(CommandError::Signals)?;
+    let registration = tokio::select! {
+        registered = client.register(service, first) => registered?,
+        kind = signals.received() => return Ok(exit(signalled(kind.as_raw_value()))),
+    };
+    let what = format!("{} at {}", name.name, instance.address());
+    if call.is_set("persistent") {
+        registration.detach();
+        return Ok(Output::line(format_args!("registered {what}")).into());
+    }
+    let (words, mut registered) = (values::<OsString>(call.arguments, "program"), Some(registration));
+    let running = async {
+        let Some((program, arguments)) = words.split_first() else {
+            // A reader that has gone must not end the registration.
+            let _ = Output::line(format_args!("registered {what}; Ctrl-C deregisters it")).print();
+            signals.received().await;
+            return Ok(Outcome::silent());
+        };
+        let passed = [
+            SignalKind::quit(),
+            SignalKind::user_defined1(),
+            SignalKind::user_defined2(),
+        ];
+        let signals = signals.and(passed).map_err(CommandError::Signals)?;
+        let failed = |error| CommandError::Program(program.to_string_lossy().into_owned(), error);
+        let child = spawn(program, arguments).map_err(failed)?;
+        let status = supervise(call, child, signals, &mut registered, &instance)
+            .await
+            .map_err(failed)?;
+        let code = status.code().and_then(|code| u8::try_from(code).ok());
+        Ok(exit(code.or(status.signal().map(signalled)).unwrap_or(FAILURE)))
+    };
+    let outcome = tokio::select! {
+        outcome = Box::pin(running) => outcome,
+        never = Box::pin(library::attend(call, &client)) => match never {},
+    };
+    deregister(registered).await;
+    outcome
+}
+
+fn exit(code: u8) -> Outcome {
+    Outcome {
+        code,
+        ..Outcome::silent()
+    }
+}
+
+fn signalled(signal: i32) -> u8 {
+    SIGNALLED.saturating_add(u8::try_from(signal).unwrap_or_default())
+}
+
+async fn instance(call: &Invocation<'_>, client: &Client) -> Result<Instance, CommandError> {
+    let (host, port) = Address::from(call.given("address").as_str()).with_port()?;
+    let mut pairs = Vec::new();
+    let metadata = values::<String>(call.arguments, "metadata");
+    for pair in &metadata {
+        let wrong = || CommandError::Usage(format!("--metadata {pair:?}: want key=value"));
+        pairs.push(pair.split_once('=').ok_or_else(wrong)?);
+    }
+    let mut instance = match host.is_empty() {
+        true => Instance::new(client.local_ip().await?, port),
+        false => Instance::new(host, port),
+    };
+    if let Some(cluster) = call.text("cluster") {
+        instance = instance.with_cluster(&cluster);
+    }
+    if call.is_set("persistent") {
+        instance = instance.persistent();
+    }
+    let instance = instance.with_weight(call.value("weight").unwrap_or(1.0));
+    Ok(pairs.into_iter().fold(instance, |instance, (key, value)| {
+        instance.with_metadata(key, value)
+    }))
+}
+
+/// Starts the program in a process group of its own. Otherwise Ctrl-C would reach it before the deregistration.
+fn spawn(program: &OsString, arguments: &[OsString]) -> io::Result<Child> {
+    let mut command = tokio::process::Command::new(program);
+    if io::stdin().is_terminal() {
+        // The terminal would stop a reader outside its foreground group.
+        command.stdin(Stdio::null());
+    }
+    command.args(arguments).process_group(0).spawn()
+}
+
+/// Passes signals on until the program has ended. A signal that asks it to end waits for the deregistration and the grace.
+async fn supervise(
+    call: &Invocation<'_>,
+    mut child: Child,
+    mut signals: Signals,
+    registered: &mut Option<Registration>,
+    instance: &Instance,
+) -> io::Result<ExitStatus> {
+    let pid = child.id().and_then(|id| Pid::from_raw(i32::try_from(id).ok()?));
+    let pass_on = |kind: SignalKind| {
+        let (Some(pid), Some(signal)) = (pid, Signal::from_named_raw(kind.as_raw_value())) else {
+            return;
+        };
+        // A terminal sends the signals of its keys to the whole group. The program may have ended just now.
+        let _ = match signal {
+            Signal::INT | Signal::QUIT => kill_process_group(pid, signal),
+            _ => kill_process(pid, signal),
+        };
+    };
+    let mut next_end = async || loop {
+        match signals.received().await {
+            kind if [
+                SignalKind::terminate(),
+                SignalKind::interrupt(),
+                SignalKind::quit(),
+            ]
+            .contains(&kind) =>
+            {
+                break kind;
+            }
+            kind => pass_on(kind),
+        }
+    };
+    let passing = async {
+        let mut kind = tokio::select! {
+            kind = next_end() => kind,
+            () = enable_when_listening(call, registered.as_mut(), instance) => next_end().await,
+        };
+        let leaving = async {
+            deregister(registered.take()).await;
+            sleep(call.value::<Span>("grace").unwrap_or_default().into()).await;
+        };
+        // A second signal means that somebody will not wait.
+        tokio::select! {
+            () = leaving => {}
+            second = next_end() => kind = second,
+        }
+        loop {
+            pass_on(kind);
+            kind = next_end().await;
+        }
+    };
+    tokio::select! {
+        status = child.wait() => status,
+        status = passing => status,
+    }
+}
+
+async fn enable_when_listening(
+    call: &Invocation<'_>,
+    registration: Option<&mut Registration>,
+    instance: &Instance,
+) {
+    let Some(registration) = registration.filter(|_| call.is_set("when_listening")) else {
+        return;
+    };
+    while TcpStream::connect((instance.ip(), instance.port()))
+        .await
+        .is_err()
+    {
+        sleep(KNOCK).await;
+    }
+    while let Err(error) = registration.update([instance.clone()]).await {
+        note(format_args!("cannot enable the instance: {error}"));
+        if !error.is_retryable() {
+            return;
+        }
+    }
+}
+
+async fn deregister(registration: Option<Registration>) {
+    if let Some(registration) = registration
+        && !matches!(
+            timeout(DEREGISTRATION_LIMIT, registration.end()).await,
+            Ok(Ok(()))
+        )
+    {
+        note("no node has confirmed the deregistration. Nodes drop the instance when its client is gone");
+    }
+}
