@@ -50,7 +50,7 @@ const USUAL_SETTINGS: [&str; 6] = [
 fn commands(settings: impl Iterator<Item = Arg>) -> Command {
     let help_all = Arg::new("help_all")
         .long("help-all")
-        .help("Print help with the settings of a node, such as --config, --tls-authority")
+        .help("Print help with all settings, such as --tls-authority")
         .action(ArgAction::Help);
     let globals = common_flags::connection()
         .into_iter()

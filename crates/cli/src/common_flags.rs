@@ -7,7 +7,7 @@ use rollcall_settings::keys::{KEYS, PREFIX, Setting};
 
 /// The flags that say which nodes a command asks, and as who.
 pub(crate) fn connection() -> [Arg; 3] {
-    let node = "nodes to ask, host:port or URLs, with commas [env: ROLLCALL_NODE]";
+    let node = "host:port or URL; several with commas [env: ROLLCALL_NODE]";
     [
         option("node", "url", node).action(ArgAction::Append),
         option(

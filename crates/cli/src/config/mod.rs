@@ -110,7 +110,7 @@ pub(crate) async fn run(call: &Invocation<'_>, action: &str) -> Result<Outcome, 
 
 async fn undo(server: &Server, name: &Name) -> Result<String, CommandError> {
     let (mut form, user) = (parameters(name).to_vec(), user());
-    form.push(("srcUser", &user));
+    form.extend(user.as_deref().map(|user| ("srcUser", user)));
     let request = server.own_request(Method::POST, "/rollcall/configurations/undo");
     server.send::<Value>(request.form(&form)).await?;
     Ok(String::new())
@@ -183,7 +183,7 @@ async fn put(
     }
     let checked = syntax::check(now.r#type.as_deref().unwrap_or_default(), &text);
     now.content = Some(text);
-    server.publish(name, &now, &user(), md5).await?;
+    server.publish(name, &now, md5).await?;
     Ok(match checked {
         Ok(()) => String::new(),
         Err(wrong) => format!(

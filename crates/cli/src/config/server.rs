@@ -335,12 +335,11 @@ impl Server {
         &self,
         name: &Name,
         now: &Configuration,
-        user: &str,
         md5: Option<&str>,
     ) -> Result<(), Refusal> {
-        let mut form = parameters(name).to_vec();
-        form.push(("srcUser", user));
+        let (mut form, user) = (parameters(name).to_vec(), user());
         for (field, value) in [
+            ("srcUser", &user),
             ("content", &now.content),
             ("type", &now.r#type),
             ("appName", &now.app_name),
@@ -361,9 +360,9 @@ impl Server {
     }
 }
 
-/// Name of the user for the history. If it is empty, the node names the token.
-pub(super) fn user() -> String {
-    std::env::var("USER").unwrap_or_default()
+/// Name of the user for the history. Without one, the node names the token.
+pub(super) fn user() -> Option<String> {
+    std::env::var("USER").ok()
 }
 
 /// The parameters of v3 for the names of a configuration.

@@ -154,8 +154,8 @@ impl Target {
         &self,
         arguments: &ArgMatches,
     ) -> Result<Option<Credentials>, ClientError> {
-        // For an import, `--user` names the user of the other server.
-        let user = text(arguments, "user").filter(|_| text(arguments, "from").is_none());
+        // For an import, `--user` with `--password-file` names the user of the other server.
+        let user = text(arguments, "user").filter(|_| text(arguments, "password_file").is_none());
         let with_password = |user: String| {
             let password = password::of_user(&user, text(arguments, "own_password_file").as_deref())?;
             Ok(Some(Credentials::password(user, password)))

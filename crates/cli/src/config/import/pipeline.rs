@@ -174,7 +174,7 @@ impl<'a> Pipeline<'a> {
 }
 
 async fn send(here: &Server, options: Options, items: Vec<Item>) -> Result<Imported, ImportError> {
-    let user = (options.origin == Some(Origin::File)).then(server::user);
+    let user = server::user().filter(|_| options.origin == Some(Origin::File));
     let body = serde_json::to_vec(&Batch { options, user, items }).unwrap_or_default();
     let request = here
         .own_request(Method::POST, PATH)
