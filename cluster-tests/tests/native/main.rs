@@ -4,6 +4,7 @@ mod administration;
 mod api;
 mod cli;
 mod console_files;
+mod demo;
 mod naming;
 mod nodes;
 mod session;

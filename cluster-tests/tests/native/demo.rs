@@ -1,0 +1,223 @@
+//! `scripts/run-cluster.sh --demo`: what its shop has, that it ends with the script, and that it can run twice.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::process::{Child, Stdio};
+use std::time::Duration;
+
+use anyhow::{Context, Result, ensure};
+use cluster_tests::http::Http;
+use cluster_tests::ports::{Block, Place};
+use cluster_tests::wait::try_eventually;
+use cluster_tests::{Service, binary, reaper};
+use rustix::process::{Pid, Signal, kill_process, test_kill_process};
+use serde_json::Value;
+
+const PATIENCE: Duration = Duration::from_secs(120);
+const GROUP: &str = "DEMO";
+const STAGING: &str = "demo-staging";
+const DOCUMENTATION_NETWORKS: [&str; 3] = ["192.0.2.", "198.51.100.", "203.0.113."];
+
+/// The running script. Dropping it ends the script, and waits for that.
+struct Script {
+    process: Child,
+    output: String,
+}
+
+impl Script {
+    /// Returns when the script has printed its last line.
+    async fn start(place: &Place, dir: &Path) -> Result<Self> {
+        let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("../scripts/run-cluster.sh");
+        let (path, mut command) = (dir.join("output"), binary::command_of(&script));
+        let file = std::fs::File::create(&path)?;
+        command
+            .args([
+                "--demo",
+                "--nodes",
+                "1",
+                "--port",
+                &place.port.to_string(),
+                "--",
+                "--data-dir",
+            ])
+            .arg(dir.join("data"))
+            .env("ROLLCALL_BIN", binary::rollcall())
+            .env("TMPDIR", dir)
+            .stdin(Stdio::null())
+            .stdout(file.try_clone()?)
+            .stderr(file);
+        let mut script = Script {
+            process: binary::spawn(&mut command)?,
+            output: String::new(),
+        };
+        reaper::watch_pid(script.process.id());
+        script.output = try_eventually(PATIENCE, || async {
+            let output = std::fs::read_to_string(&path)?;
+            ensure!(
+                output.contains("Ctrl-C") || output.contains("has ended"),
+                "so far: {output}"
+            );
+            Ok(output)
+        })
+        .await?;
+        script.children().into_iter().for_each(reaper::watch_pid);
+        ensure!(script.output.contains("Ctrl-C"), "{}", script.output);
+        Ok(script)
+    }
+
+    /// The process ids that the script has printed.
+    fn children(&self) -> Vec<u32> {
+        let lines = self.output.lines();
+        lines
+            .filter_map(|line| line.rsplit_once("pid ")?.1.parse().ok())
+            .collect()
+    }
+}
+
+impl Drop for Script {
+    fn drop(&mut self) {
+        kill_process(Pid::from_child(&self.process), Signal::TERM).ok();
+        self.process.wait().ok();
+        reaper::forget_pid(self.process.id());
+        self.children().into_iter().for_each(reaper::forget_pid);
+    }
+}
+
+async fn hosts(http: &Http, namespace: &str, name: &str) -> Result<Vec<Value>> {
+    let list = http
+        .list(&Service::new(name).group(GROUP).namespace(namespace))
+        .await?;
+    list.json["hosts"].as_array().cloned().context("no hosts")
+}
+
+/// The instances of all services of the demo in one namespace.
+async fn all_hosts(http: &Http, namespace: &str) -> Result<Vec<Value>> {
+    let mut all = Vec::new();
+    for name in http.services(namespace, GROUP, 1, 100).await?.1 {
+        all.extend(hosts(http, namespace, &name).await?);
+    }
+    Ok(all)
+}
+
+fn distinct<'a>(values: &'a [Value], pointer: &str) -> BTreeSet<&'a str> {
+    values
+        .iter()
+        .filter_map(|value| value.pointer(pointer)?.as_str())
+        .collect()
+}
+
+async fn configurations(http: &Http, namespace: &str) -> Result<Vec<Value>> {
+    let path = format!(
+        "/nacos/v1/cs/configs?search=accurate&dataId=&group={GROUP}&tenant={namespace}&pageNo=1&pageSize=99"
+    );
+    http.get_json(&path).await?["pageItems"]
+        .as_array()
+        .cloned()
+        .context("no page")
+}
+
+async fn orders_yaml(http: &Http, namespace: &str) -> Result<Value> {
+    let mut all = configurations(http, namespace).await?.into_iter();
+    let found = all
+        .find(|item| item["dataId"] == "orders.yaml")
+        .context("no orders.yaml")?;
+    Ok(found["content"].clone())
+}
+
+async fn n_versions(http: &Http) -> Result<Value> {
+    let path = format!("/nacos/v1/cs/history?search=accurate&dataId=orders.yaml&group={GROUP}");
+    Ok(http.get_json(&path).await?["totalCount"].clone())
+}
+
+async fn check_services(http: &Http) -> Result<()> {
+    let (production, staging) = (all_hosts(http, "public").await?, all_hosts(http, STAGING).await?);
+    assert_eq!(distinct(&production, "/serviceName").len(), 12);
+    assert_eq!(distinct(&production, "/clusterName"), ["east", "west"].into());
+    assert_eq!(
+        production.iter().filter(|host| host["healthy"] == false).count(),
+        1
+    );
+    let versions = |hosts| distinct(hosts, "/metadata/version");
+    assert!(!versions(&staging).is_subset(&versions(&production)));
+    for host in production.iter().chain(&staging) {
+        let ip = host["ip"].as_str().context("no ip")?;
+        assert!(
+            DOCUMENTATION_NETWORKS
+                .iter()
+                .any(|network| ip.starts_with(network)),
+            "{host}"
+        );
+        assert!(
+            host["ephemeral"] == true && host["metadata"]["demo"] == "true",
+            "{host}"
+        );
+    }
+    let path = format!("/nacos/v1/ns/service/subscribers?serviceName={GROUP}@@inventory");
+    let response = http.get_json(&path).await?;
+    let subscribers = response["subscribers"].as_array().context("no subscribers")?;
+    assert_eq!(
+        distinct(subscribers, "/app"),
+        ["cart", "catalog", "orders", "shipping"].into()
+    );
+    Ok(())
+}
+
+async fn check_configurations(http: &Http) -> Result<()> {
+    let all = configurations(http, "public").await?;
+    assert!(
+        distinct(&all, "/type").is_superset(&["html", "json", "properties", "text", "xml", "yaml"].into())
+    );
+    assert!(
+        distinct(&all, "/content")
+            .iter()
+            .all(|content| content.to_lowercase().contains("demo data"))
+    );
+    assert_ne!(
+        orders_yaml(http, "public").await?,
+        orders_yaml(http, STAGING).await?
+    );
+    assert_eq!(n_versions(http).await?, 4);
+    assert_eq!(http.metric("rollcall_configurations_malformed_total").await?, 0.0);
+    try_eventually(PATIENCE, || async {
+        // Eight in production and five in staging.
+        let n_listened = http.metric("rollcall_configurations_listened").await?;
+        ensure!(n_listened == 13.0, "{n_listened} configurations have listeners");
+        Ok(())
+    })
+    .await
+}
+
+#[tokio::test]
+async fn the_demo_shop_lives_as_long_as_the_script_and_a_second_run_keeps_edits() -> Result<()> {
+    let (block, dir) = (Block::claim_on("127.0.0.1", 1), tempfile::tempdir()?);
+    let (place, http) = (block.place(0), Http::new(block.place(0).http()));
+    let script = Script::start(place, dir.path()).await?;
+    let url = format!("console: http://127.0.0.1:{}/nacos/\n", place.port);
+    assert!(script.output.contains(&url), "{}", script.output);
+    check_services(&http).await?;
+    check_configurations(&http).await?;
+    for expected in [1, 2] {
+        try_eventually(PATIENCE, || async {
+            let n_hosts = hosts(&http, "public", "recommendations").await?.len();
+            ensure!(n_hosts == expected, "{n_hosts} instances instead of {expected}");
+            Ok(())
+        })
+        .await?;
+    }
+    http.eventually_publish(GROUP, "orders.yaml", "edited: true")
+        .await;
+
+    let children = script.children();
+    assert_eq!(children.len(), 2, "a node and the demo: {}", script.output);
+    drop(script);
+    for child in children {
+        let pid = Pid::from_raw(child.try_into()?).context("no pid")?;
+        assert!(test_kill_process(pid).is_err(), "{child} still runs");
+    }
+
+    let _again = Script::start(place, dir.path()).await?;
+    check_services(&http).await?;
+    assert_eq!(orders_yaml(&http, "public").await?, "edited: true");
+    assert_eq!(n_versions(&http).await?, 5);
+    Ok(())
+}
