@@ -144,6 +144,7 @@ test('a foreign page changes nothing, with a session in the browser or without l
     await user.open({ path: '/services' });
     const foreign = await page.context().newPage();
     for (const target of [cluster, open]) {
+      await target.api('POST', 'namespace', { query: { namespace }, body: {} });
       // Another port of the same host is the same site, so the browser sends the cookie.
       for (const host of ['foreign.test', '127.0.0.1']) {
         await foreign.goto(`http://${host}:${port}/`);

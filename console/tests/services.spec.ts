@@ -201,6 +201,7 @@ test('rows stay under the pointer, and the URL restores filter, scroll position 
 test('a persistent service is created, filled, changed and removed', async ({ page, user, cluster, namespace }) => {
   const dialog = page.getByRole('dialog');
   const confirm = (name: string) => dialog.getByRole('button', { name, exact: true }).click();
+  await cluster.api('POST', 'namespace', { query: { namespace }, body: {} });
   await user.open({ path: '/services' });
   await expect(page.getByText(`spring.cloud.nacos.discovery.namespace=${namespace}`)).toBeVisible();
   await page.getByRole('button', { name: 'Create service' }).click();

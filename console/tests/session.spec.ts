@@ -52,7 +52,7 @@ test('behind a proxy, an anonymous change names its setting, and the first admin
   const { page } = user;
   try {
     const url = await cluster.proxyUrl({ host: 'console.test', prefix: '/tools/registry' });
-    await user.open({ url, path: '/services' });
+    await user.open({ url, path: '/services?namespace=public' });
     user.expectStatus(403);
     const create = async () => {
       await page.getByRole('button', { name: 'Create service' }).click();
@@ -65,7 +65,7 @@ test('behind a proxy, an anonymous change names its setting, and the first admin
 
     await page.getByRole('button', { name: 'Sign in' }).click();
     await page.getByRole('button', { name: 'Create the first administrator' }).click();
-    await page.getByLabel('Setup secret').fill(cluster.node(0).operatorToken());
+    await page.getByLabel('Setup secret').fill(/setup_secret=(\S+)/.exec(cluster.node(0).log())?.[1] ?? '');
     await page.getByLabel('New password').fill(ADMINISTRATOR.password);
     await page.getByLabel('Repeat the password').fill(ADMINISTRATOR.password);
     await page.keyboard.press('Enter');

@@ -26,14 +26,15 @@ export function Button({ children, icon, label, variant, small, disabled, pendin
   const t = useMessages(commonMessages);
   const Icon = pending ? LoaderCircle : icon;
   const hint = needs ? t.needsRight(visible(needs)) : label;
+  // Unlike a disabled button, it keeps the focus.
+  const isInert = Boolean(needs || pending);
   const button = (
     <AriaButton
       className={['button', variant, small && 'small', !children && 'icon-only'].filter(Boolean).join(' ')}
       aria-label={label}
-      aria-disabled={needs ? true : undefined}
+      aria-disabled={isInert || undefined}
       isDisabled={disabled}
-      isPending={pending}
-      {...(needs ? {} : rest)}
+      {...(isInert ? {} : rest)}
     >
       {Icon && <Icon aria-hidden className={pending ? 'spinning' : undefined} />}
       {children}

@@ -83,10 +83,11 @@ export class Cluster {
   async api<T = unknown>(method: string, path: string, request: ApiRequest = {}): Promise<T> {
     const node = this.node(request.node ?? this.nodes.findIndex((candidate) => candidate.isRunning));
     const query = new URLSearchParams(Object.entries(request.query ?? {}).map(([key, value]) => [key, String(value)]));
+    const token = request.token ?? this.token ?? node.operatorToken();
     const response = await fetch(`${node.origin}/rollcall/v1/${path}?${query}`, {
       method,
       headers: {
-        Authorization: `Bearer ${request.token ?? this.token ?? node.operatorToken()}`,
+        ...(token && { Authorization: `Bearer ${token}` }),
         'Content-Type': 'application/json',
       },
       body: request.body === undefined ? undefined : JSON.stringify(request.body),

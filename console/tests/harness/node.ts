@@ -1,7 +1,7 @@
 // One real `rollcall` process on loopback.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { closeSync, mkdirSync, openSync, readFileSync } from 'node:fs';
+import { closeSync, existsSync, mkdirSync, openSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { expect } from '@playwright/test';
@@ -60,8 +60,10 @@ export class ClusterNode {
     return readFileSync(join(this.directory, 'log'), 'utf8');
   }
 
-  operatorToken(): string {
-    return readFileSync(join(this.directory, 'data', 'operator.token'), 'utf8').trim();
+  /** A node on loopback without logins has none, and needs none. */
+  operatorToken(): string | undefined {
+    const file = join(this.directory, 'data', 'operator.token');
+    return existsSync(file) ? readFileSync(file, 'utf8').trim() : undefined;
   }
 
   /** Starts it unless it runs, and waits until it serves. */
