@@ -159,7 +159,12 @@ async fn agreement(request: Request<CheckAgreement>) -> Result<Agreement, Failur
     let found = digests::compare(&request.app).await?;
     let silent = found.nodes.iter().filter(|node| node.error.is_some());
     let silent = silent.map(|node| (node.address.clone(), MissingReason::Silent));
+    let older = found
+        .stores_not_compared
+        .into_iter()
+        .map(|node| (node, MissingReason::Older));
     let missing = silent
+        .chain(older)
         .map(|(node, reason)| MissingMember { node, reason })
         .collect();
     let nodes = found.nodes.into_iter().map(|node| ComparedNode {
