@@ -8,3 +8,4 @@ mod demo;
 mod naming;
 mod nodes;
 mod session;
+mod visibility;
