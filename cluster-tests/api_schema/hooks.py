@@ -1,10 +1,15 @@
 """Hooks of Schemathesis. Random names find nothing, so every other request names the data of `run.py`."""
 
+import io
 import itertools
+import zipfile
 
 import schemathesis
 
-KNOWN = {"namespace": "public", "group": "DEFAULT_GROUP", "name": "orders", "ip": "127.0.0.1", "port": 80}
+KNOWN = {
+    "namespace": "public", "group": "DEFAULT_GROUP", "name": "orders", "ip": "127.0.0.1", "port": 80,
+    "resource": "public:DEFAULT_GROUP:naming/orders",
+}
 # What would narrow such a request to nothing again.
 FREE_TEXTS = {"application", "cluster", "content", "cursor", "metadata", "node", "tag", "text"}
 TURNS = itertools.cycle([True, False])
@@ -18,3 +23,16 @@ def before_call(_context, case, _arguments):
     # A removal would leave nothing to find for the operations after it.
     if case.method.upper() != "DELETE" and isinstance(case.query, dict) and next(TURNS):
         case.query = {name: KNOWN.get(name, value) for name, value in case.query.items() if name not in FREE_TEXTS}
+
+
+@schemathesis.serializer("application/zip")
+def as_zip(_context, value):
+    """Random bytes are no zip file, so those of an even length become the content of one."""
+    data = getattr(value, "data", value)
+    data = data if isinstance(data, bytes) else str(data).encode(errors="replace")
+    if len(data) % 2:
+        return data
+    packed = io.BytesIO()
+    with zipfile.ZipFile(packed, "w") as archive:
+        archive.writestr("DEFAULT_GROUP/imported", data)
+    return packed.getvalue()
