@@ -5,6 +5,8 @@ use std::path::PathBuf;
 use anyhow::{Context, Result, ensure};
 use cluster_tests::cluster::SOON;
 use cluster_tests::{Cluster, Instance, SdkClient, Service, Watch, binary, eventually};
+use reqwest::Method;
+use serde_json::{Value, json};
 
 /// Names the program of that release.
 const FORMER_PROGRAM: &str = "CLUSTER_TESTS_FORMER_PROGRAM";
@@ -38,6 +40,48 @@ async fn all_members_work_together(cluster: &Cluster, step: usize) -> Result<()>
         .await;
     }
     cluster.equal(SOON).await;
+    Ok(())
+}
+
+/// Writes with a base version and a note are refused until all members are new. Afterwards all members have the same
+/// configuration and history, also those that are taken back. The first three steps upgrade a node each.
+async fn edits_wait_for_all_members(cluster: &Cluster, step: usize) -> Result<()> {
+    const PATH: &str = "/rollcall/v1/configuration?group=EDITED&name=a";
+    let edit = async |node: usize, base: &Value| {
+        let body = json!({"content": format!("after {base}"), "baseVersion": base, "note": "why"});
+        let http = cluster.node(node).http();
+        http.send(http.request(Method::PUT, PATH).json(&body)).await
+    };
+    match step {
+        0 | 1 => edit(0, &json!("0"))
+            .await?
+            .refused(503, &cluster.node(2).address())?,
+        2 => {
+            let created = edit(0, &json!("0")).await?.json()?;
+            edit(1, &created["version"]).await?.json()?;
+        }
+        3 | 4 => {
+            let present = cluster.node(2).http().get_json(PATH).await?;
+            ensure!(present["note"] == "why", "{present}");
+            edit(2, &present["version"])
+                .await?
+                .refused(503, &cluster.node(0).address())?;
+        }
+        _ => {}
+    }
+    if step < 2 {
+        return Ok(());
+    }
+    let history = "/nacos/v1/cs/history?search=accurate&group=EDITED&dataId=a";
+    eventually("the same history at all members", SOON, || async {
+        let first = cluster.node(0).http().get_json(history).await?;
+        for node in cluster.nodes() {
+            let own = node.http().get_json(history).await?;
+            ensure!(own["totalCount"] == 2 && own == first, "{own} beside {first}");
+        }
+        Ok(())
+    })
+    .await;
     Ok(())
 }
 
@@ -76,6 +120,7 @@ async fn a_cluster_is_upgraded_node_by_node_and_taken_back() -> Result<()> {
         node.start();
         cluster.ready().await;
         all_members_work_together(&cluster, step + 1).await?;
+        edits_wait_for_all_members(&cluster, step).await?;
     }
     let seen = watch.seen();
     ensure!(seen.answers > 0 && seen.gaps.is_empty(), "{seen:?}");

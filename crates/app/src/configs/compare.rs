@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::sync::Arc;
-use std::time::Instant;
 
 use rollcall_api_types::configurations::{
     CompareQuery, ComparedBy, ComparedSide, Comparison, ComparisonResult, Difference,
@@ -17,6 +16,7 @@ use rollcall_domain::configs::draft::{self, effective_kind, is_encrypted};
 use rollcall_domain::configs::table::Table;
 use rollcall_node::rights::Scope;
 use rollcall_node::{Node, Subject};
+use tokio::time::Instant;
 
 use super::api_values::{cursor_after, key_in, name_of, namespace_id, not_found};
 use super::request_error::RequestError;
@@ -274,7 +274,65 @@ async fn differences(
             kind: kinds[side],
             text: &texts[side],
         });
-        Differences::between(left, right, deadline)
+        Differences::between(left, right, std::time::Instant::from(deadline))
     };
     Ok(app.scans().page(compare).await)
+}
+
+#[cfg(test)]
+mod tests {
+    use rollcall_consensus::parts::configurations::Change;
+    use rollcall_domain::configs::draft::store_key;
+
+    use super::*;
+
+    #[test]
+    fn sides_of_different_lengths_are_compared_over_several_pages() {
+        let table = Table::default();
+        let add = |namespace, n: usize| {
+            let release = Release {
+                id: 1,
+                version: 1,
+                md5: [0; 16],
+                size: 1,
+                created: 0,
+                modified: 0,
+                author: Default::default(),
+                attributes: Default::default(),
+                audience: None,
+            };
+            table.take(Change::Release {
+                key: store_key(&ConfigurationKey::new(namespace, "g", &format!("{n:05}"))),
+                which: Which::Formal,
+                now: Some(Box::new(release)),
+            });
+        };
+        (0..2 * LOOKED_AT).for_each(|n| add("left", n));
+        (2..=2 * LOOKED_AT).for_each(|n| add("right", n));
+        let areas = ["left", "right"].map(|namespace| Area {
+            namespace: namespace.into(),
+            group: None,
+        });
+        let (mut found, mut after) = (Vec::new(), None);
+        loop {
+            let (pairs, last) = differing(&table, &Scope::Everything, &areas, after.as_ref());
+            found.extend(
+                pairs
+                    .iter()
+                    .map(|[(key, left), _]| (key.data_id().to_owned(), left.is_some())),
+            );
+            after = last;
+            if after.is_none() {
+                break;
+            }
+        }
+        assert_eq!(
+            found,
+            [
+                ("00000".into(), true),
+                ("00001".into(), true),
+                ("10000".into(), false)
+            ]
+        );
+    }
 }

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use super::*;
 
+#[allow(clippy::disallowed_methods)] // The deadline is never reached.
 fn between((left_kind, left): (&str, &str), (kind, text): (&str, &str)) -> Differences {
     let left = Typed {
         kind: left_kind,
