@@ -10,8 +10,7 @@ import { CsvButton } from '@/ui/download';
 import { FilterField } from '@/ui/FilterField';
 import { choicesOf, SelectField } from '@/ui/fields';
 import { ListTable } from '@/ui/ListTable';
-import { commonMessages } from '@/ui/messages';
-import { Toolbar } from '@/ui/Page';
+import { useIsNarrow } from '@/ui/narrow';
 import { SafeText } from '@/ui/SafeText';
 import { Empty, NoMatch } from '@/ui/states';
 import { Time } from '@/ui/Time';
@@ -32,9 +31,9 @@ const CSV_COLUMNS = {
 
 export function AuditTab() {
   const t = useMessages(messages);
-  const common = useMessages(commonMessages);
   const [params, setParams] = useAdministrationParams();
   const { text, who } = params;
+  const isNarrow = useIsNarrow();
   const query = {
     text,
     who,
@@ -51,21 +50,20 @@ export function AuditTab() {
   );
   return (
     <>
-      <Toolbar>
+      <div className="toolbar audit-filters">
         <FilterField label={t.search} value={text} onChange={(next) => setParams({ text: next })} />
         <FilterField label={t.who} value={who} onChange={(next) => setParams({ who: next })} />
         <SelectField
           inline
           label={t.outcome}
-          choices={choicesOf(t.verdicts, common.all)}
+          choices={choicesOf(t.verdicts, t.allOutcomes)}
           value={query.verdict ?? ''}
           onChange={(verdict) => setParams({ verdict })}
         />
         {timeField('since')}
         {timeField('until')}
-        <span className="grow" />
         <CsvButton name="audit" rows={() => fetchAll(request)} columns={CSV_COLUMNS} />
-      </Toolbar>
+      </div>
       <ListTable
         label={t.tabs.audit}
         list={{ ...list, data: rows }}
@@ -85,19 +83,25 @@ export function AuditTab() {
             width: 220,
             cell: (row) => (
               <Link to="/administration" search={{ ...params, entry: row.key }} resetScroll={false}>
-                <Time exact value={row.time} />
+                <Time exact={!isNarrow} value={row.time} />
               </Link>
             ),
           },
           { header: t.who, width: 150, cell: (row) => <SafeText>{row.who}</SafeText> },
-          { header: t.call, cell: (row) => <SafeText mono>{row.call}</SafeText> },
-          { header: t.subject, cell: (row) => <SafeText mono>{row.subject}</SafeText> },
+          { header: t.call, secondary: true, cell: (row) => <SafeText mono>{row.call}</SafeText> },
+          { header: t.subject, secondary: true, cell: (row) => <SafeText mono>{subjectOf(row)}</SafeText> },
           { header: t.outcome, width: 130, cell: (row) => <VerdictBadge entry={row} /> },
         ]}
       />
       {opened && <AuditDrawer entry={opened} onClose={() => setParams({ entry: undefined }, 'push')} />}
     </>
   );
+}
+
+/** The subject of each change of accounts is `users`, and only a parameter says which. */
+function subjectOf({ subject, parameters }: Entry): string {
+  const account = subject === 'users' && (parameters.name ?? parameters.username ?? parameters.role);
+  return account ? `${subject}: ${account}` : subject;
 }
 
 /** Entries have no id, and a node may write several in one millisecond. */

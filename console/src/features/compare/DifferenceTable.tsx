@@ -13,6 +13,7 @@ import { StateBadge } from '@/ui/Badge';
 import { Button } from '@/ui/Button';
 import { ListTable } from '@/ui/ListTable';
 import { nameKey, nameOf } from '@/ui/links';
+import { useIsNarrow } from '@/ui/narrow';
 import { SafeText } from '@/ui/SafeText';
 import { messages } from './messages';
 
@@ -61,9 +62,11 @@ export function DifferenceTable({ list, empty, onTakeOver }: Props) {
   const rows = useMemo(() => list.data?.flatMap(rowsOf), [list.data]);
   const isFull = (rows?.length ?? 0) > MAX_ROWS;
   const first = list.data?.[0];
+  const width = useIsNarrow() ? 120 : undefined;
   const column = (side: Side) => ({
     // Two namespaces may have one name, and the table tells its columns apart by their headers.
     header: `${first ? visible(sideLabel(first, side)) : ''}${side === 'right' ? ' ' : ''}`,
+    width,
     cell: ({ comparison, difference }: Row) =>
       difference ? (
         <Value value={difference[side]} />
@@ -84,7 +87,11 @@ export function DifferenceTable({ list, empty, onTakeOver }: Props) {
       }}
       rowKey={(row) => row.key}
       empty={empty}
-      columns={[{ header: t.key, cell: (row) => <KeyCell {...row} key={row.key} /> }, column('left'), column('right')]}
+      columns={[
+        { header: t.key, width, cell: (row) => <KeyCell {...row} key={row.key} /> },
+        column('left'),
+        column('right'),
+      ]}
     />
   );
 }

@@ -9,7 +9,7 @@ export const messages = defineMessages({
     choose: 'Choose a namespace',
     swap: 'Swap the sides',
     allGroups: 'All groups',
-    allNames: 'All configurations',
+    allNames: 'All data IDs',
     sameGroup: 'The same group',
     sameName: 'The same data ID',
     leftGroup: 'Left group',

@@ -23,6 +23,7 @@ import { Time } from '@/ui/Time';
 import { DeliveryBadge } from './Delivery';
 import { NO_VERSION } from './data';
 import { messages } from './messages';
+import { useConfigurationParams } from './url';
 import type { Workbench } from './use-workbench';
 
 interface Props {
@@ -71,13 +72,13 @@ export function AttributeLine({ bench: { configuration } }: Props) {
   const { description, application, tags } = configuration;
   if (!description && !application && tags.length === 0) return null;
   return (
-    <div className="toolbar">
+    <div className="toolbar attribute-line">
       <span className="grow">
         <SafeText>{description}</SafeText>
       </span>
       {application && (
-        <span className="muted">
-          {t.application} <SafeText>{application}</SafeText>
+        <span>
+          <span className="muted">{t.application}</span> <SafeText>{application}</SafeText>
         </span>
       )}
       {tags.map((tag) => (
@@ -93,6 +94,7 @@ export function Actions({ bench }: Props) {
   const t = useMessages(messages);
   const common = useMessages(commonMessages);
   const navigate = useNavigate();
+  const [params] = useConfigurationParams();
   const { mayAdminister } = useSession();
   const { name, configuration, editing, needs } = bench;
   if (editing.draft) {
@@ -128,7 +130,7 @@ export function Actions({ bench }: Props) {
         ]}
       />
       <Button
-        variant="primary"
+        variant={params.tab ? undefined : 'primary'}
         icon={Pencil}
         needs={needs}
         disabled={!needs && !bench.canEdit}

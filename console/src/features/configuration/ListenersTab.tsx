@@ -63,7 +63,7 @@ export function ListenersTab({ bench: { name } }: { bench: Workbench }) {
         columns={[
           {
             header: t.address,
-            width: 160,
+            width: 140,
             cell: (row) => <AddressLink ip={row.ip} />,
           },
           {
@@ -89,7 +89,7 @@ export function ListenersTab({ bench: { name } }: { bench: Workbench }) {
               </>
             ),
           },
-          { header: t.sdk, secondary: true, cell: (row) => <SafeText>{row.sdk}</SafeText> },
+          { header: t.sdk, width: 200, secondary: true, cell: (row) => <SafeText>{row.sdk}</SafeText> },
           { header: t.protocol, width: 110, secondary: true, cell: (row) => t.protocols[row.protocol] },
           {
             header: 'MD5',
@@ -101,7 +101,7 @@ export function ListenersTab({ bench: { name } }: { bench: Workbench }) {
               </span>
             ),
           },
-          { header: t.node, width: 160, secondary: true, cell: (row) => <SafeText mono>{row.node}</SafeText> },
+          { header: t.node, width: 150, secondary: true, cell: (row) => <SafeText mono>{row.node}</SafeText> },
         ]}
       />
     </>

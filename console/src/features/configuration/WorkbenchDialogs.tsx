@@ -23,6 +23,10 @@ export function WorkbenchDialogs({ bench }: { bench: Workbench }) {
     bench.setPublication(publication);
     setParams({ create: undefined, line: undefined, ...(publication.isGray && { tab: 'gray' }) });
   };
+  const removed = () => {
+    bench.setPublication(undefined);
+    closeDialog();
+  };
   if (bench.merge.dialog) return bench.merge.dialog;
   if (dialog === 'review' && editing.draft) {
     return (
@@ -59,7 +63,12 @@ export function WorkbenchDialogs({ bench }: { bench: Workbench }) {
   if (dialog === 'clone') return <CloneDialog originals={[name]} onClose={closeDialog} />;
   if (dialog === 'remove')
     return (
-      <RemoveDialog namespace={name.namespace} targets={configuration ? [configuration] : []} onClose={closeDialog} />
+      <RemoveDialog
+        namespace={name.namespace}
+        targets={configuration ? [configuration] : []}
+        onDone={removed}
+        onClose={closeDialog}
+      />
     );
   return null;
 }

@@ -32,7 +32,10 @@ export function useWorkbench(name: Name, gray: string | undefined) {
   const release: Release | undefined = shown === null ? NO_RELEASE : shown;
   const editing = useDraft({ ...name, gray }, release);
   const [dialog, setDialog] = useState<'review' | 'discard' | 'clone' | 'remove'>();
-  const [publication, setPublication] = useState<Publication>();
+  const [own, setPublication] = useState<Publication>();
+  // Once somebody has published again, the listeners no longer tell about the own publication.
+  const isReplaced = own?.version && configuration && BigInt(configuration.version) > BigInt(own.version);
+  const publication = isReplaced ? undefined : own;
   const closeDialog = () => setDialog(undefined);
   const merge = useMerge(name.namespace, editing, release, closeDialog);
   const needs = useNeedsWrite(name.namespace, configuration?.may);

@@ -1,38 +1,20 @@
 // The differences between two contents: side by side, or in one column in a narrow window.
-import { Change, diff, MergeView, unifiedMergeView } from '@codemirror/merge';
+import { MergeView, unifiedMergeView } from '@codemirror/merge';
 import { EditorView } from '@codemirror/view';
 import { useLayoutEffect, useMemo, useRef, useState } from 'react';
 import { useMessages } from '@/i18n/messages';
 import { Checkbox } from '@/ui/fields';
+import { useIsNarrow } from '@/ui/narrow';
 import { SafeText } from '@/ui/SafeText';
 import type { Format } from '../data';
 import { messages } from '../messages';
 import { type Form, formOf, plainText } from '../text/bytes';
-import { patchOf } from '../text/patch';
+import { changesOf } from './changes';
 import { BASICS, LARGE_CONTENT, labelled, languageOf, READ_ONLY } from './extensions';
 
 export interface DiffSide {
   label: string;
   content: string;
-}
-
-/** After this time, changed lines are no longer searched for the words that differ. */
-const DETAIL_MS = 150;
-const DETAIL_LENGTH = 5_000;
-
-/** By lines first: the diff by characters of CodeMirror would take seconds for a long content. */
-function changesOf(before: string, after: string): Change[] {
-  const deadline = performance.now() + DETAIL_MS;
-  let shift = 0;
-  return patchOf(before, after).flatMap(([from, to, insert]) => {
-    const start = from + shift;
-    shift += insert.length - (to - from);
-    if (to - from + insert.length > DETAIL_LENGTH || performance.now() > deadline)
-      return new Change(from, to, start, start + insert.length);
-    return diff(before.slice(from, to), insert, { timeout: DETAIL_MS }).map(
-      (change) => new Change(from + change.fromA, from + change.toA, start + change.fromB, start + change.toB),
-    );
-  });
 }
 
 export function DiffView({ before, after, format }: { before: DiffSide; after: DiffSide; format: Format }) {
@@ -41,6 +23,7 @@ export function DiffView({ before, after, format }: { before: DiffSide; after: D
   const [showsAll, setShowsAll] = useState(false);
   const a = useMemo(() => ({ text: plainText(before.content), form: formOf(before.content) }), [before.content]);
   const b = useMemo(() => ({ text: plainText(after.content), form: formOf(after.content) }), [after.content]);
+  const isNarrow = useIsNarrow();
   const isSame = a.text === b.text;
   useLayoutEffect(() => {
     const parent = host.current ?? undefined;
@@ -58,7 +41,7 @@ export function DiffView({ before, after, format }: { before: DiffSide; after: D
     };
     // One column draws all removed lines at once.
     const view =
-      length < LARGE_CONTENT && matchMedia('(max-width: 720px)').matches
+      length < LARGE_CONTENT && isNarrow
         ? new EditorView({
             parent,
             doc: b.text,
@@ -71,7 +54,7 @@ export function DiffView({ before, after, format }: { before: DiffSide; after: D
             b: { doc: b.text, extensions: side(after.label) },
           });
     return () => view.destroy();
-  }, [a, b, isSame, format, showsAll, before.label, after.label, t]);
+  }, [a, b, isSame, isNarrow, format, showsAll, before.label, after.label, t]);
   const formName = ({ lineEnds, hasBom }: Form) => t.lineEnds[lineEnds] + (hasBom ? ' + BOM' : '');
   const [formA, formB] = [formName(a.form), formName(b.form)];
   const remarks = [

@@ -33,7 +33,7 @@ interface Props<T> {
   outdated: { text: string; action: string; onAction: () => void } | undefined;
   /** Above the diff. */
   notices?: ReactNode;
-  /** Beside the note. */
+  /** Before the note. */
   fields?: ReactNode;
   /** Gets no answer if only `verify` has found the change. */
   onDone: (answer: T | undefined) => void;
@@ -85,8 +85,8 @@ export function ReviewDialog<T>(props: Props<T>) {
       onClose={onClose}
     >
       <div className="review-summary" role="status">
-        <span className="muted">
-          {common.group} <SafeText mono>{name.group}</SafeText>
+        <span>
+          <span className="muted">{common.group}</span> <SafeText mono>{name.group}</SafeText>
         </span>
         <ListenerCount name={name} />
         <SyntaxState check={check} />
@@ -101,6 +101,7 @@ export function ReviewDialog<T>(props: Props<T>) {
       )}
       <DiffView before={before} after={after} format={format} />
       <div className="review-fields">
+        {props.fields}
         <TextField
           label={t.note}
           placeholder={t.notePlaceholder}
@@ -109,7 +110,6 @@ export function ReviewDialog<T>(props: Props<T>) {
           onChange={props.note[1]}
           autoFocus
         />
-        {props.fields}
       </div>
       <ErrorNotice error={outdated && hasStatus(action.error, 409) ? null : action.error} />
     </Dialog>

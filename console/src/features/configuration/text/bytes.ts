@@ -27,7 +27,7 @@ export function formOf(content: string): Form {
  * line ends like the line before it.
  */
 export function withBytesOf(original: string, text: string): string {
-  const mark = original.startsWith(BOM) && !text.startsWith(BOM) ? BOM : '';
+  const mark = original.startsWith(BOM) ? BOM : '';
   const [first = '\n', second] = lineEndsIn(original);
   return mark + (second ? withMixedEnds(original, text) : text.replaceAll('\n', first));
 }

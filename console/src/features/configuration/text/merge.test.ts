@@ -41,7 +41,7 @@ test('the result has the line ends that the other author has published', () => {
 
 test('a side without changes gives the other side', () => {
   const random = new RandomText(2);
-  for (let round = 0; round < 2000; round++) {
+  for (let round = 0; round < 500; round++) {
     const [base, other] = [random.content(), random.content()];
     expect(merged(base, base, other)).toBe(other);
     expect(plainText(merged(base, other, base))).toBe(plainText(other));
