@@ -6,12 +6,13 @@ use rollcall_core::Millis;
 use rollcall_peer::Peers;
 use rollcall_platform::log::levels::LogLevels;
 use rollcall_runtime::executor::Executor;
-use rollcall_settings::features::{AuditPlace, Rules, UserSettings};
+use rollcall_settings::features::{AuditPlace, EventSettings, Rules, UserSettings};
 use rollcall_settings::keys::Setting;
 
 use crate::audit::Audit;
 use crate::auth::Users;
 use crate::configs::Configurations;
+use crate::events::event_journal::EventJournal;
 use crate::namespaces::Namespaces;
 use crate::naming::series::Series;
 use crate::scans::Scans;
@@ -25,6 +26,8 @@ pub struct FeatureSettings {
     pub users: UserSettings,
     /// The audit log.
     pub audit: AuditPlace,
+    /// The event journal.
+    pub events: EventSettings,
     /// What operators may ask about the process.
     pub process: Process,
 }
@@ -47,6 +50,7 @@ struct Features {
     configurations: Arc<Configurations>,
     users: Users,
     audit: Audit,
+    events: Arc<EventJournal>,
     peers: Option<Peers>,
     scans: Scans,
     process: Process,
@@ -71,6 +75,7 @@ impl Application {
             process: settings.process,
             started: clock.now().wall,
             series: Series::default(),
+            events: EventJournal::open(settings.events, executor.clone()),
             peers,
             executor,
         }))
@@ -124,6 +129,11 @@ impl Application {
     /// The wall time of the start.
     pub fn started(&self) -> Millis {
         self.0.started
+    }
+
+    /// The event journal.
+    pub fn events(&self) -> &Arc<EventJournal> {
+        &self.0.events
     }
 
     /// The connections to other members, if there can be any.

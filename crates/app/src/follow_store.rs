@@ -4,6 +4,7 @@
 
 use std::time::Duration;
 
+use rollcall_consensus::parts::configurations::Change as ConfigurationChange;
 use rollcall_consensus::{Change, Changes, Update};
 use rollcall_platform::supervision::SUPERVISOR;
 use rollcall_runtime::executor::Executor;
@@ -12,7 +13,7 @@ use tracing::warn;
 
 use crate::application::Application;
 use crate::leader_wait::{LEADER, RETRY};
-use crate::persistent_instances;
+use crate::{events, persistent_instances};
 
 /// Time between two looks at the store after the node has caught up.
 const PERIOD: Duration = Duration::from_millis(500);
@@ -20,9 +21,14 @@ const PERIOD: Duration = Duration::from_millis(500);
 /// Passes on all changes of the store, beginning with everything that the store holds. Ends with the store.
 pub async fn follow(app: Application, mut changes: Changes) {
     let (exec, configurations, users) = (app.executor(), app.configurations(), app.users());
-    let mut is_caught_up = false;
+    let (mut is_caught_up, mut last_update) = (false, 0);
     while let Some(update) = changes.next().await {
         let is_first = update == Update::Complete && !std::mem::replace(&mut is_caught_up, true);
+        if is_caught_up && update == Update::Anew {
+            // A snapshot has the newest configurations, but not the changes that have led to them.
+            app.events().note_missed(last_update);
+        }
+        last_update = app.events().now();
         exec.with_node(|node, turn| match update {
             Update::Anew => {
                 node.persistent.begin_anew();
@@ -33,6 +39,9 @@ pub async fn follow(app: Application, mut changes: Changes) {
                 for change in changes {
                     match change {
                         Change::Instance(change) => persistent_instances::tell(node, change, turn),
+                        Change::Configuration(ConfigurationChange::Recorded(entry)) => {
+                            events::configurations::record(node, &entry)
+                        }
                         Change::Configuration(change) => configurations.take(change, node, turn),
                         Change::Users(change) => users.take(*change),
                     }

@@ -6,6 +6,7 @@ pub mod auth;
 pub mod backup;
 pub mod cluster;
 pub mod configs;
+pub mod events;
 pub mod follow_store;
 mod leader_wait;
 pub mod member_answers;

@@ -5,6 +5,7 @@ use rollcall_peer::Peers;
 
 use crate::application::Application;
 use crate::cluster;
+use crate::events::history::EventSearch;
 use crate::member_questions::{Question, answer};
 use crate::naming;
 
@@ -28,7 +29,7 @@ const QUESTIONS: &[Row] = &[
     row::<naming::search::Wanted>(),
     row::<naming::subscribers::SubscribersHere>(),
     // Events.
-
+    row::<EventSearch>(),
     // Configurations.
     row::<crate::configs::listeners::ListenersQuestion>(),
     // The cluster and its administration.

@@ -84,6 +84,7 @@ pub async fn run(mut config: Config, log: Log) -> Result<(), StartError> {
     let process = Process::start(&config, members, clock, sockets, store, kept, log.levels).await?;
     let app = process.application.clone();
     let exec = app.executor().clone();
+    app.events().start().map_err(StartError::Thread)?;
     let mut replicated = ReplicatedStore::start(&config, &listed, &exec, app.peers())?;
     let changes = follow_store::follow(app.clone(), exec.persistent_store().changes());
     tokio::spawn(SUPERVISOR.service("changes of the store", changes));
@@ -133,7 +134,7 @@ async fn end(process: Process, replicated: ReplicatedStore, drain_time: Option<D
         );
     }
     process.stop().await;
-    tokio::join!(replicated.stop(), app.audit().flush());
+    tokio::join!(replicated.stop(), app.audit().flush(), app.events().close());
     if drain_time.is_some() {
         write_last_copy(exec.clone()).await;
     }
@@ -358,6 +359,7 @@ fn features(config: &Config, log_levels: &Arc<LogLevels>) -> FeatureSettings {
         configurations: config.configurations.clone(),
         users: config.users.clone(),
         audit: config.audit.clone(),
+        events: config.events.clone(),
     }
 }
 

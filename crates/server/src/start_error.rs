@@ -27,6 +27,9 @@ pub enum StartError {
     /// The process cannot listen for signals.
     #[error("cannot listen for signals: {0}")]
     Signals(io::Error),
+    /// The system starts no further thread.
+    #[error("cannot start a thread: {0}")]
+    Thread(io::Error),
     /// The address server or the DNS name has no usable member list.
     #[error(transparent)]
     Members(#[from] ConfigError),

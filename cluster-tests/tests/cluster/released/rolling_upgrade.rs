@@ -85,6 +85,33 @@ async fn edits_wait_for_all_members(cluster: &Cluster, step: usize) -> Result<()
     Ok(())
 }
 
+/// Nodes 0 and 1 are upgraded. They tell each other the cause of a removal, and node 2 tells none.
+async fn causes_reach_upgraded_members(cluster: &Cluster) -> Result<()> {
+    for (index, cause) in [(1, "connectionClosed"), (2, "unknown")] {
+        let (service, client) = (Service::unique("cause"), cluster.node(index).client().await?);
+        client.register(&service, &Instance::at("10.0.0.3", 80)).await?;
+        drop(client);
+        let path = format!("/rollcall/v1/why?name={}", service.name);
+        eventually("the cause", SOON, || async {
+            let why = cluster.node(0).http().get_json(&path).await?;
+            ensure!(
+                why["items"][0]["state"] == "gone" && why["items"][0]["cause"] == cause,
+                "{why}"
+            );
+            ensure!(why["missing"][0]["reason"] == "older", "{why}");
+            Ok(())
+        })
+        .await;
+    }
+    let downs = cluster
+        .node(0)
+        .http()
+        .get_json("/rollcall/v1/events?ip=10.0.0.7&kind=down")
+        .await?;
+    ensure!(downs["items"] == json!([]), "{downs}");
+    Ok(())
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "run by scripts/test.sh --upgrade"]
 async fn a_cluster_is_upgraded_node_by_node_and_taken_back() -> Result<()> {
@@ -121,6 +148,9 @@ async fn a_cluster_is_upgraded_node_by_node_and_taken_back() -> Result<()> {
         cluster.ready().await;
         all_members_work_together(&cluster, step + 1).await?;
         edits_wait_for_all_members(&cluster, step).await?;
+        if step == 1 {
+            causes_reach_upgraded_members(&cluster).await?;
+        }
     }
     let seen = watch.seen();
     ensure!(seen.answers > 0 && seen.gaps.is_empty(), "{seen:?}");

@@ -1,8 +1,32 @@
 //! Handlers for events, their stream, and `why`.
 
-use crate::native::Row;
+mod stream;
+
+use rollcall_api_types::events::{EventPage, Explanation, ListEvents, StreamEvents, Why};
+use rollcall_app::events::{list, why};
+use rollcall_node::{Subject, Verb};
+
+use crate::native::failure::Failure;
+use crate::native::request::Request;
+use crate::native::row::{Row, row};
 
 /// The rows of this area.
 pub(super) fn rows() -> Vec<Row> {
-    Vec::new()
+    vec![
+        row::<ListEvents>(Verb::Read, |query| stream::subject(&query.filter), list),
+        row::<StreamEvents>(Verb::Read, stream::subject, stream::open),
+        row::<Why>(
+            Verb::Read,
+            |query| Subject::Services(query.namespace.as_deref()),
+            why,
+        ),
+    ]
+}
+
+async fn list(request: Request<ListEvents>) -> Result<EventPage, Failure> {
+    Ok(list::page(request.app.application(), &request.sender, request.query).await?)
+}
+
+async fn why(request: Request<Why>) -> Result<Explanation, Failure> {
+    Ok(why::explain(request.app.application(), &request.sender, request.query).await?)
 }

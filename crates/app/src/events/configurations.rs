@@ -1,0 +1,61 @@
+//! Makes events of the changes of configurations.
+
+use std::sync::Arc;
+
+use rollcall_consensus::parts::configurations::{Entry, Recorded, What, Which};
+use rollcall_core::events::{
+    Author, Cause, Change, ConfigurationChange, ConfigurationVersion, Event, Provenance,
+};
+use rollcall_core::{ConfigurationKey, MemberId, limits};
+use rollcall_node::Node;
+use smol_str::format_smolstr;
+
+/// Records the event of a new entry in the history. Its time comes from the entry alone, so it has the same id at all
+/// members, and also when the store applies the entry again after a restart.
+pub(crate) fn record(node: &Node, recorded: &Recorded) {
+    let Entry {
+        key,
+        which,
+        what,
+        release,
+        by,
+        time,
+    } = &recorded.entry;
+    let of_entry = Some(ConfigurationVersion {
+        version: release.version,
+        md5: Some(release.md5),
+    });
+    // The entry of a change has only the release before it.
+    let changed = Some(ConfigurationVersion {
+        version: recorded.version,
+        md5: None,
+    });
+    let (before, after) = match what {
+        What::Created => (None, of_entry),
+        What::Changed => (of_entry, changed),
+        What::Removed => (of_entry, None),
+    };
+    let change = ConfigurationChange {
+        key: ConfigurationKey::new(&key.namespace, &key.group, &key.data_id),
+        gray: match which {
+            Which::Formal => None,
+            Which::Beta => Some("beta".into()),
+            Which::Tag(tag) => Some(format_smolstr!("tag:{tag}")),
+        },
+        before,
+        after,
+    };
+    let author = Author {
+        user: by.user.clone(),
+        ip: by.ip.parse().ok(),
+        reason: recorded.note.as_deref().map(|note| limits::clipped(note).into()),
+    };
+    node.registry().events().record(Event {
+        change: Change::Configuration(Box::new(change)),
+        provenance: Provenance {
+            time: time << 16 | recorded.version & 0xffff,
+            by: Some(Arc::new(author)),
+            ..Provenance::at(MemberId::default(), Cause::Operator)
+        },
+    });
+}

@@ -1,0 +1,233 @@
+//! Converts between the types of the journal and those of the API, and decides who may see an event.
+
+use rollcall_api_types::events::{
+    Cause, Event, EventAuthor, EventFilter, EventKind, EventSubject, EventValues, Gap, GapReason,
+};
+use rollcall_api_types::{ApiError, DEFAULT_NAMESPACE, Span, Time, U64};
+use rollcall_consensus::parts::configurations::hex;
+use rollcall_core::events::Cause as CoreCause;
+use rollcall_journal::{self as journal, Filter, Kind, Name, Record, Values};
+use rollcall_node::Subject;
+use rollcall_node::rights::Scope;
+use smol_str::SmolStr;
+
+/// Longest text in a filter, in bytes. No name is longer.
+const MAX_TEXT: usize = 2048;
+
+const KINDS: [(Kind, EventKind); 13] = [
+    (Kind::Up, EventKind::Up),
+    (Kind::Down, EventKind::Down),
+    (Kind::Healthy, EventKind::Healthy),
+    (Kind::Unhealthy, EventKind::Unhealthy),
+    (Kind::Changed, EventKind::Changed),
+    (Kind::ServiceEmpty, EventKind::ServiceEmpty),
+    (Kind::ServiceRecovered, EventKind::ServiceRecovered),
+    (Kind::Override, EventKind::Override),
+    (Kind::Configuration, EventKind::Configuration),
+    (Kind::MemberUp, EventKind::MemberUp),
+    (Kind::MemberDown, EventKind::MemberDown),
+    (Kind::MemberJoined, EventKind::MemberJoined),
+    (Kind::MemberLeft, EventKind::MemberLeft),
+];
+
+/// The filter of the journal for a query.
+///
+/// # Errors
+/// 400 for an unknown kind, and for a text that no name can be.
+pub(crate) fn filter(wanted: &EventFilter) -> Result<Filter, ApiError> {
+    let text = |field, text: Option<&str>| match text {
+        Some("") => Err(ApiError::invalid(field, "it is empty; leave it out to match all")),
+        Some(text) if text.len() > MAX_TEXT => Err(ApiError::invalid(
+            field,
+            format_args!("want at most {MAX_TEXT} bytes"),
+        )),
+        text => Ok(text.map(SmolStr::new)),
+    };
+    let namespace = wanted
+        .namespace
+        .as_deref()
+        .map(|namespace| match namespace.trim() {
+            "" => DEFAULT_NAMESPACE,
+            namespace => namespace,
+        });
+    if wanted.kind.contains(&EventKind::Other) {
+        let names = KINDS.map(|(_, kind)| serde_json::to_string(&kind).unwrap_or_default());
+        return Err(ApiError::invalid(
+            "kind",
+            format_args!("want one of {}", names.join(", ")),
+        ));
+    }
+    let kinds = KINDS.into_iter().filter(|(_, kind)| wanted.kind.contains(kind));
+    Ok(Filter {
+        namespace: text("namespace", namespace)?,
+        group: text("group", wanted.group.as_deref())?,
+        name: text("name", wanted.name.as_deref())?,
+        ip: text("ip", wanted.ip.as_deref())?,
+        port: wanted.port,
+        kinds: kinds.map(|(kind, _)| kind).collect(),
+    })
+}
+
+/// True when the caller may see the event.
+pub fn is_shown(scope: &Scope, record: &Record) -> bool {
+    scope.shows(match &record.subject {
+        journal::Subject::Instance { service, .. } | journal::Subject::Service(service) => Subject::Service {
+            namespace: &service.namespace,
+            group: &service.group,
+            name: &service.name,
+        },
+        journal::Subject::Namespace(namespace) => Subject::Services(Some(namespace)),
+        journal::Subject::Configuration(name, _) => Subject::Configuration {
+            namespace: &name.namespace,
+            group: &name.group,
+            data_id: &name.name,
+        },
+        journal::Subject::Member(_) => Subject::Cluster,
+    })
+}
+
+/// A cause in the API.
+pub fn cause(cause: CoreCause) -> Cause {
+    match cause {
+        CoreCause::Unknown => Cause::Unknown,
+        CoreCause::Registered => Cause::Registered,
+        CoreCause::Deregistered => Cause::Deregistered,
+        CoreCause::ConnectionClosed => Cause::ConnectionClosed,
+        CoreCause::ConnectionSilent => Cause::ConnectionSilent,
+        CoreCause::BeatsStopped => Cause::BeatsStopped,
+        CoreCause::BeatsResumed => Cause::BeatsResumed,
+        CoreCause::NodeLost => Cause::NodeLost,
+        CoreCause::Probe => Cause::Probe,
+        CoreCause::Operator => Cause::Operator,
+        CoreCause::Repair => Cause::Repair,
+        CoreCause::Expired => Cause::Expired,
+    }
+}
+
+/// The wall time of a hybrid time.
+pub(crate) fn time(hybrid: u64) -> Time {
+    Time(hybrid >> 16)
+}
+
+/// An event in the API.
+pub fn event(record: &Record) -> Event {
+    let kind = KINDS.iter().find(|(kind, _)| *kind == record.kind);
+    let by = record.by.as_ref();
+    Event {
+        id: record.id.to_string(),
+        time: time(record.id.time),
+        kind: kind.map_or(EventKind::Other, |(_, kind)| *kind),
+        subject: subject(&record.subject),
+        cause: cause(CoreCause::from_code(record.cause)),
+        by: by.map(|by| EventAuthor {
+            user: by.user.as_deref().map(Into::into),
+            ip: by.ip.map(|ip| ip.to_string()),
+        }),
+        reason: by.and_then(|by| by.reason.as_deref()).map(Into::into),
+        node: record.node.as_deref().map(Into::into),
+        before: record.before.as_ref().map(values),
+        after: record.after.as_ref().map(values),
+        repetitions: record.repetitions,
+        first_time: record.first_time.map(time),
+    }
+}
+
+fn subject(subject: &journal::Subject) -> EventSubject {
+    let parts = |name: &Name| [&name.namespace, &name.group, &name.name].map(|part| part.to_string());
+    let [namespace, group, name] = subject.name().map(parts).unwrap_or_default();
+    match subject {
+        journal::Subject::Instance {
+            ip, port, cluster, ..
+        } => EventSubject::Instance {
+            namespace,
+            group,
+            name,
+            ip: ip.to_string(),
+            port: *port,
+            cluster: cluster.as_deref().map(Into::into),
+        },
+        journal::Subject::Service(_) => EventSubject::Service {
+            namespace,
+            group,
+            name,
+        },
+        journal::Subject::Namespace(namespace) => EventSubject::Namespace {
+            namespace: namespace.to_string(),
+        },
+        journal::Subject::Configuration(_, gray) => EventSubject::Configuration {
+            namespace,
+            group,
+            name,
+            gray: gray.as_deref().map(Into::into),
+        },
+        journal::Subject::Member(address) => EventSubject::Member {
+            address: address.to_string(),
+        },
+    }
+}
+
+fn values(values: &Values) -> EventValues {
+    let pairs = |pairs: &[(SmolStr, SmolStr)]| {
+        let texts = pairs
+            .iter()
+            .map(|(key, value)| (key.to_string(), value.to_string()));
+        (!pairs.is_empty()).then(|| texts.collect())
+    };
+    let none = EventValues::default();
+    match *values {
+        Values::Instance {
+            weight,
+            healthy,
+            enabled,
+            quarantined,
+            persistent,
+            ref metadata,
+        } => EventValues {
+            healthy: Some(healthy),
+            enabled: Some(enabled),
+            weight: Some(weight),
+            quarantined: Some(quarantined),
+            persistent: Some(persistent),
+            metadata: pairs(metadata),
+            ..none
+        },
+        Values::Override {
+            weight,
+            enabled,
+            ref metadata,
+        } => EventValues {
+            enabled: Some(enabled),
+            weight: Some(weight),
+            metadata: pairs(metadata),
+            ..none
+        },
+        Values::Quarantine(until) => EventValues {
+            quarantined: Some(true),
+            until: until.map(Time),
+            ..none
+        },
+        Values::Guard(time) => EventValues {
+            guard: Some(Span(time)),
+            ..none
+        },
+        Values::Configuration(version, md5) => EventValues {
+            version: Some(U64(version)),
+            md5: md5.map(|md5| hex(&md5)),
+            ..none
+        },
+    }
+}
+
+pub(crate) fn gap(gap: journal::Gap) -> Gap {
+    Gap {
+        from: time(gap.from),
+        to: time(gap.to),
+        reason: match gap.reason {
+            journal::GapReason::NodeDown => GapReason::NodeDown,
+            journal::GapReason::Overflow => GapReason::Overflow,
+            journal::GapReason::DiskFailed => GapReason::DiskFailed,
+            journal::GapReason::Damaged => GapReason::Damaged,
+            journal::GapReason::NotKept => GapReason::NotKept,
+        },
+    }
+}

@@ -1,0 +1,160 @@
+//! Runs the journal of this node, and tells subscribers in the process of new events.
+
+use std::io;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use rollcall_journal::{Found, Journal, JournalSettings, LiveFeed, Search};
+use rollcall_platform::supervision::SUPERVISOR;
+use rollcall_runtime::executor::Executor;
+use rollcall_settings::features::EventSettings;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
+
+/// Largest number of streams at a node.
+pub const MAX_STREAMS: usize = 256;
+/// Time between two looks at the queue of events while events come, and while none come. Writes wake nobody, so that they
+/// stay cheap.
+const INTAKE_PAUSES: (Duration, Duration) = (Duration::from_millis(10), Duration::from_millis(50));
+/// Time between two writes of the files.
+const WRITE_PAUSE: Duration = Duration::from_millis(100);
+/// Longest wait for the last write.
+const LAST_WRITE: Duration = Duration::from_secs(2);
+
+/// The journal of this node with its threads.
+pub struct EventJournal {
+    journal: Journal,
+    exec: Executor,
+    /// The position of the newest event, and whether the node leaves.
+    news: watch::Sender<(u64, bool)>,
+    streams: Arc<Semaphore>,
+    /// A random number that tells the positions of this process from those of others.
+    boot: u64,
+    is_closed: AtomicBool,
+}
+
+impl EventJournal {
+    /// Opens the journal. Until [`EventJournal::start`], only searches take events in.
+    pub(crate) fn open(settings: EventSettings, exec: Executor) -> Arc<Self> {
+        let EventSettings { dir, size, life } = settings;
+        let journal = Journal::open(
+            JournalSettings { dir, size, life },
+            exec.node().registry().events(),
+        );
+        let events = Arc::new(EventJournal {
+            journal,
+            exec,
+            news: watch::Sender::default(),
+            streams: Arc::new(Semaphore::new(MAX_STREAMS)),
+            boot: fastrand::u64(..),
+            is_closed: AtomicBool::new(false),
+        });
+        // The executor keeps the sources, and this type keeps the executor.
+        let weak = Arc::downgrade(&events);
+        events.exec.sources().add(move |_, out| {
+            if let Some(events) = weak.upgrade() {
+                events.journal.metrics(out);
+                out.gauge(
+                    "rollcall_event_streams",
+                    "Open streams of events, of at most 256",
+                    MAX_STREAMS - events.streams.available_permits(),
+                );
+            }
+        });
+        events
+    }
+
+    /// Starts the threads that take events in and write them.
+    ///
+    /// # Errors
+    /// The system starts no thread.
+    pub fn start(self: &Arc<Self>) -> io::Result<()> {
+        if !self.is_on() {
+            return Ok(());
+        }
+        self.repeat("taking events", |events| match events.take_in() {
+            true => INTAKE_PAUSES.0,
+            false => INTAKE_PAUSES.1,
+        })?;
+        self.repeat("writing events", |events| {
+            events.journal.write(events.now());
+            WRITE_PAUSE
+        })
+    }
+
+    /// Runs `step` on a thread of its own until the journal closes. `step` returns the pause after it.
+    fn repeat(self: &Arc<Self>, name: &'static str, step: fn(&Self) -> Duration) -> io::Result<()> {
+        let events = self.clone();
+        let work = move || {
+            while !events.is_closed.load(Ordering::Relaxed) {
+                std::thread::sleep(step(&events));
+            }
+        };
+        let thread = std::thread::Builder::new().name(name.into());
+        thread
+            .spawn(move || SUPERVISOR.blocking_job(name, work))
+            .map(drop)
+    }
+
+    /// Writes all events, and ends the threads.
+    pub async fn close(self: &Arc<Self>) {
+        self.is_closed.store(true, Ordering::Relaxed);
+        let events = self.clone();
+        let close = move || {
+            events
+                .journal
+                .close(events.exec.node().registry().events(), events.now())
+        };
+        let _ = tokio::time::timeout(LAST_WRITE, tokio::task::spawn_blocking(close)).await;
+    }
+
+    /// Takes the events that wait. Returns true when there is news for subscribers.
+    fn take_in(&self) -> bool {
+        let node = self.exec.node();
+        self.journal.take_in(node.registry().events(), self.now());
+        self.news.send_if_modified(|told| {
+            let news = (self.journal.live().head(), node.is_leaving());
+            std::mem::replace(told, news) != news
+        })
+    }
+
+    /// Notes that this node has missed events since the hybrid time `from`.
+    pub(crate) fn note_missed(&self, from: u64) {
+        self.journal.note_missed(from, self.now());
+    }
+
+    /// The present hybrid time.
+    pub(crate) fn now(&self) -> u64 {
+        self.exec.node().registry().clock().peek(self.exec.now().wall)
+    }
+
+    /// False when the settings ask for no journal.
+    pub fn is_on(&self) -> bool {
+        self.journal.is_on()
+    }
+
+    /// The latest events. Read them whenever [`EventJournal::subscribe`] reports a change.
+    pub fn live(&self) -> &LiveFeed {
+        self.journal.live()
+    }
+
+    /// Changes when there are new events, and when the node begins to leave.
+    pub fn subscribe(&self) -> watch::Receiver<(u64, bool)> {
+        self.news.subscribe()
+    }
+
+    /// Finds events, also those of the last moment. Reads files, so call it on a thread for blocking work.
+    pub(crate) fn search(&self, search: Search<'_>) -> Found {
+        self.take_in();
+        self.journal.search(search, self.now())
+    }
+
+    /// One of the places for streams, if one is free.
+    pub(crate) fn stream_place(&self) -> Option<OwnedSemaphorePermit> {
+        self.streams.clone().try_acquire_owned().ok()
+    }
+
+    pub(crate) fn boot(&self) -> u64 {
+        self.boot
+    }
+}

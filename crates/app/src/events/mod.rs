@@ -1,0 +1,17 @@
+//! Use cases of the event journal: lists of events, their live stream, and `why`.
+//!
+//! | file | contents |
+//! |---|---|
+//! | `event_journal` | runs the journal of this node, and tells subscribers in the process of new events |
+//! | `configurations` | makes events of the changes of configurations |
+//! | `convert` | from the types of the journal to those of the API; who may see which event |
+//! | `history` | searches the own journal, and lets other members fill its gaps |
+//! | `list`, `stream`, `why` | the use cases |
+
+pub(crate) mod configurations;
+pub mod convert;
+pub mod event_journal;
+pub(crate) mod history;
+pub mod list;
+pub mod stream;
+pub mod why;

@@ -1,0 +1,106 @@
+//! One stream of live events. It has no queue of its own, only a position in the latest events of the journal.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use rollcall_api_types::ApiError;
+use rollcall_api_types::events::{EventFilter, StreamMessage};
+use rollcall_journal::{Behind, Filter};
+use rollcall_node::rights::Scope;
+use tokio::sync::{OwnedSemaphorePermit, watch};
+
+use crate::application::Application;
+use crate::events::convert;
+use crate::events::event_journal::{EventJournal, MAX_STREAMS};
+
+/// Largest number of messages that are made at a time, so that a reader that stops holds little memory.
+const BATCH: usize = 32;
+
+/// A stream of live events.
+pub struct Subscription {
+    journal: Arc<EventJournal>,
+    filter: Filter,
+    news: watch::Receiver<(u64, bool)>,
+    /// The events up to here are done.
+    position: u64,
+    /// Messages with their positions.
+    ready: VecDeque<(u64, StreamMessage)>,
+    _place: OwnedSemaphorePermit,
+}
+
+impl Subscription {
+    /// Opens a stream. `last_id` is the id of the last message of a former one.
+    ///
+    /// # Errors
+    /// 400 for a wrong filter; 503 when the node has too many streams, or no journal.
+    pub fn open(app: &Application, filter: &EventFilter, last_id: Option<&[u8]>) -> Result<Self, ApiError> {
+        let (filter, journal) = (convert::filter(filter)?, app.events().clone());
+        if !journal.is_on() {
+            return Err(ApiError::unavailable(
+                "this node records no events, because events_size is 0",
+            ));
+        }
+        let too_many =
+            || ApiError::unavailable(format_args!("this node serves {MAX_STREAMS} streams already"));
+        let place = journal.stream_place().ok_or_else(too_many)?;
+        let resumed = last_id.and_then(|id| {
+            let (boot, position) = str::from_utf8(id).ok()?.split_once('-')?;
+            position
+                .parse()
+                .ok()
+                .filter(|_| u64::from_str_radix(boot, 16) == Ok(journal.boot()))
+        });
+        let position = resumed.unwrap_or_else(|| journal.live().head());
+        let node = app.executor().node().address().to_owned();
+        let mut ready = VecDeque::from([(position, StreamMessage::Open { node })]);
+        if last_id.is_some() && resumed.is_none() {
+            ready.push_back((position, StreamMessage::Reset));
+        }
+        Ok(Subscription {
+            news: journal.subscribe(),
+            journal,
+            filter,
+            position,
+            ready,
+            _place: place,
+        })
+    }
+
+    /// The next message for a caller who may see `scope`, with its id. After `None`, wait for [`Subscription::news`].
+    pub fn next(&mut self, scope: &Scope) -> Option<(String, StreamMessage)> {
+        if self.ready.is_empty() {
+            self.read(scope);
+        }
+        let (position, message) = self.ready.pop_front()?;
+        Some((format!("{:x}-{position}", self.journal.boot()), message))
+    }
+
+    fn read(&mut self, scope: &Scope) {
+        self.news.mark_unchanged();
+        let records = self
+            .journal
+            .live()
+            .after(self.position)
+            .unwrap_or_else(|Behind(head)| {
+                self.position = head;
+                self.ready.push_back((head, StreamMessage::Reset));
+                Vec::new()
+            });
+        for record in records {
+            self.position += 1;
+            if self.filter.matches(&record) && convert::is_shown(scope, &record) {
+                let event = Box::new(convert::event(&record));
+                self.ready
+                    .push_back((self.position, StreamMessage::Event { event }));
+                if self.ready.len() == BATCH {
+                    return;
+                }
+            }
+        }
+    }
+
+    /// Completes when there may be new messages, or the node begins to leave.
+    pub async fn news(&mut self) {
+        let _ = self.news.changed().await; // The journal has the sender, and this type keeps the journal.
+    }
+}
