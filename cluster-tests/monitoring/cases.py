@@ -39,6 +39,7 @@ MEMORY, LIMIT = "rollcall_memory_bytes", "rollcall_memory_limit_bytes"
 GATE = "rollcall_gate_limit_reached"
 REFUSALS = ["rollcall_busy_refused_total", "rollcall_memory_refused_total"]
 QUEUES = ["rollcall_queue_overflows_total", "rollcall_beats_dropped_total", "rollcall_writes_over_limit_total"]
+LOSSES = ["rollcall_events_dropped_total", "rollcall_events_write_failures_total"]
 DAY = 86400
 
 CASES = [
@@ -52,6 +53,7 @@ CASES = [
     Case("RollcallMemoryHigh", 5, {MEMORY: "99x60", LIMIT: "100x60"}, {MEMORY: "99x60", LIMIT: "0x60"}),
     *(counter("RollcallRefusesClients", 6, one, *set(REFUSALS) - {one}) for one in REFUSALS),
     *(flag("RollcallDiskFailing", 5, f"rollcall_{name}", 1) for name in ["store_waiting", "copy_failing", "impaired"]),
+    *(counter("RollcallJournalLosesEvents", 11, one, *set(LOSSES) - {one}) for one in LOSSES),
     flag("RollcallMemberUnreachable", 5, LINK, 0),
     Case("RollcallMemberBehind", 5, {BEHIND: "2000x60", LINK: "1x60"}, {BEHIND: "900x60", LINK: "1x60"}),
     Case("RollcallMemberBehind", 5, {BEHIND: "2000x60", LINK: "1x60"}, {BEHIND: "2000x60", LINK: "0x60"}),

@@ -68,6 +68,16 @@ groups:
           summary: "{{ $labels.instance }} cannot write to `data_dir`."
           action: Check whether the disk is full, slow or read-only. The log names the file. Writes are retried without a restart.
 
+      - alert: RollcallJournalLosesEvents
+        expr: rate(rollcall_events_dropped_total[5m]) + rate(rollcall_events_write_failures_total[5m]) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} keeps losing events, so its timeline has gaps. Clients are not affected."
+          action: >-
+            For failed writes, check the disk of `data_dir`. For dropped events, find the service that changes all the time in
+            the timeline of the console.
+
   - name: rollcall-members
     rules:
       - alert: RollcallMemberUnreachable
