@@ -53,6 +53,7 @@ async fn namespaces_and_files_are_compared_with_an_exit_code() -> Result<()> {
             == Some(1)
     );
     for (line, code, reason) in [
+        ("rollcall config get b".into(), 1, "Try -g G"),
         (format!("{diff} --exit-code"), 1, ""),
         (
             format!("rollcall config diff a.yaml file --exit-code -n {other}"),

@@ -130,7 +130,11 @@ async fn a_profile_is_private_has_no_password_and_serves_only_its_own_nodes() ->
     let _job = shell.register("orders 10.28.1.1:80").await?;
     ensure!(shell.json("rollcall instances orders").await?[0]["namespace"] == user);
     shell
-        .fails("rollcall switches set pushEnabled false", 1, "right")
+        .fails(
+            "rollcall switches set pushEnabled false",
+            1,
+            "needs the role ROLE_OPERATOR",
+        )
         .await?;
     shell
         .fails(

@@ -50,7 +50,8 @@ fn compare(output: &str, shown: &str) -> Result<()> {
     Ok(())
 }
 
-async fn run_examples(document: &str, cluster: &Cluster) -> Result<()> {
+/// Returns the number of commands.
+async fn run_examples(document: &str, cluster: &Cluster) -> Result<usize> {
     let shell = Shell::new()?
         .with("ROLLCALL_NODE", &cluster.node(0).address())
         .with("ROLLCALL_PASSWORD", ADMIN_PASSWORD);
@@ -83,16 +84,18 @@ async fn run_examples(document: &str, cluster: &Cluster) -> Result<()> {
             try_eventually(PATIENCE, attempt).await.context(line.to_owned())?;
         }
     }
-    ensure!(!jobs.is_empty(), "{document} has no examples");
-    Ok(())
+    Ok(text.matches("\n$ ").count())
 }
 
 #[tokio::test]
-async fn the_examples_of_the_manual_print_what_it_shows() -> Result<()> {
+async fn the_examples_of_readme_and_manual_print_what_they_show() -> Result<()> {
     let cluster = Cluster::builder(3)
         .flag("--admin-password", ADMIN_PASSWORD)
         .start()
         .await;
     cluster.all_vote().await;
-    run_examples("docs/cli.md", &cluster).await
+    let n_examples =
+        run_examples("README.md", &cluster).await? + run_examples("docs/cli.md", &cluster).await?;
+    ensure!(n_examples >= 20, "only {n_examples} examples were found");
+    Ok(())
 }

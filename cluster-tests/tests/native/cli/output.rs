@@ -27,9 +27,9 @@ async fn only_a_terminal_gets_colour_and_none_gets_the_raw_text_of_a_client() ->
     );
     ensure!(shell.json("rollcall instances").await?[0]["effective"]["metadata"]["k"] == HOSTILE);
 
-    let shell = shell.with("TEXT", HOSTILE);
+    let shell = shell.with("TEXT", HOSTILE).with("REASON", "FAKE\u{202e}");
     shell
-        .ok(r#"rollcall disable 10.28.7.1 --reason "$TEXT"; printf %s "$TEXT" | rollcall config put a -"#)
+        .ok(r#"rollcall disable 10.28.7.1 --reason "$REASON" && printf %s "$TEXT" | rollcall config put a -"#)
         .await?;
     ensure!(shell.ok("rollcall config get a").await? == HOSTILE);
     shell.shows("rollcall events orders", &["FAKE"]).await?;
@@ -49,7 +49,7 @@ async fn only_a_terminal_gets_colour_and_none_gets_the_raw_text_of_a_client() ->
     }
     for output in outputs {
         ensure!(
-            output.contains(r"FAKE\u001b") && !output.contains(['\u{1b}', '\u{9b}', '\u{202e}']),
+            output.contains(r"\u202e") && !output.contains(['\u{1b}', '\u{9b}', '\u{202e}']),
             "{output:?}"
         );
     }

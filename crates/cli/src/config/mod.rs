@@ -150,10 +150,25 @@ async fn is_unknown(server: &Server, namespace: &str) -> bool {
 }
 
 async fn present(server: &Server, name: &Name) -> Result<Configuration, CommandError> {
-    server
-        .find(name)
-        .await?
-        .ok_or_else(|| CommandError::NoConfiguration(name.clone()))
+    if let Some(found) = server.find(name).await? {
+        return Ok(found);
+    }
+    let in_any_group = Name {
+        group: String::new(),
+        ..name.clone()
+    };
+    let others = server.page::<Configuration>(&in_any_group, 1).await;
+    let mut others = others.into_iter().flat_map(|page| page.page_items);
+    let missing = CommandError::NoConfiguration(name.clone());
+    Err(
+        match others
+            .find(|other| other.data_id.as_ref() == Some(&name.data_id))
+            .and_then(|other| other.group)
+        {
+            Some(group) => CommandError::Failed(format!("{missing}. Try -g {group}")),
+            None => missing,
+        },
+    )
 }
 
 /// Publishes a text. The attributes of the configuration stay as they are.

@@ -134,7 +134,7 @@ pub(super) fn what_happened(event: &Event) -> String {
         api_name(&event.kind),
         api_name(&event.cause),
         node.unwrap_or_default(),
-        details.map(|details| format!(": {details}")).unwrap_or_default()
+        details.map(|details| format!(", {details}")).unwrap_or_default()
     )
 }
 
