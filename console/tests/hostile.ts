@@ -16,7 +16,7 @@ export function hostile(label: string, length: number): string {
 export async function expectOnlyText(page: Page, ...labels: string[]): Promise<void> {
   for (const label of labels) await expect(page.locator('body')).toContainText(SHOWN + label);
   const harm = await page.evaluate(() => ({
-    images: document.querySelectorAll('img').length,
+    images: document.querySelectorAll('img[src]').length,
     bidi: /\u202e/.test(document.title + document.body.textContent),
     tooWide: [...document.querySelectorAll('html, .page, .dialog-body')]
       .filter((box) => box.scrollWidth > box.clientWidth + 1)

@@ -12,7 +12,7 @@ import { Empty, Loaded } from '@/ui/states';
 import { Time } from '@/ui/Time';
 import { toast } from '@/ui/toast';
 import { DeliveryBadge } from './Delivery';
-import { grayId, NO_RELEASE, useGrayRelease } from './data';
+import { grayId, NO_RELEASE, useListedGrayRelease } from './data';
 import { DiffView } from './editor/DiffView';
 import { messages } from './messages';
 import { GrayReview } from './review/GrayReview';
@@ -37,7 +37,10 @@ export function GrayTab({ bench }: { bench: Workbench }) {
   const all = bench.configuration?.gray ?? [];
   const ids = all.map(({ tag }) => grayId(tag));
   const id = ids.find((each) => each === (params.release ?? bench.gray)) ?? ids[0];
-  const query = useGrayRelease(name, id);
+  const query = useListedGrayRelease(
+    name,
+    all.find(({ tag }) => grayId(tag) === id),
+  );
   const [ending, setEnding] = useState<{ action: 'promote' | 'withdraw'; gray: Gray }>();
   const ended = (version: string | undefined) => {
     bench.setPublication(ending?.action === 'promote' ? { version, isGray: false } : undefined);

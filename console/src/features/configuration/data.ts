@@ -78,6 +78,16 @@ export function useGrayRelease(name: Name, gray: string | undefined) {
   return useOptional(grayCall(name, gray ?? ''), { live: eventsOf(name), enabled: gray !== undefined });
 }
 
+/** One that the configuration lists. It is read once for each version, and so not again after its end. */
+export function useListedGrayRelease(name: Name, listed: Schema['GrayRelease'] | undefined) {
+  return useQuery({
+    queryKey: ['configuration/gray', name, listed?.version],
+    queryFn: ({ signal }) => sendOptional(grayCall(name, grayId(listed?.tag)), signal),
+    enabled: listed !== undefined,
+    staleTime: 'static',
+  });
+}
+
 /** The content of a version never changes. */
 export function useVersion(name: Name, version: string): UseQueryResult<Release> {
   return useQuery({

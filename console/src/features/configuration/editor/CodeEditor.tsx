@@ -32,9 +32,20 @@ interface Props {
   ref: Ref<EditorHandle>;
 }
 
+/** Left to itself, Chromium gives the new text the colour of the replaced one, by a style that the CSP forbids. */
+const TYPING_OVER = EditorView.domEventHandlers({
+  beforeinput({ inputType, data }, view) {
+    const { state } = view;
+    if (inputType !== 'insertText' || !data || state.selection.main.empty || state.readOnly) return false;
+    view.dispatch(state.replaceSelection(data), { userEvent: 'input.type', scrollIntoView: true });
+    return true;
+  },
+});
+
 const settings = new Compartment();
 const TOOLS: Extension = [
   BASICS,
+  TYPING_OVER,
   history(),
   lintGutter(),
   bracketMatching(),
