@@ -1,6 +1,7 @@
 // What the tests of configurations share: data through the API, and the steps that most tasks begin with.
 import { readFileSync } from 'node:fs';
 import { expect, type Locator, type Page } from '@playwright/test';
+import { visible } from '../../src/text/visible';
 import type { Cluster } from '../harness/cluster';
 import { sideLink } from '../harness/locators';
 import type { ClientOptions, NacosClient } from '../harness/nacos-client';
@@ -87,7 +88,7 @@ export async function retype(user: User, line: number, text: string): Promise<vo
     editor(user.page)
       .locator('.cm-line')
       .nth(line - 1),
-  ).toHaveText(text);
+  ).toHaveText(visible(text));
 }
 
 export async function downloaded(page: Page, start: () => Promise<void>): Promise<Buffer> {
