@@ -141,17 +141,12 @@ async fn operators(cluster: &Cluster) -> Result<()> {
     Ok(())
 }
 
-/// One client ends while its node is cut off, and one outlasts that.
+/// A client outlasts the time in which its node is cut off.
 async fn partition(cluster: &Cluster) -> Result<()> {
-    let lost = registered(cluster, "lost", ClientOptions::default()).await?;
     let repaired = registered(cluster, "repaired", ClientOptions::default()).await?;
     explained(cluster, "repaired", "up", "registered").await;
     cluster.links().set_around(HERE, LinkState::Cut);
-    let item = explained(cluster, "lost", "gone", "nodeLost").await;
-    ensure!(item["node"] == cluster.node(HERE).address(), "{item}");
     explained(cluster, "repaired", "gone", "nodeLost").await;
-    let (service, instance) = case("lost");
-    lost.deregister(&service, &instance).await?;
     cluster.links().heal();
     explained(cluster, "repaired", "up", "repair").await;
     let page = Api::of(cluster.node(ASKED))
@@ -166,6 +161,20 @@ async fn partition(cluster: &Cluster) -> Result<()> {
     let (service, instance) = case("repaired");
     repaired.deregister(&service, &instance).await?;
     explained(cluster, "repaired", "gone", "deregistered").await;
+    Ok(())
+}
+
+/// A node dies, and its client knows no other one.
+async fn loss(cluster: &Cluster) -> Result<()> {
+    let _client = registered(cluster, "lost", ClientOptions::default()).await?;
+    cluster
+        .eventually_listed(&Service::new("lost"), &["10.0.0.7:80"])
+        .await;
+    cluster.node(HERE).kill();
+    let item = explained(cluster, "lost", "gone", "nodeLost").await;
+    ensure!(item["node"] == cluster.node(HERE).address(), "{item}");
+    let down = ["down/nodeLost"];
+    eventually_told(&Api::of(cluster.node(1)), "name=lost&kind=down", &down).await;
     Ok(())
 }
 
@@ -188,8 +197,9 @@ async fn another_node_explains_each_cause_also_after_all_nodes_have_restarted() 
         operators(&cluster)
     )?;
     partition(&cluster).await?;
+    loss(&cluster).await?;
 
-    futures_util::future::try_join_all(cluster.nodes().iter().map(stop)).await?;
+    futures_util::future::try_join_all(cluster.running().map(stop)).await?;
     cluster.nodes().iter().for_each(|node| node.start());
     cluster.ready().await;
     for (name, state, cause, between) in [
