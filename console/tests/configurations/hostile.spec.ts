@@ -49,12 +49,12 @@ test('texts of authors and clients stay text on each page of a configuration', a
   await user.click(button(page, 'Edit'));
   await retype(user, 1, `# ${hostile('mine', 200)}`);
   await user.type(hostile('new', 100), page.getByLabel('Description'));
+  await user.click(button(page, 'Review'));
+  await expectOnlyText(page, 'mine', 'new');
   await here.publish(
     yaml('content').replace('port: 1', () => `# ${hostile('theirs', 3_000)}`),
     name,
   );
-  await user.click(button(page, 'Review'));
-  await expectOnlyText(page, 'mine', 'new');
   await user.click(button(dialog(page), 'Merge'));
   await expectOnlyText(page, 'mine', 'theirs');
 });
