@@ -9,8 +9,10 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use cluster_tests::client::merged;
 use cluster_tests::cluster::SOON;
+use cluster_tests::users::TOKEN_FILE;
 use cluster_tests::{Client, ClientOptions, Cluster, Instance, Node, Service, eventually};
 use futures_util::future::try_join_all;
+use md5::{Digest, Md5};
 use reqwest::Method;
 use serde_json::{Value, json};
 
@@ -109,36 +111,56 @@ async fn responses(api: &Api, requests: &BTreeSet<String>) -> Result<BTreeMap<St
     Ok(all)
 }
 
+/// Sends a gRPC request about a service as the administrator.
+async fn send_on(
+    node: &Node,
+    client: &Client,
+    kind: &str,
+    [namespace, group, name]: [&str; 3],
+    body: Value,
+) -> Result<()> {
+    let service = Service::new(name).namespace(namespace).group(group);
+    client
+        .send_on(kind, &service, signed(node, body)?)
+        .await?
+        .accepted()
+        .map(drop)
+}
+
+fn signed(node: &Node, body: Value) -> Result<Value> {
+    let token = std::fs::read_to_string(node.dir().join(TOKEN_FILE))?;
+    Ok(merged(body, json!({"headers": {"accessToken": token.trim()}})))
+}
+
+/// A client that registers an instance of one service, and subscribes to another.
+async fn caller(node: &Node, application: &str, provided: [&str; 3], used: [&str; 3]) -> Result<Client> {
+    let mut options = ClientOptions::default();
+    options.setup["labels"]["AppName"] = json!(application);
+    let client = node.client_with(options).await?;
+    let instance = Instance::at(IP, 80).meta("owner", provided[2]).to_json();
+    let registration = json!({"type": "registerInstance", "instance": instance});
+    send_on(node, &client, "InstanceRequest", provided, registration).await?;
+    let subscription = json!({"subscribe": true, "clusters": ""});
+    send_on(node, &client, "SubscribeServiceRequest", used, subscription).await?;
+    Ok(client)
+}
+
 /// Fills a place with one of each thing, through `node`. Returns the client that keeps them.
-async fn plant(node: &Node, [namespace, group, name]: [&str; 3]) -> Result<Client> {
-    let token = node.http().token_of("nacos").await?;
+async fn plant(node: &Node, place @ [namespace, group, name]: [&str; 3]) -> Result<Client> {
     let (api, names) = (
         Api::of(node),
         query(&[("namespace", namespace), ("group", group), ("name", name)]),
     );
-    let mut options = ClientOptions::default();
-    options.setup["labels"]["AppName"] = json!(format!("{name}-application"));
-    let client = node.client_with(options).await?;
-    let service = Service::new(name).namespace(namespace).group(group);
-    let signed = |body: Value| merged(body, json!({"headers": {"accessToken": token}}));
-    let instance = Instance::at(IP, 80).meta("owner", name).to_json();
-    let registration = signed(json!({"type": "registerInstance", "instance": instance}));
-    client
-        .send_on("InstanceRequest", &service, registration)
-        .await?
-        .accepted()?;
-    let subscription = signed(json!({"subscribe": true, "clusters": ""}));
-    client
-        .send_on("SubscribeServiceRequest", &service, subscription)
-        .await?
-        .accepted()?;
+    let used = [namespace, group, &format!("{name}-used")];
+    let client = caller(node, &format!("{name}-application"), place, used).await?;
     let weight = json!({"action": "weight", "weight": 2, "reason": name});
     api.call(Method::PATCH, &format!("instances?{names}&ip={IP}"), Some(weight))
         .await?
         .json()?;
     api.put(&format!("guard?{names}"), json!({"keepFor": "10s"}))
         .await?;
-    let content = json!({"content": format!("{name}: 1"), "baseVersion": "0"});
+    let text = format!("{name}: 1");
+    let content = json!({"content": text, "baseVersion": "0"});
     api.put(&format!("configuration?{names}"), content.clone())
         .await?;
     api.put(
@@ -152,8 +174,13 @@ async fn plant(node: &Node, [namespace, group, name]: [&str; 3]) -> Result<Clien
     let version = removed["version"].as_str().context("no version")?;
     api.delete(&format!("configuration?{names}-removed&baseVersion={version}"))
         .await?;
-    let key = json!({"tenant": namespace, "group": group, "dataId": name, "md5": ""});
-    let listening = signed(json!({"listen": true, "configListenContexts": [key]}));
+    // A listener with another text would become a problem in the overview by time alone.
+    let md5: String = Md5::digest(&text)
+        .iter()
+        .map(|byte| format!("{byte:02x}"))
+        .collect();
+    let key = json!({"tenant": namespace, "group": group, "dataId": name, "md5": md5});
+    let listening = signed(node, json!({"listen": true, "configListenContexts": [key]}))?;
     client
         .send("ConfigBatchListenRequest", &listening)
         .await?
@@ -171,7 +198,7 @@ async fn is_there(node: &Node, [namespace, group, name]: [&str; 3]) {
             format!("configuration/listeners?{names}"),
             format!("{name}-application"),
         ),
-        (format!("subscribers?{names}"), "current".to_owned()),
+        (format!("subscribers?{names}-used"), "current".to_owned()),
         (format!("events?namespace={namespace}"), format!("{name}-removed")),
     ] {
         eventually(&path, SOON, || async {
@@ -227,7 +254,12 @@ async fn nothing_that_happens_elsewhere_changes_a_response_to_a_user() -> Result
     let _second = plant(other, IN_OTHER_GROUP).await?;
     is_there(asked, IN_OTHER_GROUP).await;
     assert_same(&before, &responses(&of_group, &requests).await?);
-    for (path, response) in &before {
+
+    // A user sees who subscribes to a service of the user, but not what else that client does.
+    let _neighbour = caller(other, "neighbour", IN_OTHER_NAMESPACE, OWN).await?;
+    let with_neighbour = responses(&of_group, &requests).await?;
+    assert!(with_neighbour["subscribers?"].contains("neighbour"));
+    for (path, response) in &with_neighbour {
         assert!(
             !response.contains(SECRET) || path.contains(SECRET),
             "{path}: {response}"
