@@ -114,6 +114,26 @@ async fn a_client_is_shown_with_all_that_it_registers_subscribes_and_listens_to(
 }
 
 #[tokio::test]
+async fn the_long_polls_from_one_address_are_one_client() -> Result<()> {
+    let (cluster, namespace) = (OPEN.get().await, unique("polled"));
+    let http = cluster.node(1).http();
+    let polls = ["a", "b"].map(|data_id| {
+        let form = [(
+            "Listening-Configs",
+            format!("{data_id}\u{2}G\u{2}\u{2}{namespace}\u{1}"),
+        )];
+        let request = http.request(Method::POST, "/nacos/v1/cs/configs/listener");
+        let request = request.header("Long-Pulling-Timeout", "60000").timeout(6 * SOON);
+        tokio::spawn(request.form(&form).send())
+    });
+    let fields = ["/transport", "/ip", "/listens/0/name", "/listens/1/name"];
+    let list = format!("clients?namespace={namespace}");
+    all_list(&cluster, &list, &fields, &["longPoll 127.0.0.1 a b"]).await;
+    polls.iter().for_each(tokio::task::JoinHandle::abort);
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_caller_is_its_service_else_its_application_else_the_services_at_its_ip_else_its_ip() -> Result<()>
 {
     let (cluster, namespace) = (OPEN.get().await, unique("graph"));
