@@ -1,10 +1,11 @@
 //! Runs the work that reads all rows or services on threads for blocking work, so that other requests do not wait.
 
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use rollcall_node::Node;
 use rollcall_platform::work_limit::WorkLimit;
+use tokio::time::Instant;
 
 /// Largest number of requests that read all rows or services at a time. Further ones wait.
 const SCANS: u32 = 4;

@@ -268,13 +268,13 @@ async fn differences(
         configurations.text(left.1.version).await?,
         configurations.text(right.1.version).await?,
     ];
-    let compare = move |_: &Node, deadline| {
+    let compare = move |_: &Node, deadline: Instant| {
         let texts = texts.each_ref().map(|text| String::from_utf8_lossy(text));
         let [left, right] = [0, 1].map(|side| Typed {
             kind: kinds[side],
             text: &texts[side],
         });
-        Differences::between(left, right, std::time::Instant::from(deadline))
+        Differences::between(left, right, deadline.into_std())
     };
     Ok(app.scans().page(compare).await)
 }

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
-use std::time::Instant;
 
 use rollcall_api_types::configurations::{ConfigurationSummary, ConfigurationsQuery};
 use rollcall_api_types::{Cursor, Limit, Page, Paging};
@@ -11,6 +10,7 @@ use rollcall_consensus::tables::{ReadRows, RowsError};
 use rollcall_core::ConfigurationKey;
 use rollcall_domain::configs::table::{Releases, Table};
 use rollcall_node::rights::Scope;
+use tokio::time::Instant;
 
 use super::Configurations;
 use super::api_values::{cursor_after, key_in, leading, revision_ended_by};

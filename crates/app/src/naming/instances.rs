@@ -1,7 +1,6 @@
 //! Lists instances, and shows one.
 
 use std::ops::ControlFlow;
-use std::time::Instant;
 
 use rollcall_api_types::naming::{
     InstanceAttributes, InstanceInfo, InstancePublisher, InstanceQuery, InstanceStatus, InstancesQuery,
@@ -11,6 +10,7 @@ use rollcall_api_types::{ApiError, Cursor, Page, Time};
 use rollcall_core::registry::{Publication, Publisher, Service};
 use rollcall_core::{Instance, Now, RowAddress, RowKey, ServiceKey};
 use rollcall_node::Node;
+use tokio::time::Instant;
 
 use crate::application::Application;
 use crate::naming::filters::{IpFilter, ServiceFilter, TextFilter, bounded, is_among, just_after};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use futures_util::future::join3;
 use rollcall_api_types::naming::{ClientIdentity, SearchHit, SearchKind, SearchQuery, SearchResult};
@@ -13,6 +13,7 @@ use rollcall_node::Node;
 use rollcall_node::rights::Scope;
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
+use tokio::time::Instant;
 
 use crate::application::Application;
 use crate::configs;

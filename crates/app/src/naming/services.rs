@@ -1,7 +1,6 @@
 //! Lists services, and shows one.
 
 use std::collections::BTreeMap;
-use std::time::Instant;
 
 use rollcall_api_types::naming::{
     HealthCheck, HealthCheckKind, InstanceStatus, ServiceCluster, ServiceDetail, ServiceState,
@@ -13,6 +12,7 @@ use rollcall_core::{Now, ServiceKey};
 use rollcall_node::Node;
 use serde_json::Value;
 use smol_str::SmolStr;
+use tokio::time::Instant;
 
 use crate::application::Application;
 use crate::naming::aspects::Aspect;

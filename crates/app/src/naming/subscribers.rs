@@ -1,7 +1,6 @@
 //! Lists the subscriptions at all members, with their last push.
 
 use std::collections::BTreeSet;
-use std::time::Instant;
 
 use rollcall_api_types::naming::{LastPush, PushState, SubscriberInfo, SubscribersQuery};
 use rollcall_api_types::{ApiError, Name, Page, Time};
@@ -10,6 +9,7 @@ use rollcall_node::reports::local_clients::LocalClient;
 use rollcall_node::rights::Scope;
 use rollcall_node::{Node, pushes};
 use serde::{Deserialize, Serialize};
+use tokio::time::Instant;
 
 use crate::application::Application;
 use crate::member_questions::{Question, ask_all};
