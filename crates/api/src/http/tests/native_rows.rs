@@ -18,6 +18,8 @@ pub(super) enum Kind {
     Users,
     Cluster,
     Namespaces,
+    /// The namespace `dev` itself, or all kinds of things in it.
+    Namespace,
     /// Services or configurations of the namespace `dev`.
     Data,
     /// Services or configurations of all namespaces.
@@ -79,7 +81,8 @@ pub(super) fn calls() -> Vec<Call> {
         let kind = match decoded.subject() {
             Subject::Public => Kind::Public,
             Subject::Users | Subject::Password(_) | Subject::FirstAdministrator => Kind::Users,
-            Subject::Cluster | Subject::Namespace(_) => Kind::Cluster,
+            Subject::Cluster => Kind::Cluster,
+            Subject::Namespace(_) => Kind::Namespace,
             Subject::Namespaces => Kind::Namespaces,
             Subject::Services(None) | Subject::Configurations(None) => Kind::AllData,
             _ => Kind::Data,

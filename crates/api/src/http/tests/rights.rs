@@ -221,8 +221,9 @@ async fn each_native_row_serves_those_who_have_the_right_and_nobody_else() {
             (Kind::AllData, true) => Some("other reader viewer operator admin"),
             (Kind::AllData, false) => Some("other writer operator admin"),
             (Kind::Namespaces, true) => Some("other reader writer viewer operator admin"),
+            (Kind::Namespace, true) => Some("reader writer viewer operator admin"),
             (Kind::Cluster, true) => Some("viewer operator admin"),
-            (Kind::Cluster | Kind::Namespaces, false) => Some("operator admin"),
+            (Kind::Cluster | Kind::Namespaces | Kind::Namespace, false) => Some("operator admin"),
         };
         let mut served = Vec::new();
         for (name, token) in &callers {
