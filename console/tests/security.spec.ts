@@ -15,10 +15,12 @@ async function csvOf(page: Page): Promise<string> {
 }
 
 test('what clients choose stays text on each page and in CSV', async ({ page, user, connect, cluster, namespace }) => {
-  const [name, group, ip] = [hostile('name', 380), hostile('group', 128), hostile('ip', 128)];
+  // Groups and clusters can only be long: the node takes no markup in them.
+  const [name, group, ip] = [hostile('name', 380), 'G'.repeat(128), hostile('ip', 128)];
+  const clusterName = 'C'.repeat(64);
   const client = await connect({ ip, application: hostile('application', 5_000), sdk: hostile('sdk', 5_000) });
   const metadata = { [hostile('key', 100)]: `\r\n\u001b${hostile('value', 800)}` };
-  await client.register(name, { ip, port: 80, metadata }, group);
+  await client.register(name, { ip, port: 80, metadata, clusterName }, group);
   await client.subscribe(name, group);
   await (await connect({ ip: '10.0.12.1', application: hostile('caller', 5_000) })).subscribe(name, group);
   const service = { namespace, group, name };
@@ -30,10 +32,10 @@ test('what clients choose stays text on each page and in CSV', async ({ page, us
 
   const at = (path: string, more = {}) => `${path}?${new URLSearchParams({ ...service, ...more })}`;
   const pages: [path: string, ...labels: string[]][] = [
-    ['/', 'name', 'group', 'ip', 'reason'],
+    ['/', 'name',  'ip', 'reason'],
     ['/services', 'name'],
-    [at('/service'), 'name', 'group', 'ip', 'reason'],
-    [at('/service', { instance: `${ip}:80@DEFAULT` }), 'key', 'value', 'reason'],
+    [at('/service'), 'name',  'ip', 'reason'],
+    [at('/service', { instance: `${ip}:80@${clusterName}` }), 'key', 'value', 'reason'],
     [at('/service', { tab: 'timeline' }), 'ip', 'reason'],
     [at('/service', { tab: 'subscribers' }), 'application', 'caller'],
     [at('/service', { tab: 'callers' }), 'caller'],

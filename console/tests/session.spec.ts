@@ -47,7 +47,7 @@ test('the sign-in keeps the link, opens over the page when the session ends, and
 test('behind a proxy, an anonymous change names its setting, and the first administrator may make it', async ({
   newUser,
 }) => {
-  const cluster = await Cluster.start(1, []);
+  const cluster = await Cluster.start(1, ['--operator-token-file', 'data/operator.token']);
   const user = await newUser(cluster);
   const { page } = user;
   try {

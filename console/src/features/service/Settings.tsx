@@ -4,7 +4,6 @@ import type { Schema } from '@/api/client';
 import { EndButton, EndOverrideDialog, OverrideKind } from '@/features/overrides/override';
 import { useMessages } from '@/i18n/messages';
 import { useNeeds } from '@/session/session';
-import { formatPairs } from '@/text/pairs';
 import { Button } from '@/ui/Button';
 import { commonMessages } from '@/ui/messages';
 import { Facts, Section } from '@/ui/Page';
@@ -26,6 +25,7 @@ export function Settings({ service }: { service: Schema['ServiceDetail'] }) {
     </Button>
   );
   const { guard } = service;
+  const pairs = Object.entries(service.metadata);
   return (
     <div className="service-settings">
       <Section title={t.general} actions={opens(common.edit, <EditDialog {...props} />)}>
@@ -36,9 +36,7 @@ export function Settings({ service }: { service: Schema['ServiceDetail'] }) {
             [t.owner, <SafeText mono>{service.owner ?? common.unknown}</SafeText>],
             [
               common.metadata,
-              <SafeText mono multiline limit={5_000}>
-                {formatPairs(service.metadata) || '–'}
-              </SafeText>,
+              pairs.length === 0 ? '–' : pairs.map(([key, value]) => <p key={key}><SafeText mono>{`${key}=${value}`}</SafeText></p>),
             ],
           ]}
         />

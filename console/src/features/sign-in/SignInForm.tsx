@@ -97,14 +97,15 @@ function FirstAdministrator({ session, onSignedIn }: Props) {
     if (password !== repeated) throw new Error(t.differs);
     const user = await send({
       ...call('POST', 'session/administrator', { body: { password } }),
-      bearer: secret.trim(),
+      bearer: secret.trim() || undefined,
     });
     return signIn({ username: user.name, password }, t.noCookie);
   };
   return (
     <Form confirm={t.createAndSignIn} submit={submit} onSignedIn={onSignedIn}>
       <p className="muted">{t.firstHint}</p>
-      <TextField
+      {/* A node that trusts all callers, as on loopback without logins, makes no secret. */}
+{!session.mayAdminister && (<TextField
         label={t.secret}
         hint={t.secretHint(session.node)}
         mono
@@ -113,7 +114,7 @@ function FirstAdministrator({ session, onSignedIn }: Props) {
         onChange={setSecret}
         required
         autoFocus
-      />
+      />)}
       <TextField
         label={t.newPassword}
         type="password"

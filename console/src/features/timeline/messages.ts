@@ -45,7 +45,7 @@ export const timelineMessages = defineMessages({
       unknown: 'cause unknown',
     },
     explanations: {
-      registered: 'Its client registered it so.',
+      registered: 'Its client registered it in this state.',
       deregistered: 'It was deregistered, as an application does when it shuts down in order.',
       connectionClosed: 'Its connection was closed: the process ended, or something in between dropped the connection.',
       connectionSilent: 'Its client stopped answering: the process hangs, or its machine or network is gone.',
