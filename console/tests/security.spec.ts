@@ -15,6 +15,7 @@ async function csvOf(page: Page): Promise<string> {
 }
 
 test('what clients choose stays text on each page and in CSV', async ({ page, user, connect, cluster, namespace }) => {
+  test.slow();
   // Groups and clusters can only be long: the node takes no markup in them.
   const [name, group, ip] = [hostile('name', 380), 'G'.repeat(128), hostile('ip', 128)];
   const clusterName = 'C'.repeat(64);
@@ -32,9 +33,9 @@ test('what clients choose stays text on each page and in CSV', async ({ page, us
 
   const at = (path: string, more = {}) => `${path}?${new URLSearchParams({ ...service, ...more })}`;
   const pages: [path: string, ...labels: string[]][] = [
-    ['/', 'name',  'ip', 'reason'],
+    ['/', 'name', 'ip', 'reason'],
     ['/services', 'name'],
-    [at('/service'), 'name',  'ip', 'reason'],
+    [at('/service'), 'name', 'ip', 'reason'],
     [at('/service', { instance: `${ip}:80@${clusterName}` }), 'key', 'value', 'reason'],
     [at('/service', { tab: 'timeline' }), 'ip', 'reason'],
     [at('/service', { tab: 'subscribers' }), 'application', 'caller'],

@@ -99,7 +99,8 @@ export function Chart({ times, lines }: Props) {
     <figure className="chart">
       <figcaption>
         {lines.map(({ label, colour, values }) => {
-          const value = values.at(pointed ?? -1);
+          // The current minute has no value in its first seconds.
+          const value = pointed === undefined ? (values.at(-1) ?? values.at(-2)) : values[pointed];
           return (
             <span key={label}>
               <small className="muted">

@@ -36,7 +36,13 @@ export function Settings({ service }: { service: Schema['ServiceDetail'] }) {
             [t.owner, <SafeText mono>{service.owner ?? common.unknown}</SafeText>],
             [
               common.metadata,
-              pairs.length === 0 ? '–' : pairs.map(([key, value]) => <p key={key}><SafeText mono>{`${key}=${value}`}</SafeText></p>),
+              pairs.length === 0
+                ? '–'
+                : pairs.map(([key, value]) => (
+                    <p key={key}>
+                      <SafeText mono>{`${key}=${value}`}</SafeText>
+                    </p>
+                  )),
             ],
           ]}
         />

@@ -105,16 +105,18 @@ function FirstAdministrator({ session, onSignedIn }: Props) {
     <Form confirm={t.createAndSignIn} submit={submit} onSignedIn={onSignedIn}>
       <p className="muted">{t.firstHint}</p>
       {/* A node that trusts all callers, as on loopback without logins, makes no secret. */}
-{!session.mayAdminister && (<TextField
-        label={t.secret}
-        hint={t.secretHint(session.node)}
-        mono
-        pattern="\s*[!-~]+\s*"
-        value={secret}
-        onChange={setSecret}
-        required
-        autoFocus
-      />)}
+      {!session.mayAdminister && (
+        <TextField
+          label={t.secret}
+          hint={t.secretHint(session.node)}
+          mono
+          pattern="\s*[!-~]+\s*"
+          value={secret}
+          onChange={setSecret}
+          required
+          autoFocus
+        />
+      )}
       <TextField
         label={t.newPassword}
         type="password"
