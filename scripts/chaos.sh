@@ -12,7 +12,8 @@
 #   scripts/chaos.sh --figures              measures large clusters, prints a table; about four minutes, without root
 #   scripts/chaos.sh --table FILE           also writes the table of results, in Markdown
 #
-# ROLLCALL_BIN names another program to test. The last line has the counts. The exit status is 0 when all are zero.
+# ROLLCALL_BIN names another program to test, and CHAOS_BIN a load program that is already built. The last line has the
+# counts. The exit status is 0 when all are zero.
 source "$(dirname "$0")/lib.sh"
 
 args=() has_cuts=true has_consumers=true
@@ -41,7 +42,7 @@ while [ $# -gt 0 ]; do
 done
 
 # The load program uses an optimised profile too, so that it is not slower than the nodes.
-build_node_and_chaos >&2
+[ -n "${ROLLCALL_BIN:-}" ] && [ -n "${CHAOS_BIN:-}" ] || build_soak >&2
 export ROLLCALL_BIN=${ROLLCALL_BIN:-$target/soak/rollcall}
 if $has_consumers; then
   consumers=$(scripts/clients.sh rust python-grpc)
@@ -90,7 +91,7 @@ fi
 
 # Each gRPC provider needs an open connection.
 ulimit -n "$(ulimit -H -n)"
-"$target/soak/chaos" "${args[@]}" &
+"${CHAOS_BIN:-$target/soak/chaos}" "${args[@]}" &
 driver=$!
 status=0
 wait "$driver" || status=$?

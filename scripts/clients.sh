@@ -25,12 +25,18 @@ node_modules() {
   printf '%s\n' "$dir/node_modules"
 }
 
+# rust_program ARGUMENT...: builds a program with the official client for Rust, which links OpenSSL
+rust_program() {
+  pkg-config --exists openssl 2>/dev/null || install_packages pkg-config libssl-dev >&2
+  CARGO_TARGET_DIR=$target/clients cargo build --quiet --locked --manifest-path "$clients/rust/Cargo.toml" "$@" >&2
+}
+
 # client NAME: prepares one client
 client() {
   local python modules
   case $1 in
     rust)
-      CARGO_TARGET_DIR=$target/clients cargo build --quiet --locked --manifest-path "$clients/rust/Cargo.toml" >&2
+      rust_program --bin rust-client
       echo "rust=$target/clients/debug/rust-client"
       ;;
     python-grpc)
@@ -66,10 +72,7 @@ client() {
     java-3) maven "$1" fuzzy.Java3 ;;
     java-admin) maven "$1" admin.Admin ;;
     rust-tls)
-      # The client links OpenSSL when it has TLS.
-      pkg-config --exists openssl 2>/dev/null || install_packages pkg-config libssl-dev >&2
-      CARGO_TARGET_DIR=$target/clients cargo build --quiet --locked --manifest-path "$clients/rust/Cargo.toml" \
-        --features tls --bin tls >&2
+      rust_program --features tls --bin tls
       echo "$1=$target/clients/debug/tls"
       ;;
     python-grpc-tls) client python-grpc | sed 's/=/-tls=/; s/grpc_client.py$/grpc_tls.py/' ;;

@@ -27,7 +27,7 @@ if [ -z "${CHROMIUM:-}" ]; then
   CHROMIUM=$(command -v chromium)
 fi
 if [ -z "${ROLLCALL_BIN:-}" ]; then
-  build_node_and_chaos
+  build_soak
   ROLLCALL_BIN=$target/soak/rollcall
 fi
 ROLLCALL_BIN=$(realpath "$ROLLCALL_BIN")

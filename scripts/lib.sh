@@ -33,8 +33,14 @@ needs() {
     die "$1 is not installed and cannot be installed"
 }
 
-# Builds the program under test, and the load program of chaos.sh. One command for both compiles their dependencies once.
-build_node_and_chaos() {
+# cargo_suite COMMAND ARGUMENT...: runs cargo in the profile of the tests. It always selects the whole workspace: a part
+# would have other features, and compile its dependencies again.
+cargo_suite() {
+  RUSTC_WORKSPACE_WRAPPER=$PWD/scripts/rustc-for-tests cargo "$1" --locked --profile suite --workspace "${@:2}"
+}
+
+# Builds the program, and the load program of chaos.sh, for tests that measure.
+build_soak() {
   cargo build --locked --profile soak -p rollcall-server -p cluster-tests --bin rollcall --bin chaos
 }
 

@@ -20,7 +20,7 @@
 # The script installs everything that it needs besides Rust (python3-venv, Python packages; a JDK and Maven for
 # --ecosystem). If an installation fails, the test fails. A layer that needs root or Docker is skipped without them, and the
 # script says why. With CI=true such a layer fails instead.
-# ROLLCALL_BIN names the program under test. Without it, the tests build the program first (profile `soak`).
+# ROLLCALL_BIN names the program under test. Without it, the tests build the program first (profile `suite`).
 # .cache/logs has the output of every layer. The last line counts tests: `N passed, N failed`.
 source "$(dirname "$0")/lib.sh"
 
@@ -73,20 +73,23 @@ needs cc gcc libc6-dev
 needs make make
 export CARGO_TERM_COLOR=never RUST_BACKTRACE=${RUST_BACKTRACE:-1}
 
+# compile PART: builds `cluster`, which is all that tests with real nodes need, or `all`. The first part runs while the
+# rest compiles.
+compile() {
+  local list targets=(--bins --tests --examples)
+  [ "$1" = all ] || targets=(--bins --test={cluster,native,golden,clients,timed,hostile})
+  [ ! -f "$work/$1.json" ] || return 0
+  list=$(mktemp -p "$work") # Two layers may get here at the same time.
+  cargo_suite build --message-format json-render-diagnostics "${targets[@]}" >"$list" || return
+  mv "$list" "$work/$1.json"
+}
+
 # programs PATTERN: builds test programs, and prints those whose `folder/name` matches, one a line: folder of the package,
-# path of the program. The name of a library or binary is `lib` or `bin`. The programs of cluster-tests are built apart
-# from the rest, so that they run while the rest compiles. Both builds have the features of the whole workspace, and so
-# share the dependencies.
+# path of the program. The name of a library or binary is `lib` or `bin`.
 programs() {
-  local part=all targets=() list
-  if [[ $1 == cluster-tests/* ]]; then
-    part=cluster targets=(--test cluster --test golden --test clients --test timed --test hostile --test long)
-  fi
-  if [ ! -f "$work/$part.json" ]; then
-    list=$(mktemp -p "$work") # Two layers may get here at the same time.
-    cargo test --workspace --locked --no-run --message-format json-render-diagnostics "${targets[@]}" >"$list" || return
-    mv "$list" "$work/$part.json"
-  fi
+  local part=all
+  [[ $1 != cluster-tests/* || $1 == */long ]] || part=cluster
+  compile "$part" || return
   python3 - "$PWD" "$1" "$work/$part.json" <<'PYTHON' | sort
 import json, os, re, sys
 root, wanted, path = sys.argv[1:]
@@ -147,7 +150,7 @@ needs_root() {
   exit "$cannot_run"
 }
 
-run_check() { scripts/check; }
+run_check() { CHECK_PROFILE=suite scripts/check; }
 
 # Unit tests, property tests, and the store with real files.
 run_unit() { run_tests "(?!($in_virtual_time|crates/client/servers)\$)(crates/.*|cluster-tests/(lib|bin))" --show-output; }
@@ -160,17 +163,21 @@ in_virtual_time='crates/((core|distro|node)/.*|server/ring|client/simulation)'
 run_simulation() {
   run_tests "$in_virtual_time" --show-output
   # Members of this version and of a test-only next one replace each other, forwards and back.
-  cargo test --locked -p rollcall-distro --features next-format --test replication --test formats
-  cargo test --workspace --locked --doc
+  cargo_suite test --features rollcall-distro/next-format --test replication --test formats
+  cargo_suite test --doc
 }
 
-# Each build has long steps that use one core only.
-run_build() { both build_tests build_binary; }
-build_tests() { programs 'cluster-tests/.*' >/dev/null; }
-build_binary() { [ -n "${ROLLCALL_BIN:-}" ] || build_node_and_chaos; }
+run_build() { compile cluster; }
 
 with_binary() {
-  build_binary
+  compile cluster
+  export ROLLCALL_BIN=${ROLLCALL_BIN:-$target/suite/rollcall} CHAOS_BIN=$target/suite/chaos
+  "$@"
+}
+
+# As with_binary, for layers that measure: the program is fully optimised.
+with_fast_binary() {
+  build_soak
   export ROLLCALL_BIN=${ROLLCALL_BIN:-$target/soak/rollcall}
   "$@"
 }
@@ -195,11 +202,11 @@ run_timed() {
 # Attacks run one after the other. The other tests of this layer run beside them.
 run_hostile() { with_binary run_tests 'cluster-tests/hostile' --show-output --test-threads 3; }
 
-run_hostile-full() { with_binary run_tests 'cluster-tests/hostile' --ignored --nocapture; }
+run_hostile-full() { with_fast_binary run_tests 'cluster-tests/hostile' --ignored --nocapture; }
 
 # The long tests mostly wait, so they run at the same time. Those that measure run alone.
 run_soak() {
-  with_binary run_tests 'cluster-tests/long' --ignored --nocapture --test-threads 6 soak::
+  with_fast_binary run_tests 'cluster-tests/long' --ignored --nocapture --test-threads 6 soak::
   run_tests 'cluster-tests/(timed|cluster)' --ignored --nocapture --test-threads 1 many_clients:: overload:: tls::
   # Optimise the clients too. Otherwise these tests measure the clients instead of the nodes.
   cargo test --locked --profile soak -p cluster-tests --test timed -- --ignored --nocapture --test-threads 1 _load::
@@ -245,7 +252,7 @@ run_chaos() {
 
 run_chaos-full() {
   needs_root
-  with_binary scripts/chaos.sh
+  scripts/chaos.sh
 }
 
 run_rnacos() {
@@ -350,11 +357,14 @@ count() {
 
 # layer NAME [PREFIX...]: runs a layer and notes its result. Shows and stores its output.
 layer() {
-  local name=$1 start=$SECONDS status=0 passed failed
+  local name=$1 start=$SECONDS status=0 passed failed TIMEFORMAT='%0U %0S' user system
   say "$name"
   # A separate shell, so that `set -e` works inside.
-  "${@:2}" bash -c "set -euo pipefail; $(declare -f); $(declare -p cache target logs work cannot_run in_virtual_time); run_$name" 2>&1 |
-    tee "$logs/$name.log" || status=$?
+  {
+    time "${@:2}" bash -c "set -euo pipefail; $(declare -f); $(declare -p cache target logs work cannot_run in_virtual_time); run_$name" 2>&1 |
+      tee "$logs/$name.log" || status=$?
+  } 2>"$work/$name.time"
+  read -r user system <"$work/$name.time"
   if [ "$status" -eq "$cannot_run" ]; then
     echo "$name: $(tail -n 1 "$logs/$name.log")" >>"$work/skipped"
     return
@@ -362,7 +372,7 @@ layer() {
   read -r passed failed < <(count "$logs/$name.log")
   # A layer that fails without a failed test (a build, a lint) counts as one failure.
   [ "$status" -eq 0 ] || [ "$failed" -gt 0 ] || failed=1
-  echo "$name $passed $failed $((SECONDS - start))" >>"$work/results"
+  echo "$name $passed $failed $((SECONDS - start)) $((user + system))" >>"$work/results"
   say "$name: $passed passed, $failed failed, $((SECONDS - start)) s"
 }
 
@@ -409,7 +419,7 @@ finish() {
     grep -a -E -A 6 '^(Error|error|FAILED)|FAILED$|panicked at' "$logs/$name.log" | cut -c 1-300 | tail -n 60 || true
   done
   [ ! -f "$work/skipped" ] || cat "$work/skipped"
-  awk '{ printf "%-14s %5d s\n", $1, $4; passed += $2; failed += $3 }
+  awk '{ printf "%-14s %5d s, %5d s of CPU time\n", $1, $4, $5; passed += $2; failed += $3 }
        END { print passed + 0 " passed, " failed + 0 " failed"; exit failed > 0 }' "$work/results"
   exit
 }
@@ -417,7 +427,6 @@ finish() {
 if [ ${#only[@]} -eq 0 ]; then
   side_by_side build tools
   [ -z "$(failed_layers)" ] || finish
-  export ROLLCALL_BIN=${ROLLCALL_BIN:-$target/soak/rollcall}
   when_idle simulation check
   with_nodes cluster
   side_by_side golden chaos
