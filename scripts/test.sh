@@ -2,10 +2,11 @@
 # Runs the tests in layers, as CI does.
 #
 #   scripts/test.sh                the layers build, tools, check, unit, simulation, cluster, golden, clients, chaos,
-#                                  library, deploy, timed, hostile
+#                                  library, deploy, native, outside, console, timed, hostile
 #   scripts/test.sh --fast         only check, unit and simulation: checks of the sources, and tests that start no node
 #   scripts/test.sh --clients      also other-clients: the official clients of Java, Go and Node, and the admin SDK
 #   scripts/test.sh --ecosystem    also ecosystem: applications of Spring Cloud Alibaba and Dubbo
+#   scripts/test.sh --console      also console-long: the console with a million instances and 100,000 configurations
 #   scripts/test.sh --chaos        also chaos-full: nodes under a larger load and cut networks; needs root
 #   scripts/test.sh --hostile      also hostile-full: all attacks at once for five minutes, beside 2,000 honest clients
 #   scripts/test.sh --soak         also soak: tests of several minutes, about half an hour
@@ -17,21 +18,22 @@
 #   scripts/test.sh --sim          also sim: many seeds of the simulations and a million inputs for each decoder, an hour
 #   scripts/test.sh --only NAME    one layer (repeatable)
 #
-# The script installs everything that it needs besides Rust (python3-venv, Python packages; a JDK and Maven for
-# --ecosystem). If an installation fails, the test fails. A layer that needs root or Docker is skipped without them, and the
-# script says why. With CI=true such a layer fails instead.
+# The script installs everything that it needs besides Rust (packages of Python and Node, Chromium; a JDK and
+# Maven for --ecosystem). If an installation fails, the test fails. A layer that needs root or Docker is skipped without
+# them, and the script says why. With CI=true such a layer fails instead.
 # ROLLCALL_BIN names the program under test. Without it, the tests build the program first (profile `suite`).
 # .cache/logs has the output of every layer. The last line counts tests: `N passed, N failed`.
 source "$(dirname "$0")/lib.sh"
 
-layers=(build tools check unit simulation cluster golden clients chaos library deploy timed hostile)
-extra=(other-clients ecosystem chaos-full hostile-full soak image chart release upgrade rnacos sim)
+layers=(build tools check unit simulation cluster golden clients chaos library deploy native outside console timed hostile)
+extra=(other-clients ecosystem console-long chaos-full hostile-full soak image chart release upgrade rnacos sim)
 only=() more=()
 while [ $# -gt 0 ]; do
   case $1 in
     --fast) only=(check unit simulation) ;;
     --clients) more+=(other-clients) ;;
     --ecosystem) more+=(ecosystem) ;;
+    --console) more+=(console-long) ;;
     --chaos) more+=(chaos-full) ;;
     --hostile) more+=(hostile-full) ;;
     --soak) more+=(soak) ;;
@@ -185,11 +187,32 @@ with_fast_binary() {
 # Prepares what later layers would have to build or install first.
 run_tools() {
   scripts/clients.sh >/dev/null
+  scripts/console types
+  needs chromium chromium fonts-noto-cjk
   [ -n "$(lack_of_root)" ] || debian_system >/dev/null
 }
 
 # Tests with real nodes. Most of them wait, so eight run at a time.
 run_cluster() { with_binary run_tests 'cluster-tests/cluster' --test-threads 8 --skip _in_time; }
+
+# The native API, the journal and the command line, with real nodes.
+run_native() {
+  needs pytest python3-pytest
+  needs script bsdutils
+  with_binary run_tests 'cluster-tests/native' --test-threads 6
+}
+
+# Tools of others judge a node: Schemathesis its OpenAPI document, and Prometheus its alert rules and dashboard.
+run_outside() { with_binary outside_tools; }
+outside_tools() {
+  local status=0
+  scripts/api-schema.sh "$ROLLCALL_BIN" || status=1
+  scripts/monitoring.sh "$ROLLCALL_BIN" || status=1
+  return $status
+}
+
+run_console() { with_binary scripts/console-test.sh; }
+run_console-long() { scripts/console-test.sh --long; }
 
 # Tests that bound a latency, and tests that keep the processors busy.
 run_timed() {
@@ -348,9 +371,9 @@ chart_tests() {
   unshare --net --mount "$python" cluster-tests/deploy/chart.py "$helm" "$ROLLCALL_BIN"
 }
 
-# Counts passed and failed tests in a log, from the last lines of cargo, tidy, chaos and deploy.
+# Counts passed and failed tests in a log, from the last lines of cargo, tidy and the scripts.
 count() {
-  awk '/^test result:/ || /^tidy self-test: [0-9]+ passed/ || /^(chaos|deploy): [0-9]+ passed/ {
+  awk '/^test result:/ || /^tidy self-test: [0-9]+ passed/ || /^[a-z-]+: [0-9]+ passed/ {
          for (i = 2; i <= NF; i++) { if ($i ~ /^passed/) p += $(i - 1); if ($i ~ /^failed/) f += $(i - 1) }
        } END { print p + 0, f + 0 }' "$1"
 }
@@ -431,6 +454,8 @@ if [ ${#only[@]} -eq 0 ]; then
   with_nodes cluster
   side_by_side golden chaos
   side_by_side clients deploy
+  side_by_side native outside
+  with_nodes console
   wait_for_idle
   side_by_side unit library
   # These tests compare response times, so nothing runs beside them.
