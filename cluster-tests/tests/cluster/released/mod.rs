@@ -15,6 +15,10 @@ mod library_of_3f39ca0;
 #[rustfmt::skip]
 #[path = "9fd9bf0/library.rs"]
 mod library_of_9fd9bf0;
+#[allow(warnings, clippy::all)]
+#[rustfmt::skip]
+#[path = "fb899b3/library.rs"]
+mod library_of_fb899b3;
 
 use std::path::{Path, PathBuf};
 
@@ -22,7 +26,7 @@ use std::path::{Path, PathBuf};
 const FIRST: &str = "3f39ca0";
 /// The first release with the replicated store and backups.
 const WITH_STORE: &str = "9fd9bf0";
-const RELEASES: [&str; 2] = [FIRST, WITH_STORE];
+const RELEASES: [&str; 3] = [FIRST, WITH_STORE, "fb899b3"];
 
 fn recorded(release: &str, file: &str) -> PathBuf {
     let tests = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/cluster/released");

@@ -11,7 +11,7 @@ use cluster_tests::{Cluster, Http, Node, eventually};
 use serde_json::{Value, json};
 use xxhash_rust::xxh3::xxh3_64;
 
-use crate::released::{FIRST, WITH_STORE, recorded};
+use crate::released::{FIRST, RELEASES, recorded};
 
 /// The address of the recorded node, as it stands in the names of its files.
 const RECORDED_NODE: &str = "127.0.0.77_8848";
@@ -220,12 +220,23 @@ async fn the_data_dir_of_the_first_release_is_converted_once() -> Result<()> {
 }
 
 #[tokio::test]
-async fn the_data_dir_with_the_first_store_opens_whole() -> Result<()> {
-    let cluster = upgraded(WITH_STORE, Cluster::builder(1).flag("--auth", "on")).await?;
+async fn each_data_dir_with_a_store_opens_whole() -> Result<()> {
+    for release in with_store() {
+        opens_whole(release).await.context(release)?;
+    }
+    Ok(())
+}
+
+fn with_store() -> impl Iterator<Item = &'static str> {
+    RELEASES.into_iter().filter(|release| *release != FIRST)
+}
+
+async fn opens_whole(release: &str) -> Result<()> {
+    let cluster = upgraded(release, Cluster::builder(1).flag("--auth", "on")).await?;
     let node = cluster.node(0);
     has_ephemeral_instances(node).await;
     has_operator_data(node).await?;
-    has_replicated_data(node, WITH_STORE).await?;
+    has_replicated_data(node, release).await?;
     // Old history goes with the next write, so this comes first.
     let command = [
         "config",
@@ -250,11 +261,18 @@ async fn the_data_dir_with_the_first_store_opens_whole() -> Result<()> {
 }
 
 #[tokio::test]
-async fn the_first_backup_is_restored_whole() -> Result<()> {
+async fn each_backup_is_restored_whole() -> Result<()> {
+    for release in with_store() {
+        is_restored_whole(release).await.context(release)?;
+    }
+    Ok(())
+}
+
+async fn is_restored_whole(release: &str) -> Result<()> {
     let cluster = Cluster::builder(1).flag("--auth", "on").start().await;
     let node = cluster.node(0);
     cluster.all_vote().await;
-    let backup = recorded(WITH_STORE, "backup.jsonl");
+    let backup = recorded(release, "backup.jsonl");
     let restored = rollcall_with(
         node,
         TOKEN_FILE,
@@ -263,5 +281,5 @@ async fn the_first_backup_is_restored_whole() -> Result<()> {
     .await?;
     ensure!(restored.code == 0, "{restored:?}");
     has_operator_data(node).await?;
-    has_replicated_data(node, WITH_STORE).await
+    has_replicated_data(node, release).await
 }
