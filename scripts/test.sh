@@ -233,6 +233,8 @@ run_soak() {
   run_tests 'cluster-tests/(timed|cluster)' --ignored --nocapture --test-threads 1 many_clients:: overload:: tls::
   # Optimise the clients too. Otherwise these tests measure the clients instead of the nodes.
   cargo test --locked --profile soak -p cluster-tests --test timed -- --ignored --nocapture --test-threads 1 _load::
+  run_tests 'cluster-tests/native' --ignored --nocapture --test-threads 1 configurations::scale events::cost
+  run_tests 'crates/journal/lib' --ignored --nocapture
   # Twenty rounds of all crashes instead of two, and ten times the power cuts.
   STORE_ROUNDS=20 STORE_CUTS=400 run_tests 'crates/consensus/(processes|disk_faults)'
 }
@@ -292,7 +294,7 @@ run_upgrade() {
     (cd "$dir" && CARGO_TARGET_DIR=target cargo build --locked -p rollcall-server)
   fi
   export CLUSTER_TESTS_FORMER_PROGRAM=$dir/target/debug/rollcall
-  with_binary run_tests 'cluster-tests/cluster' --ignored rolling_upgrade::
+  with_binary run_tests 'cluster-tests/(cluster|native)' --ignored rolling_upgrade:: naming::members::
 }
 
 # Tests of the image and of compose files, with a Docker engine that the script starts. Needs root.
