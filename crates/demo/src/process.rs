@@ -19,6 +19,7 @@ const ABSENCE: Duration = Duration::from_secs(8);
 /// All that is needed to start a process.
 pub(crate) struct Launch {
     pub(crate) builder: ClientBuilder,
+    pub(crate) namespace: &'static str,
     pub(crate) service: &'static Service,
     pub(crate) instance: Instance,
 }
@@ -35,6 +36,7 @@ impl Launch {
         let client = self
             .builder
             .clone()
+            .namespace(self.namespace)
             .app_name(service.name)
             .transport(service.transport)
             .build()?;
@@ -42,7 +44,7 @@ impl Launch {
         for data_id in service.listens_to {
             configurations.push(client.watch_config(ConfigName::new(GROUP, data_id)).await?);
         }
-        for name in service.subscribes_to {
+        for name in service.subscriptions(self.namespace) {
             services.push(client.watch(ServiceName::new(GROUP, name)).await?);
         }
         client

@@ -43,7 +43,7 @@ pub(crate) struct Service {
     port: u16,
     team: &'static str,
     pub(crate) transport: Transport,
-    pub(crate) subscribes_to: &'static [&'static str],
+    subscribes_to: &'static [&'static str],
     pub(crate) listens_to: &'static [&'static str],
     production: &'static [Replica],
     staging: &'static [Replica],
@@ -54,6 +54,13 @@ impl Service {
     pub(crate) fn replicas(&self) -> impl Iterator<Item = (&'static str, &'static Replica)> {
         let production = self.production.iter().map(|replica| (PRODUCTION, replica));
         production.chain(self.staging.iter().map(|replica| (STAGING, replica)))
+    }
+
+    /// The services that this one calls, as far as they run in the namespace.
+    pub(crate) fn subscriptions(&self, namespace: &str) -> impl Iterator<Item = &'static str> {
+        let runs_there = move |service: &&Service| service.replicas().any(|(of, _)| of == namespace);
+        let names = SERVICES.iter().filter(runs_there).map(|service| service.name);
+        names.filter(|name| self.subscribes_to.contains(name))
     }
 
     pub(crate) fn instance(&self, &Replica(zone, host, version, fate): &Replica) -> Instance {

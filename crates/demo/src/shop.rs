@@ -41,7 +41,8 @@ impl Shop {
         for service in SERVICES.iter().rev() {
             for (namespace, replica) in service.replicas() {
                 let launch = Launch {
-                    builder: builder.clone().namespace(namespace),
+                    builder: builder.clone(),
+                    namespace,
                     service,
                     instance: service.instance(replica),
                 };
