@@ -13,7 +13,7 @@ use rollcall_core::registry::{
 use rollcall_core::{Instance, MemberId, Millis, Now, Registry, ServiceKey, Stamp};
 use rollcall_distro::codec::FORMAT;
 use rollcall_distro::message::{Frame, LinkHello, Op, Reply, Resume, Welcome};
-use rollcall_distro::{DistroConfig, Engine, LinkError, LinkId, Turn};
+use rollcall_distro::{DistroConfig, Engine, LinkError, LinkId, ProbeResult, Turn};
 
 use common::config;
 
@@ -140,6 +140,39 @@ fn a_row_that_another_connection_took_over_unheard_stays_listed_while_it_is_repa
     linked.take(ids);
     assert_eq!(linked.questions(), []);
     assert_eq!(linked.publishers(&service), (vec![client(200)], 1));
+}
+
+#[test]
+fn rows_are_orphans_again_when_a_dead_member_dials_and_dies_before_it_answers_a_probe() {
+    let (linked, other) = (Linked::new(), MemberId::of(OTHER));
+    let row = RowOp::Publish {
+        client: ClientId::new(other, 1),
+        service: ServiceKey::new("public", "G", "s"),
+        instance: Arc::new(Instance::at("10.1.0.1", 8000)),
+        stamp: Stamp {
+            time: 1,
+            member: other,
+        },
+    };
+    linked.take(Frame::Ops {
+        first: 1,
+        ops: vec![Op::from(&row)],
+    });
+    let (engine, mut now) = (&linked.engine, NOW);
+    let mut orphans_after_ten_silent_seconds = || {
+        for _ in 0..100 {
+            now = Now::at(now.mono + Millis(100), now.wall + Millis(100));
+            engine.tick(&mut engine.turn(now));
+            engine.probe_done(other, ProbeResult::Missed, &mut engine.turn(now));
+        }
+        (linked.registry.n_orphans(), now)
+    };
+    assert_eq!(orphans_after_ten_silent_seconds().0, 1);
+    let (link, _) = dialed(engine);
+    let (n_orphans, now) = orphans_after_ten_silent_seconds();
+    assert_eq!(n_orphans, 0);
+    engine.inbound_down(link, &mut engine.turn(now));
+    assert_eq!(orphans_after_ten_silent_seconds().0, 1);
 }
 
 /// A starting member loads the rows of all from one that is ready, in many steps, over links that break. Meanwhile

@@ -217,11 +217,17 @@ impl Engine {
         if !self.links.inbound_down(link) {
             return;
         }
-        {
+        let death = {
             let mut table = self.members.table();
+            let death = table.peer(link.member).and_then(|member| member.death);
             table.note_time(turn.now.mono);
             table.doubt(link.member);
             table.look(turn.now.mono);
+            death
+        };
+        if let Some(death) = death {
+            // Its link had brought its rows back to life before it answered a probe. It will not die a second time.
+            self.orphans.begin(link.member, death, turn);
         }
         self.carry_out(false, turn);
     }
