@@ -167,7 +167,13 @@ async fn register_and_watch_outlast_their_node_and_lists_name_it() -> Result<()>
     for node in &nodes[1..] {
         shell.ok(&format!("rollcall drain {node}")).await?;
     }
-    ensure!(shell.json("rollcall clients").await?[0]["node"] == nodes[0]);
+    // The client may still be on its way from the node that was drained first.
+    shell
+        .shows(
+            "rollcall clients --json",
+            &[&format!("\"node\": \"{}\"", nodes[0])],
+        )
+        .await?;
     shell.ok(&format!("rollcall drain {} --undo", nodes[1])).await?;
 
     cluster.node(0).kill();
