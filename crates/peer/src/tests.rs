@@ -559,7 +559,8 @@ async fn a_forward_without_a_link_fails_at_once() {
             cluster: None,
         },
     };
-    a.peers.forward(ForwardId(u64::MAX), MemberId::of(B), forward);
+    a.peers
+        .forward(ForwardId(u64::MAX), MemberId::of(B), forward, None);
     until("it has failed", || {
         count(&a, "rollcall_peer_forwards_failed_total") == 1
     })

@@ -2,7 +2,7 @@
 
 use clap::Command;
 use rollcall_api_types::events::{
-    Cause, ExplainedState, Explanation, InstanceExplanation, ServiceExplanation, Why, WhyQuery,
+    Cause, EventKind, ExplainedState, Explanation, InstanceExplanation, ServiceExplanation, Why, WhyQuery,
 };
 use rollcall_api_types::{DEFAULT_NAMESPACE, Limit, Name, Time};
 use rollcall_platform::printable::Printable;
@@ -17,7 +17,7 @@ use crate::output::colour::Tone;
 use crate::output::times::{age, exact};
 use crate::output::{Output, counted};
 
-/// The number of events below an instance that clients cannot call.
+/// The number of events below an instance that clients cannot call, or could not call before.
 const EVENTS_SHOWN: usize = 3;
 /// The number of gaps that are named.
 const GAPS_SHOWN: usize = 3;
@@ -143,12 +143,20 @@ fn about_instance(instance: &InstanceExplanation) -> Vec<(Tone, String)> {
         reason.unwrap_or_default(),
         end.unwrap_or_default()
     )];
-    if instance.state != ExplainedState::Up {
-        below.push(format!("What to do: {remedy}"));
-        let latest = instance.events.iter().take(EVENTS_SHOWN).rev();
-        below.extend(
-            latest.map(|event| format!("  {}  {}", exact(event.time), wording::what_happened(event))),
-        );
+    let is_up = instance.state == ExplainedState::Up;
+    let outage = (instance.events.iter())
+        .position(|event| matches!(event.kind, EventKind::Down | EventKind::Unhealthy));
+    // An instance that is up again shows its last outage, with what came before and after.
+    let (heading, n_skipped) = match outage {
+        _ if !is_up => (Some(format!("What to do: {remedy}")), 0),
+        Some(place) => (Some("It was out before:".to_owned()), place.saturating_sub(1)),
+        None => (None, 0),
+    };
+    if let Some(heading) = heading {
+        below.push(heading);
+        let shown = instance.events.iter().skip(n_skipped).take(EVENTS_SHOWN).rev();
+        below
+            .extend(shown.map(|event| format!("  {}  {}", exact(event.time), wording::what_happened(event))));
     }
     lines.extend(below.into_iter().map(|line| (Tone::Plain, format!("  {line}"))));
     lines
@@ -307,6 +315,43 @@ mod tests {
             let (first, second) = text.split_once("What to do: ").unwrap();
             assert!(first.contains(why) && second.contains(remedy), "{text}");
         }
+    }
+
+    #[test]
+    fn an_instance_that_is_up_again_shows_its_last_outage() {
+        let event = |(kind, cause)| {
+            json!({
+                "id": "1", "time": "2030-01-31T03:12:05Z", "kind": kind, "cause": cause, "repetitions": 1,
+                "subject": {
+                    "type": "instance", "namespace": "dev", "group": "G", "name": "a", "ip": "10.0.0.7", "port": 80,
+                    "cluster": "DEFAULT",
+                },
+            })
+        };
+        let changed = ("changed", "operator");
+        let events = [
+            changed,
+            changed,
+            changed,
+            ("up", "registered"),
+            ("down", "beatsStopped"),
+        ]
+        .map(event);
+        let instance = json!({
+            "service": {"namespace": "dev", "name": "a"}, "ip": "10.0.0.7", "port": 80, "cluster": "DEFAULT",
+            "state": "up", "cause": "registered", "events": events,
+        });
+        let instance: InstanceExplanation = serde_json::from_value(instance).unwrap();
+        let lines: Vec<_> = about_instance(&instance)
+            .into_iter()
+            .map(|(_, line)| line)
+            .collect();
+        assert_eq!(lines[2], "  It was out before:");
+        assert!(
+            lines[3].ends_with(&wording::what_happened(&instance.events[4])),
+            "{lines:?}"
+        );
+        assert_eq!(lines.len(), 5);
     }
 
     #[test]
