@@ -6,7 +6,7 @@
 #   scripts/test.sh --fast         only check, unit and simulation: checks of the sources, and tests that start no node
 #   scripts/test.sh --clients      also other-clients: the official clients of Java, Go and Node, and the admin SDK
 #   scripts/test.sh --ecosystem    also ecosystem: applications of Spring Cloud Alibaba and Dubbo
-#   scripts/test.sh --console      also console-long: the console with a million instances and 100,000 configurations
+#   scripts/test.sh --console      also console-long: more tests of the console, also with a million instances
 #   scripts/test.sh --chaos        also chaos-full: nodes under a larger load and cut networks; needs root
 #   scripts/test.sh --hostile      also hostile-full: all attacks at once for five minutes, beside 2,000 honest clients
 #   scripts/test.sh --soak         also soak: tests of several minutes, about half an hour

@@ -146,7 +146,7 @@ test('a token works until it is revoked, as far as its role allows, and the audi
   await expect(page.locator('body')).not.toContainText(token);
 });
 
-test('a namespace is created, renamed and removed, and a backup has what it is asked for', async ({
+test('a namespace is created, renamed and removed, and a backup has what it is asked for @long', async ({
   user,
   page,
   namespace,
@@ -177,7 +177,7 @@ test('a namespace is created, renamed and removed, and a backup has what it is a
   await expect(page.getByText('Nothing matches')).toBeVisible();
 });
 
-test('users change their own password, and an administrator locks them', async ({
+test('users change their own password, and an administrator locks them @long', async ({
   user,
   page,
   cluster,

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Cluster, WITH_LOGINS } from './harness/cluster';
 import { expect, test } from './harness/fixtures';
 import { rowsOf, searchFor, sideLink } from './harness/locators';
 import { freePorts, program } from './harness/node';
@@ -46,7 +47,7 @@ test('task 1: without Node, the printed URL shows three nodes, within a first lo
   }
 });
 
-test('the cluster page shows nodes, store and settings, checks agreement and sets a log level', async ({
+test('the cluster page shows nodes, store and settings, checks agreement and sets a log level @long', async ({
   page,
   user,
   cluster,
@@ -101,35 +102,42 @@ test('task 8: each node shows the same subscribers, and names a dead node', asyn
   await expect(rows).toHaveText([/cart/, /checkout/]);
 });
 
-test('task 2: one search tells when and why an address vanished, after all nodes have restarted', async ({
-  page,
-  user,
-  connect,
-  cluster,
-}) => {
-  const provider = await connect({ node: 1 });
-  await provider.register('orders', { ip: '10.0.0.7', port: 8080 });
-  const kinds = async () =>
-    (await cluster.api<{ items: { kind: string }[] }>('GET', 'events', { query: { ip: '10.0.0.7' } })).items.map(
-      ({ kind }) => kind,
-    );
-  await expect.poll(kinds).toContain('up');
-  const closed = Date.now();
-  provider.close();
-  await expect.poll(kinds).toContain('down');
-  const recorded = Date.now();
-  await Promise.all(cluster.nodes.map((node) => node.stop('SIGTERM')));
-  await cluster.startAll();
-
-  await user.open();
-  await searchFor(user, '10.0.0.7');
-  const answer = page.locator('.why');
-  await expect(answer).toContainText(/Gone.*orders.*10.0.0.7:8080.*Its connection was closed/);
-  const time = answer.locator('time').first();
-  await expect(time).toHaveText(/^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d UTC\+8$/);
-  const since = Date.parse((await time.getAttribute('datetime')) ?? '');
-  expect(since).toBeGreaterThanOrEqual(closed - 100);
-  expect(since).toBeLessThanOrEqual(recorded);
-  await expect(rowsOf(page, 'Timeline').filter({ hasText: 'left orders' })).toContainText('connection closed');
-  user.expectClicks(2);
+// A quick restart of all nodes sets the clock of a cluster ahead (docs/events.md), which other tests must not inherit.
+const apart = test.extend({
+  // biome-ignore lint/correctness/noEmptyPattern: Playwright reads the needed fixtures from this pattern
+  cluster: async ({}, use) => {
+    const cluster = await Cluster.start(3, WITH_LOGINS);
+    await use(cluster).finally(() => cluster.remove());
+  },
 });
+
+apart(
+  'task 2: one search tells when and why an address vanished, after all nodes have restarted',
+  async ({ page, user, connect, cluster }) => {
+    const provider = await connect({ node: 1 });
+    await provider.register('orders', { ip: '10.0.0.7', port: 8080 });
+    const kinds = async () =>
+      (await cluster.api<{ items: { kind: string }[] }>('GET', 'events', { query: { ip: '10.0.0.7' } })).items.map(
+        ({ kind }) => kind,
+      );
+    await expect.poll(kinds).toContain('up');
+    const closed = Date.now();
+    provider.close();
+    await expect.poll(kinds).toContain('down');
+    const recorded = Date.now();
+    await Promise.all(cluster.nodes.map((node) => node.stop('SIGTERM')));
+    await cluster.startAll();
+
+    await user.open();
+    await searchFor(user, '10.0.0.7');
+    const answer = page.locator('.why');
+    await expect(answer).toContainText(/Gone.*orders.*10.0.0.7:8080.*Its connection was closed/);
+    const time = answer.locator('time').first();
+    await expect(time).toHaveText(/^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d UTC\+8$/);
+    const since = Date.parse((await time.getAttribute('datetime')) ?? '');
+    expect(since).toBeGreaterThanOrEqual(closed - 100);
+    expect(since).toBeLessThanOrEqual(recorded);
+    await expect(rowsOf(page, 'Timeline').filter({ hasText: 'left orders' })).toContainText('connection closed');
+    user.expectClicks(2);
+  },
+);

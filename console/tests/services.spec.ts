@@ -156,7 +156,7 @@ test('task 9: the open page of a service shows that a provider has stopped, and 
   user.expectClicks(0);
 });
 
-test('rows stay under the pointer, and the URL restores filter, scroll position and drawer', async ({
+test('rows stay under the pointer, and the URL restores filter, scroll position and drawer @long', async ({
   page,
   user,
   connect,
@@ -198,7 +198,12 @@ test('rows stay under the pointer, and the URL restores filter, scroll position 
   await expect(page.getByRole('searchbox')).toBeFocused();
 });
 
-test('a persistent service is created, filled, changed and removed', async ({ page, user, cluster, namespace }) => {
+test('a persistent service is created, filled, changed and removed @long', async ({
+  page,
+  user,
+  cluster,
+  namespace,
+}) => {
   const dialog = page.getByRole('dialog');
   const confirm = (name: string) => dialog.getByRole('button', { name, exact: true }).click();
   await cluster.api('POST', 'namespace', { query: { namespace }, body: {} });
@@ -243,7 +248,11 @@ test('a persistent service is created, filled, changed and removed', async ({ pa
   await expect(page.getByText('No service in this namespace yet')).toBeVisible();
 });
 
-test('after a write without an answer, the page reads again and tells the outcome', async ({ page, user, connect }) => {
+test('after a write without an answer, the page reads again and tells the outcome @long', async ({
+  page,
+  user,
+  connect,
+}) => {
   await (await connect()).register('orders', { ip: '10.0.11.1', port: 80 });
   await user.open({ path: '/service?name=orders&instance=10.0.11.1:80@DEFAULT' });
   user.expectLostConnections();
@@ -265,7 +274,7 @@ test('after a write without an answer, the page reads again and tells the outcom
   await expect(dialog).toContainText('1 instance changed.');
 });
 
-test('an action copied as curl does the same in a shell, with a token of its own', async ({
+test('an action copied as curl does the same in a shell, with a token of its own @long', async ({
   page,
   user,
   connect,

@@ -2,7 +2,7 @@ import { ADMINISTRATOR, Cluster } from './harness/cluster';
 import { expect, test } from './harness/fixtures';
 import { rowsOf } from './harness/locators';
 
-test('the sign-in keeps the link, opens over the page when the session ends, and signing out deletes drafts', async ({
+test('the sign-in keeps the link, opens over the page when the session ends, and signing out deletes drafts @long', async ({
   page,
   user,
   connect,
@@ -44,7 +44,7 @@ test('the sign-in keeps the link, opens over the page when the session ends, and
   expect(await page.evaluate(() => sessionStorage.getItem('rollcall.draft.any'))).toBeNull();
 });
 
-test('behind a proxy, an anonymous change names its setting, and the first administrator may make it', async ({
+test('behind a proxy, an anonymous change names its setting, and the first administrator may make it @long', async ({
   newUser,
 }) => {
   const cluster = await Cluster.start(1, ['--operator-token-file', 'data/operator.token']);

@@ -99,7 +99,7 @@ test('task 12: two authors change different lines, and both changes stay', async
   user.expectClicks(2);
 });
 
-test('another publication shows a banner at once, and a conflict is for the author to decide', async ({
+test('another publication shows a banner at once, and a conflict is for the author to decide @long', async ({
   user,
   page,
   cluster,
@@ -218,7 +218,7 @@ test('task 17: a gray release reaches 1 of 3 listeners, and all after its promot
   expect((await configurations.read()).gray).toEqual([]);
 });
 
-test('a gray release by tag can be edited and withdrawn, and the content for everybody stays', async ({
+test('a gray release by tag can be edited and withdrawn, and the content for everybody stays @long', async ({
   user,
   page,
   cluster,
@@ -246,7 +246,12 @@ test('a gray release by tag can be edited and withdrawn, and the content for eve
   expect(await configurations.read()).toMatchObject({ version, gray: [] });
 });
 
-test('a publication whose answer is lost is found by reading again', async ({ user, page, cluster, namespace }) => {
+test('a publication whose answer is lost is found by reading again @long', async ({
+  user,
+  page,
+  cluster,
+  namespace,
+}) => {
   const configurations = new Configurations(cluster, namespace);
   await configurations.publish(YAML);
   await user.open({ path: ORDERS_PATH });

@@ -66,7 +66,7 @@ test('task 16: the keys that differ between two namespaces are listed, and one c
   await expect(rows).toHaveCount(4);
 });
 
-test('a configuration is created, cloned, removed with its clone, and restored', async ({
+test('a configuration is created, cloned, removed with its clone, and restored @long', async ({
   user,
   page,
   cluster,
