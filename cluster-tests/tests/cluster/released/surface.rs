@@ -149,6 +149,9 @@ async fn all_metrics_are_served_with_their_labels() -> Result<()> {
     client
         .register(&Service::new("counted"), &Instance::at("10.0.0.1", 80))
         .await?;
+    node.operator()
+        .eventually_publish("SHOP", "counted", "some metrics count changes")
+        .await;
     eventually("all released metrics", 3 * SOON, || async {
         let page = node.http().call("GET /nacos/actuator/prometheus").await?.text;
         let served = labels_by_metric(&page);
