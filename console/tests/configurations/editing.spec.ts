@@ -305,6 +305,7 @@ test.describe(() => {
 
     await tabTo(user, sideLink(page, '配置列表'));
     await user.press('Enter');
+    await expect(page.getByRole('heading', { level: 1 })).toContainText('配置列表');
     await tabTo(user, page.getByRole('link', { name: ORDERS }));
     await user.press('Enter');
     await expect(editor(page)).toContainText('port: 8080');

@@ -70,6 +70,8 @@ export const addedLines = (scope: Page | Locator) => scope.locator('.cm-merge-b 
 export async function openEditor(user: User): Promise<void> {
   const { page } = user;
   await user.click(sideLink(page, 'Configurations'));
+  // The events on the overview link to the configuration too.
+  await expect(page.getByRole('heading', { level: 1 })).toContainText('Configurations');
   await user.click(page.getByRole('link', { name: ORDERS }));
   await expect(editor(page)).toHaveAttribute('contenteditable', 'false');
   await user.click(button(page, 'Edit'));
