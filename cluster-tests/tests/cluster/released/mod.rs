@@ -24,6 +24,10 @@ mod library_of_fb899b3;
 #[rustfmt::skip]
 #[path = "15fc371/library.rs"]
 mod library_of_15fc371;
+#[allow(warnings, clippy::all)]
+#[rustfmt::skip]
+#[path = "77b7ab1/library.rs"]
+mod library_of_77b7ab1;
 
 use std::path::{Path, PathBuf};
 
@@ -33,7 +37,7 @@ const FIRST: &str = "3f39ca0";
 const WITH_STORE: &str = "9fd9bf0";
 /// The first release with the native API, the journal and profiles.
 const WITH_NATIVE_API: &str = "15fc371";
-const RELEASES: [&str; 4] = [FIRST, WITH_STORE, "fb899b3", WITH_NATIVE_API];
+const RELEASES: [&str; 5] = [FIRST, WITH_STORE, "fb899b3", WITH_NATIVE_API, "77b7ab1"];
 
 /// This release and all later ones.
 fn since(first: &'static str) -> impl Iterator<Item = &'static str> {
