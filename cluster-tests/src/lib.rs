@@ -30,6 +30,7 @@
 //! | [`configuration_listener`] | gRPC: a client that always has the newest text of its configurations |
 //! | [`command_line`] | commands of `rollcall` beside a node |
 //! | [`http`], [`beating_instance`] | HTTP v1: a client; an instance that beats until it is dropped |
+//! | [`http2_frames`] | HTTP/2 without a library |
 //! | [`udp`] | UDP: a 1.x client that polls, receives pushes and acknowledges them |
 //! | [`model`] | services, instances and lists in the form that clients use |
 //! | [`mod@attack`] | what an attack on a node costs other callers, and how much memory it takes |
@@ -50,6 +51,7 @@ pub mod configuration_listener;
 pub mod connection;
 pub mod faulty_disk;
 pub mod http;
+pub mod http2_frames;
 pub mod latency_probe;
 pub mod link_proxy;
 pub mod list_watch;

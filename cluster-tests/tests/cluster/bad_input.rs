@@ -689,7 +689,7 @@ async fn bytes_that_are_no_protocol_do_no_harm_on_any_port() -> Result<()> {
     let random: Vec<u8> = std::iter::repeat_with(|| fastrand::u8(..))
         .take(64 * 1024)
         .collect();
-    let mut preface = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".to_vec();
+    let mut preface = cluster_tests::http2_frames::PREFACE.to_vec();
     preface.extend(&random[..1000]);
     let long_header = format!("GET / HTTP/1.1\r\nHost: {}\r\n\r\n", "x".repeat(1 << 20));
     let tls = b"\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03";

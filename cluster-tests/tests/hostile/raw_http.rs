@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use cluster_tests::http::INSTANCE;
+use cluster_tests::http2_frames::{PREFACE, frame};
 use cluster_tests::{Cluster, Node, Service, attack};
 use futures_util::future::{join_all, try_join_all};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -30,19 +31,10 @@ const REQUEST: &[u8] = b"\x83\x86\x04\x10/Request/request\x01\x01x";
 /// Longest time for which a case waits until a node ends a connection that it should end.
 const SOON: Duration = Duration::from_secs(20);
 
-fn frame(kind: u8, flags: u8, stream: u32, body: &[u8]) -> Vec<u8> {
-    let length = u32::try_from(body.len()).unwrap_or(u32::MAX).to_be_bytes();
-    let mut frame = length[1..].to_vec();
-    frame.extend([kind, flags]);
-    frame.extend(stream.to_be_bytes());
-    frame.extend(body);
-    frame
-}
-
 /// Opens an HTTP/2 connection by hand.
 async fn open(address: SocketAddr) -> Result<TcpStream> {
     let mut stream = TcpStream::connect(address).await?;
-    let mut hello = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".to_vec();
+    let mut hello = PREFACE.to_vec();
     hello.extend(frame(SETTINGS, 0, 0, &[]));
     stream.write_all(&hello).await?;
     Ok(stream)

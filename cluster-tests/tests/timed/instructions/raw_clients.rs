@@ -4,6 +4,7 @@ use std::net::SocketAddr;
 
 use anyhow::{Context, Result, bail, ensure};
 use cluster_tests::connection::payload;
+use cluster_tests::http2_frames::{PREFACE, frame};
 use cluster_tests::node::READY_WITHIN;
 use prost::Message;
 use serde_json::{Value, json};
@@ -36,11 +37,6 @@ async fn connect(address: SocketAddr) -> Result<BufReader<TcpStream>> {
     Ok(BufReader::new(socket))
 }
 
-fn frame(kind: u8, flags: u8, stream: u32, content: &[u8]) -> Vec<u8> {
-    let length = (content.len() as u32).to_be_bytes();
-    [&length[1..], &[kind, flags], &stream.to_be_bytes(), content].concat()
-}
-
 /// A gRPC client that is set up.
 pub(super) struct Grpc {
     socket: BufReader<TcpStream>,
@@ -65,7 +61,7 @@ impl Grpc {
         let setup = json!({"clientVersion": "Nacos-Java-Client:v2.4.3", "labels": labels});
         let window = (1u32 << 30).to_be_bytes();
         let start = [
-            b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".to_vec(),
+            PREFACE.to_vec(),
             frame(SETTINGS, 0, 0, &[&[0, 4][..], &window].concat()),
             frame(WINDOW_UPDATE, 0, 0, &window),
             frame(HEADERS, END_HEADERS, BI_STREAM, OF_STREAM),
