@@ -22,7 +22,7 @@ use rollcall_distro::message::{
     AuthoredForward, Challenge, ColdStart, Followed, Forward, ForwardReply, Found, Frame, LinkHello,
     LinkRefusal, News, Op, Probe, Proof, Reply, Resume, Seal, Sealed, State, Verdict, Welcome, WireAuthor,
     WireClient, WireDone, WireError, WireGuarded, WireInstance, WireOverride, WireOverrideEdit,
-    WireProvenance, WireRecord, WireRecordKey, WireRow, WireService, WireValue, WireWrite, Word,
+    WireProvenance, WireRecord, WireRecordKey, WireRow, WireService, WireText, WireValue, WireWrite, Word,
 };
 
 type Reads = Box<dyn Fn(&[u8]) -> bool>;
@@ -83,7 +83,7 @@ fn over() -> WireOverride {
     }
 }
 
-fn pairs() -> Vec<(String, String)> {
+fn pairs() -> Vec<(WireText, WireText)> {
     vec![("owner".into(), "shop".into())]
 }
 

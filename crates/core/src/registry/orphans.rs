@@ -172,32 +172,30 @@ impl Registry {
         bucket: usize,
         is_meant: impl Fn(ClientId, bool) -> bool,
     ) -> Vec<(ClientId, RowOp)> {
-        let mut found = Vec::new();
+        let (mut found, mut of_service) = (Vec::new(), Vec::new());
         for service in self.services_in(bucket) {
             let rows = service.rows.lock();
-            let mut orphans: Vec<_> = rows
-                .iter()
-                .flat_map(|row| row.publications.iter())
-                .filter_map(|p| match p.publisher {
-                    Publisher::Connection(client) if is_meant(client, p.is_orphan) => {
-                        Some((p.instance.row_key(), client, p.clone()))
-                    }
-                    _ => None,
-                })
-                .collect();
+            let publications = rows.iter().flat_map(|row| &row.publications);
+            let meant = publications.filter_map(|p| {
+                let client = p
+                    .publisher
+                    .connection()
+                    .filter(|client| is_meant(*client, p.is_orphan))?;
+                Some((client, p.instance.clone(), p.stamp))
+            });
+            of_service.extend(meant);
             drop(rows);
-            orphans.sort_by(|a, b| (&a.0, a.1).cmp(&(&b.0, b.1)));
-            found.extend(orphans.into_iter().map(|(_, client, p)| {
-                let service = service.key.clone();
-                (
+            of_service.sort_unstable_by(|(a, x, _), (b, y, _)| {
+                (&x.ip, x.port, &x.cluster, a).cmp(&(&y.ip, y.port, &y.cluster, b))
+            });
+            found.extend(of_service.drain(..).map(|(client, instance, stamp)| {
+                let op = RowOp::Publish {
                     client,
-                    RowOp::Publish {
-                        client,
-                        service,
-                        instance: p.instance,
-                        stamp: p.stamp,
-                    },
-                )
+                    service: service.key.clone(),
+                    instance,
+                    stamp,
+                };
+                (client, op)
             }));
         }
         found

@@ -155,20 +155,22 @@ impl Identified {
 fn rows_of(service: &Service, scope: Scope) -> Vec<Identified> {
     let rows = service.rows.lock();
     let mut found: Vec<(RowKey, Identified)> = Vec::new();
-    for row in rows.iter() {
+    // Most rows of a large registry are not in the processor's cache, so each look at one counts.
+    let may_have_any = scope != Scope::Versioned || rows.n_beating > 0;
+    for row in rows.iter().take_while(|_| may_have_any) {
         for publication in &row.publications {
             let stamp = publication.stamp;
-            let key = publication.instance.row_key();
+            let key = || publication.instance.row_key();
             match publication.publisher {
                 Publisher::Connection(client) => {
                     if scope == Scope::Origin(client.origin) && !publication.is_orphan {
-                        found.push((key, publish_op(service, row.hash, client, publication)));
+                        found.push((key(), publish_op(service, row.hash, client, publication)));
                     }
                 }
                 Publisher::Beats => {
                     if takes(scope, stamp.member) {
                         let value = VersionedValue::Beat(publication.instance.clone());
-                        found.push((key.clone(), versioned_op(service, row.hash, key, stamp, value)));
+                        found.push((key(), versioned_op(service, row.hash, key(), stamp, value)));
                     }
                 }
                 // Each member has its own copy of the store.

@@ -49,6 +49,8 @@ pub(crate) struct Rows {
     pub(crate) settings: Option<Arc<ServiceSettings>>,
     /// Rows that are hidden from readers, with their quarantines.
     pub(crate) hidden: Vec<(HiddenRows, Arc<Quarantine>)>,
+    /// Number of rows that a client with beats publishes.
+    pub(crate) n_beating: usize,
     /// Number of rows that are persistent instances.
     pub(crate) n_persistent: usize,
     /// True when the last rows were persistent instances. The service then takes no others until it is cleaned.
@@ -101,6 +103,7 @@ impl Service {
                 tombstones: HashMap::with_hasher(hasher),
                 settings: None,
                 hidden: Vec::new(),
+                n_beating: 0,
                 n_persistent: 0,
                 was_persistent: false,
                 n_changes: 0,
@@ -208,8 +211,10 @@ impl Rows {
     pub(crate) fn set(&mut self, hash: u64, publication: Publication) -> Option<Publication> {
         let publisher = publication.publisher;
         let former = self.replace(hash, publication);
-        if publisher == Publisher::Store {
-            self.n_persistent += usize::from(former.is_none());
+        match publisher {
+            Publisher::Store => self.n_persistent += usize::from(former.is_none()),
+            Publisher::Beats => self.n_beating += usize::from(former.is_none()),
+            Publisher::Connection(_) => {}
         }
         former
     }
@@ -263,9 +268,13 @@ impl Rows {
         {
             entry.remove();
         }
-        if publisher == Publisher::Store {
-            self.n_persistent -= 1;
-            self.was_persistent = self.table.is_empty();
+        match publisher {
+            Publisher::Store => {
+                self.n_persistent -= 1;
+                self.was_persistent = self.table.is_empty();
+            }
+            Publisher::Beats => self.n_beating -= 1,
+            Publisher::Connection(_) => {}
         }
         Some(removed)
     }

@@ -7,7 +7,8 @@ use bincode::Decode;
 
 use crate::codec::{self, CodecError};
 use crate::message::{
-    Op, WireClient, WireGuarded, WireInstance, WireRecord, WireRecordKey, WireRow, WireService, WireValue,
+    Op, WireClient, WireGuarded, WireInstance, WireRecord, WireRecordKey, WireRow, WireService, WireText,
+    WireValue,
 };
 
 /// Version and kind of one row or record of operator data.
@@ -39,8 +40,8 @@ enum FirstKey {
 #[derive(Decode)]
 enum FirstRecord {
     Namespace(String, String),
-    Service(f64, Vec<(String, String)>, String, bool),
-    Cluster(String, u16, bool, Vec<(String, String)>),
+    Service(f64, Vec<(WireText, WireText)>, String, bool),
+    Cluster(String, u16, bool, Vec<(WireText, WireText)>),
     Quarantine(Option<u64>, String),
     Switch(String),
 }

@@ -13,13 +13,14 @@ use super::forward::WireOverrideEdit;
 use super::record::{WireGuarded, WireRecord, WireRecordKey};
 use super::row::{Op, WireClient, WireInstance, WireOverride, WireValue};
 use super::service::{WireRow, WireService};
+use super::text::WireText;
 
 impl From<&ServiceKey> for WireService {
     fn from(key: &ServiceKey) -> Self {
         WireService {
-            namespace: key.namespace().to_owned(),
-            group: key.group().to_owned(),
-            name: key.name().to_owned(),
+            namespace: key.namespace().into(),
+            group: key.group().into(),
+            name: key.name().into(),
         }
     }
 }
@@ -33,9 +34,9 @@ impl From<&WireService> for ServiceKey {
 impl From<&RowKey> for WireRow {
     fn from(key: &RowKey) -> Self {
         WireRow {
-            ip: key.ip.to_string(),
+            ip: WireText(key.ip.clone()),
             port: key.port,
-            cluster: key.cluster.to_string(),
+            cluster: WireText(key.cluster.clone()),
         }
     }
 }
@@ -43,26 +44,22 @@ impl From<&RowKey> for WireRow {
 impl From<WireRow> for RowKey {
     fn from(wire: WireRow) -> Self {
         RowKey {
-            ip: wire.ip.into(),
+            ip: wire.ip.0,
             port: wire.port,
-            cluster: wire.cluster.into(),
+            cluster: wire.cluster.0,
         }
     }
 }
 
-fn pairs(metadata: &Metadata) -> Vec<(String, String)> {
+fn pairs(metadata: &Metadata) -> Vec<(WireText, WireText)> {
     metadata
         .iter()
-        .map(|(k, v)| (k.to_string(), v.to_string()))
+        .map(|(k, v)| (WireText(k.clone()), WireText(v.clone())))
         .collect()
 }
 
-fn metadata(pairs: Vec<(String, String)>) -> Metadata {
-    Metadata::from_pairs(
-        pairs
-            .into_iter()
-            .map(|(k, v)| (SmolStr::from(k), SmolStr::from(v))),
-    )
+fn metadata(pairs: Vec<(WireText, WireText)>) -> Metadata {
+    Metadata::from_pairs(pairs.into_iter().map(|(k, v)| (k.0, v.0)))
 }
 
 impl From<&Instance> for WireInstance {
@@ -73,7 +70,7 @@ impl From<&Instance> for WireInstance {
             enabled: instance.enabled,
             healthy: instance.healthy,
             metadata: pairs(&instance.metadata),
-            instance_id: instance.instance_id.as_ref().map(|id| id.to_string()),
+            instance_id: instance.instance_id.clone().map(WireText),
         }
     }
 }
@@ -81,14 +78,14 @@ impl From<&Instance> for WireInstance {
 impl From<WireInstance> for Instance {
     fn from(wire: WireInstance) -> Self {
         Instance {
-            ip: wire.row.ip.into(),
+            ip: wire.row.ip.0,
             port: wire.row.port,
-            cluster: wire.row.cluster.into(),
+            cluster: wire.row.cluster.0,
             weight: wire.weight,
             enabled: wire.enabled,
             healthy: wire.healthy,
             metadata: metadata(wire.metadata),
-            instance_id: wire.instance_id.map(SmolStr::from),
+            instance_id: wire.instance_id.map(|id| id.0),
             is_persistent: false,
         }
     }

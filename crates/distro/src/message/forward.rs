@@ -5,6 +5,7 @@ use bincode::{Decode, Encode};
 use super::provenance::WireAuthor;
 use super::row::{WireInstance, WireOverride};
 use super::service::WireService;
+use super::text::WireText;
 
 /// A client's write on its way to the owner.
 #[derive(Clone, Debug, PartialEq, Encode, Decode)]
@@ -40,10 +41,10 @@ pub enum WireOverrideEdit {
         /// Enabled.
         enabled: Option<bool>,
         /// Pairs laid over the registered metadata.
-        metadata: Option<Vec<(String, String)>>,
+        metadata: Option<Vec<(WireText, WireText)>>,
     },
     /// See `OverrideEdit::Lay`.
-    Lay(Vec<(String, String)>),
+    Lay(Vec<(WireText, WireText)>),
     /// See `OverrideEdit::TakeAway`.
     TakeAway(Vec<String>),
 }

@@ -15,6 +15,7 @@ mod provenance;
 mod record;
 mod row;
 mod service;
+mod text;
 
 pub use forward::{AuthoredForward, Forward, ForwardReply, WireDone, WireError, WireOverrideEdit, WireWrite};
 pub use frame::{ColdStart, Fixed64, Followed, Frame, Reply};
@@ -28,3 +29,4 @@ pub use provenance::{WireAuthor, WireProvenance};
 pub use record::{WireGuarded, WireRecord, WireRecordKey};
 pub use row::{Op, WireClient, WireInstance, WireOverride, WireValue};
 pub use service::{WireRow, WireService};
+pub use text::WireText;

@@ -3,6 +3,7 @@
 use bincode::{Decode, Encode};
 
 use super::service::{WireRow, WireService};
+use super::text::WireText;
 
 /// What a record is about.
 #[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
@@ -56,7 +57,7 @@ pub enum WireRecord {
         /// Protection threshold.
         protect_threshold: f64,
         /// Metadata pairs in order.
-        metadata: Vec<(String, String)>,
+        metadata: Vec<(WireText, WireText)>,
         /// Selector as JSON text.
         selector: String,
         /// Made for ephemeral instances.
@@ -71,7 +72,7 @@ pub enum WireRecord {
         /// The instance's own port is checked instead.
         uses_instance_port: bool,
         /// Metadata pairs in order.
-        metadata: Vec<(String, String)>,
+        metadata: Vec<(WireText, WireText)>,
     },
     /// Of rows that nobody shall see.
     Quarantine {

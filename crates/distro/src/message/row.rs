@@ -4,6 +4,7 @@ use bincode::{Decode, Encode};
 
 use super::record::{WireRecord, WireRecordKey};
 use super::service::{WireRow, WireService};
+use super::text::WireText;
 
 /// An instance.
 #[derive(Clone, Debug, PartialEq, Encode, Decode)]
@@ -17,9 +18,9 @@ pub struct WireInstance {
     /// Healthy.
     pub healthy: bool,
     /// Metadata pairs in order.
-    pub metadata: Vec<(String, String)>,
+    pub metadata: Vec<(WireText, WireText)>,
     /// Given instance id.
-    pub instance_id: Option<String>,
+    pub instance_id: Option<WireText>,
 }
 
 /// What an operator has set beside a row.
@@ -30,7 +31,7 @@ pub struct WireOverride {
     /// Enabled.
     pub enabled: bool,
     /// Pairs laid over the registered metadata.
-    pub metadata: Vec<(String, String)>,
+    pub metadata: Vec<(WireText, WireText)>,
 }
 
 /// Content of a versioned row.

@@ -2,24 +2,26 @@
 
 use bincode::{Decode, Encode};
 
+use super::text::WireText;
+
 /// A service.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Encode, Decode)]
 pub struct WireService {
     /// Namespace id.
-    pub namespace: String,
+    pub namespace: WireText,
     /// Group.
-    pub group: String,
+    pub group: WireText,
     /// Plain name.
-    pub name: String,
+    pub name: WireText,
 }
 
 /// The key of a row.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Encode, Decode)]
 pub struct WireRow {
     /// Address.
-    pub ip: String,
+    pub ip: WireText,
     /// Port.
     pub port: u16,
     /// Cluster.
-    pub cluster: String,
+    pub cluster: WireText,
 }
