@@ -119,15 +119,12 @@ impl Published {
 
     /// All rows, sorted by service.
     pub(crate) fn all(&self) -> Vec<(ServiceKey, RowHashes)> {
-        sorted(self.unsorted())
-    }
-
-    /// All rows, in no order.
-    pub(crate) fn unsorted(&self) -> Vec<(ServiceKey, RowHashes)> {
         let services = self.services.iter();
-        services
-            .map(|(service, rows)| (service.clone(), rows.rows()))
-            .collect()
+        sorted(
+            services
+                .map(|(service, rows)| (service.clone(), rows.rows()))
+                .collect(),
+        )
     }
 
     pub(crate) fn take_all(&mut self) -> Vec<(ServiceKey, RowHashes)> {

@@ -1,7 +1,6 @@
 //! Lists publications by service, connection or address, for operators.
 
 use std::cmp::Reverse;
-use std::collections::BinaryHeap;
 use std::sync::Arc;
 
 use smol_str::SmolStr;
@@ -53,23 +52,19 @@ impl Registry {
         &self,
         client: ClientId,
     ) -> Option<impl Iterator<Item = (ServiceKey, Arc<Instance>)>> {
-        let published = self.clients.get(client)?.lock().unsorted();
-        // A heap sorts only as far as the caller reads.
-        let mut heap: BinaryHeap<_> = published.into_iter().map(Reverse).collect();
-        Some(
-            std::iter::from_fn(move || heap.pop()).flat_map(move |Reverse((key, hashes))| {
-                let mut instances = Vec::new();
-                if let Some(service) = self.service(&key) {
-                    let rows = service.rows.lock();
-                    let own = hashes
-                        .iter()
-                        .filter_map(|hash| rows.find(*hash)?.publication(Publisher::Connection(client)));
-                    instances.extend(own.map(|publication| publication.instance.clone()));
-                }
-                instances.sort_by_key(|instance| instance.row_key());
-                instances.into_iter().map(move |instance| (key.clone(), instance))
-            }),
-        )
+        let published = self.clients.get(client)?.lock().all();
+        Some(published.into_iter().flat_map(move |(key, hashes)| {
+            let mut instances = Vec::new();
+            if let Some(service) = self.service(&key) {
+                let rows = service.rows.lock();
+                let own = hashes
+                    .iter()
+                    .filter_map(|hash| rows.find(*hash)?.publication(Publisher::Connection(client)));
+                instances.extend(own.map(|publication| publication.instance.clone()));
+            }
+            instances.sort_by_key(|instance| instance.row_key());
+            instances.into_iter().map(move |instance| (key.clone(), instance))
+        }))
     }
 
     /// The addresses (IP address and port) that beat in any service, sorted. Reads every row.
