@@ -19,7 +19,7 @@ use crate::json;
 pub const LONG: usize = 64 << 10;
 
 /// Size from which on a shared text is a piece of its own, in bytes. A shorter one costs less to copy.
-const SHARED: usize = 8 << 10;
+pub(crate) const SHARED: usize = 8 << 10;
 /// Number of bytes of a long text after which other tasks run.
 const PAUSE_AFTER: usize = 256 << 10;
 

@@ -6,7 +6,7 @@ use rollcall_core::model::instance::KEY_ID_GENERATOR;
 use rollcall_core::registry::{HostEncoder, HostTexts};
 use rollcall_core::{ClusterFilter, Instance, Metadata, Millis, Selection, ServiceKey, ServiceView};
 
-use crate::document::{Document, LONG};
+use crate::document::{Document, LONG, SHARED};
 use crate::generation::Generation;
 use crate::json;
 
@@ -89,6 +89,15 @@ pub struct Header<'a> {
     pub cache: Millis,
     /// Field names for the client.
     pub generation: Generation,
+}
+
+/// The capacity with which a document takes the list of `view` and the fields around it without growing, in bytes.
+pub fn capacity_for(view: &ServiceView) -> usize {
+    const AROUND: usize = 1 << 10;
+    match view.text_size() {
+        size @ ..SHARED => AROUND + size + size / 4,
+        _ => AROUND,
+    }
 }
 
 /// Selects from `view` and writes the list. A long list is written while the document is sent.

@@ -254,7 +254,7 @@ impl HttpApp {
     ) -> Result<Params, HttpFailure> {
         let growth = route.form_growth();
         let body = self.read_body(body, growth).await?;
-        let content_type = match headers::ascii(&parts.headers, "Content-Type") {
+        let content_type = match headers::content_type(&parts.headers) {
             Err(_) if body.is_empty() => None,
             read => read?,
         };

@@ -2,6 +2,9 @@
 
 /// True when the whole of `text` fits `pattern`. Reads `text` once.
 pub fn matches(pattern: &str, text: &str) -> bool {
+    if pattern == "*" {
+        return true; // Most permissions have this pattern, and each request with a token comes here.
+    }
     let mut parts = pattern.split('*');
     // The first part is at the start, the last one at the end, and the others follow each other.
     let Some(mut rest) = parts.next().and_then(|first| text.strip_prefix(first)) else {

@@ -80,6 +80,20 @@ fn ends_query(byte: u8) -> bool {
     byte <= b' ' || byte == b'#' || byte == 0x7f
 }
 
+/// The number of bytes before the first one that ends a query.
+fn query_length(bytes: &[u8]) -> usize {
+    const BLOCK: usize = 16;
+    // A test of a whole block, without an early exit, becomes a few vector instructions.
+    let is_inside = |block: &&[u8; BLOCK]| !block.iter().fold(false, |ends, byte| ends | ends_query(*byte));
+    let n_whole = BLOCK * bytes.as_chunks().0.iter().take_while(is_inside).count();
+    n_whole
+        + bytes
+            .iter()
+            .skip(n_whole)
+            .take_while(|byte| !ends_query(**byte))
+            .count()
+}
+
 impl LongQueries {
     /// Counts tails in `held`, and hands them to `tails`.
     pub fn new(held: Arc<Held>, tails: Tails) -> Self {
@@ -92,8 +106,7 @@ impl LongQueries {
         match &mut self.state {
             State::Path => memchr::memchr3(b'?', b'#', b'\n', bytes).unwrap_or(bytes.len()),
             State::Start(length) => {
-                let start = bytes.iter().take(START.saturating_sub(*length));
-                let n_bytes = start.take_while(|byte| !ends_query(**byte)).count();
+                let n_bytes = query_length(bytes.get(..START.saturating_sub(*length)).unwrap_or(bytes));
                 *length += n_bytes;
                 n_bytes
             }
@@ -117,8 +130,7 @@ impl LongQueries {
         }
         match &mut self.state {
             State::Tail(length, tail) if !ends_query(first) && *length < SKIPPED => {
-                let end = bytes.iter().position(|byte| ends_query(*byte));
-                let part = bytes.get(..end.unwrap_or(bytes.len())).unwrap_or_default();
+                let part = bytes.get(..query_length(bytes)).unwrap_or_default();
                 *length += part.len();
                 match tail {
                     Some(tail) if is_allowed(*length) && tail.hold.grow(part.len() * PARSED) => {

@@ -49,7 +49,6 @@ use hyper::body::Incoming;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::server::conn::auto::Builder;
 use parking_lot::Mutex;
-use rollcall_core::Limit;
 use rollcall_platform::clock::Clock;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::Notify;
@@ -418,11 +417,11 @@ impl Asked {
 /// The HTTP/1 and HTTP/2 server, with the limits for all connections.
 fn protocols(header_limit: Duration, streams: InlineStreams) -> Builder<InlineStreams> {
     let mut builder = Builder::new(streams);
+    // The default of the library is that of `Limit::HttpHeaders`. With `max_headers` it would fill an array for each request.
     builder
         .http1()
         .timer(HeadTimer::default())
         .header_read_timeout(header_limit)
-        .max_headers(Limit::HttpHeaders.row().default)
         .max_buf_size(MAX_HEAD);
     // Do not limit pings of clients, because SDKs ping far more often than the specification of gRPC allows.
     builder

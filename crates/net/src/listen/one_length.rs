@@ -5,12 +5,12 @@
 //! follows the raw bytes of a connection, and spoils the second header. The library then refuses the request as
 //! malformed, and closes the connection.
 
-/// Longest name of a header that matters here, in bytes.
-const LONGEST_NAME: usize = "transfer-encoding".len();
+const CONTENT_LENGTH: &[u8] = b"content-length";
+const TRANSFER_ENCODING: &[u8] = b"transfer-encoding";
 /// Start of a connection that speaks HTTP/2.
 const HTTP_2: &[u8] = b"pri * http/2";
-/// Starts of all lines that matter here.
-const STARTS: [&[u8]; 3] = [b"content-length", b"transfer-encoding", HTTP_2];
+/// Starts of all lines that matter here. Each has another first letter.
+const STARTS: [&[u8]; 3] = [CONTENT_LENGTH, TRANSFER_ENCODING, HTTP_2];
 
 /// Follows the requests of one connection.
 #[derive(Debug)]
@@ -42,9 +42,9 @@ enum State {
 /// The part of a head that was read.
 #[derive(Debug, Default)]
 struct Head {
-    /// The beginning of the current line, in small letters.
-    start: [u8; LONGEST_NAME],
-    /// Length of the current line so far, without the line end.
+    /// The one of the [`STARTS`] that the current line may have; empty for none.
+    start: &'static [u8],
+    /// Number of bytes of `start` that the current line has.
     line: usize,
     /// False in the request line, and in empty lines before.
     is_begun: bool,
@@ -174,10 +174,10 @@ impl Head {
             b':' if self.is_begun && self.field == Field::Unknown => {
                 let name = self.start.get(..self.line).unwrap_or_default();
                 self.field = match name {
-                    b"content-length" => Field::Length,
+                    CONTENT_LENGTH => Field::Length,
                     _ => Field::Other,
                 };
-                self.is_chunked |= name == b"transfer-encoding";
+                self.is_chunked |= name == TRANSFER_ENCODING;
                 if self.field == Field::Length {
                     self.length = Some(0);
                 }
@@ -186,12 +186,8 @@ impl Head {
                 }
             }
             _ => {
-                if let Some(place) = self.start.get_mut(self.line) {
-                    *place = byte.to_ascii_lowercase();
-                }
-                self.line += 1;
-                if self.field == Field::Unknown && !self.may_matter() {
-                    self.field = Field::Other;
+                if self.field == Field::Unknown {
+                    self.follow_start(byte.to_ascii_lowercase());
                 }
                 if let (Field::Length, Some(length), true) =
                     (self.field, &mut self.length, byte.is_ascii_digit())
@@ -203,12 +199,17 @@ impl Head {
         Step::Go
     }
 
-    fn may_matter(&self) -> bool {
-        let is_begun_by = |line: &[u8], start: &[u8]| {
-            line.len() <= start.len() && line.iter().zip(start).all(|(a, b)| a == b)
-        };
-        let line = self.start.get(..self.line);
-        line.is_some_and(|line| STARTS.iter().any(|start| is_begun_by(line, start)))
+    fn follow_start(&mut self, letter: u8) {
+        if self.line == 0 {
+            let mut starts = STARTS.into_iter();
+            self.start = starts
+                .find(|start| start.first() == Some(&letter))
+                .unwrap_or_default();
+        }
+        match self.start.get(self.line) == Some(&letter) {
+            true => self.line += 1,
+            false => self.field = Field::Other,
+        }
     }
 
     fn end_line(&mut self) -> Step {
@@ -226,7 +227,7 @@ impl Head {
                 (true, false, _) => Step::To(State::Head(Head::default())),
             };
         }
-        if !self.is_begun && self.start.starts_with(HTTP_2) {
+        if !self.is_begun && self.start.get(..self.line) == Some(HTTP_2) {
             return Step::To(State::Done);
         }
         self.is_begun = true;

@@ -54,8 +54,14 @@ impl<'a> Request<'a> for ServiceQueryRequest<'a> {
         let clusters = ClusterFilter::read(self.clusters.as_str(), context.exec.node().limits())?;
 
         let now = context.sender.admitted;
+        let lists = &context.exec.node().lists;
+        let answer = names.service().map(|service| lists.query(&service, now));
         let mut out = Document::default();
-        out.reserve(1 << 10);
+        out.reserve(
+            answer
+                .as_ref()
+                .map_or(0, |answer| service_info::capacity_for(&answer.view)),
+        );
         out.extend_from_slice(OK_HEAD);
         out.extend_from_slice(b",\"serviceInfo\":");
         let mut header = Header {
@@ -66,9 +72,8 @@ impl<'a> Request<'a> for ServiceQueryRequest<'a> {
             cache: context.exec.node().switches.push_cache(),
             generation: context.connection.generation,
         };
-        match names.service() {
-            Some(service) => {
-                let answer = context.exec.node().lists.query(&service, now);
+        match answer {
+            Some(answer) => {
                 header.last_ref_time = answer.last_ref_time;
                 service_info::write_view(&mut out, header, &answer.view, self.healthy_only.0);
             }

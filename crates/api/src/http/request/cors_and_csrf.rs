@@ -13,13 +13,13 @@ use http::header::{
     X_CONTENT_TYPE_OPTIONS,
 };
 use http::request::Parts;
-use http::{HeaderMap, HeaderValue, Method, Response, StatusCode};
+use http::{HeaderMap, HeaderName, HeaderValue, Method, Response, StatusCode};
 use rollcall_node::Verb;
 
 use crate::status_codes::{Code, HttpFailure};
 
 /// Header in which browsers say how the page is related to the node.
-const FETCH_SITE: &str = "sec-fetch-site";
+const FETCH_SITE: HeaderName = HeaderName::from_static("sec-fetch-site");
 /// Other pages than the console load nothing, run nothing, and stand in no frame.
 const POLICY: HeaderValue = HeaderValue::from_static(
     "default-src 'none'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
@@ -46,14 +46,12 @@ impl BrowserRules {
         if verb == Verb::Read || self.allowed_origin(&parts.headers).is_some() {
             return Ok(());
         }
-        let host = hosts_of(parts).next();
-        let foreign = hosts_of(parts).find(|host| !self.is_known(host));
-        let is_known = foreign.is_none();
-        if let Some(origin) = header(&parts.headers, ORIGIN.as_str()) {
+        let foreign = || hosts_of(parts).find(|host| !self.is_known(host));
+        if let Some(origin) = header(&parts.headers, ORIGIN) {
             let is_own = origin
                 .split_once("://")
-                .is_some_and(|(_, from)| Some(from) == host);
-            if !is_own || !is_known {
+                .is_some_and(|(_, from)| Some(from) == hosts_of(parts).next());
+            if !is_own || foreign().is_some() {
                 let text = format!("pages of {origin} may change nothing here (setting allowed_origins)");
                 return Err(refusal(text));
             }
@@ -62,11 +60,13 @@ impl BrowserRules {
                 "pages of other servers may change nothing here (Sec-Fetch-Site: {site})"
             )));
         }
-        if verb == Verb::Operate && self.checks_hosts && !is_known {
+        if verb == Verb::Operate
+            && self.checks_hosts
+            && let Some(foreign) = foreign()
+        {
             let text = format!(
-                "operators must call this node localhost, {}, or by its IP address, not {}",
-                self.own_host,
-                foreign.unwrap_or_default()
+                "operators must call this node localhost, {}, or by its IP address, not {foreign}",
+                self.own_host
             );
             return Err(refusal(text));
         }
@@ -139,7 +139,7 @@ fn refusal(text: String) -> HttpFailure {
     HttpFailure::text(StatusCode::FORBIDDEN, text).with(Code::DENIED)
 }
 
-fn header<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
+fn header(headers: &HeaderMap, name: HeaderName) -> Option<&str> {
     // A text that is not ASCII is no known origin either.
     headers
         .get(name)

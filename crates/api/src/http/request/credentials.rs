@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use http::HeaderName;
 use http::request::Parts;
 use rollcall_app::application::Application;
 use rollcall_app::auth::credentials;
@@ -27,6 +28,15 @@ const FOR_MEMBERS: [&str; 5] = [
     "/rollcall/subscribers",
 ];
 
+static PROOF_HEADER: HeaderName = HeaderName::from_static(PROOF);
+/// The headers with the [`NAMES`]. A lookup by a text would parse it for each request.
+static HEADERS: [HeaderName; NAMES.len()] = [
+    http::header::AUTHORIZATION,
+    HeaderName::from_static("accesstoken"),
+    HeaderName::from_static("username"),
+    HeaderName::from_static("password"),
+];
+
 /// The ways in which a request may show a name and a password.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Passwords {
@@ -46,9 +56,9 @@ pub async fn identify(
     from: IpAddr,
     passwords: Passwords,
 ) -> Identity {
-    let header = |name: &str| headers::compared(&parts.headers, name);
+    let header = |name: &HeaderName| headers::compared(&parts.headers, name);
     // A proof covers only the start of a long query.
-    let proof = header(PROOF).filter(|_| parts.extensions.get::<QueryTail>().is_none());
+    let proof = header(&PROOF_HEADER).filter(|_| parts.extensions.get::<QueryTail>().is_none());
     if let (Some(proof), Some(peers)) = (proof, app.peers()) {
         let (path, query) = (parts.uri.path(), parts.uri.query().unwrap_or_default());
         if FOR_MEMBERS.contains(&path) && peers.is_signed(&proof, &format!("{} {path}?{query}", parts.method))
@@ -56,7 +66,9 @@ pub async fn identify(
             return Identity::Member;
         }
     }
-    let values = NAMES.map(|name| header(name).or_else(|| params?.exact(name).map(Cow::Borrowed)));
+    let values: [_; NAMES.len()] = std::array::from_fn(|at| {
+        header(&HEADERS[at]).or_else(|| params?.exact(NAMES[at]).map(Cow::Borrowed))
+    });
     let values @ [authorization, ..] = values.each_ref().map(Option::as_deref);
     let basic = authorization
         .filter(|_| passwords == Passwords::AlsoBasic)

@@ -5,7 +5,7 @@
 use std::borrow::Cow;
 
 use http::HeaderMap;
-use http::header::HeaderName;
+use http::header::{AsHeaderName, CONTENT_TYPE, HeaderName};
 
 use crate::status_codes::HttpFailure;
 
@@ -14,8 +14,24 @@ use crate::status_codes::HttpFailure;
 /// # Errors
 /// 400 for a value that is not ASCII, and for a header that is repeated with another value.
 pub fn ascii<'a>(headers: &'a HeaderMap, name: &str) -> Result<Option<&'a str>, HttpFailure> {
+    only_ascii(headers, name, name)
+}
+
+/// The same for `Content-Type`, without parsing that name for each request.
+///
+/// # Errors
+/// As [`ascii`].
+pub fn content_type(headers: &HeaderMap) -> Result<Option<&str>, HttpFailure> {
+    only_ascii(headers, CONTENT_TYPE, "Content-Type")
+}
+
+fn only_ascii<'a>(
+    headers: &'a HeaderMap,
+    key: impl AsHeaderName,
+    name: &str,
+) -> Result<Option<&'a str>, HttpFailure> {
     let refuse = |rule: String| HttpFailure::invalid(format!("Header '{name}' is illegal, {rule}."));
-    let mut values = headers.get_all(name).iter();
+    let mut values = headers.get_all(key).iter();
     let Some(value) = values.next() else {
         return Ok(None);
     };
@@ -31,8 +47,8 @@ pub fn ascii<'a>(headers: &'a HeaderMap, name: &str) -> Result<Option<&'a str>, 
 
 /// The value of a header that is only compared or shown, such as a password or the name of a client. Bytes that are not
 /// UTF-8 become U+FFFD, so such a value is there and equals no name that the node knows.
-pub fn compared<'a>(headers: &'a HeaderMap, name: impl AsRef<str>) -> Option<Cow<'a, str>> {
-    let value = headers.get(name.as_ref())?.as_bytes();
+pub fn compared(headers: &HeaderMap, name: impl AsHeaderName) -> Option<Cow<'_, str>> {
+    let value = headers.get(name)?.as_bytes();
     // The strict check is several times faster.
     Some(str::from_utf8(value).map_or_else(|_| String::from_utf8_lossy(value), Cow::Borrowed))
 }

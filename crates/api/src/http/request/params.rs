@@ -442,8 +442,10 @@ fn most() -> usize {
 
 fn add_form(pairs: &mut Vec<(SmolStr, SmolStr)>, form: &[u8], place: &str) -> Result<(), HttpFailure> {
     let room = most().saturating_sub(pairs.len());
-    let given = form.split(|&b| b == b'&').filter(|pair| !pair.is_empty());
-    for pair in given.take(room) {
+    let mut start = 0;
+    let ends = memchr::memchr_iter(b'&', form).chain([form.len()]);
+    let given = ends.filter_map(|end| form.get(std::mem::replace(&mut start, end + 1)..end));
+    for pair in given.filter(|pair| !pair.is_empty()).take(room) {
         let mut halves = pair.splitn(2, |&b| b == b'=');
         let key = decode(halves.next().unwrap_or_default(), place)?;
         let value = decode(halves.next().unwrap_or_default(), place)?;
@@ -454,7 +456,7 @@ fn add_form(pairs: &mut Vec<(SmolStr, SmolStr)>, form: &[u8], place: &str) -> Re
 
 fn decode(raw: &[u8], place: &str) -> Result<SmolStr, HttpFailure> {
     let not_utf8 = || unreadable(&format!("the {place} holds text that is not UTF-8"));
-    if !raw.iter().any(|&b| b == b'%' || b == b'+') {
+    if memchr::memchr2(b'%', b'+', raw).is_none() {
         return std::str::from_utf8(raw).map(SmolStr::new).map_err(|_| not_utf8());
     }
     let mut out = Vec::with_capacity(raw.len());

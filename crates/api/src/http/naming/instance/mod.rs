@@ -280,7 +280,7 @@ pub(crate) fn list(
         Api::V2 | Api::V3 => params.choice("healthyOnly", false)?,
     };
     Ok(Reply::data(params.api(), |out| {
-        out.reserve(1 << 10);
+        out.reserve(service_info::capacity_for(&answer.view));
         service_info::write_view(out, header, &answer.view, healthy_only);
     }))
 }
