@@ -3,8 +3,8 @@
 # logins, and with r-nacos. The servers take turns, and each load gets a fresh one. Rates depend on the machine, so compare
 # only ratios, and let no other program run. Prints tables in Markdown, and fails if a request has failed.
 #
-#   scripts/bench.sh                 everything but `scale`: about half an hour after the builds
-#   scripts/bench.sh STEP...         only these: query register query-http http push push1000 hold scale
+#   scripts/bench.sh                 everything but `scale` and `restart`: about half an hour after the builds
+#   scripts/bench.sh STEP...         only these: query register query-http http push push1000 hold scale restart
 #
 #   --quick                  one round of a tenth of the loads, to see whether everything works
 #   --rounds N               rounds (5)
@@ -28,9 +28,9 @@ compare() { PYTHONPATH=bench PYTHONPYCACHEPREFIX=$cache/pycache "$python" -m com
 # Wrong arguments are refused before the builds.
 compare --check "$@"
 
-[ -n "${ROLLCALL_BIN:-}" ] || cargo build --release --locked -p rollcall-server --bin rollcall
-[ -n "${REGLOAD_BIN:-}" ] || CARGO_TARGET_DIR=$target/regload cargo build --release --locked --manifest-path bench/regload/Cargo.toml
-programs=(--rollcall "${ROLLCALL_BIN:-$target/release/rollcall}" --regload "${REGLOAD_BIN:-$target/regload/release/regload}")
+rollcall=${ROLLCALL_BIN:-$(scripts/build-release.sh)}
+regload=$(regload_program)
+programs=(--rollcall "$rollcall" --regload "$regload")
 if [[ " $* " != *" --without-rnacos "* ]]; then
   RNACOS_BIN=${RNACOS_BIN:-$(rnacos_program release)}
   programs+=(--rnacos "$RNACOS_BIN")

@@ -104,6 +104,14 @@ helm_program() {
   printf '%s\n' "$dir/helm"
 }
 
+# regload_program: builds the load generator, unless REGLOAD_BIN names it, and prints its path
+regload_program() {
+  [ -n "${REGLOAD_BIN:-}" ] ||
+    CARGO_TARGET_DIR=$target/regload cargo build --release --locked --manifest-path bench/regload/Cargo.toml >&2 ||
+    die "regload cannot be built"
+  printf '%s\n' "${REGLOAD_BIN:-$target/regload/release/regload}"
+}
+
 # rnacos_program PROFILE: builds r-nacos from its published crate, and prints its path
 rnacos_program() {
   cargo install --profile "$1" --locked rnacos --version 0.8.8 --root "$cache/rnacos-$1" >&2 || die "r-nacos cannot be built"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Makes the files of a release: a Debian package, an archive for any Linux, the Helm chart, and their checksums.
 #
-#   scripts/release.sh                      builds the program, and writes all files to dist/
+#   scripts/release.sh                      runs build-release.sh, and writes all files to dist/
 #   scripts/release.sh --program PROGRAM    packs this program instead
 #   scripts/release.sh --version VERSION    gives the files another version than that of the workspace
 #   scripts/release.sh --into DIR           writes the files to this directory
@@ -24,19 +24,6 @@ while [ $# -gt 0 ]; do
     *) die "unknown argument $1, see --help" ;;
   esac
 done
-
-# Builds the program, and prints its path. The program has its own C library (musl), so it runs on every Linux. Zig links
-# it, because small copies in memory take several times as long with the musl of Rust as with that of Zig.
-build() {
-  local system
-  system=$(uname -m)-unknown-linux-musl
-  if [ ! -d "$(rustc --print sysroot)/lib/rustlib/$system" ]; then
-    rustup target add "$system" >&2 || die "the Rust target $system is not installed and cannot be installed"
-  fi
-  PATH=$(venv release scripts/requirements/release.txt)/bin:$PATH CARGO_PROFILE_RELEASE_STRIP=debuginfo \
-    cargo-zigbuild zigbuild --release --locked -p rollcall-server --bin rollcall --target "$system" >&2
-  printf '%s\n' "$target/$system/release/rollcall"
-}
 
 # documents DIR: what a packed program must have beside it
 documents() {
@@ -101,7 +88,7 @@ SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct)}
 export SOURCE_DATE_EPOCH
 mkdir -p "$into"
 if [ -z "$program" ]; then
-  program=$(build)
+  program=$(scripts/build-release.sh)
 fi
 scripts/third-party >"$work/third-party.txt"
 debian_package

@@ -10,9 +10,9 @@ import subprocess
 import sys
 from datetime import UTC, datetime
 from pathlib import Path
-from typing import TextIO
+from typing import Any, TextIO
 
-from . import plot, servers, tables
+from . import plot, restart, servers, tables
 from .loads import DEFAULT_STEPS, STEPS, Load, loads
 from .results import Results
 from .servers import Server, ServerError
@@ -72,23 +72,29 @@ def contenders(options: argparse.Namespace) -> list[Server]:
     ]
 
 
-def measure(options: argparse.Namespace, load: Load, server: Server, number: int, results: Results, raw: TextIO) -> None:
-    print(f"round {number}: {load.name}: {server.name}", file=sys.stderr)
+def run_load(options: argparse.Namespace, load: Load, server: Server) -> dict[str, Any]:
+    """The result of one load against a fresh server, in the form of `regload`."""
+    if load.step == "restart":
+        return {"label": server.name, "rows": [restart.measure(server, options.regload, load, options.scratch)]}
     # The baseline keeps nothing that could be verified.
     unverified = ["--verify", "0"] if server.name == servers.BASELINE and load.step == "register" else []
     with servers.running(server, options.scratch) as target:
         command = [options.regload, "--json", f"--label={server.name}", *target, *load.arguments.split(), *unverified]
-        try:
-            run = subprocess.run(command, capture_output=True, text=True, timeout=LOAD_SECONDS, check=False)
-        except subprocess.TimeoutExpired:
-            results.fail(load, server.name, number, f"not done after {LOAD_SECONDS} s")
-            return
-    if run.returncode != 0:
-        results.fail(load, server.name, number, run.stderr.strip().rpartition("\n")[2])
-        return
-    result = json.loads(run.stdout)
-    print(json.dumps(result | {"round": number}), file=raw, flush=True)
-    results.add(load, server.name, number, result["rows"])
+        run = subprocess.run(command, capture_output=True, text=True, timeout=LOAD_SECONDS, check=True)
+    return dict(json.loads(run.stdout))
+
+
+def measure(options: argparse.Namespace, load: Load, server: Server, number: int, results: Results, raw: TextIO) -> None:
+    print(f"round {number}: {load.name}: {server.name}", file=sys.stderr)
+    try:
+        result = run_load(options, load, server)
+    except subprocess.TimeoutExpired:
+        results.fail(load, server.name, number, f"not done after {LOAD_SECONDS} s")
+    except subprocess.CalledProcessError as failed:
+        results.fail(load, server.name, number, failed.stderr.strip().rpartition("\n")[2])
+    else:
+        print(json.dumps(result | {"round": number}), file=raw, flush=True)
+        results.add(load, server.name, number, result["rows"])
 
 
 def method(rounds: int, seconds: float) -> str:

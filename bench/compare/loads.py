@@ -11,6 +11,7 @@ class Kind(Enum):
     PUSH = "all_p50_ms"
     INSTANCE = "bytes_per_instance"
     CONNECTION = "bytes_per_conn"
+    RESTART = "restart_s"
 
 
 @dataclass(frozen=True)
@@ -39,7 +40,7 @@ class Load:
 
 
 DEFAULT_STEPS = ("query", "register", "query-http", "http", "push", "push1000", "hold")
-STEPS = (*DEFAULT_STEPS, "scale")
+STEPS = (*DEFAULT_STEPS, "scale", "restart")
 
 
 def loads(seconds: float, warmup: float, quick: bool) -> list[Load]:
@@ -81,6 +82,10 @@ def loads(seconds: float, warmup: float, quick: bool) -> list[Load]:
             ),
         )
 
+    def restart(instances: int) -> Load:
+        arguments = f"--conns 100 --services {instances // 10} --instances-per 10 --inflight 4"
+        return Load("restart", arguments, (Figure(f"{instances:,} instances", Kind.RESTART),))
+
     return [
         *queries("query", "--grpc", "gRPC query"),
         Load(
@@ -101,4 +106,6 @@ def loads(seconds: float, warmup: float, quick: bool) -> list[Load]:
         scale(amount(100_000), amount(1400)),
         # One address gets three quarters of a node's open files, and many systems allow 20,000.
         scale(amount(1_000_000), amount(14_000)),
+        restart(amount(30_000)),
+        restart(amount(300_000)),
     ]

@@ -36,7 +36,7 @@ class Server:
     name: str
     command: str
     """For the shell. It runs in an empty directory, and finds its HTTP port in `$PORT`."""
-    kinds: frozenset[Kind] = frozenset(Kind)
+    kinds: frozenset[Kind] = frozenset(Kind) - {Kind.RESTART}
     """What is measured of it."""
 
     def takes(self, load: Load) -> bool:
@@ -44,12 +44,13 @@ class Server:
 
 
 def rollcall(name: str, program: Path, options: str = "") -> Server:
-    return Server(name, f"{shlex.quote(str(program))} --bind 127.0.0.1 --port $PORT --log-level warn {options}")
+    command = f"exec {shlex.quote(str(program))} --bind 127.0.0.1 --port $PORT --log-level warn {options}"
+    return Server(name, command, frozenset(Kind))
 
 
 def rollcall_with_logins(program: Path) -> Server:
     command = rollcall(WITH_LOGINS, program, "--auth on").command
-    return Server(WITH_LOGINS, f"ROLLCALL_ADMIN_PASSWORD={PASSWORD} {command}", frozenset({Kind.RATE}))
+    return Server(WITH_LOGINS, f"export ROLLCALL_ADMIN_PASSWORD={PASSWORD}; {command}", frozenset({Kind.RATE}))
 
 
 def baseline(regload: Path) -> Server:
@@ -65,39 +66,78 @@ def rnacos(program: Path) -> Server:
     return Server("r-nacos", f"{settings} {shlex.quote(str(program))}")
 
 
+class Process:
+    """A server on a port, with its own directory. It can be ended and started again."""
+
+    def __init__(self, server: Server, port: int, directory: Path, log: Path, variables: dict[str, str]) -> None:
+        self.server, self.port, self.directory, self.log = server, port, directory, log
+        # A node would read variables such as ROLLCALL_BIN as settings.
+        inherited = {name: value for name, value in os.environ.items() if not name.startswith("ROLLCALL_")}
+        self._environment = inherited | variables | {"PORT": str(port)}
+        self._shell: subprocess.Popen[bytes] | None = None
+
+    def start(self) -> None:
+        if _listens(self.port):
+            raise ServerError(f"another program listens on port {self.port}")
+        with self.log.open("ab") as output:
+            self._shell = subprocess.Popen(
+                ["bash", "-c", self.server.command],
+                cwd=self.directory,
+                env=self._environment,
+                stdin=subprocess.DEVNULL,
+                stdout=output,
+                stderr=output,
+                start_new_session=True,
+            )
+
+    def wait_until_serving(self) -> None:
+        deadline = time.monotonic() + START_SECONDS
+        while not _serves(self.server, self.port):
+            if self._shell is None or self._shell.poll() or time.monotonic() > deadline:
+                raise ServerError(f"{self.server.name} does not serve on port {self.port}; {self.log} has its output")
+            time.sleep(0.02)
+
+    def end(self, by: signal.Signals = signal.SIGKILL) -> None:
+        if self._shell is None:
+            return
+        with contextlib.suppress(ProcessLookupError):
+            os.killpg(self._shell.pid, by)
+        self._shell.wait()
+        self._shell = None
+        deadline = time.monotonic() + START_SECONDS
+        while _listens(self.port) and time.monotonic() < deadline:
+            time.sleep(0.05)
+
+    def target(self) -> list[str]:
+        """The arguments by which `regload` finds the server."""
+        pid = ["--pid", str(_largest_process(self._shell.pid))] if self._shell else []
+        return ["--target", f"127.0.0.1:{self.port}", *pid]
+
+
+@contextlib.contextmanager
+def cluster(server: Server, size: int, scratch: Path) -> Iterator[list[Process]]:
+    """Runs fresh servers, ten ports apart. Several must be of Rollcall, and know each other."""
+    ports = [PORT + 10 * number for number in range(size)]
+    members = {"ROLLCALL_MEMBERS": ",".join(f"127.0.0.1:{port}" for port in ports)} if size > 1 else {}
+    log = scratch / "bench-server.log"
+    log.write_bytes(b"")
+    with contextlib.ExitStack() as stack:
+        processes = []
+        for port in ports:
+            directory = stack.enter_context(tempfile.TemporaryDirectory(dir=scratch))
+            processes.append(Process(server, port, Path(directory), log, members))
+            stack.callback(processes[-1].end)
+            processes[-1].start()
+        for process in processes:
+            process.wait_until_serving()
+        yield processes
+
+
 @contextlib.contextmanager
 def running(server: Server, scratch: Path) -> Iterator[list[str]]:
     """Runs a fresh server, and yields the arguments by which `regload` finds it."""
-    if _listens(PORT):
-        raise ServerError(f"another program listens on port {PORT}")
-    # A node would read variables such as ROLLCALL_BIN as settings.
-    environment = {name: value for name, value in os.environ.items() if not name.startswith("ROLLCALL_")}
-    log = scratch / "bench-server.log"
-    with tempfile.TemporaryDirectory(dir=scratch) as directory, log.open("wb") as output:
-        shell = subprocess.Popen(
-            ["bash", "-c", server.command],
-            cwd=directory,
-            env=environment | {"PORT": str(PORT)},
-            stdin=subprocess.DEVNULL,
-            stdout=output,
-            stderr=output,
-            start_new_session=True,
-        )
-        try:
-            deadline = time.monotonic() + START_SECONDS
-            while not _serves(server):
-                if shell.poll() or time.monotonic() > deadline:
-                    raise ServerError(f"{server.name} does not serve on port {PORT}; {log} has its output")
-                time.sleep(0.05)
-            token = ["--token", _token_of_a_client()] if server.name == WITH_LOGINS else []
-            yield ["--target", f"127.0.0.1:{PORT}", "--pid", str(_largest_process(shell.pid)), *token]
-        finally:
-            with contextlib.suppress(ProcessLookupError):
-                os.killpg(shell.pid, signal.SIGKILL)
-            shell.wait()
-            deadline = time.monotonic() + START_SECONDS
-            while _listens(PORT) and time.monotonic() < deadline:
-                time.sleep(0.05)
+    with cluster(server, 1, scratch) as [process]:
+        yield process.target() + (["--token", token_of_a_client(process.port)] if server.name == WITH_LOGINS else [])
 
 
 def _listens(port: int) -> bool:
@@ -105,32 +145,33 @@ def _listens(port: int) -> bool:
         return probe.connect_ex(("127.0.0.1", port)) == 0
 
 
-def _serves(server: Server) -> bool:
+def _serves(server: Server, port: int) -> bool:
     try:
-        token = _login("nacos") if server.name == WITH_LOGINS else ""
-        _request(f"ns/instance/list?serviceName=ready&accessToken={token}")
+        token = _login(port, "nacos") if server.name == WITH_LOGINS else ""
+        request(port, f"/nacos/v1/ns/instance/list?serviceName=ready&accessToken={token}")
     except OSError:
         return False
-    return _listens(PORT + 1000)
+    return _listens(port + 1000)
 
 
-def _request(path: str, **form: str) -> bytes:
+def request(port: int, path: str, /, **form: str) -> bytes:
+    """A POST with a form, and else a GET."""
     body = urllib.parse.urlencode(form).encode() if form else None
-    with HTTP.open(f"http://127.0.0.1:{PORT}/nacos/v1/{path}", body, timeout=10) as response:
+    with HTTP.open(f"http://127.0.0.1:{port}{path}", body, timeout=10) as response:
         return bytes(response.read())
 
 
-def _login(user: str) -> str:
-    return str(json.loads(_request("auth/login", username=user, password=PASSWORD))["accessToken"])
+def _login(port: int, user: str) -> str:
+    return str(json.loads(request(port, "/nacos/v1/auth/login", username=user, password=PASSWORD))["accessToken"])
 
 
-def _token_of_a_client() -> str:
+def token_of_a_client(port: int) -> str:
     """The token of a user with one permission. An administrator would pass a shorter check."""
-    administrator = _login("nacos")
-    _request("auth/users", accessToken=administrator, username="load", password=PASSWORD)
-    _request("auth/roles", accessToken=administrator, username="load", role="load")
-    _request("auth/permissions", accessToken=administrator, role="load", resource="public:*:*", action="rw")
-    return _login("load")
+    administrator = _login(port, "nacos")
+    request(port, "/nacos/v1/auth/users", accessToken=administrator, username="load", password=PASSWORD)
+    request(port, "/nacos/v1/auth/roles", accessToken=administrator, username="load", role="load")
+    request(port, "/nacos/v1/auth/permissions", accessToken=administrator, role="load", resource="public:*:*", action="rw")
+    return _login(port, "load")
 
 
 def _largest_process(session: int) -> int:

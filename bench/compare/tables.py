@@ -14,6 +14,7 @@ def report(results: Results) -> str:
     rates = results.figures(Kind.RATE)
     pushes = results.figures(Kind.PUSH)
     memory = results.figures(Kind.INSTANCE, Kind.CONNECTION)
+    restarts = results.figures(Kind.RESTART)
 
     def values(figures: list[Figure], digits: int, unit: float = 1, name: str | None = None) -> list[Column]:
         def column(server: str) -> Column:
@@ -35,6 +36,7 @@ def report(results: Results) -> str:
         _table("CPU time of a request, µs", rates, values(rates, 1, name="server_cpu_us_per_op")),
         _table("from a change to the last push, ms", pushes, values(pushes, 1) + ratios(pushes)),
         _table("resident memory, bytes", memory, values(memory, 0)),
+        _table("one of five nodes starts again, s until it serves all", restarts, values(restarts, 2) + ratios(restarts)),
         "\n".join(f"- Failed: {failure}" for failure in results.failures),
     ]
     return "\n\n".join(filter(None, parts)) + "\n"

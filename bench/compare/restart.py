@@ -1,0 +1,58 @@
+"""Kills one node of a loaded cluster, and measures how long it needs until it serves again."""
+
+import contextlib
+import subprocess
+import time
+from collections.abc import Iterator
+from pathlib import Path
+
+from . import servers
+from .loads import Load
+from .servers import Process, Server, ServerError
+
+NODES = 5
+FILL_SECONDS = 600
+
+
+def measure(server: Server, regload: Path, load: Load, scratch: Path) -> dict[str, float]:
+    """The clients are at the other nodes. `wrong` counts the instances that the node lacks when it begins to serve."""
+    with servers.cluster(server, NODES, scratch) as [*others, node], holding(regload, others, load.arguments) as expected:
+        wait_for_snapshots([*others, node])
+        node.end()
+        began = time.monotonic()
+        node.start()
+        node.wait_until_serving()
+        return {"restart_s": time.monotonic() - began, "wrong": abs(expected - metric(node, "rollcall_instances"))}
+
+
+@contextlib.contextmanager
+def holding(regload: Path, nodes: list[Process], arguments: str) -> Iterator[int]:
+    """Registers instances by `regload hold`, and keeps them. Yields their number when these nodes have all."""
+    words = arguments.split()
+    expected = int(words[words.index("--services") + 1]) * int(words[words.index("--instances-per") + 1])
+    command = [str(regload), *(word for node in nodes for word in node.target()), "hold", "--hold", "3600", *words]
+    with subprocess.Popen(command, stdout=subprocess.DEVNULL) as clients:
+        try:
+            deadline = time.monotonic() + FILL_SECONDS
+            while any(metric(node, "rollcall_instances") < expected for node in nodes):
+                if clients.poll() is not None or time.monotonic() > deadline:
+                    raise ServerError(f"the nodes have not got {expected:,} instances")
+                time.sleep(0.5)
+            yield expected
+        finally:
+            clients.kill()
+
+
+def wait_for_snapshots(nodes: list[Process]) -> None:
+    """Waits until each node has written its last disk snapshot, which would take processor time from the start."""
+    longest_rest, deadline = 5, time.monotonic() + FILL_SECONDS
+    while any(metric(node, "rollcall_copy_age_seconds") <= longest_rest for node in nodes):
+        if time.monotonic() > deadline:
+            raise ServerError("the nodes do not come to rest")
+        time.sleep(0.5)
+
+
+def metric(node: Process, name: str) -> float:
+    """The sum over all labels."""
+    lines = servers.request(node.port, "/nacos/actuator/prometheus").decode().splitlines()
+    return sum(float(line.rpartition(" ")[2]) for line in lines if line.startswith((f"{name} ", f"{name}{{")))

@@ -1,0 +1,54 @@
+#!/usr/bin/env bash
+# Builds the program of a release, and prints its path. It runs on every Linux, because it has its own C library (musl).
+#
+# The build has profile-guided optimisation: a first program counts its branches under the loads of bench/compare/train.py,
+# and the second one is compiled with these counts. The loads use ports of loopback from 23848 on.
+#
+# REGLOAD_BIN names a load generator that needs no build.
+# shellcheck source=scripts/lib.sh
+source "$(dirname "$0")/lib.sh"
+
+case ${1:-} in
+  '') ;;
+  -h | --help) print_help && exit ;;
+  *) die "unknown argument $1, see --help" ;;
+esac
+
+system=$(uname -m)-unknown-linux-musl
+program=$target/$system/release/rollcall
+profdata=$(rustc --print target-libdir)/../bin/llvm-profdata
+work=$cache/pgo
+tools=$(venv release scripts/requirements/release.txt)/bin
+
+needs cc gcc libc6-dev
+needs make make
+[ -d "$(rustc --print sysroot)/lib/rustlib/$system" ] || rustup target add "$system" >&2 ||
+  die "the Rust target $system is not installed and cannot be installed"
+[ -x "$profdata" ] || rustup component add llvm-tools >&2 ||
+  die "the Rust component llvm-tools is not installed and cannot be installed"
+
+# build FLAG...: builds the program with these flags of rustc. Zig links it, because small copies in memory take several
+# times as long with the musl of Rust as with that of Zig.
+build() {
+  local IFS=$'\x1f'
+  PATH=$tools:$PATH CARGO_ENCODED_RUSTFLAGS="$*" CARGO_PROFILE_RELEASE_DEBUG=false \
+    cargo-zigbuild zigbuild --release --locked -p rollcall-server --bin rollcall --target "$system" >&2
+}
+
+# Zig cannot link the profiling runtime.
+build -Cprofile-generate -Clinker=cc
+mkdir -p "$work"
+# Cargo builds everything again for a new profile, so it is kept as long as the first program is the same.
+if ! cmp -s "$program" "$work/trained"; then
+  regload=$(regload_program)
+  rm -f "$work"/*.profraw
+  ulimit -n "$(ulimit -H -n)"
+  LLVM_PROFILE_FILE=$work/%p.profraw PYTHONPATH=bench PYTHONPYCACHEPREFIX=$cache/pycache \
+    python3 -m compare.train "$program" "$regload" "$work" >&2
+  # Without --sparse, a function that was never called would be optimised for size.
+  "$profdata" merge --sparse --output "$work/rollcall.profdata" "$work"/*.profraw
+  rm "$work"/*.profraw
+  cp "$program" "$work/trained"
+fi
+build "-Cprofile-use=$work/rollcall.profdata"
+printf '%s\n' "$program"
