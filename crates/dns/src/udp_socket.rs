@@ -4,7 +4,7 @@
 //! response.
 
 use std::io::{self, IoSlice};
-use std::net::{IpAddr, Shutdown, SocketAddr};
+use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use smallvec::SmallVec;
@@ -13,7 +13,7 @@ use socket2::{Domain, MsgHdr, SockAddr, SockRef};
 
 /// Memory in the kernel for queries that wait, in bytes. The system may allow less.
 const RECEIVE_BUFFER: usize = 1 << 20;
-/// Longest wait for a datagram. Not all systems end the wait at [`UdpSocket::interrupt`].
+/// Longest wait for a datagram. The one of [`UdpSocket::interrupt`] may be lost.
 const RECEIVE_TIMEOUT: Duration = Duration::from_secs(1);
 /// Longest wait for room in the kernel, after which a response is dropped.
 const SEND_TIMEOUT: Duration = Duration::from_millis(10);
@@ -78,10 +78,12 @@ impl UdpSocket {
         SockRef::from(&self.socket).sendmsg(&message.with_control(&control), 0)
     }
 
-    /// Ends the wait of [`UdpSocket::receive`], now and from now on.
+    /// Ends one wait of [`UdpSocket::receive`] with an empty datagram.
     pub(crate) fn interrupt(&self) {
-        // Linux reports that the socket is not connected, and wakes its readers all the same.
-        let _ = SockRef::from(&self.socket).shutdown(Shutdown::Read);
+        // After a `shutdown`, `recvfrom` returns without a sender, and the standard library may panic on that.
+        if let Ok(own) = self.socket.local_addr() {
+            let _ = self.socket.send_to(&[], own);
+        }
     }
 }
 
@@ -110,6 +112,17 @@ fn source_message(source: IpAddr) -> SmallVec<[u8; 40]> {
 #[cfg(all(test, target_os = "linux"))]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_interrupted_wait_has_a_sender() {
+        for bound in ["127.0.0.1:0", "0.0.0.0:0", "[::1]:0", "[::]:0"] {
+            let socket = UdpSocket::bind(bound.parse().unwrap()).unwrap();
+            socket.interrupt();
+            let (n_bytes, route) = socket.receive(&mut [0; 8]).unwrap();
+            let own_port = socket.socket.local_addr().unwrap().port();
+            assert_eq!((n_bytes, route.remote.port()), (0, own_port), "{bound}");
+        }
+    }
 
     #[test]
     fn a_socket_on_all_addresses_responds_from_the_one_that_was_asked() {
