@@ -97,16 +97,17 @@ class Process:
                 raise ServerError(f"{self.server.name} does not serve on port {self.port}; {self.log} has its output")
             time.sleep(0.02)
 
-    def end(self, by: signal.Signals = signal.SIGKILL) -> None:
+    def end(self, by: signal.Signals = signal.SIGKILL) -> int | None:
+        """Returns the exit status, if the server ran."""
         if self._shell is None:
-            return
+            return None
         with contextlib.suppress(ProcessLookupError):
             os.killpg(self._shell.pid, by)
-        self._shell.wait()
-        self._shell = None
+        status, self._shell = self._shell.wait(), None
         deadline = time.monotonic() + START_SECONDS
         while _listens(self.port) and time.monotonic() < deadline:
             time.sleep(0.05)
+        return status
 
     def target(self) -> list[str]:
         """The arguments by which `regload` finds the server."""

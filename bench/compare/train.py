@@ -70,11 +70,17 @@ def operators(node: Process) -> None:
         request(node.port, "/nacos/actuator/prometheus")
 
 
+def end_gracefully(node: Process) -> None:
+    """Only then does a program write its profile."""
+    status = node.end(signal.SIGTERM)
+    if status != 0 or b"panicked" in node.log.read_bytes():
+        raise ServerError(f"a node has panicked, or ended with the status {status}; {node.log} has its output")
+
+
 def main(program: Path, regload: Path, scratch: Path) -> None:
-    # A program writes its profile only when it ends gracefully.
     with servers.cluster(servers.rollcall_with_logins(program), 1, scratch) as [node]:
         naming(regload, [*node.target(), "--token", servers.token_of_a_client(node.port)], {Kind.RATE})
-        node.end(signal.SIGTERM)
+        end_gracefully(node)
     flags = f"--dns-port $((PORT + {DNS_OFFSET})) --dns-rate-limit 100000000"
     with servers.cluster(servers.rollcall(servers.ROLLCALL, program, flags), 3, scratch) as nodes:
         *others, last = nodes
@@ -84,11 +90,11 @@ def main(program: Path, regload: Path, scratch: Path) -> None:
         dns(last)
         with restart.holding(regload, others, "--conns 100 --services 5000 --instances-per 10"):
             operators(last)
-            last.end(signal.SIGTERM)
+            end_gracefully(last)
             last.start()
             last.wait_until_serving()
         for node in nodes:
-            node.end(signal.SIGTERM)
+            end_gracefully(node)
 
 
 if __name__ == "__main__":
