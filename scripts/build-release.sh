@@ -16,7 +16,7 @@ esac
 
 system=$(uname -m)-unknown-linux-musl
 program=$target/$system/release/rollcall
-profdata=$(rustc --print target-libdir)/../bin/llvm-profdata
+llvm=$(rustc --print target-libdir)/../bin
 work=$cache/pgo
 tools=$(venv release scripts/requirements/release.txt)/bin
 
@@ -24,15 +24,15 @@ needs cc gcc libc6-dev
 needs make make
 [ -d "$(rustc --print sysroot)/lib/rustlib/$system" ] || rustup target add "$system" >&2 ||
   die "the Rust target $system is not installed and cannot be installed"
-[ -x "$profdata" ] || rustup component add llvm-tools >&2 ||
+[ -x "$llvm/llvm-profdata" ] || rustup component add llvm-tools >&2 ||
   die "the Rust component llvm-tools is not installed and cannot be installed"
 
 # build FLAG...: builds the program with these flags of rustc. Zig links it, because small copies in memory take several
-# times as long with the musl of Rust as with that of Zig.
+# times as long with the musl of Rust as with that of Zig. It would strip the symbols together with the debug information.
 build() {
   local IFS=$'\x1f'
   PATH=$tools:$PATH CARGO_ENCODED_RUSTFLAGS="$*" CARGO_PROFILE_RELEASE_DEBUG=false \
-    cargo-zigbuild zigbuild --release --locked -p rollcall-server --bin rollcall --target "$system" >&2
+    cargo-zigbuild rustc --release --locked -p rollcall-server --bin rollcall --target "$system" -- -Cstrip=none >&2
 }
 
 # Zig cannot link the profiling runtime.
@@ -46,9 +46,10 @@ if ! cmp -s "$program" "$work/trained"; then
   LLVM_PROFILE_FILE=$work/%p.profraw PYTHONPATH=bench PYTHONPYCACHEPREFIX=$cache/pycache \
     python3 -m compare.train "$program" "$regload" "$work" >&2
   # Without --sparse, a function that was never called would be optimised for size.
-  "$profdata" merge --sparse --output "$work/rollcall.profdata" "$work"/*.profraw
+  "$llvm/llvm-profdata" merge --sparse --output "$work/rollcall.profdata" "$work"/*.profraw
   rm "$work"/*.profraw
   cp "$program" "$work/trained"
 fi
 build "-Cprofile-use=$work/rollcall.profdata"
-printf '%s\n' "$program"
+"$llvm/llvm-objcopy" --strip-debug "$program" "$work/rollcall"
+printf '%s\n' "$work/rollcall"
