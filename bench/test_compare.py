@@ -39,6 +39,10 @@ def test_the_tables_have_median_range_and_ratio():
     assert "Failed" not in text
 
 
+def test_a_small_ratio_is_not_shown_as_zero():
+    assert "| query | 0.004 |" in tables.report(measured(Rollcall=[4], baseline=[1000]))
+
+
 def test_failed_requests_are_named():
     results = Results(["Rollcall"])
     results.add(QUERY, "Rollcall", 2, [{"per_s": 5, "errors": 1200, "wrong": 0}, {"missed": 3}])

@@ -45,6 +45,8 @@ def report(results: Results) -> str:
 def _cell(spread: Spread | None, digits: int, unit: float = 1) -> str:
     if spread is None:
         return "-"
+    if digits and 0 < spread.median / unit < 10 ** (1 - digits) / 2:
+        digits += 1  # A small figure would have only one digit, or none.
     middle, least, most = (f"{value / unit:,.{digits}f}" for value in (spread.median, spread.least, spread.most))
     return middle if least == most else f"{middle} ({least} to {most})"
 
