@@ -4,7 +4,14 @@
 # only ratios, and let no other program run. Prints tables in Markdown, and fails if a request has failed.
 #
 #   scripts/bench.sh                 everything but `scale` and `restart`: about half an hour after the builds
-#   scripts/bench.sh STEP...         only these: query register query-http http push push1000 hold scale restart
+#   scripts/bench.sh STEP...         only these steps
+#
+#   query, register          gRPC queries; registrations and deregistrations
+#   query-http, http         HTTP lists; registrations and heartbeats
+#   push, push1000           pushes to 100 and to 1,000 subscribers
+#   hold                     memory of an instance and of a connection
+#   scale                    one node with up to a million instances and 14,000 connections
+#   restart                  a killed node among five, with up to 300,000 instances
 #
 #   --quick                  one round of a tenth of the loads, to see whether everything works
 #   --rounds N               rounds (5)
@@ -16,8 +23,8 @@
 #                            server must listen on 127.0.0.1, for HTTP on $PORT and for gRPC 1000 above
 #   --docs                   writes the tables and the chart into docs/performance.md
 #
-# ROLLCALL_BIN, RNACOS_BIN and REGLOAD_BIN name programs that need no build. .cache/bench.jsonl has the raw results, one
-# JSON object a line, and .cache/bench.svg the chart.
+# It measures the program of build-release.sh, on ports from 23848 on. ROLLCALL_BIN, RNACOS_BIN and REGLOAD_BIN name
+# programs that need no build. .cache/bench.jsonl has the raw results, one JSON object a line, and .cache/bench.svg the chart.
 # shellcheck source=scripts/lib.sh
 source "$(dirname "$0")/lib.sh"
 

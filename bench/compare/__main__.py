@@ -35,6 +35,11 @@ def positive(text: str) -> float:
     return float(text)
 
 
+def whole(text: str) -> int:
+    positive(text)
+    return int(text)
+
+
 def parse() -> argparse.Namespace:
     parser = argparse.ArgumentParser(
         prog="scripts/bench.sh", add_help=False, allow_abbrev=False, usage="see scripts/bench.sh --help"
@@ -44,7 +49,7 @@ def parse() -> argparse.Namespace:
         parser.add_argument(path, type=lambda text: Path(text).absolute())
     parser.add_argument("--program", type=named, action="append", default=[])
     parser.add_argument("--server", type=named, action="append", default=[])
-    parser.add_argument("--rounds", type=int, choices=range(1, 100), metavar="1..99")
+    parser.add_argument("--rounds", type=whole)
     parser.add_argument("--seconds", type=positive)
     parser.add_argument("--warmup", type=positive)
     for flag in ("--quick", "--docs", "--without-logins", "--without-rnacos", "--check"):
@@ -75,7 +80,8 @@ def contenders(options: argparse.Namespace) -> list[Server]:
 def run_load(options: argparse.Namespace, load: Load, server: Server) -> dict[str, Any]:
     """The result of one load against a fresh server, in the form of `regload`."""
     if load.step == "restart":
-        return {"label": server.name, "rows": [restart.measure(server, options.regload, load, options.scratch)]}
+        row = restart.measure(server, options.regload, load, options.scratch)
+        return {"cmd": load.step, "label": server.name, "params": load.name, "rows": [row]}
     # The baseline keeps nothing that could be verified.
     unverified = ["--verify", "0"] if server.name == servers.BASELINE and load.step == "register" else []
     with servers.running(server, options.scratch) as target:
@@ -97,13 +103,13 @@ def measure(options: argparse.Namespace, load: Load, server: Server, number: int
         results.add(load, server.name, number, result["rows"])
 
 
-def method(rounds: int, seconds: float) -> str:
+def method(rounds: int, seconds: float, quick: bool) -> str:
     model = re.search(r"^model name\s*: (.*)", Path("/proc/cpuinfo").read_text(), re.MULTILINE)
     return (
         f"Measured on {datetime.now(UTC).date()} on {os.cpu_count()} cores "
         f"({model[1] if model else platform.machine()}) that load and server share.\n"
         f"Each figure is the median of {rounds} round{'s' if rounds > 1 else ''}, with the range in brackets. "
-        f"Queries and heartbeats run for {seconds:g} s.\n\n"
+        f"Queries and heartbeats run for {seconds:g} s.{' Other loads have a tenth of their size.' if quick else ''}\n\n"
     )
 
 
@@ -136,7 +142,7 @@ def main() -> int:
                 for server in compared[first:] + compared[:first]:
                     if server.takes(load):
                         measure(options, load, server, number, results, raw)
-    text = method(rounds, seconds) + tables.report(results)
+    text = method(rounds, seconds, options.quick) + tables.report(results)
     print(text, end="")
     chart = options.scratch / "bench.svg"
     drawn = plot.draw(results, chart)

@@ -31,7 +31,7 @@ def holding(regload: Path, nodes: list[Process], arguments: str) -> Iterator[int
     words = arguments.split()
     expected = int(words[words.index("--services") + 1]) * int(words[words.index("--instances-per") + 1])
     command = [str(regload), *(word for node in nodes for word in node.target()), "hold", "--hold", "3600", *words]
-    with subprocess.Popen(command, stdout=subprocess.DEVNULL) as clients:
+    with subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as clients:
         try:
             deadline = time.monotonic() + FILL_SECONDS
             while any(metric(node, "rollcall_instances") < expected for node in nodes):
