@@ -13,7 +13,7 @@ use cluster_tests::node::Node;
 /// them calls another. The first serves a connection with its requests; the others start, write and end a push.
 const COUNTED: [&str; 4] = [
     "when_woken::Part::run",
-    "Pushes as rollcall_node::room::Room>::tick",
+    "pushes::Pushes>::fan_out",
     "Down as http_body::Body>::poll_frame",
     "Node::answered",
 ];

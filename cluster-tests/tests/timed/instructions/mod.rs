@@ -24,7 +24,9 @@ const BASELINE: &str = concat!(
 const TOLERANCE: u64 = 5;
 /// Number of requests, or of pushes, whose mean is the count of a path.
 const N_COUNTED: usize = 100;
-/// Number of those before. They fill tables and caches.
+/// Number of counts of a path. The least one is taken, because each connection has a timer that runs every 5 s.
+const N_ROUNDS: usize = 3;
+/// Number of requests before the first count. They fill tables and caches.
 const N_WARMING: usize = 20;
 const N_SUBSCRIBERS: usize = 20;
 /// Metadata with which an instance outlives the test.
@@ -204,12 +206,15 @@ async fn count(paths: &[(&str, Path)], has_login: bool) -> Result<Counts> {
     callgrind.begin().await?;
     let mut counts = Counts::new();
     for (at, (name, path)) in paths.iter().enumerate() {
-        for number in N_WARMING..N_WARMING + N_COUNTED {
-            clients.take(*path, number).await?;
+        let (is_push, mut least) = (matches!(path, Path::Push), u64::MAX);
+        for round in 0..N_ROUNDS {
+            let first = N_WARMING + round * N_COUNTED;
+            for number in first..first + N_COUNTED {
+                clients.take(*path, number).await?;
+            }
+            least = least.min(callgrind.take_count(at * N_ROUNDS + round + 1, is_push).await?);
         }
-        let is_push = matches!(path, Path::Push);
-        let n_instructions = callgrind.take_count(at + 1, is_push).await?;
-        counts.insert((*name).to_owned(), n_instructions / N_COUNTED as u64);
+        counts.insert((*name).to_owned(), least / N_COUNTED as u64);
     }
     Ok(counts)
 }

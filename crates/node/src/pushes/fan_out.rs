@@ -52,6 +52,7 @@ impl Pushes {
     }
 
     /// Pushes the list of one service, at most `room` times. Returns the number of pushes that are left.
+    #[inline(never)] // The test of instruction counts finds this function by its name.
     fn fan_out(&self, service: &ServiceKey, topic: &mut Topic, room: usize, turn: &mut Turn<'_>) -> usize {
         let now = turn.now.mono;
         let answer = self.lists.query(service, turn.now);
