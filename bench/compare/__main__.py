@@ -35,8 +35,9 @@ def positive(text: str) -> float:
     return float(text)
 
 
-def whole(text: str) -> int:
-    positive(text)
+def round_count(text: str) -> int:
+    if not text.isdecimal() or not 1 <= int(text) <= 99:
+        raise argparse.ArgumentTypeError(f"{text} must be a whole number from 1 to 99")
     return int(text)
 
 
@@ -49,7 +50,7 @@ def parse() -> argparse.Namespace:
         parser.add_argument(path, type=lambda text: Path(text).absolute())
     parser.add_argument("--program", type=named, action="append", default=[])
     parser.add_argument("--server", type=named, action="append", default=[])
-    parser.add_argument("--rounds", type=whole)
+    parser.add_argument("--rounds", type=round_count)
     parser.add_argument("--seconds", type=positive)
     parser.add_argument("--warmup", type=positive)
     for flag in ("--quick", "--docs", "--without-logins", "--without-rnacos", "--check"):
