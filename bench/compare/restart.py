@@ -8,10 +8,12 @@ from pathlib import Path
 
 from . import servers
 from .loads import Load
-from .servers import Process, Server, ServerError
+from .servers import Process, Server, ServerError, wait_until
 
 NODES = 5
 FILL_SECONDS = 600
+# Longest time between two disk snapshots while instances change.
+SNAPSHOT_SECONDS = 5
 
 
 def measure(server: Server, regload: Path, load: Load, scratch: Path) -> dict[str, float]:
@@ -31,13 +33,15 @@ def holding(regload: Path, nodes: list[Process], arguments: str) -> Iterator[int
     words = arguments.split()
     expected = int(words[words.index("--services") + 1]) * int(words[words.index("--instances-per") + 1])
     command = [str(regload), *(word for node in nodes for word in node.target()), "hold", "--hold", "3600", *words]
+
+    def have_all() -> bool:
+        return all(metric(node, "rollcall_instances") >= expected for node in nodes)
+
     with subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as clients:
         try:
-            deadline = time.monotonic() + FILL_SECONDS
-            while any(metric(node, "rollcall_instances") < expected for node in nodes):
-                if clients.poll() is not None or time.monotonic() > deadline:
-                    raise ServerError(f"the nodes have not got {expected:,} instances")
-                time.sleep(0.5)
+            wait_until(lambda: have_all() or clients.poll() is not None, FILL_SECONDS, 0.5)
+            if not have_all():
+                raise ServerError(f"the nodes have not got {expected:,} instances")
             yield expected
         finally:
             clients.kill()
@@ -45,11 +49,12 @@ def holding(regload: Path, nodes: list[Process], arguments: str) -> Iterator[int
 
 def wait_for_snapshots(nodes: list[Process]) -> None:
     """Waits until each node has written its last disk snapshot, which would take processor time from the start."""
-    longest_rest, deadline = 5, time.monotonic() + FILL_SECONDS
-    while any(metric(node, "rollcall_copy_age_seconds") <= longest_rest for node in nodes):
-        if time.monotonic() > deadline:
-            raise ServerError("the nodes do not come to rest")
-        time.sleep(0.5)
+
+    def are_at_rest() -> bool:
+        return all(metric(node, "rollcall_copy_age_seconds") > SNAPSHOT_SECONDS for node in nodes)
+
+    if not wait_until(are_at_rest, FILL_SECONDS, 0.5):
+        raise ServerError("the nodes do not come to rest")
 
 
 def metric(node: Process, name: str) -> float:

@@ -11,7 +11,7 @@ import tempfile
 import time
 import urllib.parse
 import urllib.request
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -66,6 +66,16 @@ def rnacos(program: Path) -> Server:
     return Server("r-nacos", f"{settings} {shlex.quote(str(program))}")
 
 
+def wait_until(condition: Callable[[], bool], seconds: float, pause: float) -> bool:
+    """Asks again after each `pause`. False when the time is over."""
+    deadline = time.monotonic() + seconds
+    while not condition():
+        if time.monotonic() > deadline:
+            return False
+        time.sleep(pause)
+    return True
+
+
 class Process:
     """A server on a port, with its own directory. It can be ended and started again."""
 
@@ -91,11 +101,15 @@ class Process:
             )
 
     def wait_until_serving(self) -> None:
-        deadline = time.monotonic() + START_SECONDS
-        while not _serves(self.server, self.port):
-            if self._shell is None or self._shell.poll() or time.monotonic() > deadline:
-                raise ServerError(f"{self.server.name} does not serve on port {self.port}; {self.log} has its output")
-            time.sleep(0.02)
+        failure = ServerError(f"{self.server.name} does not serve on port {self.port}; {self.log} has its output")
+
+        def serves() -> bool:
+            if self._shell is None or self._shell.poll():
+                raise failure
+            return _serves(self.server, self.port)
+
+        if not wait_until(serves, START_SECONDS, 0.02):
+            raise failure
 
     def end(self, by: signal.Signals = signal.SIGKILL) -> int | None:
         """Returns the exit status, if the server ran."""
@@ -104,9 +118,7 @@ class Process:
         with contextlib.suppress(ProcessLookupError):
             os.killpg(self._shell.pid, by)
         status, self._shell = self._shell.wait(), None
-        deadline = time.monotonic() + START_SECONDS
-        while _listens(self.port) and time.monotonic() < deadline:
-            time.sleep(0.05)
+        wait_until(lambda: not _listens(self.port), START_SECONDS, 0.05)
         return status
 
     def target(self) -> list[str]:

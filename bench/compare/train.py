@@ -10,13 +10,12 @@ import socket
 import struct
 import subprocess
 import sys
-import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from . import restart, servers
 from .loads import Kind, loads
-from .servers import Process, ServerError, request
+from .servers import Process, ServerError, request, wait_until
 
 DNS_OFFSET = 2
 WRITERS = 32
@@ -42,11 +41,11 @@ def store(nodes: list[Process]) -> None:
         # Health checks go to this address, so it is one of loopback.
         request(port, "/nacos/v1/ns/instance", serviceName=name, ip="127.0.0.1", port=str(port), ephemeral="false")
 
-    deadline = time.monotonic() + servers.START_SECONDS
-    while not all(json.loads(request(node.port, "/rollcall/store"))["leader"] for node in nodes):
-        if time.monotonic() > deadline:
-            raise ServerError("the store has no leader")
-        time.sleep(0.1)
+    def has_leader() -> bool:
+        return all(json.loads(request(node.port, "/rollcall/store"))["leader"] for node in nodes)
+
+    if not wait_until(has_leader, servers.START_SECONDS, 0.1):
+        raise ServerError("the store has no leader")
     with ThreadPoolExecutor(WRITERS) as writers:
         list(writers.map(write_and_read, range(2500)))
 
