@@ -1,4 +1,4 @@
-//! The features that are built on a node, put together for the API and the process. No feature imports this file.
+//! The features that are built on a node, put together for the API and the process.
 
 use std::sync::Arc;
 

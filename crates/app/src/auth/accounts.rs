@@ -1,21 +1,19 @@
-//! Lists users, roles and machine tokens, and changes users.
+//! Lists users, roles and machine tokens.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use rollcall_api_types::Time;
 use rollcall_api_types::administration as shown;
 use rollcall_api_types::administration::{
     Account, AccountKind, MachineToken, Permission, PermissionAction, Role,
 };
-use rollcall_consensus::parts::users::{Command, Edit, Grant, Row, Secret, User};
-use rollcall_domain::users::rules::{self, RANKS, UserError};
-use rollcall_domain::users::warning::Warning;
+use rollcall_consensus::parts::users::{Grant, User};
+use rollcall_domain::users::rules::{self, RANKS};
 use rollcall_node::Subject;
 use rollcall_node::rights::{Access, Rank, subject_of};
 use smol_str::SmolStr;
 
-use crate::audit::Changed;
-use crate::auth::{Users, warnings};
+use crate::auth::Users;
 
 /// What [`Users::who_can`] takes as a resource.
 pub const ONE_RESOURCE: &str =
@@ -129,65 +127,5 @@ impl Users {
             }));
         }
         Some(found)
-    }
-
-    /// Creates a user. Without a password, the user needs a client certificate.
-    ///
-    /// # Errors
-    /// As [`Users::write`].
-    pub async fn add_user(
-        &self,
-        name: &str,
-        hash: Option<Secret>,
-        roles: BTreeSet<SmolStr>,
-    ) -> Result<(Changed, Vec<Warning>), UserError> {
-        let user = self.new_user(name, hash);
-        let mut warnings = warnings::about_roles(&self.directory(), &roles);
-        warnings.extend(
-            user.hash
-                .is_none()
-                .then(|| Warning::NoPassword(user.name.clone())),
-        );
-        let changed = self
-            .write(Command::Add(Row::User(User { roles, ..user })))
-            .await?;
-        Ok((changed, warnings))
-    }
-
-    /// The edits that set a password, revoke tokens, and lock or unlock. A new password revokes the tokens, unless `revokes`
-    /// says otherwise. A lock does not, so that applications come back when their user is unlocked.
-    pub fn edits(&self, hash: Option<Secret>, revokes: Option<bool>, locks: Option<bool>) -> Vec<Edit> {
-        let revocation = revokes.unwrap_or(hash.is_some()).then(|| Edit::RevokeTokens {
-            time: self.exec.now().wall.0,
-            spared: None,
-        });
-        let edits = [hash.map(Edit::Password), revocation, locks.map(Edit::Lock)];
-        edits.into_iter().flatten().collect()
-    }
-
-    /// The edits after which the user `name` has exactly these roles, and warnings about the new ones.
-    ///
-    /// # Errors
-    /// A wrong name of a role. The store has no leader, so that this node may not know all roles to take away.
-    pub async fn edits_for_roles(
-        &self,
-        name: &str,
-        roles: &[String],
-    ) -> Result<(Vec<Edit>, Vec<Warning>), UserError> {
-        let wanted = roles.iter().map(|role| rules::name("roles", role));
-        let wanted: BTreeSet<_> = wanted.collect::<Result<_, _>>()?;
-        self.exec.persistent_store().catch_up().await?;
-        let directory = self.directory();
-        let present = directory
-            .user(name)
-            .map(|user| user.roles.clone())
-            .unwrap_or_default();
-        let new = &wanted - &present;
-        let warnings = warnings::about_roles(&directory, &new);
-        let taken = (&present - &wanted).into_iter().map(Edit::RemoveRole);
-        Ok((
-            new.into_iter().map(Edit::AddRole).chain(taken).collect(),
-            warnings,
-        ))
     }
 }

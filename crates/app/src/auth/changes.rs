@@ -19,7 +19,7 @@ impl Users {
     ///
     /// # Errors
     /// [`UserError`]. After [`UserError::Store`] the change may still take effect.
-    pub async fn write(&self, command: Command) -> Result<Changed, UserError> {
+    pub(crate) async fn write(&self, command: Command) -> Result<Changed, UserError> {
         let (limits, directory) = (self.exec.node().limits(), self.directory());
         if let Some(user) = gets_password(&command) {
             rules::may_have_password(user)?;
@@ -86,7 +86,7 @@ impl Users {
     }
 
     /// A user without roles who is created now.
-    pub fn new_user(&self, name: &str, hash: Option<Secret>) -> User {
+    pub(super) fn new_user(&self, name: &str, hash: Option<Secret>) -> User {
         let now = self.exec.now().wall.0;
         User {
             name: name.into(),

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::num::NonZeroU32;
 
-use rollcall_consensus::parts::users::{Command, Machine, Row};
+use rollcall_consensus::parts::users::{Command, Key, Machine, Row};
 use rollcall_domain::users::rules::UserError;
 use rollcall_domain::users::warning::Warning;
 use smol_str::SmolStr;
@@ -54,5 +54,13 @@ impl Users {
             changed,
             warnings,
         })
+    }
+
+    /// Revokes a machine token.
+    ///
+    /// # Errors
+    /// [`UserError::Missing`], [`UserError::Store`].
+    pub async fn remove_machine_token(&self, name: &str) -> Result<Changed, UserError> {
+        self.write(Command::Remove(Key::Machine(name.into()))).await
     }
 }

@@ -8,12 +8,14 @@
 //! | `refresh.rs` | refresh tokens, for the command line |
 //! | `passwords.rs`, `login_delays.rs` | bcrypt, and delays after wrong passwords |
 //! | [`directory`], `copies.rs`, `follow.rs` | the copy of all rows in memory, and from when on the node may use it |
-//! | [`accounts`] | lists of users, roles and machine tokens; changes of a user |
+//! | [`accounts`] | lists of users, roles and machine tokens |
+//! | [`administration`] | changes of users, roles and permissions |
 //! | [`changes`] | writes to the store |
 //! | [`first_administrator`], [`machine_tokens`] | how each is created |
-//! | [`warnings`] | changes that are valid, but probably a slip |
+//! | `warnings.rs` | changes that are valid, but probably a slip |
 
 pub mod accounts;
+pub mod administration;
 pub mod changes;
 mod copies;
 pub mod credentials;
@@ -26,7 +28,7 @@ pub mod machine_tokens;
 mod passwords;
 mod refresh;
 pub mod sessions;
-pub mod warnings;
+mod warnings;
 
 use std::sync::{Arc, OnceLock};
 
@@ -78,6 +80,12 @@ impl Users {
     /// All rows at this moment.
     pub fn directory(&self) -> Arc<Directory> {
         self.directory.load_full()
+    }
+
+    /// All rows, with the changes that other nodes have made until now.
+    async fn latest_directory(&self) -> Result<Arc<Directory>, UserError> {
+        self.exec.persistent_store().catch_up().await?;
+        Ok(self.directory())
     }
 
     /// Hashes a new password.

@@ -16,7 +16,7 @@ use crate::auth::directory::Directory;
 const ROLES_NAMED: usize = 8;
 
 /// Warns of the roles that allow nothing.
-pub fn about_roles(directory: &Directory, roles: &BTreeSet<SmolStr>) -> Vec<Warning> {
+pub(super) fn about_roles(directory: &Directory, roles: &BTreeSet<SmolStr>) -> Vec<Warning> {
     let granted: BTreeSet<&SmolStr> = directory.grants().map(|grant| &grant.role).collect();
     let empty = roles
         .iter()
@@ -25,7 +25,7 @@ pub fn about_roles(directory: &Directory, roles: &BTreeSet<SmolStr>) -> Vec<Warn
 }
 
 /// Warns of a resource in a namespace that nobody has created, and that has no data.
-pub fn about_resource(node: &Node, configurations: &Table, resource: &str) -> Option<Warning> {
+pub(super) fn about_resource(node: &Node, configurations: &Table, resource: &str) -> Option<Warning> {
     let id = namespace_of(resource.split_once(':')?.0);
     if id.contains('*') || configurations.has_namespace(id) {
         return None;

@@ -8,31 +8,24 @@ pub mod roles;
 pub mod users;
 
 use http::StatusCode;
-use rollcall_consensus::parts::users::Command;
+use rollcall_app::audit::Changed;
 use rollcall_core::model::glob;
 use rollcall_domain::users::rules::UserError;
 use rollcall_wire::api_version::Api;
 use rollcall_wire::json;
 use serde::Serialize;
 
-use crate::http::app::HttpApp;
 use crate::http::configs::search::write_page;
 use crate::http::reply::Reply;
 use crate::http::request::paging::Page;
 use crate::http::request::params::Params;
 use crate::status_codes::{Code, HttpFailure, HttpForm};
 
-/// Writes a change, and notes it for the audit log.
-pub(super) async fn write(app: &HttpApp, params: &Params, command: Command) -> Result<(), UserError> {
-    params.note(Some(app.users().write(command).await?));
-    Ok(())
-}
-
-/// Writes a change that also succeeds when there is nothing to do.
-async fn ensure(app: &HttpApp, params: &Params, command: Command) -> Result<(), UserError> {
-    match write(app, params, command).await {
+/// Notes a change for the audit log. That there was nothing to do is a success too.
+fn ensure(params: &Params, written: Result<Changed, UserError>) -> Result<(), UserError> {
+    match written {
         Err(UserError::Exists(_) | UserError::Missing(_)) => Ok(()),
-        written => written,
+        written => written.map(|changed| params.note([changed])),
     }
 }
 

@@ -1,7 +1,6 @@
 //! The permissions of roles in the forms of Nacos.
 
-use rollcall_consensus::parts::users::{Command, Grant, Key, Row};
-use rollcall_domain::users::rules::UserError;
+use rollcall_consensus::parts::users::{Grant, Key};
 use rollcall_wire::api_version::Api;
 
 use super::{ensure, filter, page, refusal, required};
@@ -57,22 +56,14 @@ pub fn exists(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 /// 400 for a wrong form and for a role that nobody has. 503 when the store does not take the change.
 pub async fn add(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let grant = grant(params)?;
-    // Another node may have given the role a moment ago.
-    app.exec()
-        .persistent_store()
-        .catch_up()
-        .await
-        .map_err(UserError::from)?;
-    let directory = app.users().directory();
-    let has_user = directory.users().any(|user| user.roles.contains(&grant.role));
-    if !has_user
-        && !directory
-            .machines()
-            .any(|machine| machine.roles.contains(&grant.role))
-    {
+    if !app.users().is_role_held(&grant.role).await? {
         return Err(refusal(format!("role {} not found!", grant.role)));
     }
-    ensure(app, params, Command::Add(Row::Grant(grant, 0))).await?;
+    let added = app
+        .users()
+        .add_permission(grant, app.configurations().table())
+        .await;
+    ensure(params, added.map(|(changed, _)| changed))?;
     Ok(Reply::core(params.api(), "add permission ok!"))
 }
 
@@ -81,6 +72,6 @@ pub async fn add(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 /// # Errors
 /// 503 when the store does not take the change.
 pub async fn remove(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
-    ensure(app, params, Command::Remove(Key::Grant(grant(params)?))).await?;
+    ensure(params, app.users().remove_permission(grant(params)?).await)?;
     Ok(Reply::core(params.api(), "delete permission ok!"))
 }

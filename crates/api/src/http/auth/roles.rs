@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use rollcall_consensus::parts::users::{ADMINISTRATOR, Command, Edit};
+use rollcall_consensus::parts::users::ADMINISTRATOR;
 use rollcall_domain::users::rules::{self, UserError};
 use serde_json::json;
 
-use super::{ensure, filter, page, refusal, required, write};
+use super::{filter, page, refusal, required};
 use crate::http::app::HttpApp;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
@@ -65,7 +65,8 @@ pub async fn add(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
             "user '{name}' already bound to the role '{role}'!"
         )));
     }
-    match write(app, params, Command::Edit(name.into(), vec![Edit::AddRole(role)])).await {
+    let given = app.users().give_role(name, role).await;
+    match given.map(|(changed, _)| params.note([changed])) {
         Err(UserError::Missing(_)) => Err(refusal(format!("user '{name}' not found!"))),
         written => Ok(written.map(|()| Reply::core(params.api(), "add role ok!"))?),
     }
@@ -80,23 +81,9 @@ pub async fn remove(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure
     if role == ADMINISTRATOR {
         return Err(refusal(format!("role '{role}' is not permitted to delete!")));
     }
-    // Another node may have given the role a moment ago.
-    app.exec()
-        .persistent_store()
-        .catch_up()
-        .await
-        .map_err(UserError::from)?;
-    let directory = app.users().directory();
-    for user in directory.users() {
-        if user.roles.contains(role) && name.is_none_or(|name| user.name == name) {
-            ensure(
-                app,
-                params,
-                Command::Edit(user.name.clone(), vec![Edit::RemoveRole(role.into())]),
-            )
-            .await?;
-        }
-    }
+    let is_meant = |user: &str| name.is_none_or(|name| user == name);
+    let note = |changed| params.note([changed]);
+    app.users().take_role_from_all(role, is_meant, note).await?;
     Ok(Reply::core(
         params.api(),
         &format!("delete role of user {} ok!", name.unwrap_or_default()),

@@ -1,12 +1,14 @@
 //! Users in the forms of Nacos.
 
+use std::collections::BTreeSet;
+
 use rollcall_app::auth::first_administrator::FIRST_ADMINISTRATOR;
-use rollcall_consensus::parts::users::{Command, Key, Row, User};
+use rollcall_consensus::parts::users::User;
 use rollcall_domain::users::rules::UserError;
 use rollcall_wire::api_version::Api;
 use serde_json::json;
 
-use super::{ensure, filter, page, refusal, required, write};
+use super::{ensure, filter, page, refusal, required};
 use crate::http::app::HttpApp;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
@@ -51,10 +53,9 @@ pub fn search(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 /// 400 for a wrong parameter and for a user who exists. 503 when the store does not take the change.
 pub async fn add(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (name, password) = (required(params, "username")?, required(params, "password")?);
-    let user = app
-        .users()
-        .new_user(name, Some(app.users().hash(password).await?));
-    match write(app, params, Command::Add(Row::User(user))).await {
+    let hash = app.users().hash(password).await?;
+    let added = app.users().add_user(name, Some(hash), BTreeSet::new()).await;
+    match added.map(|(changed, _)| params.note([changed])) {
         Err(UserError::Exists(_)) => Err(refusal(format!("user '{name}' already exist!"))),
         written => Ok(written.map(|()| Reply::core(params.api(), "create user ok!"))?),
     }
@@ -113,6 +114,6 @@ pub async fn remove(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure
     {
         return Err(refusal(format!("cannot delete admin: {name}")));
     }
-    ensure(app, params, Command::Remove(Key::User(name.into()))).await?;
+    ensure(params, app.users().remove_user(name).await)?;
     Ok(Reply::core(params.api(), "delete user ok!"))
 }

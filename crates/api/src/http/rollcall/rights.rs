@@ -1,15 +1,13 @@
 //! `/rollcall/roles`, `/rollcall/rights` and `/rollcall/whoCan`: who may do what.
 
 use rollcall_app::auth::accounts::{self, ONE_RESOURCE};
-use rollcall_app::auth::warnings;
-use rollcall_consensus::parts::users::{Command, Edit, Grant, Key, Row};
-use rollcall_domain::users::rules::{self, UserError};
+use rollcall_consensus::parts::users::Grant;
+use rollcall_domain::users::rules;
 use rollcall_node::rights::Access;
 use serde::Serialize;
 
-use super::users::warned;
+use super::users::{done, warned};
 use crate::http::app::HttpApp;
-use crate::http::auth::write;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
@@ -57,15 +55,8 @@ pub fn roles(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
 /// 400 for a wrong name, 404 for an unknown user. 503 when the store does not take the change.
 pub async fn give_role(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let role = rules::name("role", params.required("role")?)?;
-    let warnings = warnings::about_roles(&app.users().directory(), &[role.clone()].into());
-    let edit = Edit::AddRole(role);
-    write(
-        app,
-        params,
-        Command::Edit(params.required("username")?.into(), vec![edit]),
-    )
-    .await?;
-    Ok(warned(Reply::done(params.api()), &warnings))
+    let (changed, warnings) = app.users().give_role(params.required("username")?, role).await?;
+    Ok(warned(done(params, changed), &warnings))
 }
 
 /// DELETE: takes a role from a user.
@@ -75,28 +66,9 @@ pub async fn give_role(app: &HttpApp, params: &Params) -> Result<Reply, HttpFail
 pub async fn take_role(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (role, name) = (params.required("role")?, params.required("username")?);
     // A typing mistake must not look like a revocation.
-    app.exec()
-        .persistent_store()
-        .catch_up()
-        .await
-        .map_err(UserError::from)?;
-    if app
-        .users()
-        .directory()
-        .user(name)
-        .is_some_and(|user| !user.roles.contains(role))
-    {
-        return Err(HttpFailure::not_found(format!(
-            "user {name} does not have the role {role}"
-        )));
-    }
-    write(
-        app,
-        params,
-        Command::Edit(name.into(), vec![Edit::RemoveRole(role.into())]),
-    )
-    .await?;
-    Ok(Reply::done(params.api()))
+    let lacks = || HttpFailure::not_found(format!("user {name} does not have the role {role}"));
+    let changed = app.users().take_role(name, role).await?.ok_or_else(lacks)?;
+    Ok(done(params, changed))
 }
 
 /// GET: all permissions.
@@ -112,10 +84,9 @@ pub fn list(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
 /// # Errors
 /// 400 for a wrong form, 409 when the role has the permission. 503 when the store does not take the change.
 pub async fn add(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
-    let grant = grant(params)?;
-    let warning = warnings::about_resource(app.exec().node(), app.configurations().table(), &grant.resource);
-    write(app, params, Command::Add(Row::Grant(grant, 0))).await?;
-    Ok(warned(Reply::done(params.api()), warning.as_slice()))
+    let (grant, configurations) = (grant(params)?, app.configurations().table());
+    let (changed, warnings) = app.users().add_permission(grant, configurations).await?;
+    Ok(warned(done(params, changed), &warnings))
 }
 
 /// DELETE: takes a permission from a role.
@@ -123,8 +94,7 @@ pub async fn add(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 /// # Errors
 /// 404 when the role does not have exactly this permission. 503 when the store does not take the change.
 pub async fn remove(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
-    write(app, params, Command::Remove(Key::Grant(grant(params)?))).await?;
-    Ok(Reply::done(params.api()))
+    Ok(done(params, app.users().remove_permission(grant(params)?).await?))
 }
 
 /// GET: the users and machine tokens that may read or write a service, a configuration, `cluster` or `users`.

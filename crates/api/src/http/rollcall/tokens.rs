@@ -1,10 +1,9 @@
 //! `/rollcall/tokens` and `/rollcall/tokenKey`: machine tokens, and the key that signs tokens of users.
 
-use rollcall_consensus::parts::users::{Command, Key, Row};
+use rollcall_consensus::parts::users::Row;
 
-use super::users::{shown, texts, warned};
+use super::users::{done, shown, texts, warned};
 use crate::http::app::HttpApp;
-use crate::http::auth::write;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
@@ -44,13 +43,8 @@ pub async fn add(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 /// # Errors
 /// 404 for an unknown name. 503 when the store does not take the change.
 pub async fn remove(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
-    write(
-        app,
-        params,
-        Command::Remove(Key::Machine(params.required("tokenName")?.into())),
-    )
-    .await?;
-    Ok(Reply::done(params.api()))
+    let name = params.required("tokenName")?;
+    Ok(done(params, app.users().remove_machine_token(name).await?))
 }
 
 /// POST: makes a new key for tokens of users. Tokens of the present key stay valid, and those of the key before end.

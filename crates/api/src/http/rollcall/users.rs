@@ -1,6 +1,8 @@
 //! `/rollcall/users`: users with their roles, locks and revocations.
 
-use rollcall_consensus::parts::users::{Command, Key, Row, Secret};
+use rollcall_app::audit::Changed;
+use rollcall_app::auth::administration::UserChange;
+use rollcall_consensus::parts::users::{Row, Secret};
 use rollcall_domain::users::item::UserItem;
 use rollcall_domain::users::rules;
 use rollcall_domain::users::warning::Warning;
@@ -8,7 +10,6 @@ use rollcall_settings::values;
 use smol_str::SmolStr;
 
 use crate::http::app::HttpApp;
-use crate::http::auth::write;
 use crate::http::reply::{self, AcceptedForm, Reply};
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
@@ -24,6 +25,12 @@ pub(super) fn texts<T: FromIterator<SmolStr>>(params: &Params, name: &str) -> T 
 /// A list of rows without their secrets.
 pub(super) fn shown(rows: impl Iterator<Item = Row>) -> Reply {
     Reply::bare(&rows.filter_map(UserItem::without_secrets).collect::<Vec<_>>())
+}
+
+/// Notes a change for the audit log, and says that it is done.
+pub(super) fn done(params: &Params, changed: Changed) -> Reply {
+    params.note([changed]);
+    Reply::done(params.api())
 }
 
 /// The same reply with a header for each warning.
@@ -62,8 +69,7 @@ pub fn list(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
 pub async fn add(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (name, hash) = (params.required("username")?, hash(app, params).await?);
     let (changed, warnings) = app.users().add_user(name, hash, texts(params, "roles")).await?;
-    params.note(Some(changed));
-    Ok(warned(Reply::done(params.api()), &warnings))
+    Ok(warned(done(params, changed), &warnings))
 }
 
 /// PUT: sets the password, locks or unlocks a user, or revokes the tokens. A new password revokes the tokens too, unless
@@ -74,17 +80,18 @@ pub async fn add(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 pub async fn change(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (name, locks) = (params.required("username")?, params.choice("locked", false)?);
     let hash = hash(app, params).await?;
-    let revokes = params.choice("revokeTokens", hash.is_some())?;
-    let edits = app
-        .users()
-        .edits(hash, Some(revokes), params.get("locked").map(|_| locks));
-    if edits.is_empty() {
+    let change = UserChange {
+        revokes_tokens: Some(params.choice("revokeTokens", hash.is_some())?),
+        hash,
+        is_locked: params.get("locked").map(|_| locks),
+        roles: None,
+    };
+    if change.is_empty() {
         return Err(HttpFailure::invalid(
             "send one of 'password', 'passwordHash', 'locked' and 'revokeTokens'",
         ));
     }
-    write(app, params, Command::Edit(name.into(), edits)).await?;
-    Ok(Reply::done(params.api()))
+    Ok(done(params, app.users().change_user(name, change).await?.0))
 }
 
 /// DELETE: removes a user.
@@ -92,11 +99,6 @@ pub async fn change(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure
 /// # Errors
 /// 404 for an unknown user, 409 for the last administrator. 503 when the store does not take the change.
 pub async fn remove(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
-    write(
-        app,
-        params,
-        Command::Remove(Key::User(params.required("username")?.into())),
-    )
-    .await?;
-    Ok(Reply::done(params.api()))
+    let name = params.required("username")?;
+    Ok(done(params, app.users().remove_user(name).await?))
 }

@@ -9,8 +9,8 @@ use rollcall_api_types::administration::{
 };
 use rollcall_api_types::{ApiError, ErrorCode, Page, Span};
 use rollcall_app::auth::accounts::{self, ONE_RESOURCE};
-use rollcall_app::auth::warnings;
-use rollcall_consensus::parts::users::{self, Command, Key, Secret};
+use rollcall_app::auth::administration::{UserChange, WarnedChange};
+use rollcall_consensus::parts::users::Secret;
 use rollcall_domain::users::warning::Warning;
 use rollcall_node::rights::Access;
 use rollcall_node::{Subject, Verb};
@@ -38,11 +38,6 @@ pub(super) fn rows() -> Vec<Row> {
     rows.map(Row::in_every_state).into()
 }
 
-async fn write(app: &HttpApp, notes: &Notes, command: Command) -> Result<(), Failure> {
-    notes.changed([app.users().write(command).await?]);
-    Ok(())
-}
-
 async fn hash(app: &HttpApp, password: Option<&str>) -> Result<Option<Secret>, Failure> {
     match password {
         Some(password) => Ok(Some(app.users().hash(password).await?)),
@@ -54,9 +49,11 @@ fn in_words(warnings: &[Warning]) -> Vec<String> {
     warnings.iter().map(Warning::to_string).collect()
 }
 
-fn warned(warnings: &[Warning]) -> Warnings {
+/// Notes a change for the audit log, and returns its warnings.
+fn warned(notes: &Notes, (changed, warnings): WarnedChange) -> Warnings {
+    notes.changed([changed]);
     Warnings {
-        warnings: in_words(warnings),
+        warnings: in_words(&warnings),
     }
 }
 
@@ -81,9 +78,10 @@ async fn create(request: Request<CreateUser>) -> Result<Warnings, Failure> {
     } = request;
     let hash = hash(&app, body.password.as_deref()).await?;
     let roles = body.roles.iter().map(SmolStr::new).collect();
-    let (changed, warnings) = app.users().add_user(&query.name, hash, roles).await?;
-    notes.changed([changed]);
-    Ok(warned(&warnings))
+    Ok(warned(
+        &notes,
+        app.users().add_user(&query.name, hash, roles).await?,
+    ))
 }
 
 async fn update(request: Request<UpdateUser>) -> Result<Warnings, Failure> {
@@ -98,26 +96,26 @@ async fn update(request: Request<UpdateUser>) -> Result<Warnings, Failure> {
     if hash.is_some() {
         notes.parameter("password", "(hidden)");
     }
-    let mut edits = app.users().edits(hash, body.revoke_tokens, body.locked);
-    let (of_roles, warnings) = match &body.roles {
-        Some(roles) => app.users().edits_for_roles(&query.name, roles).await?,
-        None if edits.is_empty() => {
-            return Err(ApiError::new(
-                ErrorCode::Invalid,
-                "send one of password, roles, locked and revokeTokens",
-            )
-            .into());
-        }
-        None => Default::default(),
+    let change = UserChange {
+        hash,
+        revokes_tokens: body.revoke_tokens,
+        is_locked: body.locked,
+        roles: body.roles,
     };
-    edits.extend(of_roles);
-    write(&app, &notes, Command::Edit(query.name.into(), edits)).await?;
-    Ok(warned(&warnings))
+    if change.is_empty() {
+        let text = "send one of password, roles, locked and revokeTokens";
+        return Err(ApiError::new(ErrorCode::Invalid, text).into());
+    }
+    Ok(warned(
+        &notes,
+        app.users().change_user(&query.name, change).await?,
+    ))
 }
 
 async fn remove(request: Request<RemoveUser>) -> Result<(), Failure> {
-    let command = Command::Remove(Key::User(request.query.name.into()));
-    write(&request.app, &request.notes, command).await
+    let changed = request.app.users().remove_user(&request.query.name).await?;
+    request.notes.changed([changed]);
+    Ok(())
 }
 
 async fn roles(request: Request<ListRoles>) -> Result<Page<Role>, Failure> {
@@ -128,14 +126,16 @@ async fn roles(request: Request<ListRoles>) -> Result<Page<Role>, Failure> {
 
 async fn add_permission(request: Request<AddPermission>) -> Result<Warnings, Failure> {
     let (app, grant) = (&request.app, accounts::grant(&request.query));
-    let warning = warnings::about_resource(app.exec().node(), app.configurations().table(), &grant.resource);
-    write(app, &request.notes, Command::Add(users::Row::Grant(grant, 0))).await?;
-    Ok(warned(warning.as_slice()))
+    let adding = app.users().add_permission(grant, app.configurations().table());
+    Ok(warned(&request.notes, adding.await?))
 }
 
 async fn remove_permission(request: Request<RemovePermission>) -> Result<(), Failure> {
-    let command = Command::Remove(Key::Grant(accounts::grant(&request.query)));
-    write(&request.app, &request.notes, command).await
+    let grant = accounts::grant(&request.query);
+    request
+        .notes
+        .changed([request.app.users().remove_permission(grant).await?]);
+    Ok(())
 }
 
 async fn who_can(request: Request<WhoCan>) -> Result<Page<Account>, Failure> {
@@ -187,8 +187,13 @@ async fn create_token(request: Request<CreateToken>) -> Result<CreatedToken, Fai
 }
 
 async fn remove_token(request: Request<RemoveToken>) -> Result<(), Failure> {
-    let command = Command::Remove(Key::Machine(request.query.name.into()));
-    write(&request.app, &request.notes, command).await
+    let changed = request
+        .app
+        .users()
+        .remove_machine_token(&request.query.name)
+        .await?;
+    request.notes.changed([changed]);
+    Ok(())
 }
 
 async fn rotate_key(request: Request<RotateTokenKey>) -> Result<(), Failure> {
