@@ -1,6 +1,7 @@
 //! The answers for each error of the node: HTTP status and text, gRPC codes and message.
 
 mod codes;
+mod of_operators;
 mod of_users;
 
 use std::fmt;

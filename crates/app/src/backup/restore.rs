@@ -4,7 +4,6 @@ use futures_util::stream::{self, TryStreamExt};
 use rollcall_api_types::ApiError;
 use rollcall_consensus::StoreError;
 use rollcall_consensus::parts::users::{Command, Row};
-use rollcall_core::Limits;
 use rollcall_core::registry::{Record, RecordKey};
 use rollcall_domain::backup::item::{Item, Known};
 use rollcall_domain::users::rules::{self, UserError};
@@ -14,6 +13,7 @@ use rollcall_runtime::executor::Executor;
 use crate::auth::Users;
 use crate::configs::{Configurations, Refusal};
 use crate::persistent_instances;
+use crate::switches::{self, SwitchError};
 use crate::webhooks::administration;
 use crate::webhooks::state::Webhooks;
 
@@ -38,6 +38,9 @@ pub enum RestoreError {
     /// A configuration is refused.
     #[error(transparent)]
     Configuration(#[from] Refusal),
+    /// A switch is refused.
+    #[error(transparent)]
+    Switch(#[from] SwitchError),
     /// A webhook is refused.
     #[error(transparent)]
     Webhook(#[from] ApiError),
@@ -58,24 +61,11 @@ pub struct Restore<'a> {
 }
 
 impl Restore<'_> {
-    /// Reads a line, and checks whether [`Restore::write_all`] may do what it says. `check_switch` checks the name and the
-    /// value of a switch, which the API defines.
+    /// Reads a line, and checks whether [`Restore::write_all`] may do what it says.
     ///
     /// # Errors
     /// The rule that the line breaks.
-    pub fn check<E: From<RestoreError>>(
-        &self,
-        line: &str,
-        check_switch: impl FnOnce(&str, &str, &Limits) -> Result<(), E>,
-    ) -> Result<Known, E> {
-        let known = self.read(line)?;
-        if let Known::Record(RecordKey::Switch(name), Record::Switch(value)) = &known {
-            check_switch(name, value, self.exec.node().limits())?;
-        }
-        Ok(known)
-    }
-
-    fn read(&self, line: &str) -> Result<Known, RestoreError> {
+    pub fn check(&self, line: &str) -> Result<Known, RestoreError> {
         let (exec, node) = (self.exec, self.exec.node());
         let known = serde_json::from_str::<Item>(line)?.known(node.limits(), self.metadata_limit)?;
         match &known {
@@ -92,7 +82,9 @@ impl Restore<'_> {
                 draft.clone().check(self.configurations.table(), node.limits())?;
             }
             Known::Override(service, row, value) => node.records.check_override(service, row, value)?,
-            Known::Record(RecordKey::Switch(_), Record::Switch(_)) => {}
+            Known::Record(RecordKey::Switch(name), Record::Switch(value)) => {
+                switches::check(name, value, node.limits())?
+            }
             Known::Record(key, record) => node.records.check(key, record)?,
         }
         Ok(known)

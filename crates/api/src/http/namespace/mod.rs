@@ -5,6 +5,7 @@ pub mod v3;
 
 use http::StatusCode;
 use rollcall_app::namespaces::NamespaceError;
+use rollcall_app::naming::record_changes::RecordError;
 use rollcall_core::limits;
 use rollcall_node::NamespaceStatus;
 use rollcall_node::operators::services_and_namespaces::DEFAULT_NAMESPACE;
@@ -69,26 +70,9 @@ pub fn find(app: &HttpApp, params: &Params, id: &str) -> Option<Namespace> {
         .find(|namespace| namespace.namespace == id)
 }
 
-/// The text that refuses an unknown namespace.
-pub fn unknown(id: &str) -> String {
-    format!("namespaceId [ {id} ] not exist")
-}
-
-/// Refuses a namespace that does not exist. A namespace exists if an operator created it or if it has a service or a
-/// configuration.
-///
-/// # Errors
-/// 404.
-pub fn check_exists(app: &HttpApp, id: &str) -> Result<(), HttpFailure> {
-    if app.namespaces().exists(id) {
-        Ok(())
-    } else {
-        Err(no_such(id))
-    }
-}
-
-fn no_such(id: &str) -> HttpFailure {
-    HttpFailure::not_found(unknown(id)).with(Code::NO_NAMESPACE)
+/// The refusal of an unknown namespace.
+fn unknown(id: &str) -> RecordError {
+    RecordError::NoNamespace(id.into())
 }
 
 /// Creates a namespace. Returns the id if it is taken.
@@ -129,7 +113,7 @@ pub fn get(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     }
     match find(app, params, id) {
         Some(namespace) => Ok(Reply::value(params.api(), &namespace)),
-        None => Err(no_such(id)),
+        None => Err(unknown(id).into()),
     }
 }
 

@@ -2,6 +2,7 @@
 
 use std::net::{IpAddr, Ipv4Addr};
 
+use rollcall_app::switches::push_versions::GRANTED;
 use rollcall_core::{ClusterFilter, ServiceKey, limits};
 use rollcall_node::{Poll, UdpTarget};
 use rollcall_runtime::executor::Executor;
@@ -11,54 +12,6 @@ use smol_str::SmolStr;
 
 use crate::http::request::client_address::Caller;
 use crate::http::request::params::Params;
-
-/// The oldest version of a kind of clients that gets pushes.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct PushVersion {
-    /// Name of the kind in the switch `pushVersion`.
-    pub kind: &'static str,
-    /// Field with the version in answers of v1 and v2. Also the name of the stored switch.
-    pub field: &'static str,
-    /// Field with the version in answers of v3.
-    pub v3_field: &'static str,
-    /// Default version.
-    pub default: &'static str,
-}
-
-impl PushVersion {
-    const fn new(
-        kind: &'static str,
-        field: &'static str,
-        v3_field: &'static str,
-        default: &'static str,
-    ) -> Self {
-        PushVersion {
-            kind,
-            field,
-            v3_field,
-            default,
-        }
-    }
-}
-
-const GO: PushVersion = PushVersion::new("go", "pushGoVersion", "pushVersionOfGo", "0.1.0");
-const JAVA: PushVersion = PushVersion::new("java", "pushJavaVersion", "pushVersionOfJava", "0.1.0");
-const PYTHON: PushVersion = PushVersion::new("python", "pushPythonVersion", "pushVersionOfPython", "0.4.3");
-const C: PushVersion = PushVersion::new("c", "pushCVersion", "pushVersionOfC", "1.0.12");
-const CSHARP: PushVersion = PushVersion::new("csharp", "pushCSharpVersion", "pushVersionOfCsharp", "0.9.0");
-
-/// All kinds of clients that get pushes.
-pub(crate) const PUSH_VERSIONS: [PushVersion; 5] = [GO, JAVA, PYTHON, C, CSHARP];
-
-/// Clients that get pushes, by the start of their name, as in Nacos 2.5.1.
-const GRANTED: [(&str, PushVersion); 6] = [
-    ("Nacos-Java-Client", JAVA),
-    ("Nacos-DNS", PYTHON),
-    ("Nacos-C-Client", C),
-    ("vip-client4cpp", C),
-    ("Nacos-Go-Client", GO),
-    ("Nacos-CSharp-Client", CSHARP),
-];
 
 /// The parameter with which a poll asks for pushes. v2 has `ip` and `port` instead of `clientIP` and `udpPort` of v1.
 pub(crate) fn port_name(api: Api) -> &'static str {
@@ -180,7 +133,7 @@ mod tests {
 
     #[test]
     fn operators_say_from_which_version_on() {
-        let set = |switch: &str| (switch == JAVA.field).then_some(SmolStr::new("1.4.0"));
+        let set = |switch: &str| (switch == "pushJavaVersion").then_some(SmolStr::new("1.4.0"));
         for (agent, is_pushed) in [
             ("Nacos-Java-Client:v1.3.9", false),
             ("Nacos-Java-Client:v1.4.0", true),

@@ -11,7 +11,6 @@ use rollcall_node::error::NodeError;
 use tracing::warn;
 
 use crate::http::app::HttpApp;
-use crate::http::naming::switches;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
@@ -82,7 +81,8 @@ pub async fn restore(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailur
         let secrets = SECRET_FIELDS.iter().filter_map(|field| line.find(field));
         let shown = secrets.min().and_then(|first| line.get(..first)).unwrap_or(line);
         restore
-            .check(line, switches::check)
+            .check(line)
+            .map_err(HttpFailure::from)
             .map_err(|failure| HttpFailure {
                 text: format!("{}, in the line {shown:.SHOWN$}", failure.text.trim_end()),
                 ..failure
@@ -106,6 +106,7 @@ impl From<RestoreError> for HttpFailure {
             RestoreError::Node(NodeError::NotStored(reason)) => unavailable(reason),
             RestoreError::Node(error) => error.into(),
             RestoreError::User(error) => error.into(),
+            RestoreError::Switch(error) => error.into(),
             RestoreError::Webhook(error) if error.code == ErrorCode::Unavailable => {
                 unavailable(error.message)
             }

@@ -1,15 +1,15 @@
 //! `/rollcall/emptyPushGuard`: guards against empty lists. A guard is the time for which readers see the last list of
 //! a service after all its instances have fallen silent.
 
+use rollcall_app::naming::record_changes;
 use rollcall_core::Millis;
-use rollcall_core::registry::{GUARD_MAX, Guarded, RecordKey};
+use rollcall_core::registry::{GUARD_MAX, Guarded};
 use serde::Serialize;
 
 use crate::http::app::HttpApp;
-use crate::http::namespace;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
-use crate::status_codes::{Code, HttpFailure};
+use crate::status_codes::HttpFailure;
 
 /// Longest time, in seconds.
 const SECONDS_MAX: u64 = GUARD_MAX.0 / 1_000;
@@ -86,8 +86,13 @@ pub fn set(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
         let text = format!("Param 'seconds' is illegal, it must be a number from 0 to {SECONDS_MAX}.");
         HttpFailure::invalid(text)
     })?;
-    namespace::check_exists(app, params.namespace())?;
-    change(app, params, guarded, Some(Millis::secs(seconds)))
+    record_changes::set_guard(
+        app.application(),
+        params.sender(),
+        guarded,
+        Some(Millis::secs(seconds)),
+    )?;
+    Ok(Reply::done(params.api()))
 }
 
 /// DELETE: removes the guard with the same parameters as in [`set`].
@@ -95,30 +100,7 @@ pub fn set(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 /// # Errors
 /// 400 for a missing or illegal parameter, 404 when there is no such guard.
 pub fn end(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
-    let guarded = guarded(app, params)?;
-    let key = RecordKey::ListGuard(guarded.clone());
-    if app.exec().node().registry().record(&key).is_none() {
-        let text = match &guarded {
-            Guarded::Namespace(id) => format!("no guard is set for namespace {id}"),
-            Guarded::Service(service) => {
-                let (id, name) = (service.namespace(), service.grouped_name());
-                format!("no guard of its own is set for service {name} of namespace {id}")
-            }
-        };
-        return Err(HttpFailure::not_found(text).with(Code::NOT_FOUND));
-    }
-    change(app, params, guarded, None)
-}
-
-fn change(
-    app: &HttpApp,
-    params: &Params,
-    guarded: Guarded,
-    time: Option<Millis>,
-) -> Result<Reply, HttpFailure> {
-    let by = params.sender().event_author(None);
-    app.exec()
-        .with_node_as(by, |node, turn| node.records.set_guard(guarded, time, turn))?;
+    record_changes::set_guard(app.application(), params.sender(), guarded(app, params)?, None)?;
     Ok(Reply::done(params.api()))
 }
 

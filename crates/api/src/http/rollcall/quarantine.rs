@@ -1,15 +1,15 @@
 //! `/rollcall/quarantine`: rows that operators hide from all readers, even if their publishers register them again.
 
-use rollcall_core::registry::{HiddenRows, RecordKey};
+use rollcall_app::naming::record_changes;
+use rollcall_core::registry::HiddenRows;
 use rollcall_core::{Millis, ServiceKey};
 use rollcall_wire::json;
 use serde::Serialize;
 
 use crate::http::app::HttpApp;
-use crate::http::namespace;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
-use crate::status_codes::{Code, HttpFailure};
+use crate::status_codes::HttpFailure;
 
 /// Longest time of a quarantine: a year.
 const SECONDS_MAX: u64 = 365 * 24 * 3600;
@@ -55,7 +55,7 @@ struct Hidden<'a> {
 /// # Errors
 /// 400 for a missing or illegal parameter, 404 for a namespace that does not exist.
 pub fn set(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
-    let (service, rows) = hidden(app, params)?;
+    let hidden = hidden(app, params)?;
     let seconds = match params.get("seconds") {
         None => None,
         Some(text) => match text.parse::<u64>() {
@@ -68,12 +68,13 @@ pub fn set(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
         },
     };
     let reason = params.get("reason").unwrap_or_default();
-    namespace::check_exists(app, service.namespace())?;
-    let by = params.sender().event_author(Some(reason));
-    app.exec().with_node_as(by, |node, turn| {
-        let time = seconds.map(Millis::secs);
-        node.records.quarantine(&service, rows, time, reason.into(), turn)
-    })?;
+    record_changes::quarantine(
+        app.application(),
+        params.sender(),
+        hidden,
+        seconds.map(Millis::secs),
+        reason,
+    )?;
     Ok(Reply::done(params.api()))
 }
 
@@ -82,16 +83,7 @@ pub fn set(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 /// # Errors
 /// 400 for a missing or illegal parameter, 404 when these rows are not hidden.
 pub fn lift(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
-    let (service, rows) = hidden(app, params)?;
-    let exec = app.exec();
-    let (ip, port, name) = (rows.ip.clone(), rows.port, service.grouped_name().to_owned());
-    let key = RecordKey::Quarantine(service, rows);
-    if exec.node().registry().record(&key).is_none() {
-        let text = format!("{ip}:{port} of service {name} is not in quarantine");
-        return Err(HttpFailure::not_found(text).with(Code::NOT_FOUND));
-    }
-    let by = params.sender().event_author(None);
-    exec.with_node_as(by, |node, turn| node.records.set(&key, None, turn))?;
+    record_changes::lift_quarantine(app.exec(), params.sender(), hidden(app, params)?)?;
     Ok(Reply::done(params.api()))
 }
 

@@ -2,10 +2,11 @@
 
 use rollcall_api_types::administration::{ListSwitches, SetSwitch, Switch};
 use rollcall_api_types::{ApiError, Page};
+use rollcall_app::switches::{self, SwitchError};
 use rollcall_node::{Subject, Verb};
 
-use crate::http::naming::switches;
 use crate::native::{Failure, Request, Row, row};
+use crate::status_codes::HttpFailure;
 
 pub(super) fn rows() -> Vec<Row> {
     vec![
@@ -20,14 +21,9 @@ async fn list(request: Request<ListSwitches>) -> Result<Page<Switch>, Failure> {
 }
 
 async fn set(request: Request<SetSwitch>) -> Result<Switch, Failure> {
-    let (exec, name) = (request.app.exec(), &request.query.name);
-    let switch = switches::listed(exec.node())
-        .into_iter()
-        .find(|switch| switch.name == *name);
-    let switch =
-        switch.ok_or_else(|| ApiError::not_found(format_args!("there is no switch {name:?}")).at("name"))?;
-    let value = switches::stored(name, request.body.value.trim(), exec.node().limits());
-    let value = value.map_err(|failure| Failure::from(failure).at("value"))?;
-    exec.with_node(|node, turn| node.switches.set(name, value.as_str().into(), false, turn))?;
-    Ok(Switch { value, ..switch })
+    let set = switches::set(request.app.exec(), &request.query.name, &request.body.value);
+    set.map_err(|error| match error {
+        SwitchError::Unknown(_) => ApiError::not_found(error).at("name").into(),
+        error => Failure::from(HttpFailure::from(error)).at("value"),
+    })
 }

@@ -1,9 +1,7 @@
 //! Requests to set the health of an instance, and to list the kinds of health checks.
 
-use http::StatusCode;
+use rollcall_app::naming::record_changes;
 use rollcall_core::model::service_key::DEFAULT_CLUSTER;
-use rollcall_core::registry::Kind;
-use rollcall_runtime::health_checks::has_checks;
 use rollcall_wire::api_version::Api;
 
 use crate::http::app::HttpApp;
@@ -28,19 +26,14 @@ pub(crate) fn set(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> 
     let is_healthy = params.flag(&["healthy", "valid"], true)?;
     let (service, target) = instance::row(app, params)?;
     let cluster = target.cluster.as_deref().unwrap_or(DEFAULT_CLUSTER);
-    let node = app.exec().node();
-    let is_persistent = node.registry().kind_of(&service) == Some(Kind::Persistent);
-    if !is_persistent || has_checks(node.records.cluster_settings(&service, cluster).as_deref()) {
-        let name = service.grouped_name();
-        let text = format!("health check is still working, service: {name}, cluster: {cluster}");
-        return Err(HttpFailure::text(StatusCode::BAD_REQUEST, text));
-    }
-    if let Some(row) = node.persistent.row(&service, &target.ip, target.port) {
-        let by = params.sender().event_author(None);
-        app.exec().with_node_as(by, |node, turn| {
-            node.persistent.set_health(&service, &row, is_healthy, turn)
-        })?;
-    }
+    let address = (target.ip.as_str(), target.port);
+    record_changes::set_health(
+        app.exec(),
+        params.sender(),
+        (&service, cluster),
+        address,
+        is_healthy,
+    )?;
     Ok(Reply::done(params.api()))
 }
 

@@ -1,10 +1,10 @@
 //! Requests to create, change and remove services, and to change the settings of clusters.
 
 use std::ops::RangeInclusive;
-use std::sync::Arc;
 
 use http::StatusCode;
-use rollcall_core::registry::{ClusterSettings, Record, RecordKey, ServiceSettings};
+use rollcall_app::naming::record_changes;
+use rollcall_core::registry::{ClusterSettings, ServiceSettings};
 use rollcall_core::{Limit, ServiceKey};
 use rollcall_node::{Node, NodeError, Turn};
 use rollcall_runtime::health_checks;
@@ -41,13 +41,8 @@ pub(crate) fn update(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailur
             .of(Api::V1, MissingText::Param)
             .required("protectThreshold")?;
     }
-    let mut settings = read(app, &params)?;
-    // The kind of a service never changes. A service without settings is ephemeral.
-    let former = app.exec().node().registry().service_settings(&service);
-    settings.is_ephemeral = former.is_none_or(|former| former.is_ephemeral);
-    act(app, &params, |node, turn| {
-        node.records.update_service(&service, settings, turn)
-    })
+    record_changes::replace_settings(app.exec(), &service, read(app, &params)?)?;
+    Ok(Reply::done(params.api()))
 }
 
 /// DELETE: removes a service without instances.
@@ -85,13 +80,8 @@ pub(crate) fn update_cluster(app: &HttpApp, params: &Params) -> Result<Reply, Ht
         health_checker: health_checker(app, params.required("healthChecker")?)?,
         metadata: params.metadata()?,
     };
-    if !app.exec().node().records.is_service(&service) {
-        let text = format!("service not found:{}", service.grouped_name());
-        return Err(HttpFailure::text(StatusCode::BAD_REQUEST, text).with(Code::SERVER));
-    }
-    let key = RecordKey::Cluster(service, cluster);
-    let record = Some(Record::Cluster(Arc::new(settings)));
-    act(app, params, |node, turn| node.records.set(&key, record, turn))
+    record_changes::set_cluster(app.exec(), (service, cluster), settings)?;
+    Ok(Reply::done(params.api()))
 }
 
 fn uses_instance_port(params: &Params) -> Result<bool, HttpFailure> {

@@ -1,0 +1,31 @@
+//! The answers for refused changes of records and switches.
+
+use http::StatusCode;
+use rollcall_app::naming::record_changes::RecordError;
+use rollcall_app::switches::SwitchError;
+
+use super::{Code, HttpFailure};
+
+impl From<RecordError> for HttpFailure {
+    fn from(error: RecordError) -> Self {
+        let text = error.to_string();
+        match error {
+            RecordError::NoNamespace(_) => Self::not_found(text).with(Code::NO_NAMESPACE),
+            RecordError::NoService(_) => Self::text(StatusCode::BAD_REQUEST, text).with(Code::SERVER),
+            RecordError::NoQuarantine(..) | RecordError::NoGuard(_) => {
+                Self::not_found(text).with(Code::NOT_FOUND)
+            }
+            RecordError::HealthIsChecked(..) => Self::text(StatusCode::BAD_REQUEST, text),
+            RecordError::Node(error) => error.into(),
+        }
+    }
+}
+
+impl From<SwitchError> for HttpFailure {
+    fn from(error: SwitchError) -> Self {
+        match error {
+            SwitchError::AboveLimit(above) => above.into(),
+            error => Self::invalid(error.to_string()),
+        }
+    }
+}

@@ -1,0 +1,88 @@
+//! Changes of namespaces with the rules of the native API. Unlike Nacos, it refuses an unknown namespace, and the removal of
+//! one that is in use.
+
+use rollcall_api_types::administration::{Namespace, NamespaceTexts};
+use rollcall_api_types::{ApiError, DEFAULT_NAMESPACE, ErrorCode};
+use rollcall_core::limits;
+use rollcall_node::NodeError;
+
+use crate::namespaces::{NamespaceError, Namespaces};
+use crate::naming::error::NamingError;
+use crate::sender::Sender;
+
+/// Creates a namespace, with a new id if `id` is blank. Returns the id.
+///
+/// # Errors
+/// A text breaks a rule, or the id is taken.
+pub fn create(all: &Namespaces<'_>, id: Option<&str>, texts: &NamespaceTexts) -> Result<String, NamingError> {
+    let id = id.map(str::trim).filter(|id| !id.is_empty());
+    limits::check_namespace(id.unwrap_or_default()).map_err(NodeError::Param)?;
+    check(texts)?;
+    let name = texts.name.as_deref().or(id);
+    let name = name.ok_or_else(|| ApiError::invalid("name", "a namespace without an id needs it"))?;
+    match all.create(id, name, texts.description.as_deref().unwrap_or_default()) {
+        Ok(id) => Ok(id.into()),
+        Err(error @ NamespaceError::Exists(_)) => Err(ApiError::conflict(error).at("namespace").into()),
+        Err(NamespaceError::Random(error)) => Err(ApiError::new(ErrorCode::Internal, error).into()),
+        Err(NamespaceError::Node(error)) => Err(error.into()),
+    }
+}
+
+/// Changes the texts that are given.
+///
+/// # Errors
+/// A text breaks a rule, or the namespace is unknown or the default one.
+pub fn update(
+    all: &Namespaces<'_>,
+    sender: &Sender,
+    id: &str,
+    texts: NamespaceTexts,
+) -> Result<(), NamingError> {
+    check(&texts)?;
+    let present = find_changeable(all, sender, id)?;
+    let name = texts.name.unwrap_or(present.name);
+    Ok(all.update(id, &name, &texts.description.unwrap_or(present.description))?)
+}
+
+/// Removes a namespace.
+///
+/// # Errors
+/// The namespace is unknown, in use, or the default one.
+pub fn remove(all: &Namespaces<'_>, sender: &Sender, id: &str) -> Result<(), NamingError> {
+    let present = find_changeable(all, sender, id)?;
+    match (present.services.unwrap_or_default(), present.configurations.unwrap_or_default()) {
+        (0, 0) => Ok(all.remove(id)?),
+        (services, configurations) => Err(ApiError::conflict(format_args!(
+            "the namespace {id} is in use: remove its services ({services}) and its configurations ({configurations}) first"
+        ))
+        .into()),
+    }
+}
+
+/// One namespace, as `sender` sees it.
+///
+/// # Errors
+/// There is none with this id.
+pub fn find(all: &Namespaces<'_>, sender: &Sender, id: &str) -> Result<Namespace, ApiError> {
+    let found = all.shown(sender).into_iter().find(|namespace| namespace.id == id);
+    found.ok_or_else(|| ApiError::not_found(format_args!("there is no namespace with the id {id:?}")))
+}
+
+fn find_changeable(all: &Namespaces<'_>, sender: &Sender, id: &str) -> Result<Namespace, ApiError> {
+    match id {
+        DEFAULT_NAMESPACE => Err(ApiError::invalid(
+            "namespace",
+            "the default namespace cannot be changed",
+        )),
+        id => find(all, sender, id),
+    }
+}
+
+fn check(texts: &NamespaceTexts) -> Result<(), NamingError> {
+    if texts.name.as_ref().is_some_and(|name| name.trim().is_empty()) {
+        return Err(ApiError::invalid("name", "it must not be blank").into());
+    }
+    let checked = limits::check_namespace_name(texts.name.as_deref().unwrap_or_default())
+        .and_then(|()| limits::check_namespace_desc(texts.description.as_deref().unwrap_or_default()));
+    Ok(checked.map_err(NodeError::Param)?)
+}
