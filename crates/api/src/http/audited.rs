@@ -6,20 +6,11 @@ use serde_json::Value;
 
 use crate::http::app::HttpApp;
 use crate::http::naming::instance;
-use crate::http::openapi;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::http::route::{Operation, Route};
 use crate::status_codes::HttpFailure;
 
-/// Handlers that are the daily work of clients while their instance is ephemeral.
-const OF_CLIENTS: [&str; 5] = [
-    "instance::register",
-    "instance::deregister",
-    "instance::v3_client::register",
-    "instance::beat::beat",
-    "instance::v2::beat",
-];
 /// Parameters that may have secrets.
 const SECRET: [&str; 8] = [
     "healthChecker",
@@ -34,8 +25,7 @@ const SECRET: [&str; 8] = [
 
 /// True for every change, except registrations, removals and beats of ephemeral instances.
 pub fn is_audited(app: &HttpApp, operation: &Operation, verb: Verb, params: &Params) -> bool {
-    let is_daily =
-        || OF_CLIENTS.contains(&operation.name) && instance::is_ephemeral(app, params).unwrap_or(true);
+    let is_daily = || operation.handler.is_daily && instance::is_ephemeral(app, params).unwrap_or(true);
     matches!(verb, Verb::Write | Verb::Remove | Verb::Operate) && !is_daily()
 }
 
@@ -59,7 +49,7 @@ pub async fn serve(
     let noted = params.collect_changes();
     let mut begun = app.audit().begin(entry((route, operation), &params));
     // Take only known names, because a misspelled parameter may be a password.
-    let names = openapi::parameter_names(route, operation);
+    let names = route.params(operation).map(|(name, _)| name);
     let shown = |name, value| short(if SECRET.contains(&name) { "(hidden)" } else { value });
     begun.entry.parameters = names
         .filter_map(|name| Some((name.to_owned(), shown(name, params.get(name)?))))

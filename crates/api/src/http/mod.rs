@@ -7,6 +7,7 @@
 //! |---|---|
 //! | `handle_request.rs` | reads a request, finds its route, calls `Door::admit` and the handler |
 //! | `route_table.rs` | the table of all paths; `route.rs` is the form of a row, `router.rs` finds one |
+//! | `handler.rs` | a function for a row, with its description |
 //! | `request/` | parameters, headers, credentials, the client's address, CORS |
 //! | `reply/` | responses and error pages |
 //! | `audited.rs` | which requests stand in the audit log |
@@ -31,6 +32,7 @@ mod cluster;
 pub mod configs;
 mod console;
 mod handle_request;
+pub mod handler;
 pub mod namespace;
 pub(crate) mod naming;
 mod openapi;

@@ -1,13 +1,12 @@
 //! Types for the table of routes: a path, and its operations with verb, subject and handler.
 
-use std::pin::Pin;
-
 use rollcall_core::Limit;
 use rollcall_domain::backup;
 use rollcall_node::Surface;
 use rollcall_wire::api_version::Api;
 
 use crate::http::app::HttpApp;
+use crate::http::handler::{Function, Handler};
 use crate::http::reply::Reply;
 use crate::http::request::params::{BodyKind, Params};
 use crate::http::request::verb_and_subject::{SubjectRule, VerbRule};
@@ -16,18 +15,6 @@ use crate::status_codes::HttpFailure;
 /// The one path for consoles that the main port has only outside the context path. No Nacos has it below that path, and
 /// tools that find it there change from v1 to v3, where the default namespace has another id.
 pub const CONSOLE_STATE: &str = "/v3/console/server/state";
-
-/// A future that resolves to the handler's reply.
-pub type Answer<'a> = Pin<Box<dyn Future<Output = Result<Reply, HttpFailure>> + Send + 'a>>;
-
-/// The function that serves an operation.
-#[derive(Clone, Copy)]
-pub enum Handler {
-    /// Answers at once.
-    Now(fn(&HttpApp, &Params) -> Result<Reply, HttpFailure>),
-    /// Answers later.
-    Waits(for<'a> fn(&'a HttpApp, &'a Params) -> Answer<'a>),
-}
 
 /// A path with its operations.
 pub struct Route {
@@ -87,10 +74,8 @@ pub struct Operation {
     pub verb: VerbRule,
     /// Rule for the subject of a request.
     pub subject: SubjectRule,
-    /// The function that serves the operation.
-    pub handler: Handler,
-    /// Name of the handler in the table, to find its description.
-    pub name: &'static str,
+    /// Serves the operation.
+    pub handler: &'static Handler,
 }
 
 impl Operation {
@@ -99,9 +84,9 @@ impl Operation {
     /// # Errors
     /// The failure of the handler.
     pub async fn serve(&self, app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
-        match self.handler {
-            Handler::Now(handler) => handler(app, params),
-            Handler::Waits(handler) => handler(app, params).await,
+        match self.handler.function {
+            Function::Now(function) => function(app, params),
+            Function::Waits(function) => function(app, params).await,
         }
     }
 }
@@ -193,41 +178,35 @@ impl Route {
         names.join(", ").replace("GET", "GET, HEAD")
     }
 
+    /// The parameters of one of the operations: the name, and true for a required one.
+    pub fn params(&self, operation: &Operation) -> impl Iterator<Item = (&'static str, bool)> {
+        let params = operation.handler.params(self.api).into_iter();
+        params.map(|(name, is_required)| (name, is_required || self.has_in_path(name)))
+    }
+
     /// True when the path has this parameter.
     pub fn has_in_path(&self, name: &str) -> bool {
         self.path.contains(&format!("{{{name}}}"))
     }
 }
 
-/// Makes the operations of a path from `METHOD(VERB SUBJECT) now handler`, or `waits` for an async handler.
-macro_rules! operations {
-    ($($method:ident($verb:ident $subject:ident) $kind:ident $handler:path),+) => {
-        &[$($crate::http::route::Operation {
-            method: stringify!($method),
-            verb: $verb,
-            subject: $subject,
-            handler: $crate::http::route::operations!(@ $kind $handler),
-            name: stringify!($handler),
-        }),+]
-    };
-    (@ now $handler:path) => { $crate::http::route::Handler::Now($handler) };
-    (@ waits $handler:path) => {
-        $crate::http::route::Handler::Waits(|app, params| Box::pin($handler(app, params)))
-    };
-}
-
-/// Makes a route from the part and the version of the API, the path and the operations.
+/// Makes a route from the part and the version of the API, the path and operations like `METHOD(VERB SUBJECT) HANDLER`.
 macro_rules! route {
-    ($surface:expr, $api:expr, $path:literal, $($operations:tt)+) => {
+    ($surface:expr, $api:expr, $path:literal, $($method:ident($verb:ident $subject:ident) $handler:path),+) => {
         $crate::http::route::Route {
             path: $path,
             api: $api,
             surface: $surface,
             takes_json: false,
             kind: $crate::http::route::PathKind::of($path),
-            operations: $crate::http::route::operations!($($operations)+),
+            operations: &[$($crate::http::route::Operation {
+                method: stringify!($method),
+                verb: $verb,
+                subject: $subject,
+                handler: &$handler,
+            }),+],
         }
     };
 }
 
-pub(crate) use {operations, route};
+pub(crate) use route;

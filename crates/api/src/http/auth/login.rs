@@ -10,16 +10,21 @@ use serde_json::json;
 
 use super::required;
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::reply::{self, AcceptedForm, Reply};
 use crate::http::request::params::Params;
 use crate::status_codes::{HttpFailure, HttpForm, NO_USER_IN_V3, status_of};
+
+handlers! {
+    LOG_IN: waits log_in -> Json, "Returns a token for a name and a password", required "username password";
+}
 
 /// GET or POST: a token for `username` and `password`.
 ///
 /// # Errors
 /// 403 for a wrong name or password, with the same answer for both. 429 after many of them. 503 while the node does not
 /// know the users.
-pub async fn log_in(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn log_in(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (name, password) = (required(params, "username")?, required(params, "password")?);
     let issued = app
         .users()

@@ -5,9 +5,19 @@ use rollcall_wire::api_version::Api;
 
 use super::{ensure, filter, page, refusal, required};
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
+
+handlers! {
+    GET_V1: now get_v1 -> Data, "Lists permissions, or says whether one exists",
+        optional "role resource action search pageNo pageSize";
+    LIST: now list -> Data, "Lists permissions", optional "role search pageNo pageSize";
+    EXISTS: now exists -> Data, "Says whether a permission exists", required "role resource action";
+    ADD: waits add -> Data, "Gives a permission to a role", required "role resource action";
+    REMOVE: waits remove -> Data, "Takes a permission from a role", required "role resource action";
+}
 
 fn grant(params: &Params) -> Result<Grant, HttpFailure> {
     Ok(Grant {
@@ -21,7 +31,7 @@ fn grant(params: &Params) -> Result<Grant, HttpFailure> {
 ///
 /// # Errors
 /// As these two.
-pub fn get_v1(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn get_v1(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     match params.has("resource") {
         true => exists(app, params),
         false => list(app, params),
@@ -32,7 +42,7 @@ pub fn get_v1(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 ///
 /// # Errors
 /// 400 for a wrong page.
-pub fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let directory = app.users().directory();
     let is_meant = filter(params, "role");
     page(params, directory.grants().filter(|grant| is_meant(&grant.role)))
@@ -42,7 +52,7 @@ pub fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 ///
 /// # Errors
 /// For a missing parameter.
-pub fn exists(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn exists(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let directory = app.users().directory();
     Ok(Reply::value(
         Api::V3,
@@ -54,7 +64,7 @@ pub fn exists(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 ///
 /// # Errors
 /// 400 for a wrong form and for a role that nobody has. 503 when the store does not take the change.
-pub async fn add(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn add(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let grant = grant(params)?;
     if !app.users().is_role_held(&grant.role).await? {
         return Err(refusal(format!("role {} not found!", grant.role)));
@@ -71,7 +81,7 @@ pub async fn add(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 ///
 /// # Errors
 /// 503 when the store does not take the change.
-pub async fn remove(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn remove(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     ensure(params, app.users().remove_permission(grant(params)?).await)?;
     Ok(Reply::core(params.api(), "delete permission ok!"))
 }

@@ -8,15 +8,23 @@ use serde_json::json;
 
 use super::{filter, page, refusal, required};
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
+
+handlers! {
+    LIST: now list -> Data, "Lists the roles of users", optional "username role search pageNo pageSize";
+    SEARCH: now search -> Data, "Finds names of roles", required "role";
+    ADD: waits add -> Data, "Gives a role to a user", required "role username";
+    REMOVE: waits remove -> Data, "Takes a role from one user or from all", required "role", optional "username";
+}
 
 /// GET: a page of the pairs of user and role.
 ///
 /// # Errors
 /// 400 for a wrong page.
-pub fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let directory = app.users().directory();
     let (is_user, is_role) = (filter(params, "username"), filter(params, "role"));
     let pairs = directory
@@ -33,7 +41,7 @@ pub fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 ///
 /// # Errors
 /// For a missing parameter.
-pub fn search(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn search(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (part, mut seen) = (required(params, "role")?, BTreeSet::new());
     let directory = app.users().directory();
     let roles = directory.users().flat_map(|user| &user.roles);
@@ -47,7 +55,7 @@ pub fn search(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 ///
 /// # Errors
 /// 400 for an unknown user, a role that the user has, and the role of administrators.
-pub async fn add(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn add(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (role, name) = (
         rules::name("role", required(params, "role")?)?,
         required(params, "username")?,
@@ -76,7 +84,7 @@ pub async fn add(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 ///
 /// # Errors
 /// 400 for the role of administrators. 503 when the store does not take the change.
-pub async fn remove(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn remove(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (role, name) = (required(params, "role")?, params.get("username"));
     if role == ADMINISTRATOR {
         return Err(refusal(format!("role '{role}' is not permitted to delete!")));

@@ -10,15 +10,25 @@ use serde_json::json;
 
 use super::{ensure, filter, page, refusal, required};
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
+
+handlers! {
+    LIST: now list -> Data, "Lists users", optional "username search pageNo pageSize";
+    SEARCH: now search -> Data, "Finds names of users", required "username";
+    ADD: waits add -> Data, "Creates a user", required "username password";
+    CREATE_FIRST: waits create_first -> Data, "Creates the first administrator", optional "password";
+    SET_PASSWORD: waits set_password -> Data, "Sets a password", required "username newPassword";
+    REMOVE: waits remove -> Data, "Removes a user", required "username";
+}
 
 /// GET: a page of the users. The field `password` is always empty.
 ///
 /// # Errors
 /// 400 for a wrong page.
-pub fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let directory = app.users().directory();
     let is_meant = filter(params, "username");
     let mut users: Vec<_> = directory.users().filter(|user| is_meant(&user.name)).collect();
@@ -37,7 +47,7 @@ pub fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 ///
 /// # Errors
 /// For a missing parameter.
-pub fn search(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn search(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let part = required(params, "username")?;
     let directory = app.users().directory();
     let names = directory
@@ -51,7 +61,7 @@ pub fn search(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 ///
 /// # Errors
 /// 400 for a wrong parameter and for a user who exists. 503 when the store does not take the change.
-pub async fn add(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn add(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (name, password) = (required(params, "username")?, required(params, "password")?);
     let hash = app.users().hash(password).await?;
     let added = app.users().add_user(name, Some(hash), BTreeSet::new()).await;
@@ -65,7 +75,7 @@ pub async fn add(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 ///
 /// # Errors
 /// 400 for a wrong password. 503 when the store does not take the change.
-pub async fn create_first(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn create_first(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let given = params.exact("password").filter(|password| !password.is_empty());
     let text = "have admin user cannot use it";
     match (app.users().create_first_administrator(given).await, params.api()) {
@@ -88,7 +98,7 @@ pub async fn create_first(app: &HttpApp, params: &Params) -> Result<Reply, HttpF
 ///
 /// # Errors
 /// 400 for a wrong parameter and for an unknown user. 503 when the store does not take the change.
-pub async fn set_password(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn set_password(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (name, password) = (required(params, "username")?, required(params, "newPassword")?);
     let written = app
         .users()
@@ -104,7 +114,7 @@ pub async fn set_password(app: &HttpApp, params: &Params) -> Result<Reply, HttpF
 ///
 /// # Errors
 /// 400 for an administrator. 503 when the store does not take the change.
-pub async fn remove(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn remove(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let name = required(params, "username")?;
     if app
         .users()

@@ -3,15 +3,18 @@
 use rollcall_node::Subject;
 
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
 
+handlers! {
+    PROMETHEUS: waits prometheus -> Text, "Returns the metrics for Prometheus";
+    HEALTH: now health -> Json, "Succeeds while the process runs";
+}
+
 /// GET prometheus: all metrics. Those with names of services or configurations are only for callers who may see the whole cluster.
-///
-/// # Errors
-/// None.
-pub(crate) async fn prometheus(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn prometheus(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let census = app.look(|node| node.reports.census()).await;
     let (exec, load) = (app.exec(), app.machine().load());
     let mut metrics = exec.sources().read(exec.node(), &census, load, exec.now());
@@ -23,9 +26,6 @@ pub(crate) async fn prometheus(app: &HttpApp, params: &Params) -> Result<Reply, 
 }
 
 /// GET health: the process answers.
-///
-/// # Errors
-/// None.
-pub(crate) fn health(_app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
+fn health(_app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
     Ok(Reply::Actuator(r#"{"status":"UP"}"#))
 }

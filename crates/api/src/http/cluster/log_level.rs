@@ -3,15 +3,22 @@
 use rollcall_wire::api_version::{Api, MissingText};
 
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
+
+handlers! {
+    SET: now set -> Done, "Sets the level of a part of this node's log", required "logName logLevel";
+    SET_CORE: now set_core -> Done, "Sets the level of a part of this node's log", required "logName logLevel";
+    SET_CONFIG: now set_config -> Done, "Sets the level of a part of this node's log", required "logName logLevel";
+}
 
 /// PUT log of naming: sets the level of a part of the log until the process ends.
 ///
 /// # Errors
 /// 400 for a missing or illegal parameter.
-pub(crate) fn set(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn set(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     set_level(app, params)?;
     Ok(Reply::done(params.api()))
 }
@@ -20,7 +27,7 @@ pub(crate) fn set(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> 
 ///
 /// # Errors
 /// As [`set`].
-pub(crate) fn set_core(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn set_core(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     set_level(app, params)?;
     Ok(match params.api() {
         Api::V1 => Reply::Text("200"),
@@ -33,7 +40,7 @@ pub(crate) fn set_core(app: &HttpApp, params: &Params) -> Result<Reply, HttpFail
 ///
 /// # Errors
 /// As [`set`].
-pub(crate) fn set_config(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn set_config(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     set_level(app, params)?;
     if params.api() == Api::V1 {
         return Ok(Reply::Text("200"));

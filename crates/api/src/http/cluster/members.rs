@@ -10,18 +10,28 @@ use rollcall_wire::api_version::Api;
 use rollcall_wire::json;
 
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::{Code, HttpFailure};
+
+handlers! {
+    NODES: now nodes -> Data, "Lists the members", optional "keyword";
+    LIST: now list -> Data, "Lists the members", optional "address state";
+    THIS: now this -> Data, "Returns this member";
+    SIMPLE_NODES: now simple_nodes -> Json, "Lists the addresses of the members";
+    HEALTH: now health -> Data, "Succeeds while the process runs";
+    REFUSE_UPDATE: now refuse_update -> Json, "Refused: only the member list changes the members";
+    REFUSE_LEAVE: now refuse_leave -> Json, "Refused: only the member list changes the members";
+    REFUSE_LOOKUP: now refuse_lookup -> Json, "Refused: a setting selects the source of the member list", required "type";
+    SERVER_LIST: now server_list -> Text, "Lists the addresses of the members, one address a line";
+}
 
 /// All states of members in the protocol.
 const STATES: [&str; 5] = ["STARTING", "UP", "SUSPICIOUS", "DOWN", "ISOLATION"];
 
 /// GET nodes of v1 and of consoles: the members whose address starts with `keyword`, sorted by address.
-///
-/// # Errors
-/// None.
-pub(crate) fn nodes(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn nodes(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let keyword = params.get("keyword").unwrap_or_default();
     let is_meant = |member: &MemberStatus| member.address.starts_with(keyword);
     Ok(Reply::core_data(params.api(), |out| {
@@ -33,7 +43,7 @@ pub(crate) fn nodes(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure
 ///
 /// # Errors
 /// 400 for a state that does not exist.
-pub(crate) fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let address = params.get("address").unwrap_or_default();
     let state = params.get("state");
     if let Some(state) = state.filter(|state| !STATES.iter().any(|s| s.eq_ignore_ascii_case(state))) {
@@ -49,10 +59,7 @@ pub(crate) fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure>
 }
 
 /// GET self: this member.
-///
-/// # Errors
-/// None.
-pub(crate) fn this(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn this(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let now = app.exec().now();
     let members = app.exec().node().reports.members(now);
     let this = members.iter().find(|member| member.is_self);
@@ -63,26 +70,17 @@ pub(crate) fn this(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure>
 }
 
 /// GET health: the process answers.
-///
-/// # Errors
-/// None.
-pub(crate) fn health(_app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn health(_app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     Ok(Reply::core(params.api(), "UP"))
 }
 
 /// GET simple/nodes: the addresses of all members.
-///
-/// # Errors
-/// None.
-pub(crate) fn simple_nodes(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn simple_nodes(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     Ok(Reply::core(params.api(), &addresses(app)))
 }
 
 /// GET `/serverlist`: the addresses of all members, one in each line, for clients with an endpoint in their settings.
-///
-/// # Errors
-/// None.
-pub(crate) fn server_list(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
+fn server_list(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
     let lines = addresses(app).into_iter().map(|address| address + "\n");
     Ok(Reply::Owned(lines.collect()))
 }
@@ -131,15 +129,12 @@ const FIXED: &str = "the member list comes from the settings, a file or an addre
 ///
 /// # Errors
 /// Always.
-pub(crate) fn refuse_update(_app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
+fn refuse_update(_app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
     Err(HttpFailure::invalid(FIXED))
 }
 
 /// DELETE of members, and POST leave: refused with status 200, as in Nacos 2.5.1.
-///
-/// # Errors
-/// None.
-pub(crate) fn refuse_leave(_app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn refuse_leave(_app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let call = match params.api() {
         Api::V1 => "/v1/core/cluster/server/leave",
         Api::V2 | Api::V3 => "DELETE /v2/core/cluster/nodes",
@@ -152,7 +147,7 @@ pub(crate) fn refuse_leave(_app: &HttpApp, params: &Params) -> Result<Reply, Htt
 ///
 /// # Errors
 /// Always 400. But in v1, a request with `type` is refused with status 200, as in Nacos 2.5.1.
-pub(crate) fn refuse_lookup(_app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn refuse_lookup(_app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let kind = params.get("type").ok_or_else(|| {
         HttpFailure::text(StatusCode::BAD_REQUEST, "required parameter 'type' is missing").with(Code::MISSING)
     })?;

@@ -5,16 +5,23 @@ use rollcall_wire::json;
 use serde::Serialize;
 
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
+
+handlers! {
+    METRICS: waits metrics -> Data, "Returns the status of this node. With `onlyStatus=false`, also returns counts",
+        optional "onlyStatus";
+    PUSH_STATE: now push_state -> Json, "Returns counts of pushes", optional "detail";
+}
 
 /// GET metrics: the status of this node, and with `onlyStatus=false` also counts. The status may be one that operators
 /// have set.
 ///
 /// # Errors
 /// 400 for an illegal value of `onlyStatus`, in v2 and v3.
-pub(crate) async fn metrics(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn metrics(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let api = params.api();
     let mut body = b"{\"status\":".to_vec();
     let node = app.exec().node();
@@ -88,10 +95,7 @@ struct PushCost {
 }
 
 /// GET push/state: counts of pushes since this node started. They cannot be reset.
-///
-/// # Errors
-/// None.
-pub(crate) fn push_state(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn push_state(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (node, now) = (app.exec().node(), app.exec().now());
     let metrics = node.metrics(now);
     let metric = |name| metrics.get(name).unwrap_or_default();

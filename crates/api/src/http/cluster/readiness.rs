@@ -6,15 +6,22 @@ use rollcall_wire::api_version::Api;
 use rollcall_wire::json;
 
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::{HttpFailure, HttpForm};
 
+handlers! {
+    GREETING: now greeting -> Json, "Returns a greeting with the number of services";
+    SERVER_STATE: now server_state -> Json, "Returns version, port and functions of this server";
+    CONSOLE_STATE: now console_state -> Json, "Returns version, port and functions of this server";
+    UP: now up -> Text, "Succeeds while the process runs";
+    LIVENESS: now liveness -> Done, "Succeeds while the process runs";
+    READINESS: now readiness -> Done, "Succeeds while this node serves";
+}
+
 /// GET liveness: always succeeds.
-///
-/// # Errors
-/// None.
-pub(crate) fn liveness(_app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn liveness(_app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     Ok(alive(params.api()))
 }
 
@@ -22,7 +29,7 @@ pub(crate) fn liveness(_app: &HttpApp, params: &Params) -> Result<Reply, HttpFai
 ///
 /// # Errors
 /// 500 in v1, and 503 in v2 and v3, while the node does not serve.
-pub(crate) fn readiness(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn readiness(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let node = app.exec().node();
     // All statuses that operators can set refuse reads, except `ReadOnly`.
     let refuses_reads = node
@@ -52,20 +59,14 @@ fn alive(api: Api) -> Reply {
 }
 
 /// GET state: version, port and features of this server, all values as text.
-///
-/// # Errors
-/// None.
-pub(crate) fn server_state(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn server_state(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     Ok(Reply::data(params.api(), |out| {
         write_state(out, app, params.api())
     }))
 }
 
 /// GET state for consoles: the same values, but never in a result object.
-///
-/// # Errors
-/// None.
-pub(crate) fn console_state(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn console_state(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let mut out = Vec::new();
     write_state(&mut out, app, params.api());
     Ok(Reply::json(out))
@@ -107,18 +108,12 @@ fn write_state(out: &mut Vec<u8>, app: &HttpApp, api: Api) {
 }
 
 /// GET `/v1/cs/health`: succeeds while the process runs.
-///
-/// # Errors
-/// None.
-pub(crate) fn up(_app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
+fn up(_app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
     Ok(Reply::Text("UP"))
 }
 
 /// GET `/v1/ns/health/server`: a greeting with the number of services.
-///
-/// # Errors
-/// None.
-pub(crate) fn greeting(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
+fn greeting(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
     let services = app.exec().node().registry().catalog().len();
     let port = app.main_port();
     let text = format!("Hello! I am Nacos-Naming and healthy! total services: {services}, local port:{port}");

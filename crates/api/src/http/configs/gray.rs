@@ -8,15 +8,28 @@ use serde_json::json;
 
 use super::{Shown, as_read, author, key, namespace, texts};
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::{Code, HttpFailure};
+
+handlers! {
+    GET: waits get -> Data, "Returns the gray release for some addresses", required "dataId groupName",
+        optional "namespaceId";
+    GET_FOR_CONSOLES: waits get_for_consoles -> Data, "Returns the gray release for some addresses",
+        required "dataId groupName", optional "namespaceId";
+    STOP: waits stop -> Data, "Ends the gray release for some addresses", required "dataId groupName",
+        optional "namespaceId srcUser";
+    LIST: waits list -> Data, "Lists the gray releases of a namespace", optional "namespaceId";
+    PROMOTE: waits promote -> Done, "Makes the gray release for some addresses, or for a tag, the text for everybody",
+        required "dataId groupName", optional "namespaceId srcUser tag beta";
+}
 
 /// GET: the gray release.
 ///
 /// # Errors
 /// 404 when there is none. v1 and consoles get no data instead.
-pub async fn get(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+pub(crate) async fn get(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (key, api) = (key(&as_read(params))?, params.api());
     let configurations = app.configurations();
     let release = configurations.table().releases(&key).get(&Which::Beta).cloned();
@@ -63,7 +76,7 @@ pub async fn get(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 ///
 /// # Errors
 /// As [`get`].
-pub async fn get_for_consoles(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn get_for_consoles(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     match get(app, params).await {
         Err(failure) if failure.code == Code::NOT_FOUND => Ok(Reply::value(params.api(), &())),
         shown => shown,
@@ -74,7 +87,7 @@ pub async fn get_for_consoles(app: &HttpApp, params: &Params) -> Result<Reply, H
 ///
 /// # Errors
 /// 503 when the store does not take the change.
-pub async fn stop(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+pub(crate) async fn stop(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (exec, key) = (app.exec(), key(&as_read(params))?);
     app.configurations()
         .remove(&key, Which::Beta, author(params), exec)
@@ -89,7 +102,7 @@ pub async fn stop(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> 
 ///
 /// # Errors
 /// 404 when there is no such gray release, 503 when the store does not take the change.
-pub async fn promote(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn promote(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (exec, key) = (app.exec(), key(params)?);
     let which = match super::which(params)? {
         Which::Formal => Which::Beta,
@@ -115,7 +128,7 @@ pub async fn promote(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailur
 ///
 /// # Errors
 /// 503 when this node has no store.
-pub async fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let table = app.configurations().table().clone();
     let namespace = namespace_of(namespace(params)).to_owned();
     let mut found = app.look(move |_| table.gray(&namespace)).await;

@@ -8,9 +8,15 @@ use tokio::time::Instant;
 
 use super::{key, required};
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
+
+handlers! {
+    AT_ADDRESS: waits at_address -> Data, "Asks the clients at an IP address what they hold of a configuration",
+        required "ip dataId v1:group v3:groupName", optional "v1:tenant namespaceId";
+}
 
 /// Longest wait for the answers of clients.
 const PATIENCE: Duration = Duration::from_secs(3);
@@ -22,7 +28,7 @@ const CLIENTS: usize = 100;
 ///
 /// # Errors
 /// 400 for a wrong parameter.
-pub async fn at_address(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn at_address(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (exec, ip, key) = (app.exec(), required(params, "ip")?, key(params)?);
     let clients = exec.node().configurations.clients_at(ip, &key, CLIENTS);
     let mut questions = Vec::with_capacity(clients.len());

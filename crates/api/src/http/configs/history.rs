@@ -13,10 +13,30 @@ use serde_json::{Value, json};
 use super::{as_read, author, encrypted_key, key, names, namespace, required, tenant};
 use crate::http::app::HttpApp;
 use crate::http::configs::search::{find, page, write_page};
+use crate::http::handler::handlers;
 use crate::http::reply::Reply;
 use crate::http::request::paging;
 use crate::http::request::params::Params;
 use crate::status_codes::{Code, HttpFailure};
+
+handlers! {
+    GET_V1: waits get_v1 -> Json,
+        "Returns an entry of the history of a configuration, or with `search=accurate` a list of them",
+        required "dataId group nid", optional "tenant namespaceId search pageNo pageSize";
+    ENTRY: waits entry -> Data, "Returns an entry of the history of a configuration with its text",
+        required "dataId v2:group v3:groupName nid", optional "namespaceId";
+    BOTH_TEXTS: waits both_texts -> Data,
+        "Returns an entry of the history of a configuration with the texts before and after the change",
+        required "dataId group nid", optional "namespaceId";
+    LIST: waits list -> Data, "Lists the history of a configuration, in pages", required "dataId v2:group v3:groupName",
+        optional "namespaceId pageNo pageSize";
+    PREVIOUS: waits previous -> Data, "Returns the last entry of the history of a configuration",
+        required "dataId v1:group v2:group v3:groupName id", optional "v1:tenant namespaceId";
+    CONFIGURATIONS: waits configurations -> Data, "Lists the configurations of a namespace",
+        required "v1:tenant v2:namespaceId v3:namespaceId";
+    UNDO: waits undo -> Done, "Takes back the last change of a configuration", required "dataId groupName",
+        optional "namespaceId srcUser";
+}
 
 /// Number of entries on a page, unless the request says otherwise.
 const PAGE: usize = 100;
@@ -25,7 +45,7 @@ const PAGE: usize = 100;
 ///
 /// # Errors
 /// 400 for a wrong parameter, 403 for an entry of another configuration.
-pub async fn get_v1(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn get_v1(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     match params.get("search") {
         Some("accurate") => list(app, params).await,
         _ => entry(app, params).await,
@@ -36,7 +56,7 @@ pub async fn get_v1(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure
 ///
 /// # Errors
 /// 400 for a wrong parameter.
-pub async fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (key, api) = (key(&as_read(params))?, params.api());
     let (no, size) = page(params, PAGE)?;
     let configurations = app.configurations();
@@ -59,7 +79,7 @@ pub async fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> 
 ///
 /// # Errors
 /// 400 for a wrong parameter, 403 for an entry of another configuration.
-pub async fn entry(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn entry(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let key = key(&as_read(params))?;
     reply_with(app, params, &key, number(params, "nid")?).await
 }
@@ -68,7 +88,7 @@ pub async fn entry(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure>
 ///
 /// # Errors
 /// As [`entry`].
-pub async fn previous(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn previous(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let key = key(&as_read(params))?;
     let configurations = app.configurations();
     let Some(known) = configurations.table().with_id(number(params, "id")?) else {
@@ -87,7 +107,7 @@ pub async fn previous(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailu
 ///
 /// # Errors
 /// As [`entry`].
-pub async fn both_texts(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn both_texts(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (key, nid) = (key(&as_read(params))?, number(params, "nid")?);
     let configurations = app.configurations();
     let Some((_, entry)) = configurations.entries(vec![nid]).await?.pop() else {
@@ -166,7 +186,7 @@ async fn after(
 ///
 /// # Errors
 /// 400 when no namespace is named.
-pub async fn configurations(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn configurations(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let api = params.api();
     let name = names(api).namespace;
     if !params.has(name) {
@@ -200,7 +220,7 @@ pub async fn configurations(app: &HttpApp, params: &Params) -> Result<Reply, Htt
 ///
 /// # Errors
 /// 404 when there is no history, 500 when somebody else has changed the text meanwhile.
-pub async fn undo(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn undo(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let key = key(params)?;
     if !app
         .configurations()

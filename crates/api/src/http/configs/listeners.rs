@@ -19,9 +19,22 @@ use smol_str::SmolStr;
 use super::{key, reader, required};
 use crate::grpc::handler::configuration::listen::read_md5;
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::{HttpFailure, HttpForm};
+
+handlers! {
+    POLL: waits poll -> Text,
+        "Waits until one of the listed configurations has another text. The header `Long-Pulling-Timeout` limits the wait",
+        required "Listening-Configs", optional "tag";
+    OF_CONFIGURATION: waits of_configuration -> Data, "Lists the clients that listen to a configuration",
+        required "dataId v1:group v3:groupName", optional "v1:tenant namespaceId aggregation";
+    OF_ADDRESS: waits of_address -> Data, "Lists the configurations to which an address listens", required "ip",
+        optional "aggregation";
+    HERE: now here -> Json, "Lists the clients that listen to a configuration at this node only",
+        required "dataId groupName", optional "namespaceId ip";
+}
 
 const TIMEOUT: &str = "Long-Pulling-Timeout";
 const NO_WAIT: &str = "Long-Pulling-Timeout-No-Hangup";
@@ -83,7 +96,7 @@ fn invalid() -> HttpFailure {
 ///
 /// # Errors
 /// 400 for a list in another form.
-pub async fn poll(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn poll(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let sent = required(params, "Listening-Configs")?;
     // Clients escape the list once more than forms need.
     let list = percent_decode_str(sent).decode_utf8().map_err(|_| invalid())?;
@@ -238,7 +251,7 @@ impl From<ListenerStatus> for Answer {
 ///
 /// # Errors
 /// 400 for a wrong parameter.
-pub async fn of_configuration(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn of_configuration(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let key = key(params)?;
     let found = everywhere(
         app,
@@ -262,7 +275,7 @@ pub async fn of_configuration(app: &HttpApp, params: &Params) -> Result<Reply, H
 ///
 /// # Errors
 /// 400 when no address is named.
-pub async fn of_address(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn of_address(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let ip = required(params, "ip")?;
     let here = app.exec().node().configurations.listeners_at(ip);
     let found = everywhere(app, params, here, &[("ip", ip)]).await?;
@@ -288,7 +301,7 @@ pub async fn of_address(app: &HttpApp, params: &Params) -> Result<Reply, HttpFai
 ///
 /// # Errors
 /// 400 for a wrong parameter.
-pub fn here(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn here(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let listeners = &app.exec().node().configurations;
     let found = match params.get("ip") {
         Some(ip) => listeners.listeners_at(ip),

@@ -14,10 +14,19 @@ use rollcall_wire::json;
 
 use super::{Shown, names, namespace, required};
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::reply::Reply;
 use crate::http::request::paging;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
+
+handlers! {
+    V2: waits v2 -> Json, "Lists configurations with their texts, in pages",
+        required "dataId group config_detail pageNo pageSize",
+        optional "tenant search appName configTags config_tags types";
+    V3: waits v3 -> Data, "Lists configurations, in pages",
+        optional "namespaceId dataId groupName search appName configTags config_tags type configDetail pageNo pageSize";
+}
 
 /// Number of configurations on a page, unless the request says otherwise.
 const PAGE: usize = 10;
@@ -174,7 +183,7 @@ pub async fn v1(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 ///
 /// # Errors
 /// As [`v1`].
-pub async fn v2(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn v2(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     for name in ["dataId", "group", "config_detail"] {
         if !params.has(name) {
             return Err(HttpFailure::missing(params.missing_text(), name, "String"));
@@ -192,7 +201,7 @@ pub async fn v2(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 ///
 /// # Errors
 /// 400 for a wrong parameter.
-pub async fn v3(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn v3(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let page = paging::Page::read(params)?;
     let is_blur = params.get("search") != Some("accurate");
     let wanted = Wanted::read(app, params, ("type", Some("configDetail")), is_blur)?;

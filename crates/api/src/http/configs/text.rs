@@ -19,9 +19,44 @@ use super::{
 };
 use crate::http::app::HttpApp;
 use crate::http::configs::{gray, search, transfer};
+use crate::http::handler::handlers;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::{Code, HttpFailure};
+
+handlers! {
+    GET_V1: waits get_v1 -> Text,
+        "Returns the text of a configuration. With `show=all` everything about it, with `search` a list, with `export` \
+         or `exportV2` a zip file, with `beta` the gray release for some addresses",
+        required "dataId group",
+        optional "tenant namespaceId tag show search beta export exportV2 ids appName config_tags types pageNo pageSize";
+    GET: waits get -> Data, "Returns the text of a configuration", required "dataId group", optional "namespaceId tag";
+    GET_V3_CLIENT: waits get_v3_client -> Data, "Returns a configuration", required "dataId groupName",
+        optional "namespaceId tag";
+    DETAIL_V1: waits detail_v1 -> Json, "Returns the attributes of a configuration", required "dataId group",
+        optional "tenant namespaceId";
+    DETAIL: waits detail -> Data, "Returns a configuration with all attributes", required "dataId groupName",
+        optional "namespaceId";
+    DETAIL_FOR_CONSOLES: waits detail_for_consoles -> Data, "Returns a configuration with all attributes",
+        required "dataId groupName", optional "namespaceId";
+    POST_V1: waits post_v1 -> Json,
+        "Publishes a configuration. With `import` takes a zip file, with `clone` copies configurations. The header \
+         `casMd5` has the MD5 that the present text must have, `betaIps` the addresses for a gray release",
+        required "dataId group content",
+        optional "tenant namespaceId type appName config_tags desc use effect schema encryptedDataKey src_user tag \
+                  import clone namespace policy targetNamespaceId";
+    PUBLISH: waits publish -> Data,
+        "Publishes a configuration. The header `casMd5` has the MD5 that the present text must have, `betaIps` the \
+         addresses for a gray release",
+        required "dataId v2:group v3:groupName content",
+        optional "namespaceId type appName configTags desc use effect schema encryptedDataKey srcUser tag";
+    DELETE_V1: waits delete_v1 -> Json,
+        "Removes a configuration. With `delType=ids` removes several, with `beta` or `tag` a gray release",
+        required "dataId group", optional "tenant namespaceId src_user tag beta delType ids";
+    DELETE: waits delete -> Data, "Removes a configuration, or its gray release for a tag",
+        required "dataId v2:group v3:groupName", optional "namespaceId srcUser tag beta";
+    DELETE_BY_IDS: waits delete_by_ids -> Data, "Removes configurations by their ids", required "ids", optional "srcUser";
+}
 
 const MD5: HeaderName = HeaderName::from_static("content-md5");
 const KIND: HeaderName = HeaderName::from_static("config-type");
@@ -38,7 +73,7 @@ const JSON: HeaderValue = HeaderValue::from_static("application/json;charset=UTF
 ///
 /// # Errors
 /// 400 for a wrong parameter, 404 when there is no such configuration, 503 while the node cannot know this.
-pub async fn get_v1(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn get_v1(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     if params.choice("exportV2", false)? || params.choice("export", false)? {
         return transfer::export(app, params).await;
     }
@@ -57,7 +92,7 @@ pub async fn get_v1(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure
 ///
 /// # Errors
 /// As [`get_v1`].
-pub async fn get(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn get(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let found = find(app.configurations(), &as_read(params), &reader(params)?).await?;
     let (release, kind) = (found.release.clone(), found.kind);
     let (mut response, content_type) = match params.api() {
@@ -110,7 +145,7 @@ async fn find(
 ///
 /// # Errors
 /// As [`get_v1`], but a missing configuration has the status 200 and a code.
-pub async fn get_v3_client(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn get_v3_client(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     super::gray_tag(params)?; // Only checked: as in Nacos, this path serves no release for a tag.
     let reader = Reader {
         ip: super::ip(params),
@@ -150,7 +185,7 @@ pub async fn get_v3_client(app: &HttpApp, params: &Params) -> Result<Reply, Http
 ///
 /// # Errors
 /// 404 when there is no such configuration. v1 and consoles get an empty answer instead.
-pub async fn detail(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn detail(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (key, api) = (key(params)?, params.api());
     let found = app.configurations().find(&key, &Reader::default()).await?;
     let Some(found) = found else {
@@ -178,7 +213,7 @@ pub async fn detail(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure
 ///
 /// # Errors
 /// As [`get_v1`], but a missing configuration has no data.
-pub async fn detail_v1(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn detail_v1(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let key = key(params)?;
     let found = app.configurations().find(&key, &Reader::default()).await?;
     Ok(Reply::core_data(Api::V1, |out| match found {
@@ -198,7 +233,7 @@ pub async fn detail_v1(app: &HttpApp, params: &Params) -> Result<Reply, HttpFail
 ///
 /// # Errors
 /// As [`detail`].
-pub async fn detail_for_consoles(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn detail_for_consoles(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     match detail(app, params).await {
         Err(failure) if failure.code == Code::NOT_FOUND => Ok(Reply::value(params.api(), &())),
         shown => shown,
@@ -209,7 +244,7 @@ pub async fn detail_for_consoles(app: &HttpApp, params: &Params) -> Result<Reply
 ///
 /// # Errors
 /// 400 for a wrong parameter, 500 when the text has changed meanwhile, 503 when the store does not take the text.
-pub async fn post_v1(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn post_v1(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     if params.choice("import", false)? {
         return transfer::import(app, params).await;
     }
@@ -223,7 +258,7 @@ pub async fn post_v1(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailur
 ///
 /// # Errors
 /// As [`post_v1`].
-pub async fn publish(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn publish(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let names = names(params.api());
     let said = |name| params.exact(name).map(SmolStr::new);
     let draft = Draft {
@@ -258,7 +293,7 @@ pub async fn publish(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailur
 ///
 /// # Errors
 /// 400 for a wrong parameter, 503 when the store does not take the change.
-pub async fn delete_v1(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn delete_v1(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     if params.selects("delType", "ids")? {
         return delete_by_ids(app, params).await;
     }
@@ -272,7 +307,7 @@ pub async fn delete_v1(app: &HttpApp, params: &Params) -> Result<Reply, HttpFail
 ///
 /// # Errors
 /// As [`delete_v1`].
-pub async fn delete(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn delete(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let key = key(&as_read(params))?;
     let (exec, which) = (app.exec(), which(params)?);
     app.configurations()
@@ -285,7 +320,7 @@ pub async fn delete(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure
 ///
 /// # Errors
 /// 400 for an id that is no number, and as [`delete_v1`].
-pub async fn delete_by_ids(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn delete_by_ids(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (exec, author, ids) = (app.exec(), author(params), required(params, "ids")?);
     check_store(app)?;
     let keys = with_ids(app, params, ids)?;

@@ -14,9 +14,19 @@ use serde::Serialize;
 use smol_str::SmolStr;
 
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::{Code, HttpFailure};
+
+handlers! {
+    LIST: now list -> Data, "Lists the namespaces";
+    GET: now get -> Data, "Returns one namespace", required "namespaceId";
+    CREATE: now create -> Data, "Creates a namespace", required "namespaceId namespaceName", optional "namespaceDesc";
+    UPDATE: now update -> Data, "Changes name and description of a namespace", required "namespaceId namespaceName",
+        optional "namespaceDesc";
+    REMOVE: now remove -> Data, "Removes name and description of a namespace. The services stay", required "namespaceId";
+}
 
 /// A namespace in answers.
 #[derive(Clone, PartialEq, Eq, Serialize, Debug)]
@@ -91,10 +101,7 @@ fn create_unless_taken(
 }
 
 /// GET list.
-///
-/// # Errors
-/// None.
-pub fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     Ok(Reply::value(params.api(), &all(app, params)))
 }
 
@@ -102,7 +109,7 @@ pub fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 ///
 /// # Errors
 /// 400 when no id is given, 404 for an unknown one.
-pub fn get(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn get(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let id = params.get("namespaceId").unwrap_or_default();
     if !params.has("namespaceId") {
         return Err(HttpFailure::missing(
@@ -143,7 +150,7 @@ fn check(api: Api, id: &str, name: &str, desc: &str) -> Result<(), HttpFailure> 
 ///
 /// # Errors
 /// 400 for a missing or illegal parameter, and for an id that is taken.
-pub fn create(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn create(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     create_with(app, params, "namespaceId", true)
 }
 
@@ -191,7 +198,7 @@ pub fn create_with(
 ///
 /// # Errors
 /// 400 for a missing or illegal parameter.
-pub fn update(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn update(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let given = |name: &str| params.get(name).unwrap_or_default();
     let (id, name, desc) = (
         given("namespaceId"),
@@ -213,7 +220,7 @@ pub fn update(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 ///
 /// # Errors
 /// 400 when no namespace is named.
-pub fn remove(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn remove(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let missing_text = match params.api() {
         Api::V1 | Api::V2 => MissingText::Argument,
         Api::V3 => params.missing_text(),

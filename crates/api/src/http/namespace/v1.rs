@@ -4,17 +4,28 @@ use rollcall_core::limits;
 use rollcall_node::Subject;
 
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::namespace;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
+
+handlers! {
+    NAMESPACES: now namespaces -> Json, "Lists the namespaces, returns one namespace, or checks whether an id exists",
+        optional "show namespaceId checkNamespaceIdExist customNamespaceId";
+    CREATE: now create -> Json, "Creates a namespace", required "customNamespaceId namespaceName",
+        optional "namespaceDesc";
+    UPDATE: now update -> Json, "Changes name and description of a namespace", required "namespace namespaceShowName",
+        optional "namespaceDesc";
+    REMOVE: now remove -> Data, "Removes name and description of a namespace. The services stay", required "namespaceId";
+}
 
 /// GET: all namespaces. With `show=all`, only the namespace `namespaceId`. With `checkNamespaceIdExist=true`, whether
 /// `customNamespaceId` was created.
 ///
 /// # Errors
 /// 500 for an unknown namespace and a missing id, as in Nacos 2.5.1.
-pub fn namespaces(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn namespaces(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let api = params.api();
     if params.selects("show", "all")? {
         let id = params.get("namespaceId").unwrap_or_default();
@@ -49,7 +60,7 @@ fn given<'a>(params: &'a Params, name: &str) -> Result<&'a str, HttpFailure> {
 ///
 /// # Errors
 /// 400 for an illegal parameter, 500 for a missing one.
-pub fn create(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn create(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let desc = params.get("namespaceDesc").unwrap_or_default();
     limits::check_namespace(params.get("customNamespaceId").unwrap_or_default())?;
     limits::check_namespace_name(params.get("namespaceName").unwrap_or_default())?;
@@ -64,7 +75,7 @@ pub fn create(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 ///
 /// # Errors
 /// 500 for a missing parameter.
-pub fn update(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn update(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (id, name) = (given(params, "namespace")?, given(params, "namespaceShowName")?);
     let desc = params.get("namespaceDesc").unwrap_or_default();
     if limits::check_namespace_name(name).is_err() || limits::check_namespace_desc(desc).is_err() {
@@ -78,7 +89,7 @@ pub fn update(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 ///
 /// # Errors
 /// 500 when no namespace is named.
-pub fn remove(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn remove(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     app.namespaces().remove(given(params, "namespaceId")?)?;
     Ok(Reply::bare(&true))
 }

@@ -1,16 +1,24 @@
 //! `/v3/admin/core/namespace` and `/v3/console/core/namespace`: requests that v2 does not have.
 
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::namespace;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
 
+handlers! {
+    CREATE: now create -> Data, "Creates a namespace", required "namespaceName",
+        optional "customNamespaceId namespaceDesc";
+    COUNT: now count -> Data, "Returns the number of namespaces with an id", required "namespaceId";
+    EXISTS: now exists -> Data, "Checks whether a namespace exists", required "customNamespaceId";
+}
+
 /// GET check: the number of created namespaces with the id `namespaceId`.
 ///
 /// # Errors
 /// 400 when no id is given.
-pub fn count(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn count(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let id = params.required("namespaceId")?;
     let exists = app.namespaces().is_created(id);
     Ok(Reply::value(params.api(), &u8::from(exists)))
@@ -20,7 +28,7 @@ pub fn count(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 ///
 /// # Errors
 /// 400 when no id is given.
-pub fn exists(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn exists(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let id = params.required("customNamespaceId")?;
     Ok(Reply::value(params.api(), &app.namespaces().is_created(id)))
 }
@@ -29,6 +37,6 @@ pub fn exists(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 ///
 /// # Errors
 /// As [`namespace::create`].
-pub fn create(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn create(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     namespace::create_with(app, params, "customNamespaceId", false)
 }

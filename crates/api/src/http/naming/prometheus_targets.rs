@@ -14,16 +14,22 @@ use rollcall_wire::json;
 use serde::Serialize;
 
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
+
+handlers! {
+    TARGETS: waits targets -> Json, "Lists instances as targets for Prometheus",
+        optional "namespaceId groupName serviceName";
+}
 
 /// GET: the instances of all services, of a namespace, or of a service. Without `groupName`, a plain name means the
 /// services with that name in all groups.
 ///
 /// # Errors
 /// 400 for illegal names.
-pub(crate) async fn targets(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn targets(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let service = app.check(params)?.service;
     let namespace = params.get("namespaceId").map(str::to_owned);
     let is_grouped = params

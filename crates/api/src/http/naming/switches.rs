@@ -4,15 +4,18 @@ use rollcall_app::switches;
 use rollcall_wire::api_version::{Api, MissingText};
 
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
 
+handlers! {
+    GET: now get -> Data, "Lists the switches";
+    SET: now set -> Done, "Sets a switch", required "entry value", optional "debug";
+}
+
 /// GET: all switches with the values that this node uses.
-///
-/// # Errors
-/// None.
-pub(crate) fn get(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn get(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     Ok(Reply::value(
         params.api(),
         &switches::as_in_nacos(app.exec().node(), params.api()),

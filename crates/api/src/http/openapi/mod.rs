@@ -1,17 +1,16 @@
 //! `/openapi.json`: the HTTP API as an OpenAPI 3 document.
 //!
-//! Paths, methods, verbs and subjects come from the table of routes. `handlers.rs` and `parameters.rs` have the rest.
-//! Tests compare both files with the behaviour of the handlers.
+//! Paths, methods, verbs and subjects come from the table of routes. The handlers describe themselves, and
+//! `parameters.rs` has the rest. Tests compare the descriptions with the behaviour of the handlers.
 
-mod handlers;
 mod parameters;
 
 use rollcall_node::{Surface, Verb};
 use rollcall_wire::api_version::Api;
 use serde_json::{Map, Value, json};
 
-use self::handlers::{About, Answer, about_of};
 use self::parameters::{Kind, PARAMS};
+use crate::http::handler::SuccessForm;
 use crate::http::reply::Reply;
 use crate::http::route::{CONSOLE_STATE, Operation, Route};
 
@@ -40,14 +39,6 @@ pub(crate) fn document(context: &str, paths: &Value) -> Reply {
     Reply::json(document.to_string().into_bytes())
 }
 
-/// The names of the parameters that the handler of an operation reads.
-pub(crate) fn parameter_names(route: &Route, operation: &Operation) -> impl Iterator<Item = &'static str> {
-    about_of(operation.name)
-        .into_iter()
-        .flat_map(|about| about.params(route))
-        .map(|(name, _)| name)
-}
-
 fn result() -> Value {
     json!({
         "type": "object",
@@ -72,10 +63,7 @@ pub(crate) fn paths(below: &[Route], own: &[Route]) -> Value {
             item.insert("servers".into(), json!([{ "url": "/" }]));
         }
         for operation in route.operations {
-            if let Some(about) = about_of(operation.name) {
-                let method = operation.method.to_ascii_lowercase();
-                item.insert(method, describe(route, operation, about));
-            }
+            item.insert(operation.method.to_ascii_lowercase(), describe(route, operation));
         }
         paths.insert(path_of(route).to_owned(), Value::Object(item));
     }
@@ -90,15 +78,14 @@ fn path_of(route: &Route) -> &'static str {
     }
 }
 
-fn describe(route: &Route, operation: &Operation, about: &About) -> Value {
+fn describe(route: &Route, operation: &Operation) -> Value {
     let id = route.path.replace(['/', '-', '.'], "_").replace(['{', '}'], "");
-    let params: Vec<_> = about
-        .params(route)
-        .into_iter()
+    let params: Vec<_> = route
+        .params(operation)
         .map(|(name, is_required)| parameter(route, name, is_required))
         .collect();
     let mut responses = json!({
-        "200": success(route.api, about.answer),
+        "200": success(route.api, operation.handler.success),
         "default": { "description": "Refused or failed. The text has the reason.", "content": failure(route.api) },
     });
     if route.surface != Surface::Process {
@@ -108,7 +95,7 @@ fn describe(route: &Route, operation: &Operation, about: &About) -> Value {
     let mut described = json!({
         "operationId": format!("{}{id}", operation.method.to_ascii_lowercase()),
         "tags": [tag(route.path)],
-        "summary": about.summary,
+        "summary": operation.handler.summary,
         "parameters": params,
         "responses": responses,
         "x-rollcall-verb": verbs,
@@ -150,14 +137,16 @@ fn parameter(route: &Route, name: &str, is_required: bool) -> Value {
     })
 }
 
-fn success(api: Api, answer: Answer) -> Value {
-    let content = match (answer, api) {
-        (Answer::Text, _) | (Answer::Done, Api::V1) => {
+fn success(api: Api, form: SuccessForm) -> Value {
+    let content = match (form, api) {
+        (SuccessForm::Text, _) | (SuccessForm::Done, Api::V1) => {
             json!({ "text/plain": { "schema": { "type": "string" } } })
         }
-        (Answer::Lines, _) => json!({ "application/x-ndjson": { "schema": { "type": "string" } } }),
-        (Answer::Json, _) | (Answer::Data, Api::V1) => json!({ "application/json": { "schema": {} } }),
-        (Answer::Done | Answer::Data, Api::V2 | Api::V3) => result_content(),
+        (SuccessForm::Lines, _) => json!({ "application/x-ndjson": { "schema": { "type": "string" } } }),
+        (SuccessForm::Json, _) | (SuccessForm::Data, Api::V1) => {
+            json!({ "application/json": { "schema": {} } })
+        }
+        (SuccessForm::Done | SuccessForm::Data, Api::V2 | Api::V3) => result_content(),
     };
     json!({ "description": "Success, with the data if there is any.", "content": content })
 }

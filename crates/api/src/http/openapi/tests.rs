@@ -7,7 +7,6 @@ use http::Method;
 use rollcall_app::sender::Sender;
 use rollcall_node::rights::Scope;
 
-use super::handlers::ABOUT;
 use super::*;
 use crate::http::app::HttpApp;
 use crate::http::naming::instance;
@@ -33,29 +32,27 @@ const FILTERED: [&str; 9] = [
 /// A method of a route.
 struct Call {
     route: &'static Route,
-    method: &'static str,
-    handler: &'static str,
+    operation: &'static Operation,
 }
 
 fn all_calls() -> Vec<Call> {
     let routes = PATHS.iter().chain(OWN_PATHS);
     let calls = routes.flat_map(|route| {
-        route.operations.iter().map(move |operation| Call {
-            route,
-            method: operation.method,
-            handler: operation.name,
-        })
+        route
+            .operations
+            .iter()
+            .map(move |operation| Call { route, operation })
     });
     calls.collect()
 }
 
 impl Call {
     fn name(&self) -> String {
-        format!("{} {}", self.method, path_of(self.route))
+        format!("{} {}", self.operation.method, path_of(self.route))
     }
 
     fn params(&self) -> Vec<(&'static str, bool)> {
-        about_of(self.handler).unwrap().params(self.route)
+        self.route.params(self.operation).collect()
     }
 
     /// Calls the handler with suitable values for `names`. Returns the parameters that it read, and its error.
@@ -69,7 +66,7 @@ impl Call {
         let missing_text = self
             .route
             .api
-            .missing_text(&Method::from_bytes(self.method.as_bytes()).unwrap());
+            .missing_text(&Method::from_bytes(self.operation.method.as_bytes()).unwrap());
         let params = Params::read(&query, &Bytes::new(), &BodyKind::Form).unwrap();
         let mut params = params.of(self.route.api, missing_text);
         params.set_caller(Caller::default());
@@ -77,12 +74,7 @@ impl Call {
             scope: Scope::Everything,
             ..Sender::default()
         });
-        let result = self
-            .route
-            .operation(self.method)
-            .unwrap()
-            .serve(app, &params)
-            .await;
+        let result = self.operation.serve(app, &params).await;
         (params.names_read(), result.err())
     }
 }
@@ -103,15 +95,7 @@ fn is_lack(failure: &HttpFailure) -> bool {
 }
 
 #[test]
-fn every_handler_is_described_once_and_every_parameter_is_known() {
-    let used: BTreeSet<_> = all_calls().iter().map(|call| call.handler).collect();
-    let described: Vec<_> = ABOUT.iter().flat_map(|about| about.handlers).copied().collect();
-    assert_eq!(
-        described.len(),
-        described.iter().collect::<BTreeSet<_>>().len(),
-        "one twice"
-    );
-    assert_eq!(described.into_iter().collect::<BTreeSet<_>>(), used);
+fn every_parameter_is_known_and_used() {
     let mut meant = BTreeSet::new();
     for call in all_calls() {
         meant.extend(call.params().into_iter().map(|(name, _)| name));

@@ -5,9 +5,14 @@ use rollcall_domain::audit_entry::Found;
 use rollcall_outbound::ask_members::Question;
 
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
+
+handlers! {
+    LIST: waits list -> Json, "Returns entries of the audit log", optional "contains limit aggregation";
+}
 
 /// Usual and largest number of entries in an answer.
 const LIMITS: (usize, usize) = (100, 5_000);
@@ -16,7 +21,7 @@ const LIMITS: (usize, usize) = (100, 5_000);
 ///
 /// # Errors
 /// 400 for a wrong parameter, 409 when this node has no files that it can read.
-pub async fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (text, asks_others) = (
         params.get("contains").unwrap_or_default(),
         params.choice("aggregation", true)?,

@@ -11,9 +11,16 @@ use rollcall_node::error::NodeError;
 use tracing::warn;
 
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
+
+handlers! {
+    SAVE: waits save -> Lines, "Returns persistent data and settings of operators as the lines of a backup",
+        optional "withUsers withHashes";
+    RESTORE: waits restore -> Done, "Takes back lines of a backup", required "lines", optional "checkOnly";
+}
 
 /// Largest part of a refused line in an error, in characters.
 const SHOWN: usize = 200;
@@ -24,7 +31,7 @@ const SECRET_FIELDS: [&str; 2] = ["Hash\"", "\"definition\""];
 ///
 /// # Errors
 /// 503 during another backup, and while this node has not received all data.
-pub async fn save(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn save(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (with_users, with_hashes) = (
         params.choice("withUsers", true)?,
         params.choice("withHashes", false)?,
@@ -63,7 +70,7 @@ pub(crate) async fn lines(app: &HttpApp, with_users: bool, with_hashes: bool) ->
 /// # Errors
 /// 400 with the first line that breaks a rule; then nothing has changed. 503 when the store does not take a write; then
 /// some items may be written, and the same request may come again.
-pub async fn restore(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn restore(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let lines = match params.body().as_ref() {
         [] => params.required("lines")?,
         body => std::str::from_utf8(body).map_err(|error| HttpFailure::invalid(error.to_string()))?,

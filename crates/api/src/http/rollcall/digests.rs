@@ -9,9 +9,17 @@ use rollcall_outbound::compare_members::digests::{Digests, Hex, Origin};
 use serde_json::json;
 
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
+
+handlers! {
+    GET: waits get -> Json, "Returns digests of the data by member, by bucket or by service",
+        optional "origin bucket withStore";
+    REPAIRS: now repairs -> Json, "Lists the last differences between members that were repaired";
+    AGREEMENT: waits agreement -> Json, "Checks whether all members have the same data";
+}
 
 /// GET digests: one digest for the rows that each member wrote. With `origin`, one digest for each bucket of that
 /// member. With `origin` and `bucket`, one digest for each service in that bucket. Comparisons of members use these
@@ -19,7 +27,7 @@ use crate::status_codes::HttpFailure;
 ///
 /// # Errors
 /// 400 for an illegal origin or bucket.
-pub async fn get(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn get(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let node = app.exec().node();
     let Some(origin) = params.get("origin") else {
         let mut store = None;
@@ -54,10 +62,7 @@ pub async fn get(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 }
 
 /// GET repairs: the last repairs of rows that differed from other members, the newest last.
-///
-/// # Errors
-/// None.
-pub fn repairs(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
+fn repairs(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
     let repairs = app.exec().node().reports.repairs().into_iter();
     let repairs = repairs.map(|(member, repair)| {
         json!({
@@ -76,7 +81,7 @@ pub fn repairs(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
 ///
 /// # Errors
 /// 503 while another comparison is running.
-pub async fn agreement(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
+async fn agreement(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
     Ok(Reply::bare(&compare(app).await?))
 }
 

@@ -7,9 +7,17 @@ use rollcall_core::registry::{GUARD_MAX, Guarded};
 use serde::Serialize;
 
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
+
+handlers! {
+    GET: now get -> Json, "Lists the guards against empty lists", optional "serviceName namespaceId groupName";
+    SET: now set -> Done, "Sets a guard: when all instances fall silent, readers still see the last list for `seconds`",
+        required "seconds", optional "serviceName namespaceId groupName";
+    END: now end -> Done, "Removes a guard against empty lists", optional "serviceName namespaceId groupName";
+}
 
 /// Longest time, in seconds.
 const SECONDS_MAX: u64 = GUARD_MAX.0 / 1_000;
@@ -52,7 +60,7 @@ struct OfService<'a> {
 ///
 /// # Errors
 /// 400 for an illegal name.
-pub fn get(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn get(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let exec = app.exec();
     let registry = exec.node().registry();
     if !params.has("serviceName") {
@@ -78,7 +86,7 @@ pub fn get(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 ///
 /// # Errors
 /// 400 for a missing or illegal parameter, 404 for a namespace that does not exist.
-pub fn set(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn set(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let guarded = guarded(app, params)?;
     let seconds = params.required("seconds")?.parse::<u64>();
     let seconds = seconds.ok().filter(|seconds| *seconds <= SECONDS_MAX);
@@ -99,7 +107,7 @@ pub fn set(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 ///
 /// # Errors
 /// 400 for a missing or illegal parameter, 404 when there is no such guard.
-pub fn end(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn end(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     record_changes::set_guard(app.application(), params.sender(), guarded(app, params)?, None)?;
     Ok(Reply::done(params.api()))
 }

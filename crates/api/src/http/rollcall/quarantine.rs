@@ -7,18 +7,24 @@ use rollcall_wire::json;
 use serde::Serialize;
 
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
+
+handlers! {
+    LIST: now list -> Json, "Lists the hidden instances";
+    SET: now set -> Done, "Hides instances, whatever their clients do", required "serviceName ip port",
+        optional "namespaceId groupName clusterName seconds reason";
+    LIFT: now lift -> Done, "Shows hidden instances again", required "serviceName ip port",
+        optional "namespaceId groupName clusterName";
+}
 
 /// Longest time of a quarantine: a year.
 const SECONDS_MAX: u64 = 365 * 24 * 3600;
 
 /// GET: all hidden rows, with end and reason.
-///
-/// # Errors
-/// None.
-pub fn list(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
+fn list(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
     let found = app.exec().node().records.quarantines();
     let mut out = Vec::new();
     json::list(&mut out, &found, |out, (service, rows, why)| {
@@ -54,7 +60,7 @@ struct Hidden<'a> {
 ///
 /// # Errors
 /// 400 for a missing or illegal parameter, 404 for a namespace that does not exist.
-pub fn set(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn set(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let hidden = hidden(app, params)?;
     let seconds = match params.get("seconds") {
         None => None,
@@ -82,7 +88,7 @@ pub fn set(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 ///
 /// # Errors
 /// 400 for a missing or illegal parameter, 404 when these rows are not hidden.
-pub fn lift(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn lift(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     record_changes::lift_quarantine(app.exec(), params.sender(), hidden(app, params)?)?;
     Ok(Reply::done(params.api()))
 }

@@ -8,9 +8,20 @@ use serde::Serialize;
 
 use super::users::{done, warned};
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
+
+handlers! {
+    ROLES: now roles -> Json, "Lists roles";
+    GIVE_ROLE: waits give_role -> Done, "Gives a role to a user", required "role username";
+    TAKE_ROLE: waits take_role -> Done, "Takes a role from a user", required "role username";
+    LIST: now list -> Json, "Lists permissions";
+    ADD: waits add -> Done, "Gives a permission to a role", required "role resource action";
+    REMOVE: waits remove -> Done, "Takes a permission from a role", required "role resource action";
+    WHO_CAN: now who_can -> Json, "Lists who may do something", required "action resource";
+}
 
 #[derive(Serialize)]
 struct Role {
@@ -31,10 +42,7 @@ fn grant(params: &Params) -> Result<Grant, HttpFailure> {
 }
 
 /// GET: all roles, with their users, machine tokens and permissions.
-///
-/// # Errors
-/// None.
-pub fn roles(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
+fn roles(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
     let roles = app.users().roles().into_iter().map(|role| {
         let grants = role.permissions.iter().map(accounts::grant);
         Role {
@@ -53,7 +61,7 @@ pub fn roles(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
 ///
 /// # Errors
 /// 400 for a wrong name, 404 for an unknown user. 503 when the store does not take the change.
-pub async fn give_role(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn give_role(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let role = rules::name("role", params.required("role")?)?;
     let (changed, warnings) = app.users().give_role(params.required("username")?, role).await?;
     Ok(warned(done(params, changed), &warnings))
@@ -63,7 +71,7 @@ pub async fn give_role(app: &HttpApp, params: &Params) -> Result<Reply, HttpFail
 ///
 /// # Errors
 /// 404 when the user does not have the role, 409 for the last administrator.
-pub async fn take_role(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn take_role(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (role, name) = (params.required("role")?, params.required("username")?);
     // A typing mistake must not look like a revocation.
     let lacks = || HttpFailure::not_found(format!("user {name} does not have the role {role}"));
@@ -72,10 +80,7 @@ pub async fn take_role(app: &HttpApp, params: &Params) -> Result<Reply, HttpFail
 }
 
 /// GET: all permissions.
-///
-/// # Errors
-/// None.
-pub fn list(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
+fn list(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
     Ok(Reply::bare(&app.users().directory().grants().collect::<Vec<_>>()))
 }
 
@@ -83,7 +88,7 @@ pub fn list(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
 ///
 /// # Errors
 /// 400 for a wrong form, 409 when the role has the permission. 503 when the store does not take the change.
-pub async fn add(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn add(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (grant, configurations) = (grant(params)?, app.configurations().table());
     let (changed, warnings) = app.users().add_permission(grant, configurations).await?;
     Ok(warned(done(params, changed), &warnings))
@@ -93,7 +98,7 @@ pub async fn add(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 ///
 /// # Errors
 /// 404 when the role does not have exactly this permission. 503 when the store does not take the change.
-pub async fn remove(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn remove(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     Ok(done(params, app.users().remove_permission(grant(params)?).await?))
 }
 
@@ -101,7 +106,7 @@ pub async fn remove(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure
 ///
 /// # Errors
 /// 400 for a wrong parameter.
-pub fn who_can(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn who_can(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (action, resource) = (params.required("action")?, params.required("resource")?);
     let access = match action {
         "r" | "read" => Access::Read,

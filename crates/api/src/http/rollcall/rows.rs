@@ -5,15 +5,23 @@ use rollcall_wire::document::Document;
 use rollcall_wire::{json, service_info};
 
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
+
+handlers! {
+    LIST: now list -> Json, "Lists the instances of a service with their publishers", required "serviceName",
+        optional "namespaceId groupName";
+    OWNER: now owner -> Json, "Returns the member that applies the writes of a service", required "serviceName",
+        optional "namespaceId groupName";
+}
 
 /// GET rows: the rows of a service, each with all its publishers.
 ///
 /// # Errors
 /// 400 when no service is named.
-pub fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let checked = app.check(params)?;
     let rows = app.exec().node().reports.rows(checked.require_service()?);
     let mut out = Document::default();
@@ -55,7 +63,7 @@ fn write(out: &mut Vec<u8>, row: &RowStatus) {
 ///
 /// # Errors
 /// 400 when no service is named.
-pub fn owner(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn owner(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let checked = app.check(params)?;
     let mut out = b"{\"owner\":".to_vec();
     match app.exec().node().reports.owner(checked.require_service()?) {

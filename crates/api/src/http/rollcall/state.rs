@@ -3,15 +3,17 @@
 use rollcall_wire::json;
 
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
 
+handlers! {
+    GET: now get -> Json, "Returns the state of this node and its members, with digests of the data";
+}
+
 /// GET: this node, its members, and one digest for the rows that each member wrote.
-///
-/// # Errors
-/// None.
-pub fn get(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
+fn get(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
     let node = app.exec().node();
     let members = node.reports.members(app.exec().now());
     let this = members.iter().find(|member| member.is_self);

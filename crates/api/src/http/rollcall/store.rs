@@ -3,15 +3,18 @@
 use http::StatusCode;
 
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
 
+handlers! {
+    GET: now get -> Json, "Shows the members of the replicated store, how far each is, and what is wrong";
+    REMOVE: waits remove -> Done, "Removes a member from the replicated store for ever", required "id";
+}
+
 /// GET: the state of the store, as this node sees it.
-///
-/// # Errors
-/// None.
-pub fn get(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
+fn get(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
     Ok(Reply::bare(&app.exec().persistent_store().status()))
 }
 
@@ -19,7 +22,7 @@ pub fn get(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
 ///
 /// # Errors
 /// 400 for a missing or illegal id, 409 with the reason when the member cannot be removed now.
-pub async fn remove(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn remove(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let id = params.required("id")?;
     let id = u64::from_str_radix(id, 16);
     let id =

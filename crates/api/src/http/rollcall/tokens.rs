@@ -4,15 +4,20 @@ use rollcall_consensus::parts::users::Row;
 
 use super::users::{done, shown, texts, warned};
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
 
+handlers! {
+    LIST: now list -> Json, "Lists machine tokens";
+    ADD: waits add -> Text, "Creates a machine token", required "tokenName roles", optional "networks seconds";
+    REMOVE: waits remove -> Done, "Revokes a machine token", required "tokenName";
+    ROTATE_KEY: waits rotate_key -> Done, "Makes a new key for tokens of users";
+}
+
 /// GET: all machine tokens, without their texts.
-///
-/// # Errors
-/// None.
-pub fn list(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
+fn list(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
     Ok(shown(
         app.users().directory().machines().cloned().map(Row::Machine),
     ))
@@ -22,7 +27,7 @@ pub fn list(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
 ///
 /// # Errors
 /// 400 for a wrong parameter, 409 for a name that exists. 503 when the store does not take the change.
-pub async fn add(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn add(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let name = params.required("tokenName")?.into();
     params.required("roles")?;
     let seconds = params.get("seconds").map(|text| {
@@ -42,7 +47,7 @@ pub async fn add(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 ///
 /// # Errors
 /// 404 for an unknown name. 503 when the store does not take the change.
-pub async fn remove(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn remove(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let name = params.required("tokenName")?;
     Ok(done(params, app.users().remove_machine_token(name).await?))
 }
@@ -51,7 +56,7 @@ pub async fn remove(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure
 ///
 /// # Errors
 /// 409 when a setting names the keys. 503 when the store does not take the change.
-pub async fn rotate_key(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn rotate_key(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     app.users().rotate_key().await?;
     Ok(Reply::done(params.api()))
 }

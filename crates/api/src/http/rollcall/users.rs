@@ -10,9 +10,18 @@ use rollcall_settings::values;
 use smol_str::SmolStr;
 
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::reply::{self, AcceptedForm, Reply};
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
+
+handlers! {
+    LIST: now list -> Json, "Lists users with their roles";
+    ADD: waits add -> Done, "Creates a user", required "username", optional "password passwordHash roles";
+    CHANGE: waits change -> Done, "Sets a password, locks a user, or revokes tokens", required "username",
+        optional "password passwordHash locked revokeTokens";
+    REMOVE: waits remove -> Done, "Removes a user", required "username";
+}
 
 /// The texts in a parameter, which has commas between them.
 pub(super) fn texts<T: FromIterator<SmolStr>>(params: &Params, name: &str) -> T {
@@ -55,10 +64,7 @@ async fn hash(app: &HttpApp, params: &Params) -> Result<Option<Secret>, HttpFail
 }
 
 /// GET: all users.
-///
-/// # Errors
-/// None.
-pub fn list(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
+fn list(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
     Ok(shown(app.users().directory().users().cloned().map(Row::User)))
 }
 
@@ -66,7 +72,7 @@ pub fn list(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
 ///
 /// # Errors
 /// 400 for a wrong parameter, 409 for a user who exists. 503 when the store does not take the change.
-pub async fn add(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn add(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (name, hash) = (params.required("username")?, hash(app, params).await?);
     let (changed, warnings) = app.users().add_user(name, hash, texts(params, "roles")).await?;
     Ok(warned(done(params, changed), &warnings))
@@ -77,7 +83,7 @@ pub async fn add(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 ///
 /// # Errors
 /// 400 for a wrong parameter, 404 for an unknown user, 409 for a lock of the last administrator.
-pub async fn change(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn change(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (name, locks) = (params.required("username")?, params.choice("locked", false)?);
     let hash = hash(app, params).await?;
     let change = UserChange {
@@ -98,7 +104,7 @@ pub async fn change(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure
 ///
 /// # Errors
 /// 404 for an unknown user, 409 for the last administrator. 503 when the store does not take the change.
-pub async fn remove(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn remove(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let name = params.required("username")?;
     Ok(done(params, app.users().remove_user(name).await?))
 }

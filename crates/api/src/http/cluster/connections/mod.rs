@@ -16,9 +16,15 @@ use serde_json::Value;
 use smol_str::SmolStr;
 
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
+
+handlers! {
+    CURRENT: now current -> Json, "Lists the connections of this node";
+    CLUSTER: now cluster -> Json, "Returns the number of connections of each member";
+}
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -47,10 +53,7 @@ struct MetaInfo<'a> {
 }
 
 /// GET current: the connections by their id.
-///
-/// # Errors
-/// None.
-pub(crate) fn current(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn current(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let now = app.exec().now();
     let connections = app.exec().node().reports.connections(now);
     let shown = |status: &ConnectionStatus| {
@@ -150,10 +153,7 @@ fn summary<D, T>(loads: &[MemberLoad], detail: Vec<D>, threshold: impl FnOnce(f6
 
 /// GET cluster: the number of connections of each member. The numbers of the other members come from their last
 /// probes.
-///
-/// # Errors
-/// None.
-pub(crate) fn cluster(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn cluster(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let loads = app.exec().node().moves.member_loads();
     let machine = app.machine().load();
     let of_this = |load: &MemberLoad, value: f64| load.is_self.then(|| value.to_string());

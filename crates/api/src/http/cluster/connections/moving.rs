@@ -8,15 +8,25 @@ use rollcall_wire::api_version::Api;
 use smol_str::SmolStr;
 
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
+
+handlers! {
+    RELOAD_CLIENT: now reload_client -> Text, "Asks one client to move to another member", required "connectionId",
+        optional "redirectAddress";
+    RELOAD_CURRENT: now reload_current -> Text, "Asks clients to move to other members until `count` connections remain",
+        required "count", optional "redirectAddress";
+    SMART_RELOAD: waits smart_reload -> Text, "Balances the connections of all members", optional "loaderFactor";
+    EVEN_OUT_HERE: now even_out_here -> Json, "Balances the connections of this node only", optional "loaderFactor";
+}
 
 /// reloadClient: asks the client of one connection to move. Succeeds also for an unknown connection.
 ///
 /// # Errors
 /// 400 when no connection is named, or when `redirectAddress` is no member.
-pub(crate) fn reload_client(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn reload_client(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let id = params.required("connectionId")?;
     let to = redirect(app, params)?;
     app.exec()
@@ -28,7 +38,7 @@ pub(crate) fn reload_client(app: &HttpApp, params: &Params) -> Result<Reply, Htt
 ///
 /// # Errors
 /// 400 when no count is given, or when `redirectAddress` is no member.
-pub(crate) fn reload_current(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn reload_current(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     params.required_as("count", "Integer")?;
     let count = params.integer("count")?.unwrap_or_default();
     if let Some(n_kept) = usize::try_from(count).ok().filter(|count| *count > 0) {
@@ -44,7 +54,7 @@ pub(crate) fn reload_current(app: &HttpApp, params: &Params) -> Result<Reply, Ht
 ///
 /// # Errors
 /// 400 when the factor is not a number.
-pub(crate) async fn smart_reload(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn smart_reload(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let factor = even_out(app, params)?.to_string();
     let question = Question {
         method: Method::POST,
@@ -62,7 +72,7 @@ pub(crate) async fn smart_reload(app: &HttpApp, params: &Params) -> Result<Reply
 ///
 /// # Errors
 /// As [`smart_reload`].
-pub(crate) fn even_out_here(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn even_out_here(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     even_out(app, params)?;
     Ok(Reply::bare(&true))
 }

@@ -7,15 +7,20 @@ use rollcall_domain::import::protocol::{Batch, Imported};
 
 use crate::http::app::HttpApp;
 use crate::http::configs::ip;
+use crate::http::handler::handlers;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
+
+handlers! {
+    POST: waits post -> Data, "Imports the configurations in the JSON body, and returns the outcome of each";
+}
 
 /// POST: imports a [`Batch`], and returns [`Imported`].
 ///
 /// # Errors
 /// 400 for a body of another form. 503 when the store does not take a text; then the same batch may come again.
-pub async fn post(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn post(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (exec, body) = (app.exec(), params.body().clone());
     let alone = app.configurations().may_transfer().await;
     let (batch, _alone) = app

@@ -19,9 +19,20 @@ use serde_json::{Map, Value, json};
 
 use super::{author, names, namespace, search, with_ids};
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::{Code, HttpFailure};
+
+handlers! {
+    EXPORT: waits export -> Text, "Returns configurations as a zip file",
+        optional "namespaceId ids dataId groupName appName";
+    IMPORT: waits import -> Data, "Takes the configurations in the zip file `file`",
+        optional "namespaceId policy srcUser";
+    CLONE: waits clone -> Data, "Copies the configurations that the body lists",
+        optional "namespaceId targetNamespaceId policy srcUser";
+    COMPLETE: waits complete -> Done, "Says that all configurations of a former server are here, or that there are none";
+}
 
 /// Codes of refused imports and copies.
 const NO_NAMESPACE: Code = Code::new(100_001, "the namespace does not exist");
@@ -59,7 +70,7 @@ fn refuse_with(api: Api, code: Code, message: &str) -> Result<Reply, HttpFailure
 ///
 /// # Errors
 /// 400 for a wrong parameter, 503 when the store cannot be read.
-pub async fn export(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+pub(crate) async fn export(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let is_old = params.api() == Api::V1 && !params.choice("exportV2", false)?;
     let place = app.may_export(params.sender().from).await;
     let (table, ids) = (app.configurations().table(), params.get("ids"));
@@ -110,7 +121,7 @@ pub async fn export(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure
 /// # Errors
 /// 400 for a file that cannot be read, and for one whose configurations all break a rule. 503 when the store does not take
 /// a text. Then some may be written, and the same request may come again.
-pub async fn import(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+pub(crate) async fn import(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (api, note) = (params.api(), |changed: Vec<Changed>| params.note(changed));
     let import = importer(app, params, &note)?;
     let to = match api {
@@ -154,7 +165,7 @@ impl Copied {
 ///
 /// # Errors
 /// 400 for a name that breaks a rule; 503 as for [`import`].
-pub async fn clone(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+pub(crate) async fn clone(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (api, note) = (params.api(), |changed: Vec<Changed>| params.note(changed));
     let import = importer(app, params, &note)?;
     let to = params
@@ -182,7 +193,7 @@ pub async fn clone(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure>
 ///
 /// # Errors
 /// 503 when the store does not take this.
-pub async fn complete(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn complete(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     app.configurations().declare_complete().await?;
     Ok(Reply::done(params.api()))
 }

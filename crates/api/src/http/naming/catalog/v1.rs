@@ -8,12 +8,22 @@ use serde_json::Value;
 use smol_str::SmolStr;
 
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::naming::catalog::{self, Summary};
 use crate::http::naming::service::{self, Pairs, Selector};
 use crate::http::reply::Reply;
 use crate::http::request::paging;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
+
+handlers! {
+    SERVICES: waits services -> Json, "Lists the services of a namespace, in pages", required "pageNo pageSize",
+        optional "namespaceId serviceNameParam groupNameParam hasIpCount withInstances";
+    SERVICE: now service -> Json, "Returns a service with its clusters", required "serviceName",
+        optional "namespaceId groupName";
+    INSTANCES: now instances -> Json, "Lists the instances of a cluster, in pages",
+        required "serviceName clusterName pageNo pageSize", optional "namespaceId groupName";
+}
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -26,7 +36,7 @@ struct Services {
 ///
 /// # Errors
 /// 400 without paging.
-pub(crate) async fn services(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn services(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (no, size) = page(params)?;
     let found = catalog::services(app, params, "hasIpCount").await?;
     // As in Nacos 2.5.1, if all services fit into one page, every page number returns all of them.
@@ -81,7 +91,7 @@ struct Cluster<'a> {
 ///
 /// # Errors
 /// 404 when there is no such service.
-pub(crate) fn service(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn service(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let checked = app.check(params)?;
     let Some(key) = checked.service else {
         return Err(catalog::no_service("@@"));
@@ -114,7 +124,7 @@ pub(crate) fn service(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailu
 ///
 /// # Errors
 /// 400 for a missing parameter; 404 when there is no such service, or no instance in that cluster.
-pub(crate) fn instances(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn instances(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let params = params.clone().of(Api::V1, MissingText::Parameter);
     let checked = app.check(&params)?;
     let key = checked.require_service()?;

@@ -6,16 +6,22 @@ use rollcall_wire::service_info::write_host;
 
 use super::v1::page;
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::reply::Reply;
 use crate::http::request::paging;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
 
+handlers! {
+    INSTANCES: now instances -> Json, "Lists the instances of a service, in pages",
+        required "serviceName pageNo pageSize", optional "namespaceId groupName healthyOnly enabledOnly";
+}
+
 /// GET instances: a page of the instances of all clusters. Answers have the form of v2, and errors the form of v1.
 ///
 /// # Errors
 /// 400 for a missing parameter.
-pub(crate) fn instances(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn instances(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let params = params.clone().of(Api::V1, MissingText::Parameter);
     let checked = app.check(&params)?;
     let key = checked.require_service()?;

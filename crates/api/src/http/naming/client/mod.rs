@@ -14,15 +14,18 @@ use rollcall_wire::json;
 use smol_str::SmolStr;
 
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::{Code, HttpFailure};
 
+handlers! {
+    LIST: waits list -> Data, "Lists the clients that this node knows";
+    RESPONSIBLE: waits responsible -> Data, "Returns the member that watches the beats of an address", required "ip port";
+}
+
 /// GET list: the ids of all clients.
-///
-/// # Errors
-/// None.
-pub(crate) async fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let ids = app.look(|node| node.reports.client_ids()).await;
     Ok(Reply::value(params.api(), &ids))
 }
@@ -107,7 +110,7 @@ pub(crate) fn subscribers(app: &HttpApp, params: &Params) -> Result<Vec<ServiceS
 ///
 /// # Errors
 /// 400 when the address is missing or illegal.
-pub(crate) async fn responsible(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn responsible(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let missing_text = match params.api() {
         Api::V1 => MissingText::Parameter,
         Api::V2 | Api::V3 => params.missing_text(),

@@ -5,10 +5,21 @@ use serde::Serialize;
 use smol_str::SmolStr;
 
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::naming::client;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
+
+handlers! {
+    DETAIL: waits detail -> Data, "Returns one client", required "clientId";
+    PUBLICATIONS: waits publications -> Data, "Lists the instances that a client has registered", required "clientId";
+    SUBSCRIPTIONS: waits subscriptions -> Data, "Lists the services that a client subscribes to", required "clientId";
+    PUBLISHERS: now publishers -> Data, "Lists the clients with instances of a service", required "serviceName",
+        optional "namespaceId groupName ip port ephemeral";
+    SUBSCRIBERS: now subscribers -> Data, "Lists the clients that subscribe to a service", required "serviceName",
+        optional "namespaceId groupName ip port";
+}
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -35,7 +46,7 @@ struct Connection<'a> {
 ///
 /// # Errors
 /// 400 when no client is named, 404 when there is no such client.
-pub(crate) async fn detail(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn detail(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let found = client::find(app, params).await?;
     let connection = match &found.kind {
         ClientKind::Connection(info) => Some(Connection {
@@ -81,7 +92,7 @@ struct Row<'a> {
 ///
 /// # Errors
 /// As [`detail`].
-pub(crate) async fn publications(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn publications(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let found = client::publications(app, params).await?;
     let list = found.iter().map(|(service, row)| Published {
         namespace: service.namespace(),
@@ -117,7 +128,7 @@ struct SubscriberInfo<'a> {
 ///
 /// # Errors
 /// As [`detail`].
-pub(crate) async fn subscriptions(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn subscriptions(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let found = client::subscriptions(app, params).await?;
     let list = found.iter().map(|found| Subscribed {
         namespace: found.service.namespace(),
@@ -145,7 +156,7 @@ struct Publisher {
 ///
 /// # Errors
 /// 400 when no service is named.
-pub(crate) fn publishers(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn publishers(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let found = client::publishers(app, params)?.into_iter();
     let list = found.map(|found| Publisher {
         ip: found.ip,
@@ -168,7 +179,7 @@ struct Subscriber<'a> {
 ///
 /// # Errors
 /// 400 when no service is named.
-pub(crate) fn subscribers(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn subscribers(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let found = client::subscribers(app, params)?;
     let list = found.iter().map(|found| Subscriber {
         client_id: &found.client,

@@ -7,10 +7,21 @@ use serde::Serialize;
 use smol_str::SmolStr;
 
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::naming::client;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
+
+handlers! {
+    DETAIL: waits detail -> Data, "Returns one client", required "clientId";
+    PUBLICATIONS: waits publications -> Data, "Lists the instances that a client has registered", required "clientId";
+    SUBSCRIPTIONS: waits subscriptions -> Data, "Lists the services that a client subscribes to", required "clientId";
+    PUBLISHERS: now publishers -> Data, "Lists the clients with instances of a service", required "serviceName",
+        optional "namespaceId groupName ip port ephemeral";
+    SUBSCRIBERS: now subscribers -> Data, "Lists the clients that subscribe to a service", required "serviceName",
+        optional "namespaceId groupName ip port";
+}
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -30,7 +41,7 @@ struct Detail<'a> {
 ///
 /// # Errors
 /// 400 when no client is named, 404 when there is no such client.
-pub(crate) async fn detail(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn detail(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let found = client::find(app, params).await?;
     let info = match &found.kind {
         ClientKind::Connection(info) => Some(info),
@@ -109,7 +120,7 @@ impl<'a> Service<'a> {
 ///
 /// # Errors
 /// As [`detail`].
-pub(crate) async fn publications(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn publications(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let found = client::publications(app, params).await?;
     let list = found.iter().map(|(key, row)| {
         let publisher = Publisher {
@@ -127,7 +138,7 @@ pub(crate) async fn publications(app: &HttpApp, params: &Params) -> Result<Reply
 ///
 /// # Errors
 /// As [`detail`].
-pub(crate) async fn subscriptions(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn subscriptions(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let found = client::subscriptions(app, params).await?;
     let list = found
         .iter()
@@ -139,7 +150,7 @@ pub(crate) async fn subscriptions(app: &HttpApp, params: &Params) -> Result<Repl
 ///
 /// # Errors
 /// 400 when no service is named.
-pub(crate) fn publishers(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn publishers(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let found = client::publishers(app, params)?.into_iter();
     let list = found.map(|found| Publisher {
         client_id: Some(found.client),
@@ -154,7 +165,7 @@ pub(crate) fn publishers(app: &HttpApp, params: &Params) -> Result<Reply, HttpFa
 ///
 /// # Errors
 /// 400 when no service is named.
-pub(crate) fn subscribers(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn subscribers(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let found = client::subscribers(app, params)?;
     let list: Vec<_> = found.iter().map(Subscriber::of).collect();
     Ok(Reply::value(params.api(), &list))

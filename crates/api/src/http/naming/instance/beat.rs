@@ -16,12 +16,18 @@ use rollcall_wire::json;
 use smol_str::SmolStr;
 
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::naming::instance;
 use crate::http::reply::Reply;
 use crate::http::request::name_and_metadata_checks::Checked;
 use crate::http::request::params::Params;
 use crate::http::request::verb_and_subject::VerbRule;
 use crate::status_codes::{Code, HttpFailure, HttpForm};
+
+handlers! {
+    HEARTBEAT: waits beat -> Json daily, "Sends a beat for an instance. A full beat registers an unknown instance",
+        required "serviceName", optional "namespaceId groupName ip port clusterName beat";
+}
 
 object! {
     /// The JSON of a full beat. A missing weight is 0, as in Nacos.

@@ -5,17 +5,24 @@ use rollcall_core::model::service_key::DEFAULT_CLUSTER;
 use rollcall_wire::api_version::Api;
 
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::naming::instance;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
+
+handlers! {
+    SET: now set -> Done, "Refused: beats and connections decide the health of instances",
+        required "serviceName ip port healthy", optional "namespaceId groupName clusterName cluster v1:valid";
+    CHECKERS: now checkers -> Data, "Lists the kinds of health checks";
+}
 
 /// PUT: sets the health of a persistent instance whose cluster has the health check `NONE`. Refuses all other instances,
 /// because beats, connections or probes decide about them.
 ///
 /// # Errors
 /// 400 for a missing or illegal parameter, and for an instance whose health is checked.
-pub(crate) fn set(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn set(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let lacks_value = match params.api() {
         Api::V1 => params.first(&["healthy", "valid"]).is_none(),
         Api::V2 | Api::V3 => params.get("healthy").is_none(),
@@ -38,10 +45,7 @@ pub(crate) fn set(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> 
 }
 
 /// GET checkers: the kinds of health checks with their default settings.
-///
-/// # Errors
-/// None.
-pub(crate) fn checkers(_app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn checkers(_app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     const CHECKERS: &[u8] = br#"{"TCP":{},"HTTP":{"path":"","headers":"","expectedResponseCode":200},"MYSQL":{"user":null,"pwd":null,"cmd":null},"NONE":{}}"#;
     Ok(Reply::data(params.api(), |out| out.extend_from_slice(CHECKERS)))
 }

@@ -10,10 +10,18 @@ use rollcall_wire::json;
 use smol_str::SmolStr;
 
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::naming::instance::edit_override;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
+
+handlers! {
+    UPDATE: waits update -> Data, "Adds metadata to many instances of a service", required "serviceName metadata",
+        optional "namespaceId groupName instances";
+    REMOVE: waits remove -> Data, "Removes metadata from many instances of a service", required "serviceName metadata",
+        optional "namespaceId groupName instances";
+}
 
 object! {
     /// One row in the parameter `instances`.
@@ -31,7 +39,7 @@ object! {
 ///
 /// # Errors
 /// 400 for a missing or illegal parameter, or the error of the node.
-pub(crate) async fn update(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn update(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     change(app, params, OverrideEdit::Lay).await
 }
 
@@ -39,7 +47,7 @@ pub(crate) async fn update(app: &HttpApp, params: &Params) -> Result<Reply, Http
 ///
 /// # Errors
 /// As [`update`].
-pub(crate) async fn remove(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn remove(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     change(app, params, |given| {
         OverrideEdit::TakeAway(given.iter().map(|(key, _)| key.clone()).collect())
     })

@@ -30,10 +30,25 @@ use rollcall_wire::service_info::{self, Header, write_host};
 use smol_str::SmolStr;
 
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::reply::Reply;
 use crate::http::request::name_and_metadata_checks::split_grouped;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
+
+handlers! {
+    DETAIL: now detail -> Data, "Returns one instance of a service", required "serviceName ip port",
+        optional "namespaceId groupName clusterName cluster";
+    REGISTER: waits register -> Done daily,
+        "Registers an instance. The instance stays registered while its client sends beats",
+        required "serviceName ip port",
+        optional "namespaceId groupName clusterName cluster weight enabled enable healthy metadata ephemeral";
+    DEREGISTER: waits deregister -> Done daily, "Removes an instance", required "serviceName ip port",
+        optional "namespaceId groupName clusterName cluster weight enabled enable healthy metadata ephemeral";
+    UPDATE: waits update -> Done, "Sets weight, enabled and metadata of an instance", required "serviceName ip port",
+        optional "namespaceId groupName clusterName cluster weight enabled enable healthy metadata ephemeral";
+    STATUSES: now statuses -> Json, "Lists the instances of a service with their health", required "key";
+}
 
 /// An instance from the parameters, its service, and its cluster as sent.
 struct Described {
@@ -135,7 +150,7 @@ pub(crate) async fn register(app: &HttpApp, params: &Params) -> Result<Reply, Ht
 ///
 /// # Errors
 /// As [`register`].
-pub(crate) async fn deregister(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn deregister(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let described = describe(app, params)?;
     if !is_ephemeral(app, params)? {
         let Instance { ip, port, .. } = &described.instance;
@@ -159,7 +174,7 @@ pub(crate) async fn deregister(app: &HttpApp, params: &Params) -> Result<Reply, 
 ///
 /// # Errors
 /// As [`register`]; 404 when there is no such row.
-pub(crate) async fn update(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn update(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let described = describe(app, params)?;
     is_ephemeral(app, params)?;
     limits::check_instance(&described.instance).map_err(NodeError::from)?;
@@ -209,7 +224,7 @@ pub(crate) async fn edit_override(
 ///
 /// # Errors
 /// 400 for a missing parameter; 404 when there is no such row.
-pub(crate) fn detail(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn detail(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (service, target) = row(app, params)?;
     let cluster = params.get("clusterName").unwrap_or(DEFAULT_CLUSTER);
     let node = app.exec().node();
@@ -290,7 +305,7 @@ pub(crate) fn list(
 ///
 /// # Errors
 /// 400 for a key that is missing or has another form.
-pub(crate) fn statuses(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn statuses(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let key = params
         .get("key")
         .ok_or_else(|| HttpFailure::missing(MissingText::Parameter, "key", "String"))?;

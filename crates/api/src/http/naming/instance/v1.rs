@@ -3,16 +3,24 @@
 use rollcall_core::registry::OverrideEdit;
 
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::naming::{instance, udp_poll};
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
 
+handlers! {
+    PATCH: waits patch -> Done, "Sets only the given values of an instance", required "serviceName ip port",
+        optional "namespaceId groupName clusterName cluster weight enabled enable metadata";
+    LIST: now list -> Json, "Lists the instances of a service. With a UDP port, also subscribes to the service",
+        required "serviceName", optional "namespaceId groupName clusters healthyOnly udpPort clientIP";
+}
+
 /// PATCH: sets only the given values of the override. `healthy` has no effect.
 ///
 /// # Errors
 /// 400 for a missing or illegal parameter; 404 when there is no such row.
-pub(crate) async fn patch(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn patch(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (service, target) = instance::row(app, params)?;
     let has_enabled = params.first(&["enabled", "enable"]).is_some();
     let edit = OverrideEdit::Patch {
@@ -28,7 +36,7 @@ pub(crate) async fn patch(app: &HttpApp, params: &Params) -> Result<Reply, HttpF
 ///
 /// # Errors
 /// 400 for a missing or illegal parameter.
-pub(crate) fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let checked = app.check(params)?;
     let port = params.integer("udpPort")?.unwrap_or(0);
     let clusters = instance::clusters(app, params, "clusters")?;

@@ -4,6 +4,7 @@ use rollcall_core::registry::OverrideEdit;
 use rollcall_wire::api_version::{Api, MissingText};
 
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::naming::instance::{self, beat};
 use crate::http::naming::udp_poll;
 use crate::http::reply::Reply;
@@ -11,11 +12,20 @@ use crate::http::request::name_and_metadata_checks::split_grouped;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
 
+handlers! {
+    PATCH: waits patch -> Done, "Sets weight, enabled and metadata of an instance",
+        required "serviceName ip port weight enabled metadata", optional "namespaceId groupName clusterName cluster";
+    LIST: now list -> Data, "Lists the instances of a service. With a UDP port, also subscribes to the service",
+        required "serviceName", optional "namespaceId groupName clusterName healthyOnly ip port";
+    BEAT: waits beat -> Json daily, "Sends a beat for an instance. A full beat registers an unknown instance",
+        required "serviceName", optional "namespaceId groupName ip port clusterName beat";
+}
+
 /// GET list: the enabled instances of a service. Also subscribes a 1.x client that sends `ip` and `port`.
 ///
 /// # Errors
 /// 400 for a missing or illegal parameter.
-pub(crate) fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let checked = params.check_list(app.metadata_limit())?;
     let clusters = instance::clusters(app, params, "clusterName")?;
     let service = checked.require_service()?;
@@ -32,7 +42,7 @@ pub(crate) fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure>
 ///
 /// # Errors
 /// 400 for a missing or illegal parameter; 404 when there is no such row.
-pub(crate) async fn patch(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn patch(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (service, target) = instance::row(app, params)?;
     params.required_as("weight", "Double")?;
     params.required_as("enabled", "Boolean")?;
@@ -51,7 +61,7 @@ pub(crate) async fn patch(app: &HttpApp, params: &Params) -> Result<Reply, HttpF
 ///
 /// # Errors
 /// 400 for a missing or illegal parameter.
-pub(crate) async fn beat(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn beat(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let params = params.clone().of(params.api(), MissingText::Argument);
     app.check(&params)?;
     require_grouped(&params)?;

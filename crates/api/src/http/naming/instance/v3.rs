@@ -8,17 +8,28 @@ use rollcall_core::{Instance, ServiceKey};
 use rollcall_wire::service_info::write_host;
 
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::naming::{catalog, instance};
 use crate::http::reply::Reply;
 use crate::http::request::paging::Page;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
 
+handlers! {
+    PATCH: waits patch -> Done,
+        "Sets weight, enabled and metadata of an instance. Without metadata, the old metadata stay",
+        required "serviceName ip port", optional "namespaceId groupName clusterName cluster weight enabled metadata";
+    LIST: now list -> Data, "Lists the instances of a service", required "serviceName",
+        optional "namespaceId groupName clusterName healthyOnly";
+    PAGE: now page -> Data, "Lists the instances of a service, in pages", required "serviceName",
+        optional "namespaceId groupName clusterName pageNo pageSize";
+}
+
 /// PUT partial: sets values of the override. The default of the weight is 1, and of `enabled` true.
 ///
 /// # Errors
 /// 400 for a missing or illegal parameter; 404 when there is no such row.
-pub(crate) async fn patch(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn patch(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (service, target) = instance::row(app, params)?;
     let edit = OverrideEdit::Patch {
         weight: Some(params.fraction("weight")?.unwrap_or(1.0)),
@@ -33,7 +44,7 @@ pub(crate) async fn patch(app: &HttpApp, params: &Params) -> Result<Reply, HttpF
 ///
 /// # Errors
 /// 400 when no service is named; 404 when there is no such service, or no instance in that cluster.
-pub(crate) fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (service, mut found) = in_cluster(app, params)?;
     if params.choice("healthyOnly", false)? {
         found.retain(|row| row.healthy);
@@ -47,7 +58,7 @@ pub(crate) fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure>
 ///
 /// # Errors
 /// As [`list`]; 400 for an illegal page.
-pub(crate) fn page(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn page(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let page = Page::read(params)?;
     let (service, found) = in_cluster(app, params)?;
     Ok(page.reply(params, &found, move |out, row| write_host(out, &service, &row)))

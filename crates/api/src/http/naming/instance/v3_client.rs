@@ -5,16 +5,25 @@ use rollcall_core::model::service_key::DEFAULT_CLUSTER;
 use rollcall_wire::service_info;
 
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::naming::instance::{self, beat};
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
 
+handlers! {
+    REGISTER: waits register -> Done daily, "Registers an instance. With `heartBeat=true`, sends a beat for an instance",
+        required "serviceName ip port",
+        optional "namespaceId groupName clusterName cluster weight enabled enable healthy metadata ephemeral heartBeat";
+    LIST: now list -> Data, "Lists the instances of a service", required "serviceName",
+        optional "namespaceId groupName clusterName healthyOnly";
+}
+
 /// POST: registers a row, or renews it with `heartBeat=true`.
 ///
 /// # Errors
 /// 400 for a missing or illegal parameter, or the error of the node.
-pub(crate) async fn register(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn register(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     if params.flag(&[beat::HEART_BEAT], false)? {
         beat::light_beat(app, params).await
     } else {
@@ -26,7 +35,7 @@ pub(crate) async fn register(app: &HttpApp, params: &Params) -> Result<Reply, Ht
 ///
 /// # Errors
 /// 400 when no service is named.
-pub(crate) fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let checked = params.check_list(app.metadata_limit())?;
     params.choice("healthyOnly", false)?;
     let service = checked.require_service()?;

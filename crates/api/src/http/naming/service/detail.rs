@@ -9,9 +9,14 @@ use smol_str::SmolStr;
 
 use super::{ClusterStatus, Pairs, Selector, ServiceStatus};
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
+
+handlers! {
+    GET: now get -> Data, "Returns a service with its settings", required "serviceName", optional "namespaceId groupName";
+}
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -71,7 +76,7 @@ struct Cluster {
 ///
 /// # Errors
 /// 400 when no service is named, or there is no such service.
-pub(crate) fn get(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn get(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let api = params.api();
     if api == Api::V1 {
         let params = params.clone().of(api, MissingText::Parameter);

@@ -27,9 +27,14 @@ use serde_json::{Value, json};
 use smol_str::SmolStr;
 
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::{Code, HttpFailure};
+
+handlers! {
+    SELECTOR_TYPES: now selector_types -> Data, "Lists the kinds of selectors";
+}
 
 /// Metadata, written as a JSON object.
 #[derive(Clone, Debug, Default)]
@@ -247,10 +252,7 @@ pub(crate) fn names(
 }
 
 /// GET selector/types: the kinds of selectors.
-///
-/// # Errors
-/// None.
-pub(crate) fn selector_types(_app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn selector_types(_app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let types = ["label", "none"];
     Ok(Reply::core(params.api(), &types))
 }

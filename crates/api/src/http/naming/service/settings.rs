@@ -13,15 +13,29 @@ use serde_json::Value;
 use smol_str::SmolStr;
 
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::{Code, HttpFailure};
+
+handlers! {
+    CREATE: now create -> Done, "Creates a service", required "serviceName",
+        optional "namespaceId groupName protectThreshold metadata selector ephemeral";
+    UPDATE: now update -> Done, "Changes the settings of a service", required "serviceName v1:protectThreshold",
+        optional "namespaceId groupName protectThreshold metadata selector ephemeral";
+    DELETE: now delete -> Done, "Removes a service without instances", required "serviceName",
+        optional "namespaceId groupName";
+    UPDATE_CLUSTER: now update_cluster -> Done,
+        "Stores the health check of a cluster of a service. The server does not run this check",
+        required "serviceName clusterName checkPort useInstancePort4Check healthChecker",
+        optional "namespaceId groupName metadata";
+}
 
 /// POST: creates a service. The service stays listed even without instances.
 ///
 /// # Errors
 /// 400 when the service exists already, and for illegal values.
-pub(crate) fn create(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn create(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (service, params) = named(app, params)?;
     let settings = read(app, &params)?;
     act(app, &params, |node, turn| {
@@ -33,7 +47,7 @@ pub(crate) fn create(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailur
 ///
 /// # Errors
 /// 400 when there is no such service, and for illegal values.
-pub(crate) fn update(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn update(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (service, params) = named(app, params)?;
     if params.api() == Api::V1 {
         params
@@ -49,7 +63,7 @@ pub(crate) fn update(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailur
 ///
 /// # Errors
 /// 400 when there is no such service, and when it has an instance.
-pub(crate) fn delete(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn delete(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let params = match params.api() {
         Api::V2 => params.clone().of(Api::V2, MissingText::Argument),
         Api::V1 | Api::V3 => params.clone(),
@@ -64,7 +78,7 @@ pub(crate) fn delete(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailur
 ///
 /// # Errors
 /// 400 when there is no such service, and for illegal values.
-pub(crate) fn update_cluster(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn update_cluster(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let checked = app.check(params)?;
     if params.api() != Api::V1 {
         checked.require_service()?; // Later versions complain about this first.

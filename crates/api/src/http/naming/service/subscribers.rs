@@ -10,9 +10,15 @@ use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
+
+handlers! {
+    HERE: now here -> Json, "Lists the subscribers of a service at this node only", required "serviceName",
+        optional "namespaceId groupName";
+}
 
 /// Finds the subscribers of a service, first on this node. With `aggregation`, which is true by default, also asks the
 /// other members, leaves out members that do not answer, and merges subscribers that the answer shows alike.
@@ -60,7 +66,7 @@ pub(crate) async fn everywhere(
 ///
 /// # Errors
 /// 400 when no service is named.
-pub(crate) fn here(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn here(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let checked = app.check(params)?;
     let found = on_this_node(app, checked.require_service()?).into_iter();
     Ok(Reply::bare(&found.map(Answer::from).collect::<Vec<_>>()))

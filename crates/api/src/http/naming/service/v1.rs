@@ -7,11 +7,20 @@ use serde::Serialize;
 use smol_str::SmolStr;
 
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::naming::service::{self, subscribers};
 use crate::http::reply::Reply;
 use crate::http::request::paging;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
+
+handlers! {
+    LIST: now list -> Json, "Lists the names of the services of a group, in pages", required "pageNo pageSize",
+        optional "namespaceId groupName";
+    NAMES: waits names -> Json, "Lists the names of services by namespace", optional "namespaceId expr";
+    SUBSCRIBERS: waits subscribers -> Data, "Lists the subscribers of a service, in pages", required "serviceName",
+        optional "namespaceId groupName pageNo pageSize aggregation";
+}
 
 #[derive(Serialize)]
 struct Names {
@@ -23,7 +32,7 @@ struct Names {
 ///
 /// # Errors
 /// 400 without paging, and for a negative page size.
-pub(crate) fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     app.check(params)?;
     let number = |text: &str| text.parse::<i64>().unwrap_or(0); // As in Nacos 2.5.1, text counts as 0.
     let page_no = number(params.required("pageNo")?);
@@ -49,7 +58,7 @@ struct NamesOfAll<'a> {
 ///
 /// # Errors
 /// 400 for an illegal namespace.
-pub(crate) async fn names(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn names(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     app.check(params)?;
     let expr = params.get("expr").unwrap_or_default().to_owned();
     let namespace = params.get("namespaceId").map(SmolStr::new);
@@ -99,7 +108,7 @@ struct Subscriber<'a> {
 ///
 /// # Errors
 /// 400 when no service is named, and for an illegal page.
-pub(crate) async fn subscribers(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn subscribers(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let checked = app.check(params)?;
     let found = subscribers::everywhere(app, params, checked.require_service()?).await?;
     let (no, size) = (params.count("pageNo")?, params.count("pageSize")?);

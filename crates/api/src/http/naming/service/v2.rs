@@ -4,10 +4,16 @@ use serde::Serialize;
 use smol_str::SmolStr;
 
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::naming::service;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
+
+handlers! {
+    LIST: now list -> Data, "Lists the names of the services of a group, in pages",
+        optional "namespaceId groupName pageNo pageSize";
+}
 
 /// Largest page.
 const PAGE_MAX: i64 = 500;
@@ -24,7 +30,7 @@ struct Names {
 ///
 /// # Errors
 /// 400 for a text instead of a number, and for a negative page size.
-pub(crate) fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     app.check(params)?;
     let page_no = params.integer("pageNo")?.unwrap_or(1);
     let page_size = params.integer("pageSize")?.unwrap_or(PAGE_DEFAULT).min(PAGE_MAX);

@@ -4,6 +4,7 @@ use rollcall_wire::json;
 use serde::Serialize;
 
 use crate::http::app::HttpApp;
+use crate::http::handler::handlers;
 use crate::http::naming::catalog::{self, Summary};
 use crate::http::naming::service::subscribers;
 use crate::http::reply::Reply;
@@ -11,11 +12,18 @@ use crate::http::request::paging::Page;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
 
+handlers! {
+    LIST: waits list -> Data, "Lists the services of a namespace, in pages",
+        optional "namespaceId serviceNameParam groupNameParam ignoreEmptyService withInstances pageNo pageSize";
+    SUBSCRIBERS: waits subscribers -> Data, "Lists the subscribers of a service, in pages", required "serviceName",
+        optional "namespaceId groupName pageNo pageSize aggregation";
+}
+
 /// GET list: a page of the services of a namespace, with their instances if `withInstances` is true.
 ///
 /// # Errors
 /// 400 for an illegal page.
-pub(crate) async fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let page = Page::read(params)?;
     let found = catalog::services(app, params, "ignoreEmptyService").await?;
     if params.choice("withInstances", false)? {
@@ -45,7 +53,7 @@ struct Subscriber<'a> {
 ///
 /// # Errors
 /// 400 when no service is named, and for an illegal page.
-pub(crate) async fn subscribers(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn subscribers(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let page = Page::read(params)?;
     let checked = app.check(params)?;
     let found = subscribers::everywhere(app, params, checked.require_service()?).await?;
