@@ -1,23 +1,19 @@
 //! Asks an address server for the member list, over HTTP or HTTPS.
-//!
-//! It does not use [`HttpClient`](crate::http_client::HttpClient): only the CAs of the machine count here, a machine without
-//! any must fail at the start, and no connection is kept between two requests.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use bytes::Bytes;
-use http::{StatusCode, Uri};
-use http_body_util::{BodyExt, Empty, LengthLimitError, Limited};
-use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
-use hyper_util::client::legacy::Client;
-use hyper_util::client::legacy::connect::HttpConnector;
-use hyper_util::rt::TokioExecutor;
+use http::header::CONNECTION;
+use http::{Method, StatusCode, Uri};
+use hyper_rustls::ConfigBuilderExt;
 use rollcall_platform::files::saved_file;
 use rollcall_platform::root_cause::root_cause;
 use rollcall_settings::cluster_conf::MAX_TEXT;
-use rustls::{ClientConfig, RootCertStore};
+use rustls::{ClientConfig, ConfigBuilder, RootCertStore, WantsVerifier};
 use tokio::time::timeout;
+
+use crate::error::RequestError;
+use crate::http_client::HttpClient;
 
 /// Longest wait for an answer.
 const ANSWER_LIMIT: Duration = Duration::from_secs(3);
@@ -31,6 +27,9 @@ pub enum SetupError {
     /// The TLS library refuses its settings.
     #[error(transparent)]
     Tls(#[from] rustls::Error),
+    /// The HTTP library cannot make a client.
+    #[error(transparent)]
+    Client(#[from] reqwest::Error),
     /// The text is no URL.
     #[error("{0:?} is no URL: {1}")]
     Url(String, http::uri::InvalidUri),
@@ -68,35 +67,28 @@ pub enum AskError {
 /// An address server.
 pub struct AddressServer {
     url: String,
-    uri: Uri,
-    client: Client<HttpsConnector<HttpConnector>, Empty<Bytes>>,
+    client: HttpClient,
 }
 
 impl AddressServer {
-    /// The server at `url`. For `https`, trusts the certificates that this machine trusts.
+    /// The server at `url`. For `https`, trusts only the CAs of this machine.
     ///
     /// # Errors
     /// The text is no URL, or this machine trusts no certificates.
     pub fn new(url: &str) -> Result<Self, SetupError> {
-        let builder = HttpsConnectorBuilder::new();
-        let connector = match url.starts_with("https://") {
-            true => builder
-                .with_provider_and_native_roots(rustls::crypto::ring::default_provider())
-                .map_err(SetupError::NoRoots)?,
-            false => builder.with_tls_config(tls(RootCertStore::empty())?),
+        let trust = match url.starts_with("https://") {
+            true => tls()?.with_native_roots().map_err(SetupError::NoRoots)?,
+            false => tls()?.with_root_certificates(RootCertStore::empty()),
         };
-        Self::over(url, connector.https_or_http().enable_http1().build())
+        Self::trusting(url, trust.with_no_client_auth())
     }
 
-    fn over(url: &str, connector: HttpsConnector<HttpConnector>) -> Result<Self, SetupError> {
+    fn trusting(url: &str, tls: ClientConfig) -> Result<Self, SetupError> {
+        url.parse::<Uri>()
+            .map_err(|error| SetupError::Url(url.to_owned(), error))?;
         Ok(AddressServer {
             url: url.to_owned(),
-            uri: url
-                .parse()
-                .map_err(|error| SetupError::Url(url.to_owned(), error))?,
-            client: Client::builder(TokioExecutor::new())
-                .pool_max_idle_per_host(0)
-                .build(connector),
+            client: HttpClient::with_tls(tls, 2 * ANSWER_LIMIT)?, // `ask` gives up first.
         })
     }
 
@@ -116,8 +108,16 @@ impl AddressServer {
     }
 
     async fn answer(&self) -> Result<String, AskError> {
-        let response = self.client.get(self.uri.clone()).await;
-        let response = response.map_err(|error| self.failed(root_cause(&error).to_string()))?;
+        // A kept connection would not follow the name of the server to a new address.
+        let request = self
+            .client
+            .request(Method::GET, &self.url)
+            .header(CONNECTION, "close");
+        let mut response = self.client.send(request).await.map_err(|error| match error {
+            // Without the hint at a flag, which does not count here.
+            RequestError::UntrustedServer(cause) => self.failed(cause),
+            error => self.failed(error.to_string()),
+        })?;
         let status = response.status();
         if status != StatusCode::OK {
             let url = self.url.clone();
@@ -127,13 +127,15 @@ impl AddressServer {
             url: self.url.clone(),
             what,
         };
-        match Limited::new(response.into_body(), MAX_TEXT).collect().await {
-            Ok(body) => {
-                saved_file::decode(&body.to_bytes()[..], u64::MAX).map_err(|_| is_not("what is no text"))
+        let mut body = Vec::new();
+        let broken = |error: reqwest::Error| self.failed(root_cause(&error).to_string());
+        while let Some(chunk) = response.chunk().await.map_err(broken)? {
+            body.extend_from_slice(&chunk);
+            if body.len() > MAX_TEXT {
+                return Err(is_not("more than 64 KiB"));
             }
-            Err(error) if error.is::<LengthLimitError>() => Err(is_not("more than 64 KiB")),
-            Err(error) => Err(self.failed(error.to_string())),
         }
+        saved_file::decode(&body[..], u64::MAX).map_err(|_| is_not("what is no text"))
     }
 
     fn failed(&self, error: String) -> AskError {
@@ -144,11 +146,9 @@ impl AddressServer {
     }
 }
 
-/// TLS that trusts only these certificates.
-fn tls(roots: RootCertStore) -> Result<ClientConfig, rustls::Error> {
+fn tls() -> Result<ConfigBuilder<ClientConfig, WantsVerifier>, rustls::Error> {
     let provider = Arc::new(rustls::crypto::ring::default_provider());
-    let versions = ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions()?;
-    Ok(versions.with_root_certificates(roots).with_no_client_auth())
+    ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions()
 }
 
 #[cfg(test)]
@@ -201,8 +201,8 @@ mod tests {
         let mut trusted = RootCertStore::empty();
         trusted.add(CertificateDer::from(CERTIFICATE)).unwrap();
         let over = |roots| {
-            let builder = HttpsConnectorBuilder::new().with_tls_config(tls(roots).unwrap());
-            AddressServer::over(&url, builder.https_or_http().enable_http1().build()).unwrap()
+            let tls = tls().unwrap().with_root_certificates(roots).with_no_client_auth();
+            AddressServer::trusting(&url, tls).unwrap()
         };
         assert_eq!(over(trusted).ask().await.unwrap(), "10.0.0.1:8848\n");
         let error = over(RootCertStore::empty()).ask().await.unwrap_err().to_string();

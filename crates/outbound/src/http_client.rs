@@ -1,4 +1,4 @@
-//! The HTTP client with which commands and members ask a main port, with or without TLS.
+//! The HTTP client with which commands and members ask a main port or an address server, with or without TLS.
 //!
 //! `reqwest` builds all requests, and hyper sends those with TLS. The TLS feature of `reqwest` would make every client of
 //! the workspace need the authorities of the machine, and the image has none.
@@ -15,6 +15,7 @@ use reqwest::{Body, Client, Method, Request, RequestBuilder, Response, redirect}
 use rollcall_net::tls::files::TlsError;
 use rollcall_platform::root_cause::root_cause;
 use rollcall_settings::tls::CommandTls;
+use rustls::ClientConfig;
 use tokio_stream::StreamExt;
 
 use crate::error::RequestError;
@@ -51,6 +52,15 @@ pub fn base_url(scheme: &str, address: &str) -> String {
     }
 }
 
+fn secure(config: ClientConfig) -> Secure {
+    let mut tcp = HttpConnector::new();
+    tcp.enforce_http(false);
+    tcp.set_nodelay(true);
+    tcp.set_connect_timeout(Some(CONNECT_LIMIT));
+    let connector = HttpsConnectorBuilder::new().with_tls_config(config).https_only();
+    legacy::Client::builder(TokioExecutor::new()).build(connector.enable_http1().wrap_connector(tcp))
+}
+
 impl HttpClient {
     /// Creates a client that waits at most `limit` for the head of an answer, and for each part of its body.
     ///
@@ -67,6 +77,14 @@ impl HttpClient {
             secure: Arc::default(),
             tls: tls.clone(),
             limit,
+        })
+    }
+
+    /// As [`HttpClient::new`], with a finished TLS configuration.
+    pub(crate) fn with_tls(config: ClientConfig, limit: Duration) -> Result<Self, reqwest::Error> {
+        Ok(HttpClient {
+            secure: Arc::new(OnceLock::from(Ok(secure(config)))),
+            ..Self::new(&CommandTls::default(), limit)?
         })
     }
 
@@ -106,16 +124,8 @@ impl HttpClient {
     }
 
     async fn send_with_tls(&self, request: Request) -> Result<Response, Failure> {
-        let client = self.secure.get_or_init(|| {
-            let config = rollcall_net::tls::trust::command_config(&self.tls)?;
-            let mut tcp = HttpConnector::new();
-            tcp.enforce_http(false);
-            tcp.set_nodelay(true);
-            tcp.set_connect_timeout(Some(CONNECT_LIMIT));
-            let connector = HttpsConnectorBuilder::new().with_tls_config(config).https_only();
-            Ok(legacy::Client::builder(TokioExecutor::new())
-                .build(connector.enable_http1().wrap_connector(tcp)))
-        });
+        let config = || rollcall_net::tls::trust::command_config(&self.tls);
+        let client = self.secure.get_or_init(|| config().map(secure));
         let answering = client
             .as_ref()
             .map_err(|error| TlsFilesError(error.to_string()))?
