@@ -3,6 +3,7 @@
 //! Users write these labels into their settings, so the rules must never change.
 
 use rollcall_core::ServiceKey;
+pub(crate) use rollcall_core::model::dns_label::{fold, folded};
 use sha2::{Digest, Sha256};
 
 /// Longest label, in bytes (RFC 1035).
@@ -14,19 +15,6 @@ const HASH_MARK: &str = "-h";
 
 /// The first 80 bits of the SHA-256 of a key. Nobody can find a name that has the hash of another service.
 pub(crate) type KeyHash = [u8; 10];
-
-/// The byte that stands for `byte` in a label.
-pub(crate) fn fold(byte: u8) -> u8 {
-    match byte.is_ascii_alphanumeric() {
-        true => byte.to_ascii_lowercase(),
-        false => b'-',
-    }
-}
-
-/// The label of a name.
-pub(crate) fn folded(name: &str) -> String {
-    name.bytes().map(|byte| char::from(fold(byte))).collect()
-}
 
 /// True when the name is its own label.
 pub(crate) fn is_folded(name: &str) -> bool {

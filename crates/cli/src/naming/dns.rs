@@ -2,6 +2,7 @@
 
 use clap::Command;
 use rollcall_api_types::naming::GetService;
+use rollcall_core::model::dns_label;
 
 use crate::common_flags::{group, json, namespace, option, switch, word};
 use crate::error::CommandError;
@@ -32,9 +33,7 @@ pub(crate) async fn name(call: &Invocation<'_>) -> Result<Outcome, CommandError>
     let off = || CommandError::Failed("this node answers no DNS queries. Start it with --dns-port".into());
     let mut names = service.dns.ok_or_else(off)?;
     if let Some(cluster) = call.text("cluster") {
-        let label = cluster
-            .to_ascii_lowercase()
-            .replace(|c: char| !c.is_ascii_alphanumeric(), "-");
+        let label = dns_label::folded(&cluster);
         for name in [&mut names.name, &mut names.hashed_name] {
             *name = format!("{label}._c.{name}");
         }

@@ -1,6 +1,7 @@
 //! Services, instances and metadata, and the rules for their values. Also the keys of configurations.
 
 pub mod configuration_key;
+pub mod dns_label;
 pub mod glob;
 pub mod instance;
 pub mod limits;

@@ -27,7 +27,7 @@ fn get(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 ///
 /// # Errors
 /// 400 for a missing or illegal parameter.
-pub(crate) fn set(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+fn set(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let missing_text = match params.api() {
         Api::V1 => MissingText::Parameter,
         Api::V2 | Api::V3 => params.missing_text(),
