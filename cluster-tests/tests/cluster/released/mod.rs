@@ -28,6 +28,10 @@ mod library_of_15fc371;
 #[rustfmt::skip]
 #[path = "77b7ab1/library.rs"]
 mod library_of_77b7ab1;
+#[allow(warnings, clippy::all)]
+#[rustfmt::skip]
+#[path = "ad8f487/library.rs"]
+mod library_of_ad8f487;
 
 use std::path::{Path, PathBuf};
 
@@ -37,7 +41,14 @@ const FIRST: &str = "3f39ca0";
 const WITH_STORE: &str = "9fd9bf0";
 /// The first release with the native API, the journal and profiles.
 const WITH_NATIVE_API: &str = "15fc371";
-const RELEASES: [&str; 5] = [FIRST, WITH_STORE, "fb899b3", WITH_NATIVE_API, "77b7ab1"];
+const RELEASES: [&str; 6] = [
+    FIRST,
+    WITH_STORE,
+    "fb899b3",
+    WITH_NATIVE_API,
+    "77b7ab1",
+    "ad8f487",
+];
 
 /// This release and all later ones.
 fn since(first: &'static str) -> impl Iterator<Item = &'static str> {
