@@ -152,7 +152,18 @@ needs_root() {
   exit "$cannot_run"
 }
 
-run_check() { CHECK_PROFILE=suite scripts/check; }
+# All checks of scripts/check. clippy and rustdoc use the build of the tests. Also runs the examples in the documentation.
+run_check() {
+  local findings
+  scripts/check fmt tidy scripts console deny
+  compile all
+  say "check: clippy"
+  # The build has run clippy (see rustc-for-tests), and cargo repeats its findings.
+  findings=$(cargo_suite build --quiet --bins --tests --examples 2>&1) || true
+  [ -z "$findings" ] || die "the compiler or clippy has findings:"$'\n'"$findings"
+  say "check: doc"
+  RUSTDOC=$PWD/scripts/rustdoc-for-tests cargo_suite test --doc
+}
 
 # Unit tests, property tests, and the store with real files.
 run_unit() {
@@ -164,13 +175,12 @@ run_unit() {
 # The Rust client with real nodes, and its examples.
 run_library() { with_binary run_tests 'crates/client/servers' --test-threads 4; }
 
-# Tests that compute for long and never look at a real clock. Also the examples in the documentation.
+# Tests that compute for long and never look at a real clock.
 in_virtual_time='crates/((core|distro|node)/.*|server/ring|client/simulation)'
 run_simulation() {
   run_tests "$in_virtual_time" --show-output
   # Members of this version and of a test-only next one replace each other, forwards and back.
   cargo_suite test --features rollcall-distro/next-format --test replication --test formats
-  cargo_suite test --doc
 }
 
 run_build() { compile cluster; }
@@ -438,7 +448,10 @@ side_by_side() {
 # when_idle NAME...: starts layers that only get the processor time which the others leave while they wait
 when_idle() {
   set -m # Gives them their own process group, which ends with this script.
-  (for name; do layer "$name" chrt --idle 0; done) </dev/null >"$work/idle.log" 2>&1 &
+  (
+    for name; do layer "$name" chrt --idle 0 >"$work/$name.idle" 2>&1 & done
+    wait
+  ) </dev/null &
   background=$!
   set +m
 }
@@ -446,7 +459,7 @@ when_idle() {
 wait_for_idle() {
   wait "$background"
   background=''
-  cat "$work/idle.log"
+  cat "$work"/*.idle
 }
 
 touch "$work/results"
@@ -474,8 +487,8 @@ if [ ${#only[@]} -eq 0 ]; then
   side_by_side clients deploy
   side_by_side native outside
   with_nodes console
-  wait_for_idle
   side_by_side unit library
+  wait_for_idle
   # These tests compare response times, so nothing runs beside them.
   with_nodes timed
   layer hostile
