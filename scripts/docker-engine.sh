@@ -22,9 +22,9 @@ pretended_cargo() {
 # real_cargo DIR: makes a base with the toolchain of this machine, a C compiler, make and all crates, as the build has no network
 real_cargo() {
   mkdir -p "$1/toolchain" "$1/home"
-  debootstrap --variant=minbase --include=gcc,libc6-dev,make bookworm "$1/linker" >"$1/log" 2>&1 || {
+  mmdebstrap --variant=apt --include=gcc,libc6-dev,make bookworm "$1/linker" >"$1/log" 2>&1 || {
     tail -n 20 "$1/log" >&2
-    die "debootstrap could not make a base image"
+    die "mmdebstrap could not make a base image"
   }
   cp -r "$(rustc --print sysroot)"/{bin,lib} "$1/toolchain/"
   cargo vendor --locked --versioned-dirs "$1/home/crates" >/dev/null 2>"$1/log" || { tail "$1/log" >&2; die "cargo vendor failed"; }
@@ -85,7 +85,7 @@ fi
 [ "$(id -u)" = 0 ] || die "a Docker engine needs root"
 needs dockerd docker.io iptables
 needs docker-compose docker-compose
-needs debootstrap debootstrap
+needs mmdebstrap mmdebstrap
 needs ip iproute2
 needs strip binutils
 dir=$(mktemp -d "${TMPDIR:-/tmp}/rollcall-docker.XXXXXX")

@@ -74,14 +74,14 @@ venv() {
 debian_system() {
   local dir=$cache/debian
   if [ ! -d "$dir" ]; then
-    needs debootstrap debootstrap
+    needs mmdebstrap mmdebstrap
     mkdir -p "$cache"
     rm -rf "$dir.new"
-    debootstrap --variant=minbase --include=systemd,systemd-sysv,dbus,python3,python3-pip bookworm "$dir.new" >"$dir.log" 2>&1 || {
+    mmdebstrap --variant=apt --include=systemd,systemd-sysv,dbus,python3,python3-pip bookworm "$dir.new" >"$dir.log" 2>&1 || {
       tail -n 20 "$dir.log" >&2
-      die "debootstrap could not make a Debian"
+      die "mmdebstrap could not make a Debian"
     }
-    rm -rf "$dir.new"/var/cache/apt/* "$dir.new"/var/lib/apt/lists/* "$dir.new"/usr/lib/python3*/EXTERNALLY-MANAGED
+    rm -rf "$dir.new"/usr/lib/python3*/EXTERNALLY-MANAGED
     mv "$dir.new" "$dir"
   fi
   printf '%s\n' "$dir"
