@@ -48,7 +48,7 @@ prepare() {
   # One file system serves as each base: the image of Rollcall takes only a few files of it.
   debian_system >/dev/null
   mkdir "$dir/python"
-  "$(venv client-grpc $grpc)/bin/pip" wheel --quiet --disable-pip-version-check -w "$dir/python/wheels" \
+  "$(pip_program)" wheel --quiet --disable-pip-version-check -w "$dir/python/wheels" \
     -r deploy/example-client/requirements.txt -c $grpc >&2
   printf 'FROM debian:bookworm-slim\nCOPY wheels /wheels\nENV PIP_NO_INDEX=1 PIP_FIND_LINKS=/wheels\n' >"$dir/python/Dockerfile"
   if [ "$2" = - ]; then real_cargo "$dir/cargo"; else pretended_cargo "$dir/cargo" "$2"; fi

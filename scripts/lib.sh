@@ -47,22 +47,27 @@ build_soak() {
   cargo build --locked --profile soak -p rollcall-server -p cluster-tests --bin rollcall --bin chaos
 }
 
+# pip_program: installs one pip for all virtual environments, and prints its path
+pip_program() {
+  local dir=$cache/venv/pip
+  if [ ! -x "$dir/bin/pip" ]; then
+    command -v python3 >/dev/null || die "python3 is not installed"
+    mkdir -p "$cache/venv"
+    { python3 -m venv "$dir" || { install_packages python3-venv && python3 -m venv --clear "$dir"; }; } >"$dir.log" 2>&1 ||
+      die "no virtual environment, see $dir.log"
+  fi
+  printf '%s\n' "$dir/bin/pip"
+}
+
 # venv NAME REQUIREMENTS: installs the exact versions of the file into a virtual environment, and prints its directory.
 # Installs them again when the file changes. A failed installation is an error.
 venv() {
-  local dir=$cache/venv/$1 wanted=$2
+  local dir=$cache/venv/$1 wanted=$2 pip
   if ! cmp -s "$wanted" "$dir/installed.txt"; then
-    command -v python3 >/dev/null || die "python3 is not installed"
-    rm -rf "$dir"
-    mkdir -p "$cache/venv"
-    if ! python3 -m venv "$dir" >"$cache/venv/$1.log" 2>&1; then
-      rm -rf "$dir"
-      install_packages python3-venv >>"$cache/venv/$1.log" 2>&1 ||
-        die "python3-venv cannot be installed, see $cache/venv/$1.log"
-      python3 -m venv "$dir" >>"$cache/venv/$1.log" 2>&1 || die "no virtual environment, see $cache/venv/$1.log"
-    fi
-    "$dir/bin/pip" install --quiet --disable-pip-version-check -r "$wanted" >>"$cache/venv/$1.log" 2>&1 || {
-      tail -n 20 "$cache/venv/$1.log" >&2
+    pip=$(pip_program) || exit
+    python3 -m venv --clear --without-pip "$dir"
+    "$pip" --python "$dir/bin/python" install --quiet --disable-pip-version-check -r "$wanted" >"$dir.log" 2>&1 || {
+      tail -n 20 "$dir.log" >&2
       die "pip could not install $wanted"
     }
     cp "$wanted" "$dir/installed.txt"
