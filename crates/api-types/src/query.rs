@@ -94,6 +94,15 @@ pub fn from_pairs<'a, Q: DeserializeOwned>(
     known: &[Parameter],
     pairs: impl IntoIterator<Item = (&'a str, &'a str)>,
 ) -> Result<Q, ApiError> {
+    let fields = fields(known, &mut pairs.into_iter())?;
+    Q::deserialize(&fields).map_err(|error| blame::<Q>(&fields, &error.to_string()))
+}
+
+/// The pairs as a JSON object. Not generic, so that it is not compiled for each endpoint.
+fn fields(
+    known: &[Parameter],
+    pairs: &mut dyn Iterator<Item = (&str, &str)>,
+) -> Result<Map<String, Value>, ApiError> {
     let mut fields = Map::new();
     for (name, text) in pairs {
         let Some(Parameter { schema, .. }) = known.iter().find(|known| known.name == name) else {
@@ -115,7 +124,7 @@ pub fn from_pairs<'a, Q: DeserializeOwned>(
     if let Some(absent) = required.find(|known| !fields.contains_key(&known.name)) {
         return Err(ApiError::invalid(&absent.name, "the query must have it"));
     }
-    Q::deserialize(&fields).map_err(|error| blame::<Q>(&fields, &error.to_string()))
+    Ok(fields)
 }
 
 fn unknown(name: &str, known: &[Parameter]) -> ApiError {

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use bytes::Bytes;
 use futures_util::future::{BoxFuture, join, join_all};
 use rollcall_api_types::{MissingMember, MissingReason};
 use rollcall_node::rights::{Identity, Scope, Session};
@@ -111,7 +112,7 @@ pub async fn ask_one<Q: Question>(
 ) -> Result<Q::Answer, MissingMember> {
     match members(app).into_iter().find(|member| member.address == address) {
         Some(member) if member.is_self => Ok(question.answer(app, sender.scope.clone()).await),
-        Some(member) => send(app, &member, &query(sender, &question)).await,
+        Some(member) => decode(address, &send(app, &member, &query(sender, &question)).await?),
         None => Err(missing(address, MissingReason::Silent)),
     }
 }
@@ -141,42 +142,51 @@ fn members(app: &Application) -> Vec<MemberStatus> {
 }
 
 async fn send_to_others<A: DeserializeOwned>(app: &Application, query: &str) -> Answers<A> {
-    let mut others = members(app);
-    others.retain(|member| !member.is_self);
-    let results = join_all(others.iter().map(|member| send(app, member, query))).await;
     let (mut answers, mut missing) = (Vec::new(), Vec::new());
-    for (member, result) in others.into_iter().zip(results) {
-        match result {
-            Ok(answer) => answers.push((member.address, answer)),
+    for (address, sent) in bodies_of_others(app, query).await {
+        match sent.and_then(|body| decode(&address, &body)) {
+            Ok(answer) => answers.push((address, answer)),
             Err(member) => missing.push(member),
         }
     }
     Answers { answers, missing }
 }
 
-async fn send<A: DeserializeOwned>(
-    app: &Application,
-    to: &MemberStatus,
-    query: &str,
-) -> Result<A, MissingMember> {
+/// The responses of all other members, with their addresses. Not generic, so that it is not compiled for each question.
+async fn bodies_of_others(app: &Application, query: &str) -> Vec<(SmolStr, Result<Bytes, MissingMember>)> {
+    let mut others = members(app);
+    others.retain(|member| !member.is_self);
+    let results = join_all(others.iter().map(|member| send(app, member, query))).await;
+    others
+        .into_iter()
+        .map(|member| member.address)
+        .zip(results)
+        .collect()
+}
+
+async fn send(app: &Application, to: &MemberStatus, query: &str) -> Result<Bytes, MissingMember> {
     let silent = || missing(&to.address, MissingReason::Silent);
-    let older = || missing(&to.address, MissingReason::Older);
     let wait = match to.state {
         MemberState::Down => WAIT_WHEN_DOWN,
         _ => WAIT,
     };
     let asking = app.peers().ok_or_else(silent)?.ask(&to.address, query);
     match tokio::time::timeout(wait, asking).await.map_err(|_| silent())? {
-        Ok(body) => {
-            let mut answer: Vec<A> = serde_json::from_slice(&body).map_err(|_| older())?;
-            answer.pop().ok_or_else(silent)
-        }
-        Err(Unanswered::NotKnown) => Err(older()),
+        Ok(body) => Ok(body),
+        Err(Unanswered::NotKnown) => Err(missing(&to.address, MissingReason::Older)),
         Err(error) => {
             debug!(member = %to.address, %error, "a member has not answered a question");
             Err(silent())
         }
     }
+}
+
+fn decode<A: DeserializeOwned>(address: &str, body: &[u8]) -> Result<A, MissingMember> {
+    let mut answer: Vec<A> =
+        serde_json::from_slice(body).map_err(|_| missing(address, MissingReason::Older))?;
+    answer
+        .pop()
+        .ok_or_else(|| missing(address, MissingReason::Silent))
 }
 
 fn missing(address: &str, reason: MissingReason) -> MissingMember {
