@@ -1,9 +1,10 @@
 //! A row of the table: an endpoint with its verb, its subject and its handler.
 
-use std::pin::Pin;
+use std::sync::Arc;
 
 use axum::body::Body;
 use bytes::Bytes;
+use futures_util::future::BoxFuture;
 use http::Response;
 use rollcall_api_types::endpoint::Declaration;
 use rollcall_api_types::query::{self, Parameter};
@@ -26,55 +27,49 @@ pub struct Row {
 }
 
 type Decode = Box<dyn Fn(&[Parameter], &Params) -> Result<Box<dyn Decoded>, ApiError> + Send + Sync>;
-type Served = Pin<Box<dyn Future<Output = Result<Response<Body>, Failure>> + Send>>;
+type Pending<T> = BoxFuture<'static, Result<T, Failure>>;
 
 /// A request whose query has been read.
 pub(crate) trait Decoded: Send + Sync {
     /// What the door judges.
     fn subject(&self) -> Subject<'_>;
     /// Decodes the body, calls the handler, and encodes its result.
-    fn serve(&self, admitted: Admitted, body: Bytes) -> Served;
+    fn serve(&self, admitted: Admitted, body: Bytes) -> Pending<Response<Body>>;
 }
 
 /// An `async fn(Request<E>) -> Result<R, Failure>`, where `R` is what the response of `E` is made from.
-pub trait Handler<E: Endpoint<Body: Incoming, Response: Outgoing>>: Copy + Send + Sync + 'static {
-    /// Calls the function.
-    fn call(
-        self,
-        request: Request<E>,
-    ) -> impl Future<Output = Result<<E::Response as Outgoing>::Value, Failure>> + Send;
+pub trait Handler<E: Endpoint<Body: Incoming, Response: Outgoing>>: Send + Sync + 'static {
+    /// Calls the function. With `impl Future` here, the compiler would prove again and again that each future is `Send`.
+    fn call(&self, request: Request<E>) -> Pending<<E::Response as Outgoing>::Value>;
 }
 
 impl<E, H, F> Handler<E> for H
 where
     E: Endpoint<Body: Incoming, Response: Outgoing>,
-    H: Fn(Request<E>) -> F + Copy + Send + Sync + 'static,
-    F: Future<Output = Result<<E::Response as Outgoing>::Value, Failure>> + Send,
+    H: Fn(Request<E>) -> F + Send + Sync + 'static,
+    F: Future<Output = Result<<E::Response as Outgoing>::Value, Failure>> + Send + 'static,
 {
-    fn call(
-        self,
-        request: Request<E>,
-    ) -> impl Future<Output = Result<<E::Response as Outgoing>::Value, Failure>> + Send {
-        self(request)
+    fn call(&self, request: Request<E>) -> Pending<<E::Response as Outgoing>::Value> {
+        Box::pin(self(request))
     }
 }
 
 /// Finds the subject in a query.
 pub type SubjectOf<Q> = fn(&Q) -> Subject<'_>;
 
-struct Typed<E: Endpoint, H> {
+struct Typed<E: Endpoint<Body: Incoming, Response: Outgoing>> {
     query: E::Query,
     subject: SubjectOf<E::Query>,
-    handler: H,
+    handler: Arc<dyn Handler<E>>,
 }
 
-impl<E: Endpoint<Body: Incoming, Response: Outgoing>, H: Handler<E>> Decoded for Typed<E, H> {
+impl<E: Endpoint<Body: Incoming, Response: Outgoing>> Decoded for Typed<E> {
     fn subject(&self) -> Subject<'_> {
         (self.subject)(&self.query)
     }
 
-    fn serve(&self, admitted: Admitted, body: Bytes) -> Served {
-        let (query, handler) = (self.query.clone(), self.handler);
+    fn serve(&self, admitted: Admitted, body: Bytes) -> Pending<Response<Body>> {
+        let (query, handler) = (self.query.clone(), Arc::clone(&self.handler));
         Box::pin(async move {
             let request = admitted.with::<E>(query, <E::Body as Incoming>::decode(body)?);
             let value = handler.call(request).await?;
@@ -89,6 +84,7 @@ pub fn row<E: Endpoint<Body: Incoming, Response: Outgoing>>(
     subject: SubjectOf<E::Query>,
     handler: impl Handler<E>,
 ) -> Row {
+    let handler: Arc<dyn Handler<E>> = Arc::new(handler);
     Row {
         declaration: E::DECLARATION,
         parameters: query::parameters(E::DECLARATION.query),
@@ -97,10 +93,10 @@ pub fn row<E: Endpoint<Body: Incoming, Response: Outgoing>>(
         has_texts: <E::Body as Incoming>::IS_FILE,
         decode: Box::new(move |known, params| {
             let query = query::from_pairs(known, params.pairs())?;
-            Ok(Box::new(Typed::<E, _> {
+            Ok(Box::new(Typed::<E> {
                 query,
                 subject,
-                handler,
+                handler: Arc::clone(&handler),
             }))
         }),
     }
