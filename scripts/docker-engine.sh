@@ -85,7 +85,7 @@ fi
 [ "$(id -u)" = 0 ] || die "a Docker engine needs root"
 needs dockerd docker.io iptables
 needs docker-compose docker-compose
-needs mmdebstrap mmdebstrap
+needs mmdebstrap mmdebstrap debian-archive-keyring
 needs ip iproute2
 needs strip binutils
 dir=$(mktemp -d "${TMPDIR:-/tmp}/rollcall-docker.XXXXXX")

@@ -79,7 +79,7 @@ venv() {
 debian_system() {
   local dir=$cache/debian
   if [ ! -d "$dir" ]; then
-    needs mmdebstrap mmdebstrap
+    needs mmdebstrap mmdebstrap debian-archive-keyring
     mkdir -p "$cache"
     rm -rf "$dir.new"
     mmdebstrap --variant=apt --include=systemd,systemd-sysv,dbus,python3,python3-pip bookworm "$dir.new" >"$dir.log" 2>&1 || {
