@@ -77,7 +77,8 @@ impl Handler {
     }
 }
 
-/// Declares handlers for the table of routes, each as `NAME: now function -> Form, "summary", required "…", optional "…";`.
+/// Declares handlers for the table of routes, each as
+/// `NAME: now function -> Form, "summary", required "…", optional "…";`.
 /// An async function has `waits` in place of `now`. `daily` may follow the form.
 macro_rules! handlers {
     ($($name:ident: $kind:ident $function:ident -> $success:ident $($daily:ident)?, $summary:literal

@@ -12,7 +12,7 @@ use crate::http::request::params::Params;
 use crate::status_codes::{Code, HttpFailure, HttpForm};
 
 handlers! {
-    COMMAND_RAFT: now command_raft -> Json, "Refused: there is no consensus store", optional "command";
+    COMMAND_RAFT: now command_raft -> Json, "Refused: `/rollcall/store` manages the store", optional "command";
     IDS: now ids -> Json, "Returns an empty list: there are no id generators";
     PLUGINS: now plugins -> Data, "Returns an empty list: there are no plug-ins";
     REFRESH_LOCAL_CACHE: now refresh_local_cache -> Done, "Succeeds: there is no cache to refresh";

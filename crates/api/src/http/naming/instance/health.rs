@@ -12,7 +12,7 @@ use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
 
 handlers! {
-    SET: now set -> Done, "Refused: beats and connections decide the health of instances",
+    SET: now set -> Done, "Sets the health of a persistent instance whose cluster has no health check",
         required "serviceName ip port healthy", optional "namespaceId groupName clusterName cluster v1:valid";
     CHECKERS: now checkers -> Data, "Lists the kinds of health checks";
 }

@@ -26,7 +26,7 @@ handlers! {
     DELETE: now delete -> Done, "Removes a service without instances", required "serviceName",
         optional "namespaceId groupName";
     UPDATE_CLUSTER: now update_cluster -> Done,
-        "Stores the health check of a cluster of a service. The server does not run this check",
+        "Sets the metadata of a cluster of a service, and the health check of its persistent instances",
         required "serviceName clusterName checkPort useInstancePort4Check healthChecker",
         optional "namespaceId groupName metadata";
 }
