@@ -37,22 +37,11 @@ pub(crate) trait Decoded: Send + Sync {
     fn serve(&self, admitted: Admitted, body: Bytes) -> Pending<Response<Body>>;
 }
 
-/// An `async fn(Request<E>) -> Result<R, Failure>`, where `R` is what the response of `E` is made from.
-pub trait Handler<E: Endpoint<Body: Incoming, Response: Outgoing>>: Send + Sync + 'static {
-    /// Calls the function. With `impl Future` here, the compiler would prove again and again that each future is `Send`.
-    fn call(&self, request: Request<E>) -> Pending<<E::Response as Outgoing>::Value>;
-}
+/// What the response of `E` is made from.
+type Output<E> = <<E as Endpoint>::Response as Outgoing>::Value;
 
-impl<E, H, F> Handler<E> for H
-where
-    E: Endpoint<Body: Incoming, Response: Outgoing>,
-    H: Fn(Request<E>) -> F + Send + Sync + 'static,
-    F: Future<Output = Result<<E::Response as Outgoing>::Value, Failure>> + Send + 'static,
-{
-    fn call(&self, request: Request<E>) -> Pending<<E::Response as Outgoing>::Value> {
-        Box::pin(self(request))
-    }
-}
+/// A handler with a boxed future. A trait for handlers would make the compiler prove again and again that each future is `Send`.
+type Handler<E> = Arc<dyn Fn(Request<E>) -> Pending<Output<E>> + Send + Sync>;
 
 /// Finds the subject in a query.
 pub type SubjectOf<Q> = fn(&Q) -> Subject<'_>;
@@ -60,7 +49,7 @@ pub type SubjectOf<Q> = fn(&Q) -> Subject<'_>;
 struct Typed<E: Endpoint<Body: Incoming, Response: Outgoing>> {
     query: E::Query,
     subject: SubjectOf<E::Query>,
-    handler: Arc<dyn Handler<E>>,
+    handler: Handler<E>,
 }
 
 impl<E: Endpoint<Body: Incoming, Response: Outgoing>> Decoded for Typed<E> {
@@ -72,19 +61,19 @@ impl<E: Endpoint<Body: Incoming, Response: Outgoing>> Decoded for Typed<E> {
         let (query, handler) = (self.query.clone(), Arc::clone(&self.handler));
         Box::pin(async move {
             let request = admitted.with::<E>(query, <E::Body as Incoming>::decode(body)?);
-            let value = handler.call(request).await?;
+            let value = handler(request).await?;
             <E::Response as Outgoing>::encode(value)
         })
     }
 }
 
 /// The row of the endpoint `E`. Requests with the verbs `Write`, `Remove` and `Operate` stand in the audit log.
-pub fn row<E: Endpoint<Body: Incoming, Response: Outgoing>>(
-    verb: Verb,
-    subject: SubjectOf<E::Query>,
-    handler: impl Handler<E>,
-) -> Row {
-    let handler: Arc<dyn Handler<E>> = Arc::new(handler);
+pub fn row<E, F>(verb: Verb, subject: SubjectOf<E::Query>, handler: fn(Request<E>) -> F) -> Row
+where
+    E: Endpoint<Body: Incoming, Response: Outgoing>,
+    F: Future<Output = Result<Output<E>, Failure>> + Send + 'static,
+{
+    let handler: Handler<E> = Arc::new(move |request| Box::pin(handler(request)));
     Row {
         declaration: E::DECLARATION,
         parameters: query::parameters(E::DECLARATION.query),

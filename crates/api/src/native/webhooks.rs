@@ -14,13 +14,13 @@ use crate::native::{Failure, Request, Row, row};
 
 pub(super) fn rows() -> Vec<Row> {
     vec![
-        row::<ListWebhooks>(Verb::Read, |_| Subject::Users, list),
-        row::<CreateWebhook>(Verb::Operate, |_| Subject::Users, create),
-        row::<UpdateWebhook>(Verb::Operate, |_| Subject::Users, update),
-        row::<RemoveWebhook>(Verb::Operate, |_| Subject::Users, remove),
-        row::<RotateWebhookSecret>(Verb::Operate, |_| Subject::Users, rotate),
-        row::<TestWebhook>(Verb::Operate, |_| Subject::Users, test),
-        row::<ListWebhookAttempts>(Verb::Read, |_| Subject::Users, attempts),
+        row::<ListWebhooks, _>(Verb::Read, |_| Subject::Users, list),
+        row::<CreateWebhook, _>(Verb::Operate, |_| Subject::Users, create),
+        row::<UpdateWebhook, _>(Verb::Operate, |_| Subject::Users, update),
+        row::<RemoveWebhook, _>(Verb::Operate, |_| Subject::Users, remove),
+        row::<RotateWebhookSecret, _>(Verb::Operate, |_| Subject::Users, rotate),
+        row::<TestWebhook, _>(Verb::Operate, |_| Subject::Users, test),
+        row::<ListWebhookAttempts, _>(Verb::Read, |_| Subject::Users, attempts),
     ]
 }
 

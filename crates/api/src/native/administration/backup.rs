@@ -8,7 +8,11 @@ use crate::http::rollcall::backup;
 use crate::native::{Download, Failure, Request, Row, row};
 
 pub(super) fn rows() -> Vec<Row> {
-    vec![row::<DownloadBackup>(Verb::Operate, |_| Subject::Users, download)]
+    vec![row::<DownloadBackup, _>(
+        Verb::Operate,
+        |_| Subject::Users,
+        download,
+    )]
 }
 
 async fn download(request: Request<DownloadBackup>) -> Result<Download, Failure> {

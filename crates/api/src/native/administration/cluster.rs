@@ -21,20 +21,20 @@ use crate::native::{Failure, Request, Row, row};
 
 pub(super) fn rows() -> Vec<Row> {
     let about_processes = [
-        row::<ListNodes>(Verb::Read, |_| Subject::Cluster, list),
-        row::<GetNodeSettings>(Verb::Read, |_| Subject::Cluster, settings),
-        row::<GetLogFilter>(Verb::Read, |_| Subject::Cluster, log_filter),
-        row::<SetLogLevel>(Verb::Operate, |_| Subject::Cluster, set_log_level),
-        row::<MoveClients>(Verb::Operate, |_| Subject::Cluster, move_clients),
-        row::<EvenOut>(Verb::Operate, |_| Subject::Cluster, even_out),
-        row::<GetStore>(Verb::Read, |_| Subject::Cluster, store),
-        row::<RemoveStoreMember>(Verb::Operate, |_| Subject::Cluster, remove_store_member),
-        row::<CheckAgreement>(Verb::Read, |_| Subject::Cluster, agreement),
-        row::<ListRepairs>(Verb::Read, |_| Subject::Cluster, repairs),
+        row::<ListNodes, _>(Verb::Read, |_| Subject::Cluster, list),
+        row::<GetNodeSettings, _>(Verb::Read, |_| Subject::Cluster, settings),
+        row::<GetLogFilter, _>(Verb::Read, |_| Subject::Cluster, log_filter),
+        row::<SetLogLevel, _>(Verb::Operate, |_| Subject::Cluster, set_log_level),
+        row::<MoveClients, _>(Verb::Operate, |_| Subject::Cluster, move_clients),
+        row::<EvenOut, _>(Verb::Operate, |_| Subject::Cluster, even_out),
+        row::<GetStore, _>(Verb::Read, |_| Subject::Cluster, store),
+        row::<RemoveStoreMember, _>(Verb::Operate, |_| Subject::Cluster, remove_store_member),
+        row::<CheckAgreement, _>(Verb::Read, |_| Subject::Cluster, agreement),
+        row::<ListRepairs, _>(Verb::Read, |_| Subject::Cluster, repairs),
     ];
     let drains = [
-        row::<DrainNode>(Verb::Operate, |_| Subject::Cluster, drain),
-        row::<EndDrain>(Verb::Operate, |_| Subject::Cluster, end_drain),
+        row::<DrainNode, _>(Verb::Operate, |_| Subject::Cluster, drain),
+        row::<EndDrain, _>(Verb::Operate, |_| Subject::Cluster, end_drain),
     ];
     about_processes
         .map(Row::in_every_state)

@@ -11,14 +11,14 @@ use crate::native::{Failure, Request, Row, row};
 
 pub(super) fn rows() -> Vec<Row> {
     let rows = [
-        row::<ListNamespaces>(Verb::Read, |_| Subject::Namespaces, list),
-        row::<CreateNamespace>(
+        row::<ListNamespaces, _>(Verb::Read, |_| Subject::Namespaces, list),
+        row::<CreateNamespace, _>(
             Verb::Write,
             |query| Subject::Namespace(query.namespace.as_deref().unwrap_or_default()),
             create,
         ),
-        row::<UpdateNamespace>(Verb::Write, |query| Subject::Namespace(&query.namespace), update),
-        row::<RemoveNamespace>(Verb::Remove, |query| Subject::Namespace(&query.namespace), remove),
+        row::<UpdateNamespace, _>(Verb::Write, |query| Subject::Namespace(&query.namespace), update),
+        row::<RemoveNamespace, _>(Verb::Remove, |query| Subject::Namespace(&query.namespace), remove),
     ];
     rows.map(Row::in_every_state).into()
 }

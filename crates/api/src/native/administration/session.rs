@@ -24,17 +24,17 @@ use crate::native::{Failure, Request, Row, cookie, row};
 
 pub(super) fn rows() -> Vec<Row> {
     let rows = [
-        row::<GetSession>(Verb::Read, |_| Subject::Public, get),
-        row::<SignIn>(Verb::Connect, |_| Subject::Public, sign_in),
-        row::<SignOut>(Verb::Connect, |_| Subject::Public, sign_out),
-        row::<IssueToken>(Verb::Connect, |_| Subject::Public, issue_token),
-        row::<ChangePassword>(
+        row::<GetSession, _>(Verb::Read, |_| Subject::Public, get),
+        row::<SignIn, _>(Verb::Connect, |_| Subject::Public, sign_in),
+        row::<SignOut, _>(Verb::Connect, |_| Subject::Public, sign_out),
+        row::<IssueToken, _>(Verb::Connect, |_| Subject::Public, issue_token),
+        row::<ChangePassword, _>(
             Verb::Write,
             |query| Subject::Password(&query.name),
             change_password,
         ),
-        row::<CreateFirstAdministrator>(Verb::Operate, |_| Subject::FirstAdministrator, create_first),
-        row::<GetOpenApi>(Verb::Read, |_| Subject::Public, document),
+        row::<CreateFirstAdministrator, _>(Verb::Operate, |_| Subject::FirstAdministrator, create_first),
+        row::<GetOpenApi, _>(Verb::Read, |_| Subject::Public, document),
     ];
     rows.map(Row::in_every_state).into()
 }

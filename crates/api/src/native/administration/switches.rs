@@ -10,8 +10,8 @@ use crate::status_codes::HttpFailure;
 
 pub(super) fn rows() -> Vec<Row> {
     vec![
-        row::<ListSwitches>(Verb::Read, |_| Subject::Cluster, list),
-        row::<SetSwitch>(Verb::Operate, |_| Subject::Cluster, set),
+        row::<ListSwitches, _>(Verb::Read, |_| Subject::Cluster, list),
+        row::<SetSwitch, _>(Verb::Operate, |_| Subject::Cluster, set),
     ]
 }
 

@@ -22,18 +22,18 @@ use crate::native::{Failure, Request, Row, row};
 
 pub(super) fn rows() -> Vec<Row> {
     let rows = [
-        row::<ListUsers>(Verb::Read, |_| Subject::Users, list),
-        row::<CreateUser>(Verb::Operate, |_| Subject::Users, create),
-        row::<UpdateUser>(Verb::Operate, |_| Subject::Users, update),
-        row::<RemoveUser>(Verb::Operate, |_| Subject::Users, remove),
-        row::<ListRoles>(Verb::Read, |_| Subject::Users, roles),
-        row::<AddPermission>(Verb::Operate, |_| Subject::Users, add_permission),
-        row::<RemovePermission>(Verb::Operate, |_| Subject::Users, remove_permission),
-        row::<WhoCan>(Verb::Read, |_| Subject::Users, who_can),
-        row::<ListTokens>(Verb::Read, |_| Subject::Users, tokens),
-        row::<CreateToken>(Verb::Operate, |_| Subject::Users, create_token),
-        row::<RemoveToken>(Verb::Operate, |_| Subject::Users, remove_token),
-        row::<RotateTokenKey>(Verb::Operate, |_| Subject::Users, rotate_key),
+        row::<ListUsers, _>(Verb::Read, |_| Subject::Users, list),
+        row::<CreateUser, _>(Verb::Operate, |_| Subject::Users, create),
+        row::<UpdateUser, _>(Verb::Operate, |_| Subject::Users, update),
+        row::<RemoveUser, _>(Verb::Operate, |_| Subject::Users, remove),
+        row::<ListRoles, _>(Verb::Read, |_| Subject::Users, roles),
+        row::<AddPermission, _>(Verb::Operate, |_| Subject::Users, add_permission),
+        row::<RemovePermission, _>(Verb::Operate, |_| Subject::Users, remove_permission),
+        row::<WhoCan, _>(Verb::Read, |_| Subject::Users, who_can),
+        row::<ListTokens, _>(Verb::Read, |_| Subject::Users, tokens),
+        row::<CreateToken, _>(Verb::Operate, |_| Subject::Users, create_token),
+        row::<RemoveToken, _>(Verb::Operate, |_| Subject::Users, remove_token),
+        row::<RotateTokenKey, _>(Verb::Operate, |_| Subject::Users, rotate_key),
     ];
     rows.map(Row::in_every_state).into()
 }

@@ -26,22 +26,22 @@ use crate::native::row::{Row, configuration, row};
 pub(super) fn rows() -> Vec<Row> {
     use Verb::{Read, Remove, Write};
     vec![
-        row::<ListConfigurations>(Read, |q| Subject::Configurations(q.namespace.as_deref()), list),
-        row::<GetConfiguration>(Read, |q| configuration(&q.name), get),
-        row::<PublishConfiguration>(Write, configuration, publish).with_texts(),
-        row::<RemoveConfiguration>(Remove, |q| configuration(&q.name), remove),
-        row::<ListConfigurationVersions>(Read, |q| configuration(&q.name), versions),
-        row::<RestoreConfiguration>(Write, configuration, restore),
-        row::<ListConfigurationListeners>(Read, |q| configuration(&q.name), listeners),
-        row::<CheckConfiguration>(Read, configuration, check).with_texts(),
-        row::<GetGrayRelease>(Read, |q| configuration(&q.name), get_gray),
-        row::<PublishGrayRelease>(Write, |q| configuration(&q.name), publish_gray).with_texts(),
-        row::<WithdrawGrayRelease>(Remove, |q| configuration(&q.release.name), withdraw),
-        row::<PromoteGrayRelease>(Write, |q| configuration(&q.name), promote),
-        row::<CompareConfigurations>(Read, |q| Subject::Configurations(Some(&q.namespace)), compare),
-        row::<ExportConfigurations>(Read, |q| Subject::Configurations(Some(&q.namespace)), export),
-        row::<ImportConfigurations>(Write, |q| Subject::Configurations(Some(&q.namespace)), import),
-        row::<CloneConfigurations>(Write, |q| Subject::Configurations(Some(&q.namespace)), clone)
+        row::<ListConfigurations, _>(Read, |q| Subject::Configurations(q.namespace.as_deref()), list),
+        row::<GetConfiguration, _>(Read, |q| configuration(&q.name), get),
+        row::<PublishConfiguration, _>(Write, configuration, publish).with_texts(),
+        row::<RemoveConfiguration, _>(Remove, |q| configuration(&q.name), remove),
+        row::<ListConfigurationVersions, _>(Read, |q| configuration(&q.name), versions),
+        row::<RestoreConfiguration, _>(Write, configuration, restore),
+        row::<ListConfigurationListeners, _>(Read, |q| configuration(&q.name), listeners),
+        row::<CheckConfiguration, _>(Read, configuration, check).with_texts(),
+        row::<GetGrayRelease, _>(Read, |q| configuration(&q.name), get_gray),
+        row::<PublishGrayRelease, _>(Write, |q| configuration(&q.name), publish_gray).with_texts(),
+        row::<WithdrawGrayRelease, _>(Remove, |q| configuration(&q.release.name), withdraw),
+        row::<PromoteGrayRelease, _>(Write, |q| configuration(&q.name), promote),
+        row::<CompareConfigurations, _>(Read, |q| Subject::Configurations(Some(&q.namespace)), compare),
+        row::<ExportConfigurations, _>(Read, |q| Subject::Configurations(Some(&q.namespace)), export),
+        row::<ImportConfigurations, _>(Write, |q| Subject::Configurations(Some(&q.namespace)), import),
+        row::<CloneConfigurations, _>(Write, |q| Subject::Configurations(Some(&q.namespace)), clone)
             .with_texts(),
     ]
 }

@@ -13,9 +13,9 @@ use crate::native::row::{Row, row};
 /// The rows of this area.
 pub(super) fn rows() -> Vec<Row> {
     vec![
-        row::<ListEvents>(Verb::Read, |query| stream::subject(&query.filter), list),
-        row::<StreamEvents>(Verb::Read, stream::subject, stream::open),
-        row::<Why>(
+        row::<ListEvents, _>(Verb::Read, |query| stream::subject(&query.filter), list),
+        row::<StreamEvents, _>(Verb::Read, stream::subject, stream::open),
+        row::<Why, _>(
             Verb::Read,
             |query| Subject::Services(query.subject.namespace.as_deref()),
             why,
