@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use http::header::CONNECTION;
-use http::{Method, StatusCode, Uri};
+use http::{HeaderMap, HeaderValue, Method, StatusCode, Uri};
 use hyper_rustls::ConfigBuilderExt;
 use rollcall_platform::files::saved_file;
 use rollcall_platform::root_cause::root_cause;
@@ -108,12 +108,12 @@ impl AddressServer {
     }
 
     async fn answer(&self) -> Result<String, AskError> {
-        // A kept connection would not follow the name of the server to a new address.
-        let request = self
-            .client
-            .request(Method::GET, &self.url)
-            .header(CONNECTION, "close");
-        let mut response = self.client.send(request).await.map_err(|error| match error {
+        let request = self.client.request(Method::GET, &self.url).build();
+        let mut request = request.map_err(|error| self.failed(root_cause(&error).to_string()))?;
+        // Only this header: the library makes a login of a password in the URL. A kept connection would not follow the name of
+        // the server to a new address.
+        *request.headers_mut() = HeaderMap::from_iter([(CONNECTION, HeaderValue::from_static("close"))]);
+        let mut response = self.client.execute(request).await.map_err(|error| match error {
             // Without the hint at a flag, which does not count here.
             RequestError::UntrustedServer(cause) => self.failed(cause),
             error => self.failed(error.to_string()),
@@ -207,5 +207,27 @@ mod tests {
         assert_eq!(over(trusted).ask().await.unwrap(), "10.0.0.1:8848\n");
         let error = over(RootCertStore::empty()).ask().await.unwrap_err().to_string();
         assert!(error.contains("certificate"), "{error}");
+    }
+
+    #[tokio::test]
+    async fn a_password_in_the_url_is_not_sent() {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let url = format!("http://user:secret@{}/list", listener.local_addr().unwrap());
+        let serving = async {
+            let (mut stream, mut head) = (listener.accept().await.unwrap().0, Vec::new());
+            while !head.ends_with(b"\r\n\r\n") {
+                head.push(stream.read_u8().await.unwrap());
+            }
+            let response = b"HTTP/1.1 200 OK\r\ncontent-length: 3\r\n\r\na:1";
+            stream.write_all(response).await.unwrap();
+            String::from_utf8(head).unwrap().to_ascii_lowercase()
+        };
+        let server = AddressServer::new(&url).unwrap();
+        let (head, list) = tokio::join!(serving, server.ask());
+        assert_eq!(list.unwrap(), "a:1");
+        assert!(
+            !head.contains("authorization") && !head.contains("secret"),
+            "{head}"
+        );
     }
 }
