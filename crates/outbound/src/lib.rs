@@ -5,6 +5,7 @@ pub mod ask_members;
 pub mod compare_members;
 mod error;
 pub mod http_client;
+pub mod nacos;
 pub mod webhook_client;
 
 pub use error::RequestError;

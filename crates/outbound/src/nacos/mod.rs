@@ -1,0 +1,27 @@
+//! A client for the HTTP admin APIs of a Nacos server: v1 and v2 before Nacos 3.0, and v3 from then on.
+//!
+//! An error, a response of another shape, or a list that is shorter than its total never reads as "empty".
+//!
+//! | files | contents |
+//! |---|---|
+//! | `admin_client.rs` | context path, API version, login and its renewal |
+//! | `response.rs`, `pages.rs`, `error.rs` | bounded bodies and their envelopes; whole lists; failures |
+//! | `server.rs`, `naming.rs`, `configurations.rs`, `accounts.rs` | the calls and their types |
+
+mod accounts;
+mod admin_client;
+mod configurations;
+mod error;
+mod naming;
+mod pages;
+mod response;
+mod server;
+
+pub use accounts::{Permission, RoleBinding, User};
+pub use admin_client::{AdminClient, Login};
+pub use configurations::{ALL_NAMESPACES, ConfigName, Configuration};
+pub use error::{ErrorKind, NacosError};
+pub use naming::{Cluster, Instance, Service, ServiceName, Subscriber};
+pub use pages::{Listing, Page};
+pub use response::error_reason;
+pub use server::{Connection, Member, Namespace, ServerInfo};

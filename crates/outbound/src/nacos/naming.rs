@@ -1,0 +1,341 @@
+//! The services of a Nacos server as an administrator sees them: with settings, disabled instances and true health.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+use reqwest::Method;
+use serde::de::IgnoredAny;
+use serde::{Deserialize, Deserializer};
+use serde_json::{Value, json};
+
+use super::admin_client::AdminClient;
+use super::error::NacosError;
+use super::pages::MAX_ITEMS;
+use super::response::or_default;
+
+/// The words of Nacos for a service or cluster that does not exist.
+const MISSING: [&str; 2] = ["is not found!", "service not found"];
+
+/// The names of a service.
+#[derive(Clone, Debug, Deserialize, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct ServiceName {
+    /// The namespace; `public` for the default one.
+    #[serde(skip)]
+    pub namespace: String,
+    /// The group.
+    #[serde(rename = "groupName")]
+    pub group: String,
+    /// The name without the group.
+    pub name: String,
+}
+
+impl ServiceName {
+    /// The parameters of v2 and v3 that name the service.
+    pub fn parameters(&self) -> [(&'static str, &str); 3] {
+        [
+            ("namespaceId", &self.namespace),
+            ("groupName", &self.group),
+            ("serviceName", &self.name),
+        ]
+    }
+}
+
+impl fmt::Display for ServiceName {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(out, "{} {} {}", self.namespace, self.group, self.name)
+    }
+}
+
+/// The settings of a service.
+#[derive(Clone, Debug, Default, Deserialize, PartialEq)]
+#[serde(rename_all = "camelCase")]
+pub struct Service {
+    /// The protection threshold, from 0 to 1.
+    pub protect_threshold: f32,
+    /// The metadata.
+    #[serde(default, deserialize_with = "metadata")]
+    pub metadata: BTreeMap<String, String>,
+    /// The selector, unless its type is `none`.
+    #[serde(default, deserialize_with = "selector")]
+    pub selector: Option<Value>,
+    /// The clusters that have instances, by name.
+    #[serde(skip)]
+    pub clusters: Vec<Cluster>,
+}
+
+/// The settings of a cluster of a service.
+#[derive(Clone, Debug, Deserialize, PartialEq)]
+pub struct Cluster {
+    /// The name.
+    #[serde(alias = "clusterName")]
+    pub name: String,
+    /// The health check of persistent instances, with its `type`.
+    #[serde(rename = "healthChecker")]
+    pub health_checker: Value,
+    /// The port that is checked, unless it is that of the instance.
+    #[serde(rename = "healthyCheckPort", alias = "defaultCheckPort")]
+    pub check_port: i32,
+    /// Whether the port of the instance is checked.
+    #[serde(
+        rename = "useInstancePortForCheck",
+        alias = "useIPPort4Check",
+        alias = "useIpPort4Check"
+    )]
+    pub uses_instance_port: bool,
+    /// The metadata.
+    #[serde(default, deserialize_with = "metadata")]
+    pub metadata: BTreeMap<String, String>,
+}
+
+/// An instance, with what operators have set for it.
+#[derive(Clone, Debug, Deserialize, PartialEq)]
+pub struct Instance {
+    /// The id, which a client may have chosen.
+    #[serde(rename = "instanceId")]
+    pub id: Option<String>,
+    /// The address or host name.
+    pub ip: String,
+    /// The port.
+    pub port: u16,
+    /// The cluster.
+    #[serde(rename = "clusterName")]
+    pub cluster: String,
+    /// The weight.
+    pub weight: f64,
+    /// The health, whatever the protection threshold.
+    pub healthy: bool,
+    /// False if its client or an operator has taken it offline.
+    pub enabled: bool,
+    /// False for a persistent instance.
+    pub ephemeral: bool,
+    /// The metadata.
+    #[serde(default, deserialize_with = "metadata")]
+    pub metadata: BTreeMap<String, String>,
+}
+
+impl Instance {
+    /// The parameters that register it as a persistent instance, beside those of the service.
+    pub fn persistent_parameters(&self) -> [(&'static str, String); 8] {
+        [
+            ("ip", self.ip.clone()),
+            ("port", self.port.to_string()),
+            ("clusterName", self.cluster.clone()),
+            ("ephemeral", false.to_string()),
+            ("weight", self.weight.to_string()),
+            ("healthy", self.healthy.to_string()),
+            ("enabled", self.enabled.to_string()),
+            ("metadata", json!(self.metadata).to_string()),
+        ]
+    }
+}
+
+/// A client that subscribes to a service.
+#[derive(Clone, Debug, Deserialize)]
+pub struct Subscriber {
+    /// The address.
+    pub ip: String,
+    /// The application.
+    #[serde(alias = "appName", default, deserialize_with = "or_default")]
+    pub app: String,
+    /// The client library and its version.
+    #[serde(default, deserialize_with = "or_default")]
+    pub agent: String,
+}
+
+#[derive(Deserialize)]
+#[serde(untagged)]
+enum ServiceDetail {
+    V1 {
+        service: Service,
+        clusters: Vec<Cluster>,
+    },
+    V3 {
+        #[serde(flatten)]
+        service: Service,
+        #[serde(rename = "clusterMap")]
+        clusters: BTreeMap<String, Cluster>,
+    },
+}
+
+/// Leaves out keys whose value is `null`.
+fn metadata<'de, D: Deserializer<'de>>(from: D) -> Result<BTreeMap<String, String>, D::Error> {
+    let all: BTreeMap<String, Option<String>> = or_default(from)?;
+    Ok(all
+        .into_iter()
+        .filter_map(|(key, value)| Some((key, value?)))
+        .collect())
+}
+
+fn selector<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Value>, D::Error> {
+    let selects = |kind: &str| !["none", "NoneSelector"].contains(&kind);
+    Ok(Some(Value::deserialize(from)?).filter(|selector| selector["type"].as_str().is_some_and(selects)))
+}
+
+impl AdminClient {
+    /// The ids of the namespaces that may have services. Only before 3.0 does Nacos name those that nobody has created.
+    pub async fn naming_namespaces(&self) -> Result<BTreeSet<String>, NacosError> {
+        #[derive(Deserialize)]
+        struct Names {
+            #[serde(alias = "META-INF/services")]
+            services: BTreeMap<String, Vec<IgnoredAny>>,
+        }
+        let created = self.namespaces().await?;
+        let mut ids: BTreeSet<_> = created.iter().map(|it| it.normal_id().to_owned()).collect();
+        if !self.is_v3().await? {
+            let mut used = self
+                .get::<Names>(["/v1/ns/service/names"; 2], &[])
+                .await?
+                .services;
+            used.retain(|id, names| !id.is_empty() && !names.is_empty());
+            ids.extend(used.into_keys());
+        }
+        Ok(ids)
+    }
+
+    /// All services of a namespace, also those without instances, in order.
+    pub async fn services(&self, namespace: &str) -> Result<Vec<ServiceName>, NacosError> {
+        let paths = ["/v1/ns/catalog/services", "/v3/admin/ns/service/list"];
+        let entry = |listed| {
+            (
+                ServiceName {
+                    namespace: namespace.to_owned(),
+                    ..listed
+                },
+                (),
+            )
+        };
+        let listing = self
+            .all_pages(paths, &[("namespaceId", namespace)], MAX_ITEMS, entry)
+            .await?;
+        Ok(listing.whole()?.into_keys().collect())
+    }
+
+    /// The settings of a service and its clusters. `None` if it does not exist.
+    pub async fn service(&self, name: &ServiceName) -> Result<Option<Service>, NacosError> {
+        let (paths, name) = (
+            ["/v1/ns/catalog/service", "/v3/admin/ns/service"],
+            self.spelled(name).await?,
+        );
+        let (service, mut clusters) = match self.get(paths, &name.parameters()).await {
+            Ok(ServiceDetail::V1 { service, clusters }) => (service, clusters),
+            Ok(ServiceDetail::V3 { service, clusters }) => (service, clusters.into_values().collect()),
+            Err(error) if error.says(&MISSING) => return Ok(None),
+            Err(error) => return Err(error),
+        };
+        clusters.sort_by(|a, b| a.name.cmp(&b.name));
+        Ok(Some(Service { clusters, ..service }))
+    }
+
+    /// All instances of a service, also disabled ones.
+    pub async fn instances(&self, name: &ServiceName) -> Result<Vec<Instance>, NacosError> {
+        let service = self.service(name).await?.unwrap_or_default();
+        self.instances_in(name, &service.clusters).await
+    }
+
+    /// As [`AdminClient::instances`], when the clusters are known. Nacos lists one cluster at a time.
+    pub async fn instances_in(
+        &self,
+        name: &ServiceName,
+        clusters: &[Cluster],
+    ) -> Result<Vec<Instance>, NacosError> {
+        let paths = ["/v1/ns/catalog/instances", "/v3/admin/ns/instance/list"];
+        let (name, mut all) = (self.spelled(name).await?, Vec::new());
+        for cluster in clusters {
+            let query = [&name.parameters()[..], &[("clusterName", &cluster.name)]].concat();
+            let listed: Result<Vec<Instance>, _> = match self.is_v3().await? {
+                true => self.get(paths, &query).await,
+                false => self.single_page(paths, &query).await,
+            };
+            match listed {
+                Err(error) if error.says(&MISSING) => {}
+                listed => all.extend(listed?),
+            }
+        }
+        Ok(all)
+    }
+
+    /// Registers or replaces a persistent instance.
+    pub async fn register_persistent(
+        &self,
+        name: &ServiceName,
+        instance: &Instance,
+    ) -> Result<(), NacosError> {
+        self.write_persistent(Method::POST, name, instance).await
+    }
+
+    /// Removes the persistent instance with this address and cluster.
+    pub async fn deregister_persistent(
+        &self,
+        name: &ServiceName,
+        instance: &Instance,
+    ) -> Result<(), NacosError> {
+        let bare = Instance {
+            metadata: BTreeMap::new(),
+            ..instance.clone()
+        };
+        self.write_persistent(Method::DELETE, name, &bare).await
+    }
+
+    async fn write_persistent(
+        &self,
+        method: Method,
+        name: &ServiceName,
+        instance: &Instance,
+    ) -> Result<(), NacosError> {
+        let (name, fields) = (self.spelled(name).await?, instance.persistent_parameters());
+        let mut form = name.parameters().to_vec();
+        form.extend(fields.iter().map(|(key, value)| (*key, value.as_str())));
+        self.call::<String>(method, ["/v1/ns/instance", "/v3/admin/ns/instance"], &form)
+            .await
+            .map(drop)
+    }
+
+    /// The ids of the clients, at any node, that publish an address.
+    pub async fn publishers(
+        &self,
+        name: &ServiceName,
+        ip: &str,
+        port: u16,
+    ) -> Result<Vec<String>, NacosError> {
+        #[derive(Deserialize)]
+        #[serde(rename_all = "camelCase")]
+        struct Publisher {
+            client_id: String,
+        }
+        let paths = [
+            "/v2/ns/client/service/publisher/list",
+            "/v3/admin/ns/client/service/publisher/list",
+        ];
+        let port = port.to_string();
+        let query = [&name.parameters()[..], &[("ip", ip), ("port", &port)]].concat();
+        let all: Vec<Publisher> = self.get(paths, &query).await?;
+        Ok(all.into_iter().map(|publisher| publisher.client_id).collect())
+    }
+
+    /// The subscribers of a service at this node.
+    pub async fn subscribers(&self, name: &ServiceName) -> Result<Vec<Subscriber>, NacosError> {
+        let name = self.spelled(name).await?;
+        let query = [&name.parameters()[..], &[("aggregation", "false")]].concat();
+        self.single_page(
+            ["/v1/ns/service/subscribers", "/v3/admin/ns/service/subscribers"],
+            &query,
+        )
+        .await
+    }
+
+    /// The switches of naming, by their names in Nacos.
+    pub async fn switches(&self) -> Result<BTreeMap<String, Value>, NacosError> {
+        self.get(["/v1/ns/operator/switches", "/v3/admin/ns/ops/switches"], &[])
+            .await
+    }
+
+    /// v1 wants the group within the name.
+    async fn spelled(&self, service: &ServiceName) -> Result<ServiceName, NacosError> {
+        let grouped = format!("{}@@{}", service.group, service.name);
+        let name = self.pick([grouped, service.name.clone()]).await?;
+        Ok(ServiceName {
+            name,
+            ..service.clone()
+        })
+    }
+}
