@@ -6,6 +6,7 @@ use std::sync::Arc;
 use rollcall_api_types::May;
 use rollcall_core::events::Author;
 use rollcall_core::{ConfigurationKey, Now, limits};
+use rollcall_domain::configs::writer::{Standing, Writer};
 use rollcall_node::rights::{Access, Denial, Identity, Scope, access_of};
 use rollcall_node::{Call, NodeError, Subject};
 use rollcall_runtime::executor::Executor;
@@ -28,6 +29,8 @@ pub struct Sender {
     pub may_operate: bool,
     /// The name that the sender gives for itself in the native API. Nothing proves it.
     pub said_name: Option<SmolStr>,
+    /// Why the sender, an administrator, overrides the rules for configurations.
+    pub override_reason: Option<SmolStr>,
     /// When the door has admitted the request. A handler that does not wait needs no other time.
     pub admitted: Now,
 }
@@ -41,6 +44,7 @@ impl Default for Sender {
             access: Access::Read,
             may_operate: false,
             said_name: None,
+            override_reason: None,
             admitted: Now::default(),
         }
     }
@@ -75,6 +79,7 @@ impl Sender {
             access: access_of(call.verb),
             may_operate: false,
             said_name: None,
+            override_reason: None,
             admitted: now,
         })
     }
@@ -134,6 +139,16 @@ impl Sender {
             ip: Some(self.from),
             reason: reason.map(|reason| limits::clipped(reason).into()),
         }))
+    }
+
+    /// The sender as the author of a change of configurations, with this name and address in the history.
+    pub fn writer(&self, user: Option<SmolStr>, ip: SmolStr) -> Writer {
+        let standing = Standing {
+            identity: self.identity.clone(),
+            override_reason: self.override_reason.clone(),
+            ..Standing::default()
+        };
+        Writer { user, ip, standing }
     }
 
     /// The name for the history of a configuration: the proven one, or else the one that the sender says. The token of

@@ -77,6 +77,28 @@ impl Rows for MemoryRows {
     }
 }
 
+struct ReadOnly<'a>(&'a dyn ReadRows);
+
+impl ReadRows for ReadOnly<'_> {
+    fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, RowsError> {
+        self.0.get(key)
+    }
+
+    fn scan(&self, prefix: &[u8], visit: Visit<'_>) -> Result<(), RowsError> {
+        self.0.scan(prefix, visit)
+    }
+
+    fn scan_back(&self, keys: Range<&[u8]>, visit: Visit<'_>) -> Result<(), RowsError> {
+        self.0.scan_back(keys, visit)
+    }
+}
+
+impl Rows for ReadOnly<'_> {
+    fn set(&mut self, _: &[u8], _: Option<&[u8]>) -> Result<(), RowsError> {
+        Err("these rows cannot change".into())
+    }
+}
+
 /// One kind of rows. The number is on disk, so it never changes and is never used again for another kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Table(pub u8);
@@ -115,6 +137,22 @@ impl<'a> Tables<'a> {
     /// the rows that the command writes.
     pub fn version(&self) -> u64 {
         self.version
+    }
+
+    /// Takes the next number too, for a command that writes several versions.
+    pub(crate) fn next_version(&mut self) {
+        self.version += 1;
+    }
+
+    /// Runs a check of a command on rows that cannot change.
+    pub(crate) fn read_only<T>(
+        rows: &dyn ReadRows,
+        read: impl FnOnce(&mut Tables<'_>) -> T,
+    ) -> Result<T, RowsError> {
+        let mut rows = ReadOnly(rows);
+        let mut tables = Tables::new(&mut rows, 0);
+        let found = read(&mut tables);
+        tables.finish().map(|_| found)
     }
 
     /// The value under `key`.

@@ -337,8 +337,12 @@ impl From<&Refusal> for HttpFailure {
             Refusal::Conflict => {
                 Self::new(HttpForm::Caused, StatusCode::INTERNAL_SERVER_ERROR, text).with(Code::CONFLICT)
             }
+            Refusal::Rule(_) => Self::new(HttpForm::Caused, StatusCode::FORBIDDEN, text).with(Code::DENIED),
+            Refusal::Bridged(_) => {
+                Self::new(HttpForm::Caused, StatusCode::CONFLICT, text).with(Code::CONFLICT)
+            }
             // Never 404: clients would delete their copies.
-            Refusal::NotImported => Self::text(StatusCode::SERVICE_UNAVAILABLE, text),
+            Refusal::NotImported | Refusal::Upstream(_) => Self::text(StatusCode::SERVICE_UNAVAILABLE, text),
             Refusal::Store(StoreError::TooLarge { .. }) => invalid(text),
             Refusal::Store(_) => Self::text(StatusCode::SERVICE_UNAVAILABLE, text),
         }
@@ -366,8 +370,12 @@ impl From<Refusal> for GrpcFailure {
             | Refusal::Syntax { .. }
             | Refusal::Address(_)
             | Refusal::Conflict => Self::error(500, 500, text).typed(),
+            Refusal::Rule(_) => Self::error(500, 403, text).typed(),
+            Refusal::Bridged(_) => Self::error(500, 409, text).typed(),
             // Never 300: clients would delete their copies.
-            Refusal::NotImported | Refusal::Store(_) => Self::error(500, 503, text).typed(),
+            Refusal::NotImported | Refusal::Upstream(_) | Refusal::Store(_) => {
+                Self::error(500, 503, text).typed()
+            }
         }
     }
 }

@@ -86,6 +86,7 @@ impl Directory {
             .map(|(role, all)| (role, all.into()))
             .collect();
         let account = |roles: &BTreeSet<SmolStr>, created| Account {
+            roles: roles.clone(),
             rank: roles.iter().map(|role| rank_of(role)).max().unwrap_or_default(),
             permissions: roles
                 .iter()

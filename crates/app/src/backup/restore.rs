@@ -67,6 +67,9 @@ impl Restore<'_> {
                 administration::restorable(item)?;
             }
             Known::Configuration(draft) => {
+                self.0
+                    .configurations()
+                    .check_no_upstream("a restore of configurations")?;
                 draft
                     .clone()
                     .check(self.0.configurations().table(), node.limits())?;

@@ -8,6 +8,7 @@ use rollcall_core::{ConfigurationKey, limits};
 use rollcall_domain::configs::draft::{self, effective_kind, is_encrypted};
 use rollcall_domain::configs::refusal::Refusal;
 use rollcall_domain::configs::table::Releases;
+use rollcall_domain::configs::writer::Writer;
 use smol_str::{SmolStr, ToSmolStr};
 
 use crate::sender::Sender;
@@ -70,11 +71,8 @@ pub(super) fn gray_of(tag: Option<&str>) -> Result<Which, ApiError> {
 }
 
 /// The caller as the author of a change.
-pub(super) fn author_of(sender: &Sender) -> Author {
-    Author {
-        user: sender.author(sender.said_name.clone()),
-        ip: sender.from.to_smolstr(),
-    }
+pub(crate) fn author_of(sender: &Sender) -> Writer {
+    sender.writer(sender.author(sender.said_name.clone()), sender.from.to_smolstr())
 }
 
 pub(super) fn not_found(key: &ConfigurationKey, which: &Which) -> ApiError {

@@ -5,14 +5,13 @@ use rollcall_api_types::configurations::{
     RestoreBody, SyntaxMistake, WithdrawQuery,
 };
 use rollcall_api_types::{ApiError, Name, U64};
-use rollcall_consensus::parts::configurations::{
-    Action, Attributes, Command, Condition, Edit, Outcome, Release, Which,
-};
+use rollcall_consensus::parts::configurations::{Action, Attributes, Edit, Outcome, Release, Which};
 use rollcall_core::{ConfigurationKey, Limit};
 use rollcall_domain::configs::draft::{self, Draft, is_encrypted, store_key};
 use rollcall_domain::configs::refusal::Refusal;
 use rollcall_domain::configs::syntax::{Mode, SyntaxError, odd_space};
 use rollcall_domain::configs::table::Releases;
+use rollcall_domain::configs::writer::Writer;
 use rollcall_runtime::executor::Executor;
 use smol_str::SmolStr;
 
@@ -99,13 +98,14 @@ impl Editor<'_> {
         // The store would keep the present ones in their place.
         attributes.app.get_or_insert_default();
         attributes.tags.get_or_insert_default();
-        let draft = match self.checked(self.draft(&key, text, attributes)).await {
+        let mut draft = match self.checked(self.draft(&key, text, attributes)).await {
             // The reason may quote the content.
             Err(RequestError::Configuration(Refusal::Syntax { .. })) if !self.sender.scope.shows(&key) => {
                 return Err(ApiError::invalid("version", "its content is not what its type says").into());
             }
             checked => checked?,
         };
+        draft.author.standing.reverts = true;
         self.write_draft(&key, draft, &bases, note).await
     }
 
@@ -180,7 +180,13 @@ impl Editor<'_> {
             return Err(not_found(&key, &which).into());
         }
         let version = self
-            .write(&key, Action::Promote(store_key(&key), which), &bases, note)
+            .write(
+                &key,
+                Action::Promote(store_key(&key), which),
+                &bases,
+                note,
+                author_of(self.sender),
+            )
             .await?;
         Ok(Published { version })
     }
@@ -232,23 +238,19 @@ impl Editor<'_> {
         if releases.get(&which).is_none() && !takes_gray_along {
             return Err(not_found(key, &which).into());
         }
-        self.write(key, Action::Remove(store_key(key), which), &bases, note)
-            .await
-            .map(drop)
+        self.write(
+            key,
+            Action::Remove(store_key(key), which),
+            &bases,
+            note,
+            author_of(self.sender),
+        )
+        .await
+        .map(drop)
     }
 
     fn draft(self, key: &ConfigurationKey, text: String, attributes: Attributes) -> Draft {
-        Draft {
-            namespace: key.namespace().to_owned(),
-            group: key.group().to_owned(),
-            data_id: key.data_id().to_owned(),
-            text,
-            attributes,
-            addresses: None,
-            tag: None,
-            condition: Condition::None,
-            author: author_of(self.sender),
-        }
+        Draft::formal(key, text, attributes, author_of(self.sender))
     }
 
     async fn checked(self, draft: Draft) -> Result<Draft, RequestError> {
@@ -282,9 +284,10 @@ impl Editor<'_> {
         bases: &[Base],
         note: Option<SmolStr>,
     ) -> Result<Published, RequestError> {
+        let writer = draft.author.clone();
         let publication = draft.check(&self.configurations.table, self.exec.node().limits())?;
         let version = self
-            .write(key, Action::Publish(Box::new(publication)), bases, note)
+            .write(key, Action::Publish(Box::new(publication)), bases, note, writer)
             .await?;
         Ok(Published { version })
     }
@@ -296,6 +299,7 @@ impl Editor<'_> {
         action: Action,
         bases: &[Base],
         note: Option<SmolStr>,
+        writer: Writer,
     ) -> Result<U64, RequestError> {
         let configurations = self.configurations;
         let edit = Edit {
@@ -305,11 +309,12 @@ impl Editor<'_> {
                 .map(|(which, version, _)| (which.clone(), version.0))
                 .collect(),
             note,
-            origin: configurations.origin(author_of(self.sender), self.exec),
+            origin: configurations.origin(&writer, self.exec),
         };
-        match configurations.write(Command::Edit(Box::new(edit))).await? {
+        match configurations.submit(vec![edit], &writer, self.exec).await? {
             Outcome::Published { version } => Ok(U64(version)),
             Outcome::Removed | Outcome::Done => Ok(U64(0)),
+            Outcome::Forbidden(violation) => Err(Refusal::Rule(violation).into()),
             Outcome::Missing => Err(not_found(key, &Which::Formal).into()),
             Outcome::Refused => {
                 check_bases(key, &configurations.table.releases(key), bases)?;

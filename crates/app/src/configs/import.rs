@@ -3,12 +3,13 @@
 use futures_util::future::join_all;
 use md5::{Digest, Md5};
 use rollcall_consensus::StoreError;
-use rollcall_consensus::parts::configurations::{Attributes, Author, Condition, Release, Which};
+use rollcall_consensus::parts::configurations::{Attributes, Condition, Release, Which};
 use rollcall_core::model::configuration_key::namespace_of;
 use rollcall_core::model::service_key::DEFAULT_NAMESPACE;
 use rollcall_core::{AboveLimit, ConfigurationKey, Limit};
 use rollcall_domain::configs::draft::{self, Draft, KINDS, TEXT};
 use rollcall_domain::configs::refusal::Refusal;
+use rollcall_domain::configs::writer::Writer;
 use rollcall_domain::import::archive::Fault;
 use rollcall_domain::import::protocol::{MAX_BYTES, MAX_ITEMS, Options, Origin, Outcome, Policy};
 use rollcall_domain::import::{Item, broken_rule};
@@ -70,7 +71,7 @@ pub struct Import<'a> {
     /// Whose rights count.
     pub sender: &'a Sender,
     /// Author of all configurations.
-    pub author: Author,
+    pub author: Writer,
     /// How to import.
     pub options: Options,
     /// Takes the changes for the audit log.
@@ -90,6 +91,7 @@ impl Import<'_> {
     /// # Errors
     /// [`ImportError`].
     pub async fn run(&self, items: Vec<Item>) -> Result<Vec<Outcome>, ImportError> {
+        self.configurations.check_no_upstream("an import or a clone")?;
         self.configurations
             .store
             .catch_up()
@@ -256,7 +258,7 @@ impl Import<'_> {
 }
 
 /// The publication of an item for everybody.
-pub(super) fn draft_of(item: Item, condition: Condition, author: Author) -> Draft {
+pub(super) fn draft_of(item: Item, condition: Condition, author: Writer) -> Draft {
     Draft {
         namespace: item.namespace,
         group: item.group,

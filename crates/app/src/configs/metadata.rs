@@ -1,11 +1,12 @@
 //! Changes what is said about a configuration, and keeps its content.
 
 use rollcall_consensus::StoreError;
-use rollcall_consensus::parts::configurations::{Attributes, Author, Command, Condition, Outcome};
+use rollcall_consensus::parts::configurations::{Attributes, Condition};
 use rollcall_core::ConfigurationKey;
 use rollcall_domain::configs::draft::Draft;
 use rollcall_domain::configs::refusal::Refusal;
 use rollcall_domain::configs::table::Reader;
+use rollcall_domain::configs::writer::Writer;
 use rollcall_runtime::executor::Executor;
 use smol_str::SmolStr;
 
@@ -19,7 +20,7 @@ pub struct MetadataChange {
     /// Tags for searches, with commas between them.
     pub tags: Option<SmolStr>,
     /// Who makes the change.
-    pub author: Author,
+    pub author: Writer,
 }
 
 impl Configurations {
@@ -41,26 +42,15 @@ impl Configurations {
         let text = String::from_utf8(found.text.to_vec())
             .map_err(|_| StoreError::Unreadable(format!("the content of {key} is not UTF-8")))?;
         let former = found.release.attributes.clone();
-        let draft = Draft {
-            namespace: key.namespace().to_owned(),
-            group: key.group().to_owned(),
-            data_id: key.data_id().to_owned(),
-            text,
-            attributes: Attributes {
-                description: change.description.or(former.description.clone()),
-                tags: change.tags.or(former.tags.clone()),
-                ..former
-            },
-            addresses: None,
-            tag: None,
-            condition: Condition::Md5(found.release.md5_text()),
-            author: change.author.clone(),
+        let attributes = Attributes {
+            description: change.description.or(former.description.clone()),
+            tags: change.tags.or(former.tags.clone()),
+            ..former
         };
-        let publication = draft.check(&self.table, exec.node().limits())?;
-        let command = Command::Publish(Box::new(publication), self.origin(change.author, exec));
-        match self.write(command).await? {
-            Outcome::Refused => Err(Refusal::Conflict),
-            _ => Ok(true),
-        }
+        let draft = Draft {
+            condition: Condition::Md5(found.release.md5_text()),
+            ..Draft::formal(key, text, attributes, change.author)
+        };
+        self.restore(draft, exec).await.map(|()| true)
     }
 }

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | this file | reads, publishes and removes one configuration |
 //! | [`texts`], `disk_reads.rs` | the texts that were read last; limits the reads of texts and of the history |
+//! | `write.rs`, [`upstream`], [`batch`] | the way of each change into the store; a server that takes it first; several changes at once |
 //! | [`metadata`] | changes description and tags |
 //! | `promote.rs` | makes a gray release the formal one |
 //! | `undo.rs` | undoes the last change |
@@ -16,6 +17,7 @@
 //! | `api_values.rs`, [`request_error`] | native API: its types from those of the store; its errors |
 
 mod api_values;
+pub mod batch;
 mod change_counts;
 pub mod clone;
 pub mod compare;
@@ -34,21 +36,25 @@ pub mod take_over;
 pub mod texts;
 pub mod transfer;
 mod undo;
+pub mod upstream;
 mod versions;
+pub(crate) mod write;
 
 use std::net::IpAddr;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use parking_lot::RwLock;
 use rollcall_consensus::parts::configurations::{
-    self as part, Author, Change, Command, Entry, Kept, Origin, Outcome, Release, Which,
+    self as part, Action, Change, Command, Entry, Outcome, Release, Which,
 };
-use rollcall_consensus::{Command as StoreCommand, Outcome as StoreOutcome, Store, StoreError};
+use rollcall_consensus::{Store, StoreError};
 use rollcall_core::model::configuration_key::namespace_of;
-use rollcall_core::{ConfigurationKey, Metrics, Millis, limits};
+use rollcall_core::{ConfigurationKey, Metrics};
 use rollcall_domain::configs::draft::{Draft, is_encrypted, lacks_key, store_key};
 use rollcall_domain::configs::syntax::{Mode, SyntaxError};
 use rollcall_domain::configs::table::{Reader, Table};
+use rollcall_domain::configs::writer::Writer;
 use rollcall_node::{Node, Turn};
 use rollcall_platform::address_queues::AddressQueues;
 use rollcall_platform::metrics::{Sources, counters};
@@ -61,6 +67,7 @@ use tracing::warn;
 use self::change_counts::ChangeCounts;
 use self::disk_reads::DiskReads;
 use self::texts::Texts;
+use self::upstream::Upstream;
 
 pub use rollcall_domain::configs::refusal::Refusal;
 
@@ -100,6 +107,7 @@ pub struct Configurations {
     exporters: AddressQueues,
     counts: Counts,
     changes: ChangeCounts,
+    upstream: RwLock<Option<Arc<dyn Upstream>>>,
 }
 
 counters! {
@@ -108,6 +116,8 @@ counters! {
         malformed = "rollcall_configurations_malformed",
         /// Publications without a key whose data id begins with cipher-.
         without_key = "rollcall_configurations_without_key",
+        /// Changes of configurations that a rule has refused.
+        forbidden = "rollcall_configuration_rule_refusals",
     }
 }
 
@@ -126,6 +136,7 @@ impl Configurations {
             exporters: AddressQueues::new(),
             counts: Counts::default(),
             changes: ChangeCounts::default(),
+            upstream: RwLock::default(),
             rules,
         }
     }
@@ -196,6 +207,11 @@ impl Configurations {
                 return Ok(None);
             }
             self.catch_up().await?;
+            if let Some(upstream) = self.upstream()
+                && self.table.releases(key).formal().is_none()
+            {
+                upstream.fetch(key).await?;
+            }
             is_newest = true;
         }
     }
@@ -295,8 +311,10 @@ impl Configurations {
     pub async fn restore(&self, draft: Draft, exec: &Executor) -> Result<(), Refusal> {
         let author = draft.author.clone();
         let publication = draft.check(&self.table, exec.node().limits())?;
-        let command = Command::Publish(Box::new(publication), self.origin(author, exec));
-        match self.write(command).await? {
+        match self
+            .submit_plain(Action::Publish(Box::new(publication)), &author, exec)
+            .await?
+        {
             Outcome::Refused => Err(Refusal::Conflict),
             _ => Ok(()),
         }
@@ -307,7 +325,9 @@ impl Configurations {
     /// # Errors
     /// The rule that the draft breaks.
     pub async fn check(&self, draft: &Draft, exec: &Executor) -> Result<(), Refusal> {
-        draft.clone().check(&self.table, exec.node().limits())?;
+        let publication = draft.clone().check(&self.table, exec.node().limits())?;
+        self.check_allowed(Action::Publish(Box::new(publication)), &draft.author, exec)
+            .await?;
         if self.rules.syntax.of(namespace_of(&draft.namespace)) == Mode::Refuse {
             self.check_syntax(draft.clone()).await?;
         }
@@ -379,14 +399,14 @@ impl Configurations {
         &self,
         key: &ConfigurationKey,
         which: Which,
-        author: Author,
+        author: Writer,
         exec: &Executor,
     ) -> Result<bool, Refusal> {
         if !rollcall_domain::configs::draft::may_exist(&which) {
             return Ok(false);
         }
-        let command = Command::Remove(store_key(key), which, self.origin(author, exec));
-        Ok(self.write(command).await? == Outcome::Removed)
+        let action = Action::Remove(store_key(key), which);
+        Ok(self.submit_plain(action, &author, exec).await? == Outcome::Removed)
     }
 
     /// Says that all configurations of a former server are here, or that there are none to bring.
@@ -452,26 +472,5 @@ impl Configurations {
             Ok(found)
         };
         Ok(self.store.read(read).await?)
-    }
-
-    fn origin(&self, mut author: Author, exec: &Executor) -> Origin {
-        author.user = author.user.map(|user| limits::clipped(&user).into());
-        let now = exec.now();
-        let life = u64::try_from(self.rules.history_life.as_millis()).unwrap_or(u64::MAX);
-        Origin {
-            author,
-            time: now.wall.0,
-            kept: Kept {
-                since: now.cutoff(Millis(life)).0,
-                bytes: self.rules.history_bytes,
-            },
-        }
-    }
-
-    async fn write(&self, command: Command) -> Result<Outcome, Refusal> {
-        match self.store.write(StoreCommand::Configurations(command)).await? {
-            StoreOutcome::Configurations(outcome) => Ok(outcome),
-            _ => Err(StoreError::WrongOutcome.into()),
-        }
     }
 }

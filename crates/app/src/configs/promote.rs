@@ -1,8 +1,9 @@
 //! Promotes a gray release.
 
-use rollcall_consensus::parts::configurations::{Author, Command, Outcome, Which};
+use rollcall_consensus::parts::configurations::{Action, Outcome, Which};
 use rollcall_core::ConfigurationKey;
 use rollcall_domain::configs::draft::{may_exist, store_key};
+use rollcall_domain::configs::writer::Writer;
 use rollcall_runtime::executor::Executor;
 
 use super::{Configurations, Refusal};
@@ -19,13 +20,13 @@ impl Configurations {
         &self,
         key: &ConfigurationKey,
         which: Which,
-        author: Author,
+        author: Writer,
         exec: &Executor,
     ) -> Result<bool, Refusal> {
         if !may_exist(&which) {
             return Ok(false);
         }
-        let command = Command::Promote(store_key(key), which, self.origin(author, exec));
-        Ok(self.write(command).await? != Outcome::Missing)
+        let action = Action::Promote(store_key(key), which);
+        Ok(self.submit_plain(action, &author, exec).await? != Outcome::Missing)
     }
 }

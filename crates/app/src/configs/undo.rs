@@ -1,9 +1,10 @@
 //! Undoes the last change of a configuration.
 
-use rollcall_consensus::parts::configurations::{Audience, Author, Condition, Entry, What, Which};
+use rollcall_consensus::parts::configurations::{Audience, Condition, Entry, What, Which};
 use rollcall_core::ConfigurationKey;
 use rollcall_domain::configs::draft::Draft;
 use rollcall_domain::configs::table::Releases;
+use rollcall_domain::configs::writer::Writer;
 use rollcall_runtime::executor::Executor;
 
 use super::{Configurations, Refusal};
@@ -21,9 +22,11 @@ impl Configurations {
     pub async fn undo(
         &self,
         key: &ConfigurationKey,
-        author: Author,
+        mut author: Writer,
         exec: &Executor,
     ) -> Result<bool, Refusal> {
+        self.check_no_upstream("an undo")?;
+        author.standing.reverts = true;
         let releases = self.table().releases(key);
         let Some(last) = self.last_change(key, &releases).await? else {
             return Ok(false);

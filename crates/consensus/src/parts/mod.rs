@@ -58,6 +58,11 @@ impl Command {
         match self {
             Command::Webhooks(webhooks::Command::Skip { .. }) => 4,
             Command::Webhooks(_) => 3,
+            Command::Configurations(
+                configurations::Command::Batch(..)
+                | configurations::Command::SetRule(_)
+                | configurations::Command::RemoveRule(_),
+            ) => 5,
             Command::Configurations(configurations::Command::Edit(_)) => 2,
             Command::Instances(_) | Command::Configurations(_) | Command::Users(_) => 1,
         }

@@ -32,7 +32,10 @@ pub(crate) fn apply(
         let command = read_command(&write)?;
         let mut tables = Tables::new(rows, version);
         let outcome = command.apply(&mut tables);
+        let last = tables.version();
         changes.extend(tables.finish()?);
+        (version..last).try_for_each(|passed| once::forget_oldest(rows, passed))?;
+        version = last;
         once::note(rows, version, write.id, &outcome)?;
         outcomes.push(outcome);
     }

@@ -28,6 +28,11 @@ pub(super) fn note(
         Some(&postcard::to_stdvec(outcome)?),
     )?;
     rows.set(&full_key(OUTCOME_ORDER, &version.to_be_bytes()), Some(&id.key()))?;
+    forget_oldest(rows, version)
+}
+
+/// Forgets the outcome that is too old at this version. Call it for each version.
+pub(super) fn forget_oldest(rows: &mut dyn Rows, version: u64) -> Result<(), RowsError> {
     let Some(oldest) = version.checked_sub(KEPT) else {
         return Ok(());
     };

@@ -2,12 +2,13 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use rollcall_consensus::parts::configurations::{Attributes, Audience, Author, Condition, Key, Release};
+use rollcall_consensus::parts::configurations::{Attributes, Audience, Condition, Key, Release};
 use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use smol_str::SmolStr;
 
 use crate::configs::draft::Draft;
+use crate::configs::writer::Writer;
 
 /// See [`Item::Configuration`](super::item::Item::Configuration).
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
@@ -123,10 +124,7 @@ impl From<ConfigurationItem> for Draft {
             addresses: item.beta_ips,
             tag: item.tag,
             condition: Condition::None,
-            author: Author {
-                user: item.src_user,
-                ip: SmolStr::default(),
-            },
+            author: Writer::exempt(item.src_user),
         }
     }
 }

@@ -1,15 +1,14 @@
 //! The rules for what clients publish. The lengths are those of Nacos, which counts UTF-16 units.
 
 use md5::{Digest, Md5};
-use rollcall_consensus::parts::configurations::{
-    Attributes, Audience, Author, Condition, Key, Publication, Which,
-};
+use rollcall_consensus::parts::configurations::{Attributes, Audience, Condition, Key, Publication, Which};
 use rollcall_core::{ConfigurationKey, Limit, Limits, limits};
 use smol_str::SmolStr;
 
 use super::refusal::Refusal;
 use super::syntax;
 use super::table::Table;
+use super::writer::Writer;
 
 /// The forms of a text. Any other form counts as `text`.
 pub const KINDS: [&str; 8] = [
@@ -57,7 +56,7 @@ pub struct Draft {
     /// When to publish.
     pub condition: Condition,
     /// Who publishes.
-    pub author: Author,
+    pub author: Writer,
 }
 
 /// Checks the names of a configuration, and returns its key.
@@ -123,6 +122,21 @@ pub fn effective_kind(data_id: &str, attributes: &Attributes) -> &'static str {
 }
 
 impl Draft {
+    /// A formal release without a condition.
+    pub fn formal(key: &ConfigurationKey, text: String, attributes: Attributes, author: Writer) -> Self {
+        Draft {
+            namespace: key.namespace().to_owned(),
+            group: key.group().to_owned(),
+            data_id: key.data_id().to_owned(),
+            text,
+            attributes,
+            addresses: None,
+            tag: None,
+            condition: Condition::None,
+            author,
+        }
+    }
+
     /// The type whose syntax the text must have. Many clients name none. Then the type of the published text counts, or else
     /// the end of the data id.
     pub fn syntax(&self, table: &Table) -> Option<&'static str> {
@@ -260,7 +274,7 @@ mod tests {
             addresses: None,
             tag: None,
             condition: Condition::None,
-            author: Author::default(),
+            author: Writer::default(),
         };
         edit(&mut draft);
         draft.check(&Table::default(), &Limits::default())

@@ -7,3 +7,4 @@ pub mod properties;
 pub mod refusal;
 pub mod syntax;
 pub mod table;
+pub mod writer;

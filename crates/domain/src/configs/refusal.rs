@@ -1,6 +1,7 @@
 //! Reasons why a request about configurations is refused. `rollcall_api` maps each to its responses.
 
 use rollcall_consensus::StoreError;
+use rollcall_consensus::parts::configurations::rules::{Requirement, RuleViolation};
 use rollcall_core::{AboveLimit, Violation};
 use smol_str::SmolStr;
 
@@ -62,9 +63,38 @@ pub enum Refusal {
          `rollcall config complete` that there are none"
     )]
     NotImported,
+    /// A rule asks for a review or a rollout.
+    #[error("{}", advice(.0))]
+    Rule(Box<RuleViolation>),
+    /// This kind of change cannot be passed to Nacos.
+    #[error(
+        "{0} is not possible during a bridge: Nacos is the home of configurations until `rollcall bridge finish`"
+    )]
+    Bridged(&'static str),
+    /// The server that is the home of configurations does not answer, or does not take the change.
+    #[error("{0}")]
+    Upstream(String),
     /// The replicated store does not answer, or does not take the change.
     #[error("{0}")]
     Store(#[from] StoreError),
+}
+
+fn advice(
+    RuleViolation {
+        key,
+        pattern,
+        requirement,
+    }: &RuleViolation,
+) -> String {
+    let (needed, command, argument) = match requirement {
+        Requirement::Review => ("a review of each change", "proposal open", "FILE"),
+        Requirement::Rollout => ("a rollout of each new content", "rollout start", "FILE"),
+        Requirement::ReviewOfRemoval => ("a review of a removal", "proposal open", "--remove"),
+    };
+    format!(
+        "the rule {pattern} asks for {needed}. Use `rollcall config {command} {} {argument} --namespace {} --group {}`",
+        key.data_id, key.namespace, key.group
+    )
 }
 
 fn allowed_characters(violation: &Violation) -> String {

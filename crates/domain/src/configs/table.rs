@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::RwLock;
+use rollcall_consensus::parts::configurations::rules::Rule;
 use rollcall_consensus::parts::configurations::{Audience, Change, Release, Which};
 use rollcall_core::ConfigurationKey;
 use rollcall_node::pattern_watches::Names;
@@ -116,6 +117,7 @@ struct State {
     anew: Option<All>,
     /// See [`Change::Complete`].
     is_complete: bool,
+    rules: Arc<[Rule]>,
 }
 
 impl State {
@@ -138,6 +140,10 @@ impl Table {
         let (key, which, now) = match change {
             Change::Complete => {
                 state.is_complete = true;
+                return None;
+            }
+            Change::Rules(rules) => {
+                state.rules = rules.into();
                 return None;
             }
             Change::Recorded(_) => return None,
@@ -188,6 +194,11 @@ impl Table {
     /// All releases of a configuration; none if there is no such configuration.
     pub fn releases(&self, key: &ConfigurationKey) -> Releases {
         self.state.read().all.get(key).cloned().unwrap_or_default()
+    }
+
+    /// All rules, in the order of their patterns.
+    pub fn rules(&self) -> Arc<[Rule]> {
+        self.state.read().rules.clone()
     }
 
     /// The configuration with this id.

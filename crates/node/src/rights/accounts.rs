@@ -27,6 +27,8 @@ pub enum Rank {
 /// A user or a machine token.
 #[derive(Clone, Debug, Default)]
 pub struct Account {
+    /// Its roles.
+    pub roles: BTreeSet<SmolStr>,
     /// The highest rank of its roles.
     pub rank: Rank,
     /// The permissions of each of its roles.

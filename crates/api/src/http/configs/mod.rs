@@ -26,11 +26,12 @@ use std::sync::Arc;
 use bytes::Bytes;
 use http::header::CONTENT_TYPE;
 use http::{HeaderMap, HeaderValue, StatusCode};
-use rollcall_consensus::parts::configurations::{Author, Release, Which};
+use rollcall_consensus::parts::configurations::{Release, Which};
 use rollcall_core::{ConfigurationKey, Limit};
 use rollcall_domain::configs::draft;
 use rollcall_domain::configs::refusal::Refusal;
 use rollcall_domain::configs::table::{Reader, Tag};
+use rollcall_domain::configs::writer::Writer;
 use rollcall_node::Subject;
 use rollcall_wire::api_version::{Api, MissingText};
 use rollcall_wire::document::Document;
@@ -139,13 +140,13 @@ fn ip(params: &Params) -> SmolStr {
         .unwrap_or_default()
 }
 
-fn author(params: &Params) -> Author {
-    Author {
-        user: params
+fn author(params: &Params) -> Writer {
+    params.sender().writer(
+        params
             .sender()
             .author(params.exact(names(params.api()).user).map(SmolStr::new)),
-        ip: ip(params),
-    }
+        ip(params),
+    )
 }
 
 /// The release that a request means: that of `beta=true`, that of `tag`, or the formal release.

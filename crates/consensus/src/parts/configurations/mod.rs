@@ -2,21 +2,29 @@
 //!
 //! | files | contents |
 //! |---|---|
-//! | `publish.rs` | what each command changes |
+//! | `commands.rs`, [`rules`] | applies commands; which edits need a review or a rollout |
+//! | `publish.rs` | what each edit changes |
 //! | `history.rs` | former texts, and when they go |
 //! | `look.rs` | what the rest of the program reads |
 
+mod commands;
 mod history;
 mod look;
 mod publish;
+pub mod rules;
 #[cfg(test)]
 mod tests;
 
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
+pub use self::commands::check_rules;
 pub use self::history::{Entry, Recorded, What, first_number};
 pub use self::look::{Text, entries, entry, md5_after, recorded, recorded_before, recorded_in, text};
+use self::rules::{Exemption, Pattern, Rule, RuleViolation};
+
+/// Key of the row with all rules.
+const RULES: &[u8] = b"rules";
 
 /// Names one configuration.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -164,6 +172,27 @@ pub enum Command {
     Complete,
     /// Does one of the first three, on conditions and with a note.
     Edit(Box<Edit>),
+    /// Does all edits in order, or none. Each gets a version of its own. Several edits must be about the formal releases of
+    /// different configurations.
+    Batch(Vec<Edit>, Exemption),
+    /// Adds a rule, or replaces the one with its pattern.
+    SetRule(Box<Rule>),
+    /// Removes a rule.
+    RemoveRule(Pattern),
+}
+
+impl From<Edit> for Command {
+    /// The command of the lowest level that does the edit.
+    fn from(edit: Edit) -> Self {
+        if !edit.base.is_empty() || edit.note.is_some() {
+            return Command::Edit(Box::new(edit));
+        }
+        match edit.action {
+            Action::Publish(publication) => Command::Publish(publication, edit.origin),
+            Action::Remove(key, which) => Command::Remove(key, which, edit.origin),
+            Action::Promote(key, which) => Command::Promote(key, which, edit.origin),
+        }
+    }
 }
 
 /// A change with conditions on versions, and a note. Unlike an MD5, a version also notices a change of attributes, a
@@ -178,6 +207,18 @@ pub struct Edit {
     pub note: Option<SmolStr>,
     /// Who, and when.
     pub origin: Origin,
+}
+
+impl Edit {
+    /// An edit without base versions and without a note.
+    pub fn plain(action: Action, origin: Origin) -> Self {
+        Edit {
+            action,
+            base: Vec::new(),
+            note: None,
+            origin,
+        }
+    }
 }
 
 /// What an [`Edit`] does: the same as the command of this name.
@@ -217,6 +258,8 @@ pub enum Outcome {
     Refused,
     /// The command is done, and has no result.
     Done,
+    /// Nothing has changed, because a rule forbids it.
+    Forbidden(Box<RuleViolation>),
 }
 
 /// What readers learn.
@@ -235,6 +278,8 @@ pub enum Change {
     Complete,
     /// The history has a new entry. Comes only when a command is applied, never while all data follow anew.
     Recorded(Box<Recorded>),
+    /// These are all rules now.
+    Rules(Vec<Rule>),
 }
 
 impl Release {

@@ -1,8 +1,8 @@
-//! What each command changes.
+//! What each edit changes.
 
 use super::history::{self, Cause, Recorded, What};
 use super::{
-    Action, Change, Command, Condition, Edit, Key, Outcome, Publication, Release, Which, hex, text_key,
+    Action, Change, Condition, Edit, Key, Outcome, Publication, RULES, Release, Which, hex, text_key,
 };
 use crate::parts::table_numbers::{
     CONFIGURATION_HISTORY, CONFIGURATION_STATE, CONFIGURATION_TEXTS, CONFIGURATIONS,
@@ -17,31 +17,33 @@ pub(super) fn row_key(key: &Key, which: &Which) -> Vec<u8> {
     postcard::to_stdvec(&(key, which)).unwrap_or_default()
 }
 
-impl Command {
-    /// Does what the command says.
-    pub(in crate::parts) fn apply(self, tables: &mut Tables<'_>) -> Outcome {
-        let (action, origin) = match self {
-            Command::Publish(publication, origin) => (Action::Publish(publication), origin),
-            Command::Remove(key, which, origin) => (Action::Remove(key, which), origin),
-            Command::Promote(key, which, origin) => (Action::Promote(key, which), origin),
-            Command::Complete => return complete(tables),
-            Command::Edit(wanted) => return edit(tables, *wanted),
-        };
-        let plain = Edit {
-            action,
-            base: Vec::new(),
-            note: None,
-            origin,
-        };
-        edit(tables, plain)
-    }
+/// True when the base versions and the condition of an edit hold.
+pub(in crate::parts) fn holds(tables: &mut Tables<'_>, edit: &Edit) -> bool {
+    let mut present = |which: &Which| release(tables, edit.action.key(), which);
+    let meets_condition = match &edit.action {
+        Action::Publish(publication) => {
+            let which = Which::of(publication.audience.as_ref());
+            match &publication.condition {
+                Condition::None => true,
+                Condition::Md5(expected) => {
+                    present(&which).is_none_or(|former| *expected == hex(&former.md5))
+                }
+                Condition::Absent => present(&which).is_none(),
+            }
+        }
+        Action::Remove(..) | Action::Promote(..) => true,
+    };
+    meets_condition
+        && edit
+            .base
+            .iter()
+            .all(|(which, base)| present(which).map_or(0, |present| present.version) == *base)
 }
 
-fn edit(tables: &mut Tables<'_>, edit: Edit) -> Outcome {
-    for (which, version) in &edit.base {
-        if release(tables, edit.action.key(), which).map_or(0, |present| present.version) != *version {
-            return Outcome::Refused;
-        }
+/// Applies an edit if its conditions hold, whatever the rules say.
+pub(in crate::parts) fn edit(tables: &mut Tables<'_>, edit: Edit) -> Outcome {
+    if !holds(tables, &edit) {
+        return Outcome::Refused;
     }
     let cause = Cause {
         origin: &edit.origin,
@@ -61,18 +63,10 @@ fn publish(tables: &mut Tables<'_>, publication: Publication, cause: Cause<'_>) 
         md5,
         mut attributes,
         audience,
-        condition,
+        ..
     } = publication;
     let which = Which::of(audience.as_ref());
     let former = release(tables, &key, &which);
-    let holds = match (&condition, &former) {
-        (Condition::None, _) | (_, None) => true,
-        (Condition::Md5(expected), Some(former)) => *expected == hex(&former.md5),
-        (Condition::Absent, Some(_)) => false,
-    };
-    if !holds {
-        return Outcome::Refused;
-    }
     // These two stay when the author does not mention them.
     if let Some(former) = &former {
         attributes.app = attributes.app.or_else(|| former.attributes.app.clone());
@@ -146,7 +140,7 @@ fn promote(tables: &mut Tables<'_>, key: &Key, which: &Which, cause: Cause<'_>) 
     published
 }
 
-fn complete(tables: &mut Tables<'_>) -> Outcome {
+pub(super) fn complete(tables: &mut Tables<'_>) -> Outcome {
     tables.put(CONFIGURATION_STATE, COMPLETE, Vec::new());
     Outcome::Done
 }
@@ -155,7 +149,13 @@ impl Change {
     /// Reads a changed row. A row of an unknown form, and one that no reader needs, gives nothing.
     pub(in crate::parts) fn read(row: &RowChange) -> Option<Change> {
         if row.table == CONFIGURATION_STATE {
-            return (row.key == COMPLETE).then_some(Change::Complete);
+            return match row.key.as_slice() {
+                COMPLETE => Some(Change::Complete),
+                RULES => postcard::from_bytes(row.value.as_deref()?)
+                    .ok()
+                    .map(Change::Rules),
+                _ => None,
+            };
         }
         if row.table == CONFIGURATION_HISTORY {
             let number = u64::from_be_bytes(*row.key.first_chunk()?);
@@ -177,7 +177,7 @@ fn put(tables: &mut Tables<'_>, key: &Key, which: &Which, release: &Release) {
     }
 }
 
-fn release(tables: &mut Tables<'_>, key: &Key, which: &Which) -> Option<Release> {
+pub(super) fn release(tables: &mut Tables<'_>, key: &Key, which: &Which) -> Option<Release> {
     let row = tables.get(CONFIGURATIONS, &row_key(key, which))?;
     postcard::from_bytes(&row).ok()
 }

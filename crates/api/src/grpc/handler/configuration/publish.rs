@@ -1,6 +1,6 @@
 //! `ConfigPublishRequest`: publishes a configuration.
 
-use rollcall_consensus::parts::configurations::{Attributes, Author, Condition};
+use rollcall_consensus::parts::configurations::{Attributes, Condition};
 use rollcall_core::Limit;
 use rollcall_domain::configs::draft::Draft;
 use rollcall_node::{Subject, Verb};
@@ -66,10 +66,9 @@ impl<'a> Request<'a> for ConfigPublishRequest<'a> {
                 "" => Condition::None,
                 md5 => Condition::Md5(md5.to_owned()),
             },
-            author: Author {
-                user: context.sender.author(said("src_user")),
-                ip: reader(context).ip,
-            },
+            author: context
+                .sender
+                .writer(context.sender.author(said("src_user")), reader(context).ip),
         };
         let app = context.app.clone();
         Ok(Box::pin(async move {

@@ -1,6 +1,6 @@
 //! `ConfigRemoveRequest`: removes a configuration, or its gray release for a tag.
 
-use rollcall_consensus::parts::configurations::{Author, Which};
+use rollcall_consensus::parts::configurations::Which;
 use rollcall_domain::configs::draft;
 use rollcall_node::{Subject, Verb};
 use rollcall_wire::grpc::lenient_json::{Text, object};
@@ -41,10 +41,9 @@ impl<'a> Request<'a> for ConfigRemoveRequest<'a> {
             "" => Which::Formal,
             tag => Which::Tag(SmolStr::new(tag)),
         };
-        let author = Author {
-            user: context.sender.author(None),
-            ip: reader(context).ip,
-        };
+        let author = context
+            .sender
+            .writer(context.sender.author(None), reader(context).ip);
         let app = context.app.clone();
         Ok(Box::pin(async move {
             // A configuration that does not exist is removed already.

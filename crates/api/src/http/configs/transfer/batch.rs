@@ -1,7 +1,6 @@
 //! `/rollcall/configurations/import`: one batch of `rollcall config import`.
 
 use rollcall_app::configs::import::{Import, ImportError};
-use rollcall_consensus::parts::configurations::Author;
 use rollcall_core::{Limit, limits};
 use rollcall_domain::import::protocol::{Batch, Imported};
 
@@ -43,13 +42,13 @@ async fn post(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
         exec,
         configurations: app.configurations(),
         sender: params.sender(),
-        author: Author {
-            user: options
+        author: params.sender().writer(
+            options
                 .origin
                 .map(|origin| origin.author(user.as_deref()))
                 .or(user),
-            ip: ip(params),
-        },
+            ip(params),
+        ),
         options,
         note: &|changed| params.note(changed),
     };

@@ -1,0 +1,57 @@
+//! Changes several configurations atomically.
+
+use rollcall_consensus::parts::configurations::{Action, Attributes, Edit, Outcome, Which};
+use rollcall_core::{ConfigurationKey, Limit};
+use rollcall_domain::configs::draft::{Draft, store_key};
+use rollcall_domain::configs::writer::Writer;
+use rollcall_runtime::executor::Executor;
+
+use super::{Configurations, Refusal};
+
+/// A change of one formal release in a batch.
+#[derive(Clone, Debug)]
+pub struct BatchEdit {
+    /// The configuration.
+    pub key: ConfigurationKey,
+    /// The version that it must have; 0 if it must not exist.
+    pub base: Option<u64>,
+    /// What to publish, without a check of the syntax. `None` removes the configuration, if it exists.
+    pub content: Option<(String, Attributes)>,
+}
+
+impl Configurations {
+    /// Applies all edits in their order, or none. No two may have the same key.
+    ///
+    /// # Errors
+    /// As [`Configurations::publish`]. After [`Refusal::Conflict`] the table has the versions that differ.
+    pub async fn write_batch(
+        &self,
+        batch: Vec<BatchEdit>,
+        writer: &Writer,
+        exec: &Executor,
+    ) -> Result<(), Refusal> {
+        let (origin, limits) = (self.origin(writer, exec), exec.node().limits());
+        let (mut edits, mut n_configurations) = (Vec::with_capacity(batch.len()), self.table.len());
+        for BatchEdit { key, base, content } in batch {
+            let action = match content {
+                Some((text, attributes)) => {
+                    if self.table.releases(&key).formal().is_none() {
+                        n_configurations += 1;
+                        limits.check(Limit::Configurations, n_configurations)?;
+                    }
+                    let draft = Draft::formal(&key, text, attributes, writer.clone());
+                    Action::Publish(Box::new(draft.check(&self.table, limits)?))
+                }
+                None => Action::Remove(store_key(&key), Which::Formal),
+            };
+            edits.push(Edit {
+                base: base.map(|version| (Which::Formal, version)).into_iter().collect(),
+                ..Edit::plain(action, origin.clone())
+            });
+        }
+        match self.submit(edits, writer, exec).await? {
+            Outcome::Refused => Err(Refusal::Conflict),
+            _ => Ok(()),
+        }
+    }
+}

@@ -1,0 +1,53 @@
+//! Who changes a configuration: the name for the history, and what counts for rules.
+
+use rollcall_consensus::parts::configurations::Author;
+use rollcall_core::limits;
+use rollcall_node::rights::Identity;
+use smol_str::SmolStr;
+
+/// The author of a change. All rules hold for the default.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Writer {
+    /// The name in the history, which may be unproven.
+    pub user: Option<SmolStr>,
+    /// IP address.
+    pub ip: SmolStr,
+    /// What counts for rules.
+    pub standing: Standing,
+}
+
+/// What may let a [`Writer`] pass a rule.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Standing {
+    /// Whose roles count.
+    pub identity: Identity,
+    /// The reason of an administrator who overrides the rules.
+    pub override_reason: Option<SmolStr>,
+    /// The change brings back a former version.
+    pub reverts: bool,
+    /// The change copies what was published elsewhere.
+    pub is_copy: bool,
+}
+
+impl Writer {
+    /// The author of a copy from a backup or another server, for which no rule holds.
+    pub fn exempt(user: Option<SmolStr>) -> Self {
+        let standing = Standing {
+            is_copy: true,
+            ..Standing::default()
+        };
+        Writer {
+            user,
+            ip: SmolStr::default(),
+            standing,
+        }
+    }
+
+    /// The author as the store keeps it.
+    pub fn author(&self) -> Author {
+        Author {
+            user: self.user.as_ref().map(|user| limits::clipped(user).into()),
+            ip: self.ip.clone(),
+        }
+    }
+}
