@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::client::Client;
+use crate::direct::Connector;
 use crate::disk::Disk;
 use crate::driver::Driver;
 use crate::error::{Error, Result};
@@ -186,19 +187,7 @@ impl ClientBuilder {
         self.check(&source)?;
         let runtime = tokio::runtime::Handle::try_current()
             .map_err(|_| Error::invalid("runtime", "", "a client must be built within a Tokio runtime"))?;
-        let links = LinkSettings {
-            transport: self.transport,
-            network: Network::new(
-                &self.namespace,
-                &self.app_name,
-                self.max_response_bytes,
-                self.tls.as_ref(),
-            )?,
-            login: Login::new(self.credentials),
-            request_timeout: self.request_timeout,
-            grpc_port_offset: self.grpc_port_offset,
-            wants_udp: self.wants_udp,
-        };
+        let links = self.link_settings()?;
         let (snapshots, failover) = (self.snapshot_dir.as_deref(), self.failover_dir.as_deref());
         let disk = Disk::open(snapshots, failover, &self.namespace, self.max_response_bytes)?;
         let settings = Settings {
@@ -216,6 +205,39 @@ impl ClientBuilder {
         };
         Ok(Client {
             handle: Driver::spawn(&runtime, settings, source, links, disk).into(),
+        })
+    }
+
+    /// Single connections in place of a client.
+    ///
+    /// # Errors
+    /// [`Error::Invalid`]: a setting breaks its rule, or the servers are no fixed list.
+    #[doc(hidden)]
+    pub fn connector(self) -> Result<Connector> {
+        let source = self.servers.source()?;
+        self.check(&source)?;
+        let Source::List(servers) = source else {
+            return Err(Error::invalid("servers", "", "must be a fixed list"));
+        };
+        Ok(Connector {
+            servers,
+            settings: self.link_settings()?,
+        })
+    }
+
+    fn link_settings(&self) -> Result<LinkSettings> {
+        Ok(LinkSettings {
+            transport: self.transport,
+            network: Network::new(
+                &self.namespace,
+                &self.app_name,
+                self.max_response_bytes,
+                self.tls.as_ref(),
+            )?,
+            login: Login::new(self.credentials.clone()),
+            request_timeout: self.request_timeout,
+            grpc_port_offset: self.grpc_port_offset,
+            wants_udp: self.wants_udp,
         })
     }
 

@@ -57,6 +57,8 @@
 mod builder;
 mod client;
 mod config_watch;
+#[doc(hidden)]
+pub mod direct;
 mod disk;
 mod driver;
 mod error;

@@ -163,6 +163,7 @@ impl Host {
             is_ephemeral: self.ephemeral.unwrap_or(true),
             metadata: self.metadata.map(|metadata| metadata.0).unwrap_or_default(),
             id: self.instance_id,
+            is_id_chosen: false,
         })
     }
 }
@@ -175,6 +176,7 @@ pub(crate) struct ServiceInfo {
     group_name: Option<SmolStr>,
     cache_millis: Option<Number>,
     last_ref_time: Option<Number>,
+    reach_protection_threshold: Option<bool>,
     pub(crate) hosts: Bounded<Host>,
 }
 
@@ -195,8 +197,12 @@ impl ServiceInfo {
     }
 
     pub(crate) fn into_listing(self) -> Listing {
+        let (list, duplicates) =
+            InstanceList::with_duplicates(self.hosts.0.into_iter().filter_map(Host::into_instance));
         Listing {
-            list: InstanceList::new(self.hosts.0.into_iter().filter_map(Host::into_instance)),
+            list,
+            duplicates,
+            is_protected: self.reach_protection_threshold == Some(true),
             stamp: self.last_ref_time.map_or(0, |time| time.0 as u64),
             cache_time: self.cache_millis.and_then(Number::millis),
         }
@@ -208,7 +214,7 @@ pub(crate) fn metadata_json(instance: &Instance) -> Json {
 }
 
 pub(crate) fn instance_json(instance: &Instance) -> Json {
-    json!({
+    let mut json = json!({
         "ip": instance.ip(),
         "port": instance.port(),
         "weight": instance.weight(),
@@ -217,7 +223,11 @@ pub(crate) fn instance_json(instance: &Instance) -> Json {
         "ephemeral": instance.is_ephemeral(),
         "clusterName": instance.cluster(),
         "metadata": metadata_json(instance),
-    })
+    });
+    if instance.is_id_chosen {
+        json["instanceId"] = instance.id().into();
+    }
+    json
 }
 
 pub(crate) fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T> {

@@ -20,12 +20,14 @@ use flate2::write::DeflateEncoder;
 use rollcall_core::events::Author;
 
 use crate::message::{
-    AuthoredForward, Challenge, Forward, ForwardReply, Frame, LinkHello, LinkRefusal, Probe, Proof, Reply,
-    Seal, Sealed, Verdict, Welcome,
+    AuthoredForward, Challenge, Forward, ForwardReply, Frame, LinkHello, LinkRefusal, Op, Probe, Proof,
+    Reply, Seal, Sealed, Verdict, Welcome,
 };
 
 /// The newest format version that this code speaks.
-pub const FORMAT: u8 = if cfg!(feature = "next-format") { 6 } else { 5 };
+pub const FORMAT: u8 = if cfg!(feature = "next-format") { 7 } else { 6 };
+/// The first format version that has mirrored rows.
+pub const MIRROR_FORMAT: u8 = 6;
 /// The first format version in which writes travel with their provenance.
 pub const PROVENANCE_FORMAT: u8 = 5;
 /// Versions that the release before version 1 has used for other messages. They are never spoken again.
@@ -96,7 +98,7 @@ macro_rules! kinds {
 
 kinds! {
     1 LinkHello, 2 Challenge, 3 Proof, 4 Result<Welcome, LinkRefusal>,
-    6 Reply, 8 Forward, 9 ForwardReply,
+    8 Forward, 9 ForwardReply,
     10 Verdict, 11 Sealed, 12 Seal,
 }
 
@@ -106,8 +108,28 @@ impl Message for Frame {
     fn since(&self) -> u8 {
         match self {
             #[cfg(feature = "next-format")]
-            Frame::Nothing => 6,
+            Frame::Nothing => 7,
+            Frame::Ops { ops: rows, .. }
+            | Frame::TracedOps { ops: rows, .. }
+            | Frame::SnapshotRows { rows, .. }
+            | Frame::Rows { rows }
+            | Frame::RowsOf { rows, .. }
+                if rows.iter().any(Op::is_mirrored) =>
+            {
+                MIRROR_FORMAT
+            }
             Frame::TracedOps { .. } | Frame::Announcement { .. } => PROVENANCE_FORMAT,
+            _ => OLDEST_FORMAT,
+        }
+    }
+}
+
+impl Message for Reply {
+    const KIND: u8 = 6;
+
+    fn since(&self) -> u8 {
+        match self {
+            Reply::Offer { rows } if rows.iter().any(Op::is_mirrored) => MIRROR_FORMAT,
             _ => OLDEST_FORMAT,
         }
     }

@@ -20,6 +20,7 @@ mod health;
 pub mod lists;
 mod member_events;
 pub mod memory;
+pub mod mirroring;
 pub mod moving;
 pub mod node;
 pub mod operators;

@@ -31,6 +31,7 @@ use crate::health::Health;
 use crate::lists::Lists;
 use crate::member_events;
 use crate::memory::Memory;
+use crate::mirroring::Mirroring;
 use crate::moving::ask_to_move::MoveRequests;
 use crate::moving::even_out::EvenOut;
 use crate::moving::minority::Minority;
@@ -78,6 +79,8 @@ pub struct Node {
     pub records: Arc<Records>,
     /// Persistent instances and their probes.
     pub persistent: Arc<Persistent>,
+    /// What the mirror of a bridge needs to know.
+    pub mirroring: Mirroring,
     /// Switches that operators set.
     pub switches: Arc<Switches>,
     /// Requests to clients to move to another member.
@@ -135,6 +138,7 @@ impl Node {
             configuration_watches: Watches::new(&base, &connections),
             configurations: Configurations::new(&base, &connections),
             peers: Peers::new(&base, &departures),
+            mirroring: Mirroring::new(&base, &records, &memory),
             copies: Copies::new(&base),
             reports: Reports::new(&base, &connections, &pushes, &persistent),
             health: Health::new(&base, &switches, &connections, now),

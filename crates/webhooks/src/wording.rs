@@ -192,6 +192,8 @@ impl Wording<'_> {
             Cause::BeatsResumed => ("heartbeats resumed", "心跳恢复"),
             Cause::NodeLost => ("a node was lost", "节点失联"),
             Cause::Probe => ("health check", "健康检查"),
+            Cause::Mirrored => ("changed at Nacos", "在 Nacos 中发生变更"),
+            Cause::BridgeEnded => ("the bridge to Nacos has ended", "与 Nacos 的桥接已结束"),
             Cause::Repair => ("repair between members", "节点间数据修复"),
             Cause::Expired => ("an override ended", "人工干预已到期"),
             Cause::Unknown => ("cause unknown", "原因未知"),

@@ -43,6 +43,10 @@ pub enum Advice {
     ReadNodeLog,
     /// Compare the data of the members, and look at the application.
     Verify,
+    /// Look at the instance in Nacos, where it registers.
+    CheckNacos,
+    /// Give its application the address of this cluster.
+    MoveClient,
     /// Advice of a later version.
     #[serde(other)]
     #[schemars(skip)]

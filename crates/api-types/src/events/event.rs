@@ -137,6 +137,10 @@ pub enum Cause {
     MoveFailed,
     /// Heartbeats still come, but are refused. Only `why` tells this from `beatsStopped`.
     BeatsRefused,
+    /// Nacos has listed, changed or dropped the instance, and the bridge has followed.
+    Mirrored,
+    /// The bridge has ended while the instance was still registered at Nacos.
+    BridgeEnded,
     /// It happened at a member of an earlier version, or while no member recorded events.
     #[serde(other)]
     Unknown,

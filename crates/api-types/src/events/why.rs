@@ -185,6 +185,8 @@ impl ExplainedState {
             (_, Cause::NodeLost | Cause::MoveFailed) => Advice::CheckServerList,
             (_, Cause::CutOff) => Advice::ReadNodeLog,
             (_, Cause::Repair) => Advice::Verify,
+            (_, Cause::Mirrored) => Advice::CheckNacos,
+            (_, Cause::BridgeEnded) => Advice::MoveClient,
             (_, Cause::Registered | Cause::Expired | Cause::BeatsResumed | Cause::Unknown) => {
                 Advice::CheckClient
             }

@@ -88,8 +88,11 @@ pub struct InstanceInfo {
     pub healthy: bool,
     /// When it came into this state, or last registered.
     pub since: Time,
-    /// True for an instance in the replicated store.
+    /// True for an instance in the replicated store, or in that of Nacos.
     pub persistent: bool,
+    /// True when it is registered at Nacos, and the bridge copies it.
+    #[serde(default)]
+    pub mirrored: bool,
     /// The values from its publisher.
     pub registered: InstanceAttributes,
     /// The values after overrides.
@@ -137,6 +140,8 @@ pub enum PublisherKind {
     Heartbeat,
     /// The replicated store.
     Store,
+    /// The bridge, as long as Nacos lists the instance.
+    Mirror,
 }
 
 /// A persistent instance to register.

@@ -93,6 +93,8 @@ pub fn cause(cause: CoreCause) -> Cause {
         CoreCause::AccountLocked => Cause::AccountLocked,
         CoreCause::AccountRemoved => Cause::AccountRemoved,
         CoreCause::MoveFailed => Cause::MoveFailed,
+        CoreCause::Mirrored => Cause::Mirrored,
+        CoreCause::BridgeEnded => Cause::BridgeEnded,
     }
 }
 

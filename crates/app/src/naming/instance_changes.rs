@@ -407,7 +407,13 @@ pub async fn deregister(
             format!("a live connection registers {ip}:{port}; stop its program, or quarantine the instance");
         return Err(ApiError::conflict(message).into());
     }
-    let is_ephemeral = publications.iter().all(|one| one.publisher != Publisher::Store);
+    let is_ephemeral = publications.iter().all(|one| !one.instance.is_persistent);
+    if is_ephemeral && matches!(&publications[..], [only] if only.publisher == Publisher::Mirror) {
+        let (ip, port) = (&row.ip, row.port);
+        let message =
+            format!("{ip}:{port} is registered at Nacos; stop its program, or quarantine the instance");
+        return Err(ApiError::conflict(message).into());
+    }
     let done = registrations::remove_as_operator(app, sender, &service, row, is_ephemeral).await;
     done.map_err(|error| match error {
         RegistrationError::Node(error) => error.into(),

@@ -300,7 +300,8 @@ fn described(reader: &Overrides<'_>, service: &ServiceKey, details: &RowDetails)
         state,
         healthy: details.effective.healthy,
         since: since.unwrap_or(reader.date_of(details.shown.stamp)),
-        persistent: details.shown.publisher == Publisher::Store,
+        persistent: details.shown.instance.is_persistent,
+        mirrored: details.shown.publisher == Publisher::Mirror,
         registered: attributes(&details.shown.instance),
         effective: attributes(&details.effective),
         publishers: publications.map(|one| publisher(reader, one)).collect(),
@@ -322,6 +323,7 @@ fn publisher(reader: &Overrides<'_>, publication: &Publication) -> InstancePubli
         Publisher::Connection(client) => (PublisherKind::Connection, Some(client.origin)),
         Publisher::Beats => (PublisherKind::Heartbeat, Some(publication.stamp.member)),
         Publisher::Store => (PublisherKind::Store, None),
+        Publisher::Mirror => (PublisherKind::Mirror, Some(publication.stamp.member)),
     };
     InstancePublisher {
         kind,

@@ -94,11 +94,16 @@ fn note(removals: &mut BTreeMap<ServiceKey, (u64, Cause)>, registry: &Registry, 
     }
 }
 
-/// False also for a repair and an unknown cause, behind which a deregistration may be.
+/// False also for a repair, a removal at Nacos and an unknown cause, behind which a deregistration may be.
 fn is_loss(cause: Cause) -> bool {
     !matches!(
         cause,
-        Cause::Deregistered | Cause::Operator | Cause::Replaced | Cause::Repair | Cause::Unknown
+        Cause::Deregistered
+            | Cause::Operator
+            | Cause::Replaced
+            | Cause::Repair
+            | Cause::Mirrored
+            | Cause::Unknown
     )
 }
 

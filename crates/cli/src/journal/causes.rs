@@ -46,6 +46,9 @@ pub(super) fn cause(instance: &InstanceExplanation) -> String {
         (_, Cause::Registered) => format!("It was registered{by} at {node}."),
         (Gone, Cause::Operator) => format!("It was removed{by}, with a command of operators."),
         (_, Cause::Operator) => format!("It was changed{by}."),
+        (Gone, Cause::Mirrored) => "It was registered at Nacos, which no longer lists it: it has left, or was disabled there.".into(),
+        (_, Cause::Mirrored) => "It is registered at Nacos, and the bridge shows it as Nacos does.".into(),
+        (_, Cause::BridgeEnded) => "It was still registered at Nacos when the bridge ended.".into(),
         (_, Cause::Expired) => "An override has reached its end.".into(),
         (_, Cause::Repair) => "The nodes have repaired a difference between their data, as after a network partition.".into(),
         (Disabled, _) => "It is not recorded who has disabled it.".into(),
@@ -84,6 +87,8 @@ pub(super) fn advice(instance: &InstanceExplanation) -> Option<String> {
         Advice::CheckServerList => format!("check that the application at {ip} runs, and that it has the addresses of all nodes."),
         Advice::CheckMembers => "see `rollcall members`, and check that the client knows the other nodes.".into(),
         Advice::ReadNodeLog => format!("look for \"the node ends a connection\" in the log of {node}, which has the reason."),
+        Advice::CheckNacos => format!("look up {ip} in the console of Nacos, and see `rollcall bridge status`."),
+        Advice::MoveClient => format!("point the `server-addr` of the application at {ip} to this cluster, and restart it."),
         Advice::Verify => format!("run `rollcall verify`, and {check_client}"),
         Advice::CheckClient | Advice::Other => check_client,
     })

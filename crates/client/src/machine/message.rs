@@ -174,6 +174,10 @@ pub enum Response {
 pub struct Listing {
     /// The instances.
     pub list: InstanceList,
+    /// Further instances at addresses of the list. Nacos lists one for each publisher whose values differ.
+    pub duplicates: Vec<Instance>,
+    /// Whether the server calls all instances healthy, because too few are.
+    pub is_protected: bool,
     /// The time of the message by the clock of the server.
     pub stamp: u64,
     /// The time for which the server allows the list to be cached.

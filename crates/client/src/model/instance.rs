@@ -37,6 +37,8 @@ pub struct Instance {
     /// Sorted by key. The instances of a list share equal metadata.
     pub(crate) metadata: Arc<[(SmolStr, SmolStr)]>,
     pub(crate) id: Option<Box<str>>,
+    /// False for an id from a server, which a registration does not carry.
+    pub(crate) is_id_chosen: bool,
 }
 
 impl Instance {
@@ -52,6 +54,7 @@ impl Instance {
             is_ephemeral: true,
             metadata: Arc::default(),
             id: None,
+            is_id_chosen: false,
         }
     }
 

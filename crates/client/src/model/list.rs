@@ -30,6 +30,11 @@ pub struct InstanceList {
 impl InstanceList {
     /// Builds a list. Leaves out disabled instances. Of several with the same identity it keeps one, a healthy one if possible.
     pub fn new(instances: impl IntoIterator<Item = Instance>) -> Self {
+        Self::with_duplicates(instances).0
+    }
+
+    /// The same list, and the instances that it leaves out for another with their identity.
+    pub(crate) fn with_duplicates(instances: impl IntoIterator<Item = Instance>) -> (Self, Vec<Instance>) {
         let mut instances: Vec<_> = instances.into_iter().filter(Instance::is_enabled).collect();
         for instance in &mut instances {
             // Servers list any weight that was registered over gRPC, also a negative one or NaN.
@@ -43,6 +48,8 @@ impl InstanceList {
             let order = (a.key(), !a.is_healthy, &a.metadata).cmp(&(b.key(), !b.is_healthy, &b.metadata));
             order.then(b.weight.total_cmp(&a.weight))
         });
+        let pairs = instances.windows(2).filter(|pair| pair[0].key() == pair[1].key());
+        let duplicates = pairs.map(|pair| pair[1].clone()).collect();
         instances.dedup_by(|a, b| a.key() == b.key());
         // The instances of one deployment mostly have the same metadata.
         for at in 1..instances.len() {
@@ -54,12 +61,13 @@ impl InstanceList {
             *sum += if instance.is_healthy { instance.weight } else { 0.0 };
             Some(*sum)
         });
-        InstanceList {
+        let list = InstanceList {
             running_weights: running_weights.collect(),
             // A new allocation of the exact size. Shrinking in place would leave a hole behind each list.
             instances: instances.drain(..).collect(),
             origin: Origin::Server,
-        }
+        };
+        (list, duplicates)
     }
 
     /// All instances, also the unhealthy ones.

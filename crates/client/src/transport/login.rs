@@ -113,10 +113,11 @@ impl Session {
 }
 
 /// The credentials, and the token that all servers accept for them.
+#[derive(Clone)]
 pub(crate) struct Login {
     credentials: Credentials,
     session: watch::Sender<Session>,
-    /// Logins in progress end when this is dropped.
+    /// Logins in progress end when the last clone of this is dropped.
     updates: watch::Receiver<Session>,
 }
 

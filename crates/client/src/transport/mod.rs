@@ -29,6 +29,7 @@ use crate::transport::login::Login;
 use crate::transport::network::Network;
 
 /// What all links of a client share.
+#[derive(Clone)]
 pub(crate) struct LinkSettings {
     pub(crate) transport: Transport,
     pub(crate) network: Network,

@@ -28,6 +28,7 @@ pub(crate) type Connector = HttpsConnector<HttpConnector>;
 pub(crate) type HttpClient = Client<Connector, Full<Bytes>>;
 
 /// How the client reaches servers, and what it tells them about itself.
+#[derive(Clone)]
 pub(crate) struct Network {
     pub(crate) namespace: String,
     pub(crate) app_name: String,

@@ -241,6 +241,8 @@ impl Cluster {
         let stamp = self.n_stamps + 1_000_000 * server as u64;
         Listing {
             list: self.list(service),
+            duplicates: Vec::new(),
+            is_protected: false,
             stamp,
             cache_time: Some(Duration::from_secs(10)),
         }

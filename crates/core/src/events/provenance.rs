@@ -48,6 +48,10 @@ pub enum Cause {
     AccountRemoved = 15,
     /// The member has asked the client to move, and the client has closed its connection and not registered again.
     MoveFailed = 16,
+    /// Nacos has listed, changed or dropped the instance, and the bridge has followed.
+    Mirrored = 17,
+    /// The bridge has ended while the instance was still registered at Nacos.
+    BridgeEnded = 18,
 }
 
 impl Cause {
@@ -70,6 +74,8 @@ impl Cause {
             14 => Cause::AccountLocked,
             15 => Cause::AccountRemoved,
             16 => Cause::MoveFailed,
+            17 => Cause::Mirrored,
+            18 => Cause::BridgeEnded,
             _ => Cause::Unknown,
         }
     }
@@ -173,10 +179,10 @@ mod tests {
 
     #[test]
     fn each_cause_keeps_its_number_and_later_ones_are_unknown() {
-        for code in 0..=16 {
+        for code in 0..=18 {
             assert_eq!(Cause::from_code(code) as u8, code);
         }
-        assert_eq!(Cause::from_code(17), Cause::Unknown);
+        assert_eq!(Cause::from_code(19), Cause::Unknown);
     }
 
     #[test]

@@ -43,7 +43,7 @@ pub struct Instance {
     pub metadata: Metadata,
     /// Id from the publisher. If there is none, [`Instance::id`] makes one.
     pub instance_id: Option<SmolStr>,
-    /// True for an instance in the replicated store. It stays listed until a client deregisters it.
+    /// True for an instance in the replicated store, or in that of Nacos. It stays listed until a client deregisters it.
     pub is_persistent: bool,
 }
 

@@ -1,4 +1,4 @@
-//! Versioned rows: instances with beats, and overrides. The version with the greatest stamp wins on every member.
+//! Versioned rows: instances with beats, overrides and mirrored rows. The greatest stamp wins on every member.
 //!
 //! The owner of a service accepts writes of these rows. All members hold them, so a new owner needs no data.
 
@@ -12,7 +12,7 @@ use crate::registry::digest::{contribution, versioned_row_id};
 use crate::registry::edit::{Author, Edit};
 use crate::registry::operation::{RowOp, Versioned, VersionedKind, VersionedValue};
 use crate::registry::overrides::OverrideEdit;
-use crate::registry::row::{Heard, Publication, Publisher, overlaid};
+use crate::registry::row::{Heard, MirroredRow, Publication, Publisher, overlaid};
 use crate::registry::service::{OverrideRow, Rows, Tombstone};
 use crate::registry::state::Registry;
 use crate::registry::turn::Turn;
@@ -172,6 +172,7 @@ impl Registry {
         let Versioned { stamp, value } = versioned;
         let value = match value {
             VersionedValue::Beat(instance) => VersionedValue::Beat(self.pooled_arc(instance)),
+            VersionedValue::Mirror(Some(instance)) => VersionedValue::Mirror(Some(self.pooled_arc(instance))),
             value => value,
         };
         let versioned = Versioned { stamp, value };
@@ -331,15 +332,26 @@ impl Registry {
         let now = edit.now.mono;
         let hash = key.stable_hash(&edit.service.key);
         let grave = (value.kind(), key.clone());
+        let is_live = !value.is_removal();
+        if is_live {
+            edit.rows.tombstones.remove(&grave);
+        } else {
+            let is_expiry = matches!(value, VersionedValue::NoBeat { expired: true });
+            edit.rows.tombstones.insert(
+                grave,
+                Tombstone {
+                    stamp,
+                    is_expiry,
+                    at: now,
+                },
+            );
+        }
         match value {
             VersionedValue::Beat(instance) => {
-                edit.rows.tombstones.remove(&grave);
                 edit.set(hash, key, Publication::new(Publisher::Beats, stamp, instance));
                 self.watch_beats(edit, hash);
-                true
             }
             VersionedValue::Override(value) => {
-                edit.rows.tombstones.remove(&grave);
                 edit.touch(hash, key);
                 self.overridden.lock().insert(edit.service.key.clone());
                 edit.rows.overrides.insert(
@@ -350,22 +362,12 @@ impl Registry {
                         row_seen: now,
                     },
                 );
-                true
             }
             VersionedValue::NoBeat { expired } => {
                 edit.is_wanted = !expired;
                 edit.touch(hash, key);
                 edit.remove(hash, Publisher::Beats);
-                edit.rows.tombstones.insert(
-                    grave,
-                    Tombstone {
-                        stamp,
-                        is_expiry: expired,
-                        at: now,
-                    },
-                );
                 self.heed_deregistration(edit, hash);
-                false
             }
             VersionedValue::NoOverride => {
                 edit.touch(hash, key);
@@ -373,17 +375,13 @@ impl Registry {
                 if edit.rows.overrides.is_empty() {
                     self.overridden.lock().remove(&edit.service.key);
                 }
-                edit.rows.tombstones.insert(
-                    grave,
-                    Tombstone {
-                        stamp,
-                        is_expiry: false,
-                        at: now,
-                    },
-                );
-                false
             }
+            VersionedValue::Mirror(instance) => {
+                edit.set_mirrored(hash, key, Some(MirroredRow { stamp, instance }))
+            }
+            VersionedValue::NoMirror => edit.set_mirrored(hash, key, None),
         }
+        is_live
     }
 
     /// Removes the deregistered orphans of a row, and notes the connections of this member that still publish it.
@@ -436,6 +434,7 @@ fn live_stamp(rows: &Rows, kind: VersionedKind, key: &RowKey, hash: u64) -> Opti
     match kind {
         VersionedKind::Beat => rows.find(hash)?.publication(Publisher::Beats).map(|p| p.stamp),
         VersionedKind::Override => rows.overrides.get(key).map(|o| o.stamp),
+        VersionedKind::Mirror => rows.mirrored.get(key).map(|m| m.stamp),
     }
 }
 
@@ -455,15 +454,14 @@ impl Registry {
                 .overrides
                 .get(key)
                 .map(|o| (o.stamp, VersionedValue::Override(o.value.clone()))),
+            VersionedKind::Mirror => rows
+                .mirrored
+                .get(key)
+                .map(|m| (m.stamp, VersionedValue::Mirror(m.instance.clone()))),
         };
         let dead = || {
             let grave = rows.tombstones.get(&(kind, key.clone()))?;
-            let value = match kind {
-                VersionedKind::Beat => VersionedValue::NoBeat {
-                    expired: grave.is_expiry,
-                },
-                VersionedKind::Override => VersionedValue::NoOverride,
-            };
+            let value = kind.removal(grave.is_expiry);
             Some((grave.stamp, value))
         };
         let (stamp, value) = live.or_else(dead)?;

@@ -69,7 +69,7 @@ impl Registry {
                                 is_own_row = true;
                             }
                         }
-                        Publisher::Store => is_own_row |= is_own,
+                        Publisher::Store | Publisher::Mirror => is_own_row |= is_own,
                     }
                 }
                 own_instances += usize::from(is_own_row);

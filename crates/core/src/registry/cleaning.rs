@@ -37,7 +37,7 @@ impl Registry {
                 let now = edit.now.mono;
                 edit.rows.tombstones.retain(|(kind, _), grave| {
                     let life = match kind {
-                        VersionedKind::Beat => lives.tombstone,
+                        VersionedKind::Beat | VersionedKind::Mirror => lives.tombstone,
                         VersionedKind::Override => lives.operator_tombstone,
                     };
                     now.since(grave.at) <= life
@@ -81,7 +81,7 @@ impl Registry {
             self.unlist(key);
         }
         rows.was_persistent = false;
-        if rows.overrides.is_empty() && rows.tombstones.is_empty() {
+        if rows.overrides.is_empty() && rows.tombstones.is_empty() && rows.mirrored.is_empty() {
             rows.is_gone = true;
             shard.remove(key);
         }

@@ -7,14 +7,14 @@ use foldhash::fast::FixedState;
 use hashbrown::HashSet;
 use parking_lot::MutexGuard;
 
-use crate::clock::{Millis, Now};
+use crate::clock::{Millis, Now, Stamp};
 use crate::events::{self, Cause, InstanceView, Provenance};
 use crate::member_id::MemberId;
 use crate::model::instance::{Instance, RowKey};
 use crate::model::service_key::ServiceKey;
 use crate::registry::event_recording::RowChange;
 use crate::registry::record::{HiddenRows, Quarantine, ServiceSettings};
-use crate::registry::row::{Publication, Publisher};
+use crate::registry::row::{MirroredRow, Publication, Publisher};
 use crate::registry::service::{Rows, Service};
 use crate::registry::state::Registry;
 use crate::registry::turn::{Changes, Journal, Turn};
@@ -115,6 +115,23 @@ impl Edit<'_> {
             row.publications.retain(|p| stays(p));
         }
         former
+    }
+
+    /// Sets or removes a mirrored row. It replaces no orphan, because it may be what the same provider has left at Nacos.
+    #[cold]
+    pub(crate) fn set_mirrored(&mut self, hash: u64, key: &RowKey, row: Option<MirroredRow>) {
+        self.touch(hash, key);
+        match row.as_ref().and_then(|row| row.instance.clone()) {
+            Some(instance) => self.rows.set(
+                hash,
+                Publication::new(Publisher::Mirror, Stamp::default(), instance),
+            ),
+            None => self.rows.remove(hash, Publisher::Mirror),
+        };
+        match row {
+            Some(row) => self.rows.mirrored.insert(key.clone(), row),
+            None => self.rows.mirrored.remove(key),
+        };
     }
 
     /// Takes over new settings of the service and new quarantines.
@@ -274,7 +291,7 @@ impl Registry {
 
     fn publish_view(&self, mut edit: Edit<'_>, changes: &mut Changes) {
         if !edit.touched.is_empty() {
-            self.note_change(edit.service.bucket);
+            edit.rows.last_change = self.note_change(edit.service.bucket);
         }
         let visible_changes = self.settle_rows(&mut edit);
         let Edit {

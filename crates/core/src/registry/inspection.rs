@@ -146,10 +146,10 @@ impl Service {
         let hash = key.stable_hash(&self.key);
         let rows = self.rows.lock();
         let row = rows.find(hash)?;
-        let shown = row.shown()?.clone();
+        let shown = rows.dated(row.shown()?);
         let others = row.publications.iter().filter(|p| p.publisher != shown.publisher);
         Some(RowDetails {
-            others: others.cloned().collect(),
+            others: others.map(|p| rows.dated(p)).collect(),
             effective: rows.overlaid(hash, key)?,
             is_hidden: self.view().get(&key.ip, key.port, &key.cluster).is_none(),
             since: row.since.get(),

@@ -7,7 +7,7 @@
 //! | `state` | [`Registry`]: all parts together |
 //! | `event_recording` | makes events of changes |
 //! | `edit` | one change of one service; every change of rows uses this file |
-//! | `publish`, `beat_rows_and_overrides`, `deregistration`, `beat_expiry`, `records`, `empty_list_guard`, `cleaning` | writes of this member |
+//! | `publish`, `beat_rows_and_overrides`, `mirrored_rows`, `deregistration`, `beat_expiry`, `records`, `empty_list_guard`, `cleaning` | writes of this member |
 //! | `publish_from_members`, `apply_operation`, `orphans`, `rows_by_origin` | data from other members |
 //! | `publishers`, `census`, `inspection`, `operator_data` | reports for operators, and backups |
 //!
@@ -32,6 +32,7 @@ mod host_texts;
 mod inspection;
 mod listing_observer;
 mod metadata_pool;
+mod mirrored_rows;
 mod operation;
 mod operator_data;
 mod orphans;
@@ -67,6 +68,7 @@ pub use held_lists::GUARD_MAX;
 pub use host_texts::HostTexts;
 pub use inspection::{RowCounts, RowDetails, RowOverride, ServiceStatus};
 pub use listing_observer::ListingObserver;
+pub use mirrored_rows::{BridgedRows, MirrorWrite, NativeRow};
 pub use operation::{RowOp, Versioned, VersionedKind, VersionedValue};
 pub use orphans::Fleet;
 pub use overrides::{Override, OverrideEdit};
@@ -76,7 +78,7 @@ pub use publish_from_members::Source;
 pub use record::{
     ClusterSettings, Guarded, HiddenRows, NamespaceSettings, Quarantine, Record, RecordKey, ServiceSettings,
 };
-pub use row::{Heard, Publication, Publisher};
+pub use row::{Heard, MirroredRow, Publication, Publisher};
 pub use rows_by_origin::Scope;
 pub use selection::{ClusterFilter, Selected, Selection};
 pub use service::Service;

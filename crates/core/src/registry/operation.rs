@@ -27,6 +27,10 @@ pub enum VersionedValue {
     },
     /// The removal of an override.
     NoOverride,
+    /// An instance that Nacos lists; `None` when a native registration has superseded it.
+    Mirror(Option<Arc<Instance>>),
+    /// The removal of a mirrored row.
+    NoMirror,
 }
 
 /// One version of a versioned row.
@@ -42,10 +46,7 @@ impl Versioned {
     /// The removal of this version by a member. Its stamp is just above the stamp of this version, so any newer
     /// registration wins.
     pub fn removal(&self, by: MemberId) -> Versioned {
-        let value = match self.value.kind() {
-            VersionedKind::Beat => VersionedValue::NoBeat { expired: true },
-            VersionedKind::Override => VersionedValue::NoOverride,
-        };
+        let value = self.value.kind().removal(true);
         let stamp = Stamp {
             time: self.stamp.time + 1,
             member: by,
@@ -54,13 +55,26 @@ impl Versioned {
     }
 }
 
-/// The two kinds of versioned rows.
+/// The kinds of versioned rows.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum VersionedKind {
     /// An instance with beats.
     Beat,
     /// An override by an operator.
     Override,
+    /// An instance of Nacos.
+    Mirror,
+}
+
+impl VersionedKind {
+    /// The removal of a row of this kind.
+    pub(crate) fn removal(self, expired: bool) -> VersionedValue {
+        match self {
+            VersionedKind::Beat => VersionedValue::NoBeat { expired },
+            VersionedKind::Override => VersionedValue::NoOverride,
+            VersionedKind::Mirror => VersionedValue::NoMirror,
+        }
+    }
 }
 
 impl VersionedValue {
@@ -69,12 +83,16 @@ impl VersionedValue {
         match self {
             VersionedValue::Beat(_) | VersionedValue::NoBeat { .. } => VersionedKind::Beat,
             VersionedValue::Override(_) | VersionedValue::NoOverride => VersionedKind::Override,
+            VersionedValue::Mirror(_) | VersionedValue::NoMirror => VersionedKind::Mirror,
         }
     }
 
     /// True for a removal.
     pub fn is_removal(&self) -> bool {
-        matches!(self, VersionedValue::NoBeat { .. } | VersionedValue::NoOverride)
+        matches!(
+            self,
+            VersionedValue::NoBeat { .. } | VersionedValue::NoOverride | VersionedValue::NoMirror
+        )
     }
 }
 
@@ -148,6 +166,7 @@ impl RowOp {
             RowOp::Versioned { stamp, value, .. } => match value {
                 VersionedValue::NoBeat { expired: true } => (Cause::BeatsStopped, stamp.member),
                 VersionedValue::NoBeat { expired: false } => (Cause::Deregistered, stamp.member),
+                VersionedValue::Mirror(_) | VersionedValue::NoMirror => (Cause::Mirrored, stamp.member),
                 VersionedValue::Override(_) => (Cause::Operator, stamp.member),
                 VersionedValue::Beat(_) | VersionedValue::NoOverride => (Cause::Unknown, stamp.member),
             },

@@ -223,6 +223,7 @@ impl Registry {
                 Publisher::Connection(other) => !p.is_orphan && other.origin != client.origin,
                 Publisher::Beats => !p.is_silent(),
                 Publisher::Store => true,
+                Publisher::Mirror => false,
             };
             is_elsewhere && p.stamp > stamp
         };

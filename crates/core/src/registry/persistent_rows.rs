@@ -214,8 +214,8 @@ fn publication(instance: Arc<Instance>, time: u64) -> Publication {
 
 fn first_kind(rows: &Rows) -> Kind {
     let publications = rows.iter().flat_map(|row| &row.publications);
-    match publications.min_by_key(|p| p.stamp).map(|p| p.publisher) {
-        Some(Publisher::Store) => Kind::Persistent,
+    match publications.min_by_key(|p| p.stamp) {
+        Some(first) if first.instance.is_persistent => Kind::Persistent,
         _ => Kind::Ephemeral,
     }
 }

@@ -19,6 +19,9 @@ pub enum Publisher {
     Beats,
     /// The replicated store. The row is a persistent instance, and stays until a client deregisters it.
     Store,
+    /// A bridge, which copies the row from Nacos. The publication has the least stamp, so every live native publisher wins.
+    /// Its version is in [`MirroredRow`].
+    Mirror,
 }
 
 impl Publisher {
@@ -26,7 +29,7 @@ impl Publisher {
     pub(crate) fn connection(self) -> Option<ClientId> {
         match self {
             Publisher::Connection(client) => Some(client),
-            Publisher::Beats | Publisher::Store => None,
+            Publisher::Beats | Publisher::Store | Publisher::Mirror => None,
         }
     }
 }
@@ -71,6 +74,15 @@ impl Publication {
     }
 }
 
+/// The version of a row that Nacos lists.
+#[derive(Clone, Debug)]
+pub struct MirroredRow {
+    /// Time and member of the write.
+    pub stamp: Stamp,
+    /// The instance; `None` when a native registration has superseded it.
+    pub instance: Option<Arc<Instance>>,
+}
+
 /// Way on which a beat has arrived.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Heard {
@@ -111,6 +123,11 @@ pub(crate) struct Row {
 impl Row {
     pub(crate) fn publication(&self, publisher: Publisher) -> Option<&Publication> {
         self.publications.iter().find(|p| p.publisher == publisher)
+    }
+
+    /// True for a persistent instance, of the store or of Nacos.
+    pub(crate) fn is_persistent(&self) -> bool {
+        self.publications.iter().any(|p| p.instance.is_persistent)
     }
 
     /// True when a connection other than `client` publishes the row.

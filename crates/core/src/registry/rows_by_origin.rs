@@ -173,8 +173,8 @@ fn rows_of(service: &Service, scope: Scope) -> Vec<Identified> {
                         found.push((key(), versioned_op(service, row.hash, key(), stamp, value)));
                     }
                 }
-                // Each member has its own copy of the store.
-                Publisher::Store => {}
+                // Each member has its own copy of the store. Mirrored rows follow below.
+                Publisher::Store | Publisher::Mirror => {}
             }
         }
     }
@@ -188,6 +188,16 @@ fn rows_of(service: &Service, scope: Scope) -> Vec<Identified> {
         found.push((
             key.clone(),
             versioned_op(service, hash, key.clone(), over.stamp, value),
+        ));
+    }
+    for (key, row) in rows.mirrored.iter().filter(|(_, m)| takes(scope, m.stamp.member)) {
+        let (hash, value) = (
+            key.stable_hash(&service.key),
+            VersionedValue::Mirror(row.instance.clone()),
+        );
+        found.push((
+            key.clone(),
+            versioned_op(service, hash, key.clone(), row.stamp, value),
         ));
     }
     drop(rows);
@@ -209,12 +219,7 @@ fn graves_of(service: &Service, scope: Scope) -> Vec<RowOp> {
         service: service.key.clone(),
         row,
         stamp: grave.stamp,
-        value: match kind {
-            VersionedKind::Beat => VersionedValue::NoBeat {
-                expired: grave.is_expiry,
-            },
-            VersionedKind::Override => VersionedValue::NoOverride,
-        },
+        value: kind.removal(grave.is_expiry),
     };
     graves.into_iter().map(op).collect()
 }

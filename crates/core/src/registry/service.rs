@@ -1,5 +1,6 @@
 //! One service: its rows behind a lock, and the view that readers get without this lock.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use arc_swap::{ArcSwap, ArcSwapOption};
@@ -15,7 +16,7 @@ use crate::registry::client_id::ClientId;
 use crate::registry::operation::VersionedKind;
 use crate::registry::overrides::Override;
 use crate::registry::record::{HiddenRows, Quarantine, ServiceSettings};
-use crate::registry::row::{Publication, Publisher, Row, overlaid};
+use crate::registry::row::{MirroredRow, Publication, Publisher, Row, overlaid};
 use crate::registry::view::ServiceView;
 
 /// A service with its rows and its view.
@@ -44,6 +45,7 @@ pub(crate) struct Rows {
     /// Up to half of the table is empty, so it has only pointers.
     table: HashTable<Box<Row>>,
     pub(crate) overrides: HashMap<RowKey, OverrideRow, FixedState>,
+    pub(crate) mirrored: BTreeMap<RowKey, MirroredRow>,
     pub(crate) tombstones: HashMap<(VersionedKind, RowKey), Tombstone, FixedState>,
     /// Settings of the service.
     pub(crate) settings: Option<Arc<ServiceSettings>>,
@@ -57,6 +59,8 @@ pub(crate) struct Rows {
     pub(crate) was_persistent: bool,
     /// Number of changes of the list.
     pub(crate) n_changes: u64,
+    /// Number of changes of the bucket before the last change of a row or a publisher.
+    pub(crate) last_change: u64,
     /// Wall time of the last change of a row; `None` when there was none since this member began to serve.
     pub(crate) changed_at: Option<Millis>,
     /// Number of rows that are [usable](Instance::is_usable) and not in quarantine.
@@ -107,6 +111,8 @@ impl Service {
                 n_persistent: 0,
                 was_persistent: false,
                 n_changes: 0,
+                last_change: 0,
+                mirrored: BTreeMap::new(),
                 changed_at: None,
                 n_usable: 0,
                 unusable_since: None,
@@ -210,13 +216,33 @@ impl Rows {
     /// Sets the publication of one publisher of a row. Returns its former publication.
     pub(crate) fn set(&mut self, hash: u64, publication: Publication) -> Option<Publication> {
         let publisher = publication.publisher;
+        let may_persist = matches!(publisher, Publisher::Store | Publisher::Mirror);
+        if may_persist {
+            self.n_persistent -= usize::from(self.is_persistent(hash));
+        }
         let former = self.replace(hash, publication);
-        match publisher {
-            Publisher::Store => self.n_persistent += usize::from(former.is_none()),
-            Publisher::Beats => self.n_beating += usize::from(former.is_none()),
-            Publisher::Connection(_) => {}
+        if may_persist {
+            self.n_persistent += usize::from(self.is_persistent(hash));
+        } else if publisher == Publisher::Beats {
+            self.n_beating += usize::from(former.is_none());
         }
         former
+    }
+
+    #[cold]
+    fn is_persistent(&self, hash: u64) -> bool {
+        self.find(hash).is_some_and(Row::is_persistent)
+    }
+
+    /// A publication for reports: a mirrored one gets the stamp of its version.
+    pub(crate) fn dated(&self, publication: &Publication) -> Publication {
+        let mut dated = publication.clone();
+        if dated.publisher == Publisher::Mirror
+            && let Some(row) = self.mirrored.get(&dated.instance.row_key())
+        {
+            dated.stamp = row.stamp;
+        }
+        dated
     }
 
     fn replace(&mut self, hash: u64, mut publication: Publication) -> Option<Publication> {
@@ -269,9 +295,11 @@ impl Rows {
             entry.remove();
         }
         match publisher {
-            Publisher::Store => {
-                self.n_persistent -= 1;
-                self.was_persistent = self.table.is_empty();
+            Publisher::Store | Publisher::Mirror => {
+                if removed.instance.is_persistent && !self.is_persistent(hash) {
+                    self.n_persistent -= 1;
+                    self.was_persistent = self.table.is_empty();
+                }
             }
             Publisher::Beats => self.n_beating -= 1,
             Publisher::Connection(_) => {}

@@ -90,9 +90,14 @@ impl RowOp {
                 service, row, value, ..
             } => {
                 let value = match value {
-                    VersionedValue::Beat(instance) => instance.size(),
+                    VersionedValue::Beat(instance) | VersionedValue::Mirror(Some(instance)) => {
+                        instance.size()
+                    }
                     VersionedValue::Override(over) => over.metadata.size(),
-                    VersionedValue::NoBeat { .. } | VersionedValue::NoOverride => 0,
+                    VersionedValue::NoBeat { .. }
+                    | VersionedValue::NoOverride
+                    | VersionedValue::Mirror(None)
+                    | VersionedValue::NoMirror => 0,
                 };
                 service.size() + row.size() + value
             }

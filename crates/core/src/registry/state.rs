@@ -162,11 +162,11 @@ impl Registry {
         self.changes.iter().map(|n| n.load(Ordering::Relaxed)).collect()
     }
 
-    /// Counts a change of a bucket. Callers hold the lock of the changed service.
-    pub(super) fn note_change(&self, bucket: usize) {
-        if let Some(n) = self.changes.get(bucket) {
-            n.fetch_add(1, Ordering::Relaxed);
-        }
+    /// Counts a change of a bucket, and returns the count before it. Callers hold the lock of the changed service.
+    pub(super) fn note_change(&self, bucket: usize) -> u64 {
+        self.changes
+            .get(bucket)
+            .map_or(0, |n| n.fetch_add(1, Ordering::Relaxed))
     }
 
     /// The number of known connections, of all members.

@@ -38,7 +38,7 @@ pub enum CopyPart {
         /// The rows, publications only.
         rows: Vec<Op>,
     },
-    /// Rows that live by beats, and removals of such rows.
+    /// Rows that live by beats, and removals of such rows. While a bridge runs, also mirrored rows.
     Beats {
         /// The rows. Each names the member that wrote it.
         rows: Vec<Op>,

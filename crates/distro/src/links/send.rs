@@ -10,14 +10,14 @@ use rollcall_core::registry::{N_BUCKETS, RowOp, Versioned};
 use rollcall_core::{MemberId, Now};
 
 use crate::batches::{Batch, MAX_ROWS};
-use crate::codec::PROVENANCE_FORMAT;
+use crate::codec::{MIRROR_FORMAT, PROVENANCE_FORMAT};
 use crate::faults::Fault;
 use crate::links::inbound::LinkId;
 use crate::links::outbound::Outbound;
 use crate::links::silence_reports::NO_MEMBER;
 use crate::links::staged::RowsIn;
 use crate::links::{LinkError, Links};
-use crate::message::{Frame, Op, Reply, Welcome, WireClient};
+use crate::message::{Frame, Op, Reply, Welcome};
 use crate::replication_log::Next;
 use crate::turn::{Effect, Progress, Turn};
 
@@ -67,10 +67,17 @@ impl Links {
     pub(crate) fn poll_link(&self, link: LinkId, now: Now) -> Option<Frame> {
         let peer = self.peers.get(link.member)?;
         let mut outbound = peer.outbound.lock();
-        let outbound = &mut *outbound;
         if outbound.link != Some(link) {
             return None;
         }
+        let mut frame = self.next_frame(&mut outbound, now)?;
+        if outbound.format < MIRROR_FORMAT {
+            frame.drop_mirrored();
+        }
+        Some(frame)
+    }
+
+    fn next_frame(&self, outbound: &mut Outbound, now: Now) -> Option<Frame> {
         if let Some(frame) = outbound.staged.next() {
             return Some(frame);
         }
@@ -181,12 +188,7 @@ impl Links {
         if self.config.faults.has(Fault::LostRemoval)
             && matches!(op, RowOp::Withdraw { .. } | RowOp::ClientGone { .. })
         {
-            // The end of a connection that nobody knows: the removal is lost, but no sequence number is.
-            let client = WireClient {
-                number: u64::MAX,
-                returns_slowly: false,
-            };
-            return Op::ClientGone { client };
+            return Op::NOTHING;
         }
         op.into()
     }

@@ -324,6 +324,12 @@ impl From<&RowOp> for Op {
                     VersionedValue::Override(over) => WireValue::Override((&**over).into()),
                     VersionedValue::NoBeat { expired } => WireValue::NoBeat { expired: *expired },
                     VersionedValue::NoOverride => WireValue::NoOverride,
+                    VersionedValue::Mirror(instance) => WireValue::Mirror {
+                        source: 0,
+                        instance: instance.as_deref().map(Into::into),
+                        is_persistent: instance.as_ref().is_some_and(|instance| instance.is_persistent),
+                    },
+                    VersionedValue::NoMirror => WireValue::NoMirror { source: 0 },
                 },
             },
             RowOp::Record { key, stamp, record } => Op::Record {
@@ -385,9 +391,20 @@ pub(crate) fn row_op(op: Op, origin: MemberId) -> RowOp {
                 WireValue::Override(over) => VersionedValue::Override(Arc::new(over.into())),
                 WireValue::NoBeat { expired } => VersionedValue::NoBeat { expired },
                 WireValue::NoOverride => VersionedValue::NoOverride,
+                WireValue::Mirror {
+                    instance,
+                    is_persistent,
+                    ..
+                } => VersionedValue::Mirror(instance.map(|wire| {
+                    Arc::new(Instance {
+                        is_persistent,
+                        ..wire.into()
+                    })
+                })),
+                WireValue::NoMirror { .. } => VersionedValue::NoMirror,
             };
             let row = match &value {
-                VersionedValue::Beat(instance) => instance.row_key(),
+                VersionedValue::Beat(instance) | VersionedValue::Mirror(Some(instance)) => instance.row_key(),
                 _ => row.into(),
             };
             RowOp::Versioned {
@@ -456,6 +473,9 @@ mod tests {
             versioned(VersionedValue::Override(Arc::new(over))),
             versioned(VersionedValue::NoBeat { expired: true }),
             versioned(VersionedValue::NoOverride),
+            versioned(VersionedValue::Mirror(Some(instance.clone()))),
+            versioned(VersionedValue::Mirror(None)),
+            versioned(VersionedValue::NoMirror),
         ];
         for op in ops {
             assert_eq!(row_op(Op::from(&op), origin), op);

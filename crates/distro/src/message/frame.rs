@@ -174,6 +174,24 @@ pub enum Frame {
     Nothing,
 }
 
+impl Frame {
+    /// Leaves out mirrored rows, for a member whose format has none.
+    #[cold]
+    pub(crate) fn drop_mirrored(&mut self) {
+        match self {
+            Frame::Ops { ops, .. } | Frame::TracedOps { ops, .. } => {
+                ops.iter_mut()
+                    .filter(|op| op.is_mirrored())
+                    .for_each(|op| *op = Op::NOTHING);
+            }
+            Frame::SnapshotRows { rows, .. } | Frame::Rows { rows } | Frame::RowsOf { rows, .. } => {
+                rows.retain(|op| !op.is_mirrored())
+            }
+            _ => {}
+        }
+    }
+}
+
 /// From the member that accepts.
 #[derive(Clone, Debug, PartialEq, Encode, Decode)]
 pub enum Reply {

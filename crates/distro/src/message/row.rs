@@ -48,6 +48,20 @@ pub enum WireValue {
     },
     /// The override is removed.
     NoOverride,
+    /// An instance of another registry. From format 6 on.
+    Mirror {
+        /// Number of that registry. A bridge has 0.
+        source: u8,
+        /// `None` when a native registration has superseded it.
+        instance: Option<WireInstance>,
+        /// It is persistent there.
+        is_persistent: bool,
+    },
+    /// The mirrored row is removed. From format 6 on.
+    NoMirror {
+        /// Number of the registry.
+        source: u8,
+    },
 }
 
 /// A connection that publishes rows. The message says elsewhere which member holds or held the connection.
@@ -112,4 +126,25 @@ pub enum Op {
         /// New content; `None`: removed.
         record: Option<WireRecord>,
     },
+}
+
+impl Op {
+    /// The end of a connection that nobody knows. It takes a sequence number and changes nothing.
+    pub(crate) const NOTHING: Op = Op::ClientGone {
+        client: WireClient {
+            number: u64::MAX,
+            returns_slowly: false,
+        },
+    };
+
+    /// True for a change of a mirrored row.
+    pub(crate) fn is_mirrored(&self) -> bool {
+        matches!(
+            self,
+            Op::Versioned {
+                value: WireValue::Mirror { .. } | WireValue::NoMirror { .. },
+                ..
+            }
+        )
+    }
 }

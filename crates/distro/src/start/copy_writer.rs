@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use rollcall_core::registry::{RowOp, Scope, VersionedKind};
+use rollcall_core::registry::{RowOp, Scope, VersionedValue};
 use rollcall_core::{MemberId, Millis, Now, Registry};
 
 use crate::batches::next_batch;
@@ -153,10 +153,20 @@ impl CopyWriter {
             by_origin.entry(client.origin).or_default().push_back(op);
         }
         // Operator data has a file of its own. Keep removals too, as the copy of another member may be older.
-        let is_beat =
-            |op: &RowOp| matches!(op, RowOp::Versioned { value, .. } if value.kind() == VersionedKind::Beat);
+        // The mirror repeats its own removals, and without them an earlier release reads the copy after a bridge.
+        let is_kept = |op: &RowOp| {
+            matches!(
+                op,
+                RowOp::Versioned {
+                    value: VersionedValue::Beat(_)
+                        | VersionedValue::NoBeat { .. }
+                        | VersionedValue::Mirror(_),
+                    ..
+                }
+            )
+        };
         let versioned = self.registry.bucket_rows(bucket, Scope::Versioned, true);
-        let mut beats: VecDeque<RowOp> = versioned.into_iter().filter(is_beat).collect();
+        let mut beats: VecDeque<RowOp> = versioned.into_iter().filter(is_kept).collect();
         std::iter::from_fn(move || {
             while let Some(mut of_one) = by_origin.first_entry() {
                 let rows = next_batch(of_one.get_mut());

@@ -128,6 +128,11 @@ pub(super) struct Topics {
 }
 
 impl Topics {
+    /// All subscribed services, in any order.
+    pub(super) fn services(&self) -> Vec<ServiceKey> {
+        self.table.iter().map(|topic| topic.key().clone()).collect()
+    }
+
     pub(super) fn new(config: &NodeConfig) -> Self {
         Topics {
             table: DashMap::with_hasher(FixedState::with_seed(config.seed)),

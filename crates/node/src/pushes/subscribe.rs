@@ -92,6 +92,19 @@ impl Pushes {
         Ok(self.lists.query(service, turn.now))
     }
 
+    /// The services that have a subscriber at this node and no instance, sorted.
+    pub fn awaited_services(&self) -> Vec<ServiceKey> {
+        let mut services = self.topics.services();
+        services.retain(|key| {
+            self.base
+                .registry
+                .service(key)
+                .is_none_or(|service| service.view().is_empty())
+        });
+        services.sort_unstable();
+        services
+    }
+
     /// Ends every subscription of a closed connection to a service.
     pub(crate) fn forget(&self, id: ConnectionId, service: &ServiceKey) {
         self.remove(service, None, |s| s.connection == id);

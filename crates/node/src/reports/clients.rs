@@ -256,13 +256,13 @@ impl Reports {
             ServicePublisher {
                 client: match publication.publisher {
                     Publisher::Connection(client) => name(client),
-                    Publisher::Beats => address_id(ip, *port),
-                    Publisher::Store => stored_id(ip, *port),
+                    _ if publication.instance.is_persistent => stored_id(ip, *port),
+                    _ => address_id(ip, *port),
                 },
                 ip: ip.clone(),
                 port: *port,
                 cluster: cluster.clone(),
-                is_ephemeral: publication.publisher != Publisher::Store,
+                is_ephemeral: !publication.instance.is_persistent,
             }
         };
         publications.into_iter().map(publisher).collect()

@@ -167,6 +167,12 @@ impl Reports {
                         is_orphan: false,
                         stamp: p.stamp.time,
                     },
+                    Publisher::Mirror => PublisherStatus {
+                        kind: "mirror",
+                        member: SmolStr::default(),
+                        is_orphan: false,
+                        stamp: p.stamp.time,
+                    },
                     Publisher::Store => PublisherStatus {
                         kind: "store",
                         member: SmolStr::default(),

@@ -144,7 +144,12 @@ impl Evidence<'_> {
             (item.cause, item.since) = by_registry(row, state, info.since);
         } else if hidden_by.is_some() && item.cause != Cause::Registered {
             // An override has ended, and what the client has registered shows.
-            (item.cause, item.by, item.reason) = (Cause::Registered, None, None);
+            let cause = if info.mirrored {
+                Cause::Mirrored
+            } else {
+                Cause::Registered
+            };
+            (item.cause, item.by, item.reason) = (cause, None, None);
         }
         self.completed(item)
     }
@@ -237,6 +242,7 @@ fn by_registry(row: &RowDetails, state: ExplainedState, registered: Time) -> (Ca
         ) => last,
         (ExplainedState::Unhealthy, _, Publisher::Beats) => (Cause::BeatsStopped, None),
         (ExplainedState::Unhealthy, _, Publisher::Store) => (Cause::Unknown, None),
+        (_, _, Publisher::Mirror) => (Cause::Mirrored, Some(registered)),
         _ => (Cause::Registered, Some(registered)),
     }
 }

@@ -1,0 +1,104 @@
+//! Mirrored rows: instances that a bridge copies from Nacos. They are versioned like instances with beats, and never expire.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use crate::clock::Stamp;
+use crate::events::Cause;
+use crate::model::instance::{Instance, RowKey};
+use crate::model::service_key::ServiceKey;
+use crate::registry::operation::VersionedValue;
+use crate::registry::row::{MirroredRow, Publisher};
+use crate::registry::state::Registry;
+use crate::registry::turn::Turn;
+
+/// The rows of a service at one moment, by where they come from.
+#[derive(Clone, Debug, Default)]
+pub struct BridgedRows {
+    /// The rows in which readers see what was registered at this cluster.
+    pub native: BTreeMap<RowKey, NativeRow>,
+    /// The rows from Nacos, also those that a native row hides.
+    pub mirrored: BTreeMap<RowKey, MirroredRow>,
+}
+
+/// A row that was registered at this cluster.
+#[derive(Clone, Debug)]
+pub struct NativeRow {
+    /// The instance with the values of its override; `None` while it is disabled or in quarantine.
+    pub listed: Option<Arc<Instance>>,
+    /// The stamp of its registration; `None` unless its publisher is alive.
+    pub registered: Option<Stamp>,
+}
+
+/// A change of a mirrored row.
+#[derive(Clone, PartialEq, Debug)]
+pub enum MirrorWrite {
+    /// Nacos lists this instance.
+    Put(Arc<Instance>),
+    /// The provider has moved here, so what Nacos lists at its address is left over.
+    Supersede(RowKey),
+    /// Nacos does not list the row.
+    Remove(RowKey),
+}
+
+impl Registry {
+    /// The native and the mirrored rows of a service.
+    pub fn bridged_rows(&self, service: &ServiceKey) -> BridgedRows {
+        let Some(service) = self.service(service) else {
+            return BridgedRows::default();
+        };
+        let rows = service.rows.lock();
+        let native = rows.iter().filter_map(|row| {
+            let shown = row.shown().filter(|p| p.publisher != Publisher::Mirror)?;
+            let key = shown.instance.row_key();
+            let view = rows.instance_view(row.hash, &key)?;
+            let listed = view.listed().filter(|instance| instance.enabled).cloned();
+            let registered = shown.is_alive().then_some(shown.stamp);
+            Some((key, NativeRow { listed, registered }))
+        });
+        BridgedRows {
+            native: native.collect(),
+            mirrored: rows.mirrored.clone(),
+        }
+    }
+
+    /// Changes mirrored rows. Readers at this member get one new list. Other members apply the writes in their order.
+    pub fn write_mirrored(
+        &self,
+        service: &ServiceKey,
+        writes: Vec<MirrorWrite>,
+        cause: Cause,
+        turn: &mut Turn<'_>,
+    ) {
+        if writes.is_empty() {
+            return;
+        }
+        self.edit(service, turn, |edit| {
+            edit.because(cause);
+            for write in writes {
+                let (key, value) = match write {
+                    MirrorWrite::Put(instance) => {
+                        (instance.row_key(), VersionedValue::Mirror(Some(instance)))
+                    }
+                    MirrorWrite::Supersede(key) => (key, VersionedValue::Mirror(None)),
+                    MirrorWrite::Remove(key) => (key, VersionedValue::NoMirror),
+                };
+                self.write_newest(edit, &key, value);
+            }
+        });
+    }
+
+    /// The services of a bucket that have changed since [`Registry::changes`] had `n_changes` for it, sorted.
+    pub fn changed_since(&self, bucket: usize, n_changes: u64) -> Vec<ServiceKey> {
+        let services = self.services_in(bucket).into_iter();
+        let changed = services.filter(|service| service.rows.lock().last_change >= n_changes);
+        changed.map(|service| service.key.clone()).collect()
+    }
+
+    /// The services that have mirrored rows.
+    pub fn mirrored_services(&self) -> Vec<ServiceKey> {
+        let services = (0..self.shards.len()).flat_map(|bucket| self.services_in(bucket));
+        let mirrored = services.filter(|service| !service.rows.lock().mirrored.is_empty());
+        mirrored.map(|service| service.key.clone()).collect()
+    }
+}
