@@ -1,0 +1,333 @@
+//! The mirror of one member. Each input only marks services, and [`Machine::work`] compares their whole lists.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+
+use rollcall_core::{Millis, Registry, ServiceKey, Turn};
+use smol_str::SmolStr;
+
+use crate::export::{Export, ExportedCopy, exportable};
+use crate::import::Import;
+use crate::links::Links;
+use crate::member::Member;
+use crate::message::{Action, Failure, LinkEvent, LinkId};
+use crate::report::{Refused, ServiceReport, Totals};
+
+/// Time between two calls of [`Machine::tick`]. The changes within it go to Nacos as one batch.
+pub const TICK: Millis = Millis(100);
+/// Time without a tick after which another member may have imported newer lists.
+const STALL: Millis = Millis::secs(2);
+/// Time for which a service stays subscribed after a client here has last waited for it.
+const AWAITED: Millis = Millis::secs(90);
+/// Most such services. Others are found by their names, some seconds later.
+const MAX_AWAITED: usize = 10_000;
+/// Services in one call of [`Machine::work`].
+const SLICE: usize = 64;
+/// Refused instances in the report of a service.
+const MAX_REFUSED: usize = 20;
+
+#[derive(Debug, Default)]
+struct BridgedService {
+    import: Import,
+    export: Export,
+    due: Option<Millis>,
+}
+
+/// Services that need a look, each once, the oldest first.
+#[derive(Debug, Default)]
+struct Marked {
+    order: VecDeque<ServiceKey>,
+    set: BTreeSet<ServiceKey>,
+}
+
+impl Marked {
+    fn extend(&mut self, services: impl IntoIterator<Item = ServiceKey>) {
+        self.order.extend(
+            services
+                .into_iter()
+                .filter(|service| self.set.insert(service.clone())),
+        );
+    }
+
+    fn pop(&mut self) -> Option<ServiceKey> {
+        self.set.take(&self.order.pop_front()?)
+    }
+}
+
+/// The mirror of one member.
+#[derive(Debug, Default)]
+pub struct Machine {
+    links: Links,
+    services: BTreeMap<ServiceKey, BridgedService>,
+    /// The services of Nacos, by namespace.
+    names: BTreeMap<SmolStr, BTreeSet<ServiceKey>>,
+    /// Services without instances that clients here subscribe to, and until when that counts.
+    awaited: BTreeMap<ServiceKey, Millis>,
+    marked: Marked,
+    timers: BTreeSet<(Millis, ServiceKey)>,
+    /// The changes of each bucket at the last tick.
+    changes: Vec<u64>,
+    view: Option<u64>,
+    /// Since when the other members have exported what this view asks of them.
+    peers_exported: Option<Millis>,
+    last_tick: Millis,
+}
+
+impl Machine {
+    /// A machine for a Nacos of `n_nodes`. `seed` chooses the node for subscriptions.
+    pub fn new(n_nodes: usize, seed: u64) -> Self {
+        Machine {
+            links: Links::new(n_nodes, seed),
+            ..Machine::default()
+        }
+    }
+
+    /// Takes the complete list of the services in a namespace of Nacos. It removes no instance.
+    pub fn set_names(&mut self, namespace: &str, names: BTreeSet<ServiceKey>) {
+        let former = self.names.remove(namespace).unwrap_or_default();
+        self.marked.extend(names.symmetric_difference(&former).cloned());
+        if !names.is_empty() {
+            self.names.insert(namespace.into(), names);
+        }
+    }
+
+    /// Notes that a client of any member waits for the first instance of a service.
+    pub fn await_service(&mut self, service: ServiceKey, now: Millis) {
+        if self.awaited.len() < MAX_AWAITED || self.awaited.contains_key(&service) {
+            self.awaited.insert(service.clone(), now + AWAITED);
+            self.marked.extend([service]);
+        }
+    }
+
+    /// The view for which it is not known yet that the other members have exported.
+    pub fn unconfirmed_view(&self) -> Option<u64> {
+        self.view.filter(|_| self.peers_exported.is_none())
+    }
+
+    /// True when Nacos has all that `view` asks of this member.
+    pub fn has_exported(&self, view: u64) -> bool {
+        self.view == Some(view) && self.totals().has_exported
+    }
+
+    /// Notes that [`Machine::has_exported`] is true at all other members that serve.
+    pub fn confirm_view(&mut self, view: u64, now: Millis) {
+        if self.unconfirmed_view() == Some(view) {
+            self.peers_exported = Some(now);
+            let waiting = self
+                .services
+                .iter()
+                .filter(|(_, service)| service.export.is_handing_over);
+            self.marked.extend(waiting.map(|(key, _)| key.clone()));
+        }
+    }
+
+    /// Takes an event of a link.
+    pub fn take(&mut self, link: LinkId, event: LinkEvent, now: Millis) {
+        match event {
+            LinkEvent::Connected => self.links.connected(link, now),
+            LinkEvent::Reset => self.links.retire(link),
+            LinkEvent::Lost(reason) => {
+                for key in self.links.lost(link, reason, now) {
+                    let Some(service) = self.services.get_mut(&key) else {
+                        continue;
+                    };
+                    match service.export.copies.get_mut(&link) {
+                        Some(copy) => *copy = ExportedCopy::default(),
+                        None => service.import.lost(),
+                    }
+                    self.marked.extend([key]);
+                }
+            }
+            LinkEvent::Push(key, list) => {
+                if let Some(service) = self
+                    .services
+                    .get_mut(&key)
+                    .filter(|s| s.import.link == Some(link))
+                {
+                    service.import.listed(&key, list, now);
+                    self.marked.extend([key]);
+                }
+            }
+            LinkEvent::Response(key, result) => {
+                let mut unavailable = match &result {
+                    Err(Failure::Unavailable(reason)) => Some(reason.clone()),
+                    _ => None,
+                };
+                if let Some(service) = self.services.get_mut(&key) {
+                    if let Some(copy) = service.export.copies.get_mut(&link) {
+                        unavailable = copy.batch.responded(result.err(), now);
+                    } else if service.import.link == Some(link) {
+                        service.import.responded(&key, result, now);
+                    }
+                }
+                self.links.responded(link, unavailable.as_ref(), now);
+                self.marked.extend([key]);
+            }
+        }
+    }
+
+    /// Finds the services that have changed here, and those whose time has come. So no write pays for the bridge.
+    pub fn tick(&mut self, registry: &Registry, now: Millis) {
+        self.heed_stall(now);
+        self.last_tick = now;
+        let changes = registry.changes();
+        for (bucket, n_changes) in changes.iter().enumerate() {
+            let known = self.changes.get(bucket).copied().unwrap_or(0);
+            if known != *n_changes {
+                self.marked.extend(registry.changed_since(bucket, known));
+            }
+        }
+        self.changes = changes;
+        while self.timers.first().is_some_and(|(at, _)| *at <= now) {
+            self.marked.extend(self.timers.pop_first().map(|(_, key)| key));
+        }
+    }
+
+    fn heed_stall(&mut self, now: Millis) {
+        if now.since(self.last_tick) > STALL {
+            self.last_tick = now;
+            self.services
+                .values_mut()
+                .for_each(|service| service.import.forget_list());
+            self.marked.extend(self.services.keys().cloned());
+        }
+    }
+
+    /// Looks at some of the marked services. Call it after each input, and while [`Machine::has_work`].
+    pub fn work(&mut self, member: &dyn Member, turn: &mut Turn<'_>) -> Vec<Action> {
+        let now = turn.now.mono;
+        self.heed_stall(now);
+        let view = Some(member.view());
+        if self.view != view {
+            (self.view, self.peers_exported) = (view, None);
+            let known = self.names.values().flatten().chain(self.services.keys());
+            self.marked.extend(known.cloned());
+            self.changes.clear();
+            self.tick(member.registry(), now);
+        }
+        for _ in 0..SLICE {
+            let Some(key) = self.marked.pop() else { break };
+            self.look_at(key, member, turn);
+        }
+        self.links.wake_waiting(now);
+        self.marked.extend(self.links.woken.drain(..));
+        std::mem::take(&mut self.links.actions)
+    }
+
+    /// True while services are marked.
+    pub fn has_work(&self) -> bool {
+        !self.marked.order.is_empty()
+    }
+
+    fn look_at(&mut self, key: ServiceKey, member: &dyn Member, turn: &mut Turn<'_>) {
+        let (role, now) = (member.role(&key), turn.now.mono);
+        let awaited = self.awaited.get(&key).copied().filter(|until| *until > now);
+        if awaited.is_none() {
+            self.awaited.remove(&key);
+            if role.is_none() && !self.services.contains_key(&key) {
+                return;
+            }
+        }
+        let here = member.registry().bridged_rows(&key);
+        let is_named = self
+            .names
+            .get(key.namespace())
+            .is_some_and(|names| names.contains(&key));
+        let is_used = is_named || awaited.is_some() || !here.native.is_empty() || !here.mirrored.is_empty();
+        let (service, links) = (self.services.entry(key.clone()).or_default(), &mut self.links);
+        service
+            .import
+            .take_role(&key, role.filter(|_| is_used), links, now);
+        let times = [
+            service.import.follow(&key, &here, member, links, turn),
+            service
+                .export
+                .follow(&key, &exportable(&here), role, self.peers_exported, links, now),
+            awaited,
+        ];
+        if let Some(former) = std::mem::replace(&mut service.due, times.into_iter().flatten().min()) {
+            self.timers.remove(&(former, key.clone()));
+        }
+        if let Some(due) = service.due {
+            self.timers.insert((due, key));
+        } else if service.import.link.is_none() && service.export.copies.is_empty() {
+            self.services.remove(&key);
+        }
+    }
+
+    /// Sums over all services.
+    pub fn totals(&self) -> Totals {
+        let mut totals = Totals {
+            n_connections: self.links.n_open(),
+            n_pending: self.marked.order.len(),
+            has_exported: !self.has_work(),
+            ..Totals::default()
+        };
+        for BridgedService { import, export, .. } in self.services.values() {
+            if let Some((list, _)) = &import.list {
+                totals.n_imported += list.foreign.len();
+                totals.n_exported += list.exported.len();
+            }
+            if import.is_owner {
+                totals.n_refused += import.refused.len() + export.refused().count();
+            }
+            totals.has_exported &= !export.is_missing;
+            totals.n_handing_over += usize::from(export.is_handing_over);
+            if let Some(link) = import.link.filter(|_| import.is_pending()).or(export.pending) {
+                totals.n_pending += 1;
+                totals.error = totals
+                    .error
+                    .or_else(|| Some(self.links.get(link)?.failure.as_ref()?.0.clone()));
+            }
+        }
+        totals
+    }
+
+    /// The services that this member imports, sorted.
+    pub fn owned(&self) -> Vec<ServiceKey> {
+        let owned = self
+            .services
+            .iter()
+            .filter(|(_, service)| service.import.is_owner);
+        owned.map(|(key, _)| key.clone()).collect()
+    }
+
+    /// The state of a service that this member imports. `None` when neither side has an instance.
+    pub fn report(&self, key: &ServiceKey, registry: &Registry, now: Millis) -> Option<ServiceReport> {
+        let BridgedService { import, export, .. } = self.services.get(key)?;
+        let here = registry.bridged_rows(key);
+        let shown = here
+            .mirrored
+            .iter()
+            .filter(|(row, _)| !here.native.contains_key(row));
+        let mirrored = shown.filter_map(|(_, row)| row.instance.as_ref());
+        let mut report = ServiceReport {
+            namespace: key.namespace().into(),
+            group: key.group().into(),
+            name: key.name().into(),
+            native: here.native.len(),
+            mirrored: mirrored.clone().count(),
+            mirrored_persistent: mirrored.filter(|instance| instance.is_persistent).count(),
+            refused: import.refused.iter().cloned().chain(export.refused()).collect(),
+            ..ServiceReport::default()
+        };
+        if let Some((list, at)) = &import.list {
+            let only_here = here.native.iter().filter(|(key, row)| {
+                row.listed.as_ref().is_some_and(|instance| instance.is_persistent)
+                    && !list.foreign.contains_key(key)
+            });
+            let reason = "Nacos does not list this persistent instance; register it again, or remove it here";
+            report
+                .refused
+                .extend(only_here.map(|(key, _)| Refused::new(key, true, reason)));
+            report.exported = list.exported.len();
+            report.is_protected = list.is_protected;
+            report.list_age_ms = Some(now.since(*at).0);
+            report.is_equal = import.is_equal
+                && report.refused.is_empty()
+                && export.pending.is_none()
+                && list.exported.iter().eq(exportable(&here).keys());
+        }
+        report.refused.truncate(MAX_REFUSED);
+        (!report.is_equal || report.native + report.mirrored > 0).then_some(report)
+    }
+}

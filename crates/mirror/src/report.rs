@@ -1,0 +1,77 @@
+//! What a machine tells about itself. Members send each other the reports as JSON, so add only optional fields.
+
+use rollcall_core::RowKey;
+use serde::{Deserialize, Serialize};
+
+/// The state of one service, from its owner.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ServiceReport {
+    /// The namespace.
+    pub namespace: String,
+    /// The group.
+    pub group: String,
+    /// The name.
+    pub name: String,
+    /// Instances that are registered here.
+    pub native: usize,
+    /// Instances that readers here get from Nacos.
+    pub mirrored: usize,
+    /// Those of them that are persistent.
+    pub mirrored_persistent: usize,
+    /// Exported instances that Nacos lists.
+    pub exported: usize,
+    /// What one side does not take; at most 20.
+    pub refused: Vec<Refused>,
+    /// True while Nacos hides the health of the instances.
+    pub is_protected: bool,
+    /// True when each side lists just the instances of both.
+    pub is_equal: bool,
+    /// Age of the last list of Nacos; `None` when the present connection has brought none.
+    pub list_age_ms: Option<u64>,
+}
+
+/// An instance that only one side lists.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Refused {
+    /// `ip:port`, or `*` for the whole service.
+    pub address: String,
+    /// True when Nacos lacks it, false when this cluster does.
+    pub by_nacos: bool,
+    /// The rule that it breaks.
+    pub reason: String,
+}
+
+impl Refused {
+    pub(crate) fn new(row: &RowKey, by_nacos: bool, reason: &str) -> Self {
+        let address = match row.ip.contains(':') && !row.ip.starts_with('[') {
+            true => format!("[{}]:{}", row.ip, row.port),
+            false => format!("{}:{}", row.ip, row.port),
+        };
+        Refused {
+            address,
+            by_nacos,
+            reason: reason.into(),
+        }
+    }
+}
+
+/// Sums over the services of one member.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Totals {
+    /// Open connections.
+    pub n_connections: usize,
+    /// Instances of Nacos in the last lists of the services that it owns.
+    pub n_imported: usize,
+    /// Exported instances in the same lists.
+    pub n_exported: usize,
+    /// Refused instances of the same services.
+    pub n_refused: usize,
+    /// Services that wait for a look, a list or the response to a batch.
+    pub n_pending: usize,
+    /// True when Nacos has a copy of each service that this member must export.
+    pub has_exported: bool,
+    /// Services that it exports only until their new owner and deputy do.
+    pub n_handing_over: usize,
+    /// A failure that holds up a pending service. That of a node for which another one stands in does not.
+    pub error: Option<String>,
+}
