@@ -21,6 +21,7 @@ use crate::auth::Users;
 use crate::configs::Configurations;
 use crate::events::event_journal::EventJournal;
 use crate::events::refusals::Refusals;
+use crate::mirror::state::Mirror;
 use crate::namespaces::Namespaces;
 use crate::naming::lost_services::LostServices;
 use crate::naming::overview_scans::Overviews;
@@ -68,6 +69,7 @@ struct Features {
     events: Arc<EventJournal>,
     refusals: Arc<Refusals>,
     lost_services: LostServices,
+    mirror: Arc<Mirror>,
     webhooks: Webhooks,
     peers: Option<Peers>,
     scans: Scans,
@@ -111,6 +113,7 @@ impl Application {
             overviews: Overviews::default(),
             events: EventJournal::open(settings.events, executor.clone()),
             refusals: Refusals::start(sources),
+            mirror: Mirror::start(sources),
             lost_services: LostServices::default(),
             webhooks: Webhooks::new(settings.webhooks, executor.clone(), store.clone()),
             peers,
@@ -198,6 +201,11 @@ impl Application {
     /// The wall time of the start.
     pub fn started(&self) -> Millis {
         self.0.started
+    }
+
+    /// The naming half of a bridge.
+    pub(crate) fn mirror(&self) -> &Mirror {
+        &self.0.mirror
     }
 
     /// The event journal.

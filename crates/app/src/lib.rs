@@ -13,6 +13,7 @@ pub mod follow_store;
 mod leader_wait;
 pub mod member_answers;
 pub mod member_questions;
+pub mod mirror;
 pub mod namespace_changes;
 pub mod namespaces;
 pub mod naming;

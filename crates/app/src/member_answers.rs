@@ -30,6 +30,9 @@ const QUESTIONS: &[Row] = &[
     row::<naming::overview::OverviewHere>(),
     row::<naming::search::Wanted>(),
     row::<naming::subscribers::SubscribersHere>(),
+    row::<crate::mirror::members::Awaited>(),
+    row::<crate::mirror::members::HasExported>(),
+    row::<crate::mirror::members::MirrorReport>(),
     // Events.
     row::<EventSearch>(),
     row::<RefusalsHere>(),

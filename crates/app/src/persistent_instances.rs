@@ -16,6 +16,7 @@ use smol_str::SmolStr;
 use tracing::error;
 
 use crate::application::Application;
+use crate::mirror::pass_through::{Write, pass};
 
 /// A persistent instance as the store keeps it. The store keeps it on disk, so a released form never changes. A later
 /// version adds a variant.
@@ -33,7 +34,8 @@ enum StoredInstance {
     },
 }
 
-/// Registers a persistent instance, or replaces the one at its address.
+/// Registers a persistent instance, or replaces the one at its address. While a bridge runs, it goes to Nacos, and also to the
+/// store if that has the address.
 ///
 /// # Errors
 /// The refusal of the node, or [`NodeError::NotStored`].
@@ -41,6 +43,24 @@ enum StoredInstance {
 /// # Cancellation
 /// The instance may be registered all the same.
 pub async fn register(
+    app: &Application,
+    service: &ServiceKey,
+    instance: Instance,
+    by: Option<Arc<Author>>,
+) -> Result<(), NodeError> {
+    let persistent = &app.executor().node().persistent;
+    if app.mirror().is_running() {
+        persistent.check(service, &instance, app.executor().now())?;
+        let is_passed = pass(app, Write::Register, service, &instance).await?;
+        if is_passed && persistent.row(service, &instance.ip, instance.port).is_none() {
+            return Ok(());
+        }
+    }
+    store(app, service, instance, by).await
+}
+
+/// Writes a persistent instance to the store, also while a bridge runs.
+pub(crate) async fn store(
     app: &Application,
     service: &ServiceKey,
     instance: Instance,
@@ -98,17 +118,28 @@ pub(crate) async fn remove(
     cause: Cause,
     by: Option<Arc<Author>>,
 ) -> Result<(), NodeError> {
+    pass(app, Write::Deregister, service, &Instance::at(ip, port)).await?;
     let exec = app.executor();
     let row = exec.node().persistent.row(service, ip, port);
     if let Some(row) = &row {
         announce(exec, service, row, cause, by);
     }
-    let key = key(service, ip, port);
-    write(app.store(), InstanceCommand::Delete { key }).await?;
+    delete(app, service, ip, port).await?;
     if let Some(row) = row {
         exec.with_node(|node, turn| node.persistent.deregistered(service, &row, turn));
     }
     Ok(())
+}
+
+/// Deletes an instance from the store. Its override stays.
+pub(crate) async fn delete(
+    app: &Application,
+    service: &ServiceKey,
+    ip: &str,
+    port: u16,
+) -> Result<(), NodeError> {
+    let key = key(service, ip, port);
+    write(app.store(), InstanceCommand::Delete { key }).await
 }
 
 fn announce(exec: &Executor, service: &ServiceKey, row: &RowKey, cause: Cause, by: Option<Arc<Author>>) {

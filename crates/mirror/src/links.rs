@@ -177,6 +177,12 @@ impl Links {
         }
     }
 
+    pub(crate) fn close_all(&mut self) -> Vec<Action> {
+        self.actions
+            .extend(std::mem::take(&mut self.table).into_keys().map(Action::Close));
+        std::mem::take(&mut self.actions)
+    }
+
     /// Lets the services of a link move to others.
     pub(crate) fn retire(&mut self, id: LinkId) {
         if let Some(link) = self.table.get_mut(&id).filter(|link| !link.is_retiring) {

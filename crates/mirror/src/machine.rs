@@ -213,6 +213,17 @@ impl Machine {
         std::mem::take(&mut self.links.actions)
     }
 
+    /// Closes all links at once. The next [`Machine::work`] begins anew.
+    pub fn withdraw(&mut self) -> Vec<Action> {
+        let (links, names) = (std::mem::take(&mut self.links), std::mem::take(&mut self.names));
+        *self = Machine {
+            links,
+            names,
+            ..Machine::default()
+        };
+        self.links.close_all()
+    }
+
     /// True while services are marked.
     pub fn has_work(&self) -> bool {
         !self.marked.order.is_empty()
@@ -260,6 +271,7 @@ impl Machine {
             n_connections: self.links.n_open(),
             n_pending: self.marked.order.len(),
             has_exported: !self.has_work(),
+            has_imported: self.view.is_some() && !self.has_work(),
             ..Totals::default()
         };
         for BridgedService { import, export, .. } in self.services.values() {
@@ -271,7 +283,8 @@ impl Machine {
                 totals.n_refused += import.refused.len() + export.refused().count();
             }
             totals.has_exported &= !export.is_missing;
-            totals.n_handing_over += usize::from(export.is_handing_over);
+            totals.has_imported &= !import.is_pending();
+            totals.n_copies += export.copies.len();
             if let Some(link) = import.link.filter(|_| import.is_pending()).or(export.pending) {
                 totals.n_pending += 1;
                 totals.error = totals

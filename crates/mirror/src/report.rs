@@ -70,8 +70,10 @@ pub struct Totals {
     pub n_pending: usize,
     /// True when Nacos has a copy of each service that this member must export.
     pub has_exported: bool,
-    /// Services that it exports only until their new owner and deputy do.
-    pub n_handing_over: usize,
+    /// True when it has a list of each service that it owns.
+    pub has_imported: bool,
+    /// Copies of services that it has at Nacos, or tries to register.
+    pub n_copies: usize,
     /// A failure that holds up a pending service. That of a node for which another one stands in does not.
     pub error: Option<String>,
 }

@@ -134,7 +134,11 @@ async fn end(process: Process, replicated: ReplicatedStore, drain_time: Option<D
     if let Some(drain_time) = drain_time {
         // If another process has the same address, do not tell the members that this one leaves. They would think that
         // the other one leaves.
-        tokio::join!(shutdown::drain(&exec, drain_time), app.store().hand_over());
+        tokio::join!(
+            shutdown::drain(&exec, drain_time),
+            app.store().hand_over(),
+            rollcall_app::mirror::hand_over(&app)
+        );
     }
     process.stop().await;
     tokio::join!(replicated.stop(), app.audit().flush(), app.events().close());

@@ -127,6 +127,11 @@ impl Persistent {
         self.base.engine.reading_disk();
     }
 
+    /// The services that have instances in the store, sorted.
+    pub fn services(&self) -> Vec<ServiceKey> {
+        self.held.lock().services.keys().cloned().collect()
+    }
+
     /// Begins to take all instances of the store anew, until [`Persistent::complete`].
     pub fn begin_anew(&self) {
         self.held.lock().round += 1;

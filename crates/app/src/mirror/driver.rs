@@ -1,0 +1,270 @@
+//! Feeds the machine of the mirror, and carries out its actions.
+
+use std::collections::HashMap;
+use std::convert::Infallible;
+use std::sync::Arc;
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use rollcall_client::Client;
+use rollcall_client::direct::Connector;
+use rollcall_core::{Instance, Millis, Registry, ServiceKey};
+use rollcall_mirror::{Action, Failure, LinkEvent, LinkId, Machine, Member, Request, Role, TICK};
+use rollcall_node::Node;
+use rollcall_node::mirroring::{OwnershipView, Stage};
+use rollcall_outbound::nacos::{AdminClient, Login, NacosError};
+use rollcall_settings::tls::CommandTls;
+use tokio::sync::mpsc;
+use tokio::time::{MissedTickBehavior, interval};
+use tokio_util::task::AbortOnDropHandle;
+use tracing::warn;
+
+use crate::application::Application;
+use crate::mirror::link::Link;
+use crate::mirror::state::Running;
+use crate::mirror::{members, names, stored_copies};
+
+/// The application name of the bridge's connections at Nacos.
+pub const APP_NAME: &str = "rollcall-bridge";
+/// Time for a request. It is long because a timeout ends the connection, with all its instances.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
+/// Events that wait for the machine. Then the links stop reading.
+const MAX_EVENTS: usize = 64;
+/// Shortest time between two warnings in the log.
+const WARN_AGAIN: Millis = Millis::secs(30);
+
+/// The Nacos to mirror. Has no `Debug`, for the password.
+#[derive(Clone, Default, PartialEq, Eq)]
+pub struct Source {
+    /// The URL of each node with its context path, in the same order on all members.
+    pub nodes: Vec<String>,
+    /// User and password.
+    pub login: Option<(String, String)>,
+    /// Namespaces beside those that either side lists.
+    pub namespaces: Vec<String>,
+}
+
+/// A [`Source`] that cannot be used.
+#[derive(Debug, thiserror::Error)]
+pub enum MirrorError {
+    /// The client for gRPC refuses it.
+    #[error(transparent)]
+    Grpc(#[from] rollcall_client::Error),
+    /// The client for HTTP refuses it.
+    #[error(transparent)]
+    Http(#[from] NacosError),
+}
+
+/// Mirrors instances in both directions until the future is dropped. Then exported instances go, and mirrored ones stay.
+///
+/// # Errors
+/// At once, if `source` cannot be used. Failures of Nacos are retried.
+pub async fn run(app: Application, source: Source) -> Result<(), MirrorError> {
+    let login = source
+        .login
+        .clone()
+        .map(|(user, password)| Login { user, password });
+    let admins = source
+        .nodes
+        .iter()
+        .map(|url| AdminClient::new(url, login.clone(), &CommandTls::default()));
+    let seed = fastrand::u16(..);
+    let running = Arc::new(Running {
+        machine: Mutex::new(Machine::new(source.nodes.len(), seed.into())),
+        admins: admins.collect::<Result<_, _>>()?,
+        admin: usize::from(seed).into(),
+        names: Mutex::default(),
+        last_answer: Mutex::default(),
+    });
+    let (events, received) = mpsc::channel(MAX_EVENTS);
+    let driver = Driver {
+        app: &app,
+        running: &running,
+        source: &source,
+        connector: Arc::new(connector(&source)?),
+        events,
+        links: HashMap::new(),
+        next_warning: Millis(0),
+    };
+    *app.mirror().running.lock() = Arc::downgrade(&running);
+    let never = tokio::select! {
+        never = driver.run(received) => never,
+        never = Box::pin(names::poll(&app, &running, &source.namespaces)) => never,
+        never = Box::pin(members::confirm_views(&app, &running)) => never,
+        never = Box::pin(members::tell_awaited(&app)) => never,
+        never = Box::pin(stored_copies::release(&app)) => never,
+    };
+    match never {}
+}
+
+fn connector(source: &Source) -> rollcall_client::Result<Connector> {
+    let mut builder = Client::builder(source.nodes.join(","))
+        .app_name(APP_NAME)
+        .request_timeout(REQUEST_TIMEOUT);
+    if let Some((user, password)) = &source.login {
+        builder = builder.login(user, password);
+    }
+    let has_no_path = source
+        .nodes
+        .iter()
+        .all(|url| url.trim_end_matches('/').matches('/').count() == 2);
+    let connector = builder.connector()?;
+    Ok(if has_no_path {
+        connector.without_context_path()
+    } else {
+        connector
+    })
+}
+
+struct ThisMember<'a> {
+    node: &'a Node,
+    ownership: Arc<OwnershipView>,
+}
+
+impl Member for ThisMember<'_> {
+    fn registry(&self) -> &Registry {
+        self.node.registry()
+    }
+
+    fn view(&self) -> u64 {
+        self.ownership.number()
+    }
+
+    fn role(&self, service: &ServiceKey) -> Option<Role> {
+        Role::among(&self.registry().me(), self.ownership.ranked(service))
+    }
+
+    fn refusal(&self, service: &ServiceKey, instance: &Instance, is_new: bool) -> Option<String> {
+        Some(
+            self.node
+                .mirroring
+                .check(service, instance, is_new)
+                .err()?
+                .to_string(),
+        )
+    }
+}
+
+struct LinkTask {
+    requests: mpsc::UnboundedSender<(ServiceKey, Request)>,
+    _task: AbortOnDropHandle<()>,
+}
+
+struct Driver<'a> {
+    app: &'a Application,
+    running: &'a Running,
+    source: &'a Source,
+    connector: Arc<Connector>,
+    events: mpsc::Sender<(LinkId, LinkEvent)>,
+    links: HashMap<LinkId, LinkTask>,
+    next_warning: Millis,
+}
+
+impl Driver<'_> {
+    async fn run(mut self, mut received: mpsc::Receiver<(LinkId, LinkEvent)>) -> Infallible {
+        let mut ticks = interval(Duration::from_millis(TICK.0));
+        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let (mut events, mut has_work) = (Vec::new(), false);
+        loop {
+            let is_tick = tokio::select! {
+                biased;
+                _ = ticks.tick() => true,
+                _ = received.recv_many(&mut events, MAX_EVENTS) => false,
+                () = std::future::ready(()), if has_work => false,
+            };
+            for (link, event) in events.drain(..) {
+                self.take(link, event);
+            }
+            has_work = self.work(is_tick);
+            tokio::task::yield_now().await;
+        }
+    }
+
+    fn take(&mut self, link: LinkId, event: LinkEvent) {
+        let (mirror, now) = (self.app.mirror(), self.app.executor().now().mono);
+        match &event {
+            LinkEvent::Push(..) | LinkEvent::Response(_, Ok(Some(_))) => {
+                mirror.n_lists.add();
+                *self.running.last_answer.lock() = Some(now);
+            }
+            LinkEvent::Lost(reason)
+            | LinkEvent::Response(_, Err(Failure::Refused(reason) | Failure::Unavailable(reason))) => {
+                mirror.n_failures.add();
+                if now >= self.next_warning {
+                    self.next_warning = now + WARN_AGAIN;
+                    warn!(
+                        reason,
+                        "a request of the bridge to Nacos has failed; see `rollcall bridge status`"
+                    );
+                }
+            }
+            LinkEvent::Connected | LinkEvent::Reset | LinkEvent::Response(_, Ok(None)) => {}
+        }
+        self.running.machine.lock().take(link, event, now);
+    }
+
+    /// Returns true when there is more to do at once.
+    fn work(&mut self, is_tick: bool) -> bool {
+        let (exec, mut machine) = (self.app.executor(), self.running.machine.lock());
+        let actions = match exec.node().mirroring.stage(exec.now()) {
+            Stage::Starting | Stage::CatchingUp => return false,
+            // No member tells this one of changes, so its copies would turn into ghosts.
+            Stage::Unlisted { .. } => machine.withdraw(),
+            Stage::Serving | Stage::Leaving => exec.with_node(|node, turn| {
+                if is_tick {
+                    machine.tick(node.registry(), turn.now.mono);
+                }
+                machine.work(
+                    &ThisMember {
+                        node,
+                        ownership: node.mirroring.ownership(),
+                    },
+                    turn,
+                )
+            }),
+        };
+        for action in actions {
+            self.carry_out(action);
+        }
+        machine.has_work()
+    }
+
+    fn carry_out(&mut self, action: Action) {
+        match action {
+            Action::Connect {
+                link: id,
+                node,
+                namespace,
+                delay,
+            } => {
+                let link = Link {
+                    id,
+                    connector: self.connector.clone(),
+                    node,
+                    url: self.source.nodes.get(node).cloned().unwrap_or_default(),
+                    namespace,
+                    events: self.events.clone(),
+                };
+                let (requests, queue) = mpsc::unbounded_channel();
+                let task = tokio::spawn(link.run(Duration::from_millis(delay.0), queue));
+                self.links.insert(
+                    id,
+                    LinkTask {
+                        requests,
+                        _task: AbortOnDropHandle::new(task),
+                    },
+                );
+            }
+            Action::Close(id) => drop(self.links.remove(&id)),
+            Action::Send(id, service, request) => {
+                if matches!(request, Request::Register(_)) {
+                    self.app.mirror().n_batches.add();
+                }
+                if let Some(link) = self.links.get(&id) {
+                    // A link that has ended reports its loss.
+                    link.requests.send((service, request)).ok();
+                }
+            }
+        }
+    }
+}

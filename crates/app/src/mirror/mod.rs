@@ -1,0 +1,26 @@
+//! Runs the naming half of a bridge to Nacos. `rollcall-mirror` decides, and these files do the I/O.
+//!
+//! | file | job |
+//! | --- | --- |
+//! | `state` | what the parts share, and the metrics |
+//! | `link` | one gRPC connection |
+//! | `names` | polls the names of services |
+//! | `members` | what members ask each other: reports, hand-over, awaited services |
+//! | `driver` | feeds the machine, and carries out its actions |
+//! | `pass_through` | passes writes of persistent instances to Nacos |
+//! | `stored_copies` | lets imported persistent instances give way to their mirrors |
+//! | `ending` | what becomes of mirrored instances after a bridge |
+
+mod driver;
+mod ending;
+mod link;
+pub(crate) mod members;
+mod names;
+pub(crate) mod pass_through;
+pub(crate) mod state;
+mod stored_copies;
+
+pub use driver::{APP_NAME, MirrorError, Source, run};
+pub use ending::{adopt_persistent, remove_all};
+pub use members::{Report, hand_over, older_members, reports};
+pub use rollcall_mirror::{ID_PREFIX, Refused, ServiceReport};

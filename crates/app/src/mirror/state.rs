@@ -1,0 +1,116 @@
+//! What the parts of the mirror share, and its metrics.
+
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, Weak};
+
+use parking_lot::Mutex;
+use rollcall_core::{Count, Metrics, Millis};
+use rollcall_mirror::{Machine, Totals};
+use rollcall_outbound::nacos::AdminClient;
+use rollcall_platform::metrics::Sources;
+
+/// The mirror of this member, with or without a bridge.
+#[derive(Default)]
+pub(crate) struct Mirror {
+    pub(super) running: Mutex<Weak<Running>>,
+    pub(super) n_lists: Count,
+    pub(super) n_batches: Count,
+    pub(super) n_failures: Count,
+}
+
+/// The mirror while a bridge runs.
+pub(super) struct Running {
+    pub(super) machine: Mutex<Machine>,
+    /// One for each Nacos node; never empty.
+    pub(super) admins: Vec<AdminClient>,
+    /// Position of the one in use, modulo their number.
+    pub(super) admin: AtomicUsize,
+    /// The result of the last poll for names; `None` before the first.
+    pub(super) names: Mutex<Option<Result<(), String>>>,
+    /// When Nacos has last sent a list or names.
+    pub(super) last_answer: Mutex<Option<Millis>>,
+}
+
+impl Running {
+    /// The Nacos nodes, from the one in use on. Taking one makes it the one in use.
+    pub(super) fn admins_in_turn(&self) -> impl Iterator<Item = &AdminClient> {
+        let (first, n) = (self.admin.load(Ordering::Relaxed), self.admins.len());
+        (first..first + n).filter_map(move |at| {
+            self.admin.store(at % n, Ordering::Relaxed);
+            self.admins.get(at % n)
+        })
+    }
+
+    /// The totals of the machine, with the failure of the poll for names.
+    pub(super) fn totals(&self) -> Totals {
+        let mut totals = self.machine.lock().totals();
+        totals.error = totals.error.or_else(|| self.names.lock().clone()?.err());
+        totals
+    }
+}
+
+impl Mirror {
+    pub(crate) fn start(sources: &Sources) -> Arc<Self> {
+        let mirror = Arc::new(Mirror::default());
+        let counted = mirror.clone();
+        sources.add(move |_, out| counted.metrics(out));
+        mirror
+    }
+
+    pub(crate) fn is_running(&self) -> bool {
+        self.running().is_some()
+    }
+
+    pub(super) fn running(&self) -> Option<Arc<Running>> {
+        self.running.lock().upgrade()
+    }
+
+    fn metrics(&self, out: &mut Metrics) {
+        let totals = self.running().map(|running| running.totals()).unwrap_or_default();
+        out.flag(
+            "rollcall_bridge_mirror_failing",
+            "1 while this node cannot read a list from Nacos or register instances there",
+            totals.error.is_some(),
+        );
+        out.gauge(
+            "rollcall_bridge_mirror_connections",
+            "Open connections of this node to Nacos for instances",
+            totals.n_connections,
+        );
+        out.gauge(
+            "rollcall_bridge_mirrored_instances",
+            "Instances of clients of Nacos in the services that this node owns",
+            totals.n_imported,
+        );
+        out.gauge(
+            "rollcall_bridge_exported_instances",
+            "Instances of this cluster that Nacos lists in the services that this node owns",
+            totals.n_exported,
+        );
+        out.gauge(
+            "rollcall_bridge_refused_instances",
+            "Instances that one side refuses in the services that this node owns",
+            totals.n_refused,
+        );
+        out.gauge(
+            "rollcall_bridge_pending_services",
+            "Services that wait for a comparison, or for a response of Nacos",
+            totals.n_pending,
+        );
+        out.counter(
+            "rollcall_bridge_lists",
+            "Lists of instances that Nacos has sent to this node",
+            &self.n_lists,
+        );
+        out.counter(
+            "rollcall_bridge_batches",
+            "Batches of instances that this node has sent to Nacos",
+            &self.n_batches,
+        );
+        out.counter(
+            "rollcall_bridge_mirror_failures",
+            "Lost connections and failed requests of the mirror",
+            &self.n_failures,
+        );
+    }
+}
