@@ -177,7 +177,7 @@ unit_tests() { run_tests "(?!($in_virtual_time|crates/client/servers)\$)(crates/
 run_library() { with_binary run_tests 'crates/client/servers' --test-threads 4; }
 
 # Tests that compute for long and never look at a real clock.
-in_virtual_time='crates/((core|distro|node)/.*|server/ring|client/simulation)'
+in_virtual_time='crates/((core|distro|node|mirror)/.*|server/ring|client/simulation)'
 run_simulation() { run_tests "$in_virtual_time" --show-output; }
 
 run_build() { compile cluster; }
@@ -265,6 +265,7 @@ run_soak() {
 # Many more seeds and inputs than by default. Prints their numbers.
 run_sim() {
   run_tests 'crates/(node|client)/simulation|crates/consensus/group' --ignored --nocapture
+  MIRROR_SEEDS=2000 run_tests 'crates/mirror/simulation' random_runs::
   ROLLCALL_FUZZ_RUNS=1000000 run_tests 'crates/fuzz/mutate' --nocapture
 }
 

@@ -801,6 +801,33 @@ fn messages_that_format_5_adds_are_read_and_written_as_recorded() {
 }
 
 #[test]
+fn mirrored_rows_of_format_6_are_read_and_written_as_recorded() {
+    let mirror = |instance, is_persistent| {
+        versioned(WireValue::Mirror {
+            source: 0,
+            instance,
+            is_persistent,
+        })
+    };
+    let rows = vec![
+        mirror(Some(instance()), true),
+        mirror(None, false),
+        versioned(WireValue::NoMirror { source: 0 }),
+    ];
+    let (frame, offer) = (
+        Frame::Rows { rows: rows.clone() },
+        Reply::Offer { rows: rows.clone() },
+    );
+    assert!(codec::encode_as(5, &frame).is_err() && codec::encode_as(5, &offer).is_err());
+    let samples = vec![
+        sample_of(6, "mirrored_rows", frame),
+        sample_of(6, "mirrored_offer", offer),
+        kept_part("mirrored_copy", CopyPart::Beats { rows }),
+    ];
+    check(vec![samples], include_str!("formats/messages_v6.txt"));
+}
+
+#[test]
 fn what_is_kept_in_version_1_is_read_and_written_as_recorded() {
     let samples = vec![operator_data(), copy_parts()];
     check(samples, include_str!("formats/kept_v1.txt"));

@@ -13,6 +13,7 @@ mod fuzzy;
 mod gone_on_time;
 mod links;
 mod memory;
+mod mirrored_rows;
 mod moving;
 mod moving_by_operators;
 mod pushing;

@@ -1,0 +1,193 @@
+//! A Nacos cluster in virtual time, with the behaviour that 2.5.1 shows.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use rollcall_core::{Instance, ServiceKey};
+use rollcall_mirror::{Failure, NacosList, Request};
+
+/// Delays in milliseconds: of a push, of replication, and until a node that has started has the rows of the others.
+const PUSH: u64 = 600;
+const SYNC: u64 = 1_000;
+const LOAD: u64 = 5_000;
+/// Time for which the others keep the rows of a dead node.
+pub(crate) const GHOSTS: u64 = 182_000;
+
+pub(crate) type ConnectionId = u64;
+
+#[derive(Default)]
+pub(crate) struct Node {
+    pub(crate) is_down: bool,
+    pub(crate) loaded_at: u64,
+    rows: BTreeMap<ServiceKey, BTreeMap<ConnectionId, Vec<Instance>>>,
+    pushes: BTreeMap<ServiceKey, u64>,
+}
+
+#[derive(Default)]
+pub(crate) struct Connection {
+    pub(crate) node: usize,
+    pub(crate) published: BTreeMap<ServiceKey, usize>,
+    pub(crate) subscribed: BTreeSet<ServiceKey>,
+}
+
+/// The node, and the new rows of a connection.
+type Delivery = (usize, ConnectionId, ServiceKey, Vec<Instance>);
+
+#[derive(Default)]
+pub(crate) struct Nacos {
+    pub(crate) now: u64,
+    pub(crate) nodes: Vec<Node>,
+    pub(crate) connections: BTreeMap<ConnectionId, Connection>,
+    pub(crate) threshold: Option<f64>,
+    pub(crate) refuses_login: bool,
+    pub(crate) n_requests: usize,
+    next_id: ConnectionId,
+    deliveries: BTreeMap<u64, Vec<Delivery>>,
+}
+
+impl Nacos {
+    pub(crate) fn connect(&mut self, node: usize) -> Option<ConnectionId> {
+        if self.nodes[node].is_down {
+            return None;
+        }
+        self.next_id += 1;
+        self.connections.insert(
+            self.next_id,
+            Connection {
+                node,
+                ..Connection::default()
+            },
+        );
+        Some(self.next_id)
+    }
+
+    pub(crate) fn publish(&mut self, id: ConnectionId, service: &ServiceKey, rows: &[Instance]) {
+        let connection = self.connections.get_mut(&id).unwrap();
+        connection.published.insert(service.clone(), rows.len());
+        let home = connection.node;
+        self.spread((home, id, service.clone(), rows.to_vec()), SYNC);
+    }
+
+    fn spread(&mut self, (home, id, service, rows): Delivery, delay: u64) {
+        for node in 0..self.nodes.len() {
+            let at = self.now + if node == home { 0 } else { delay };
+            self.deliveries
+                .entry(at)
+                .or_default()
+                .push((node, id, service.clone(), rows.clone()));
+        }
+    }
+
+    pub(crate) fn close(&mut self, id: ConnectionId) {
+        self.end(id, SYNC);
+    }
+
+    fn end(&mut self, id: ConnectionId, delay: u64) {
+        let Some(connection) = self.connections.remove(&id) else {
+            return;
+        };
+        for service in connection.published.into_keys() {
+            self.spread((connection.node, id, service, Vec::new()), delay);
+        }
+    }
+
+    pub(crate) fn kill(&mut self, node: usize) {
+        self.nodes[node].is_down = true;
+        let own = self.connections.iter().filter(|(_, it)| it.node == node);
+        for id in own.map(|(id, _)| *id).collect::<Vec<_>>() {
+            self.end(id, GHOSTS);
+        }
+    }
+
+    pub(crate) fn start(&mut self, node: usize) {
+        (self.nodes[node].is_down, self.nodes[node].loaded_at) = (false, self.now + LOAD);
+    }
+
+    pub(crate) fn names(&self) -> BTreeSet<ServiceKey> {
+        let up = self.nodes.iter().filter(|node| !node.is_down);
+        up.flat_map(|node| node.rows.keys().cloned()).collect()
+    }
+
+    /// Merges only instances that are equal in every way.
+    pub(crate) fn list(&self, at: usize, service: &ServiceKey) -> NacosList {
+        let (node, mut instances) = (&self.nodes[at], Vec::<Instance>::new());
+        for (id, rows) in node.rows.get(service).into_iter().flatten() {
+            let is_known =
+                self.now >= node.loaded_at || self.connections.get(id).is_some_and(|it| it.node == at);
+            for row in rows.iter().filter(|row| is_known && row.enabled) {
+                if !instances
+                    .iter()
+                    .any(|known| known.port == row.port && known == row)
+                {
+                    instances.push(row.clone());
+                }
+            }
+        }
+        let share = instances.iter().filter(|it| it.healthy).count() as f64 / instances.len() as f64;
+        let is_protected = self.threshold.is_some_and(|threshold| share <= threshold);
+        instances.iter_mut().for_each(|it| it.healthy |= is_protected);
+        NacosList {
+            instances,
+            is_protected,
+        }
+    }
+
+    pub(crate) fn serve(
+        &mut self,
+        id: ConnectionId,
+        service: &ServiceKey,
+        request: &Request,
+    ) -> Result<Option<NacosList>, Failure> {
+        self.n_requests += 1;
+        let connection = self.connections.get_mut(&id).unwrap();
+        match request {
+            _ if self.refuses_login => return Err(Failure::Unavailable("user not found".into())),
+            Request::Subscribe => {
+                connection.subscribed.insert(service.clone());
+                let node = connection.node;
+                return Ok(Some(self.list(node, service)));
+            }
+            Request::Unsubscribe => drop(connection.subscribed.remove(service)),
+            Request::Register(rows) if rows.iter().any(|row| row.cluster.contains('.')) => {
+                return Err(Failure::Refused("illegal cluster".into()));
+            }
+            Request::Register(rows) => self.publish(id, service, rows),
+        }
+        Ok(None)
+    }
+
+    /// Returns the pushes that are due.
+    pub(crate) fn advance(&mut self, now: u64) -> Vec<(ConnectionId, ServiceKey, NacosList)> {
+        self.now = now;
+        for (node, id, service, rows) in self
+            .deliveries
+            .extract_if(..=now, |_, _| true)
+            .flat_map(|due| due.1)
+        {
+            let node = &mut self.nodes[node];
+            node.pushes.entry(service.clone()).or_insert(now + PUSH);
+            let publishers = node.rows.entry(service).or_default();
+            publishers.insert(id, rows);
+            publishers.retain(|_, rows| !rows.is_empty());
+        }
+        let mut pushes = Vec::new();
+        for at in 0..self.nodes.len() {
+            let node = &mut self.nodes[at];
+            if node.loaded_at == now {
+                node.pushes
+                    .extend(node.rows.keys().map(|service| (service.clone(), now)));
+            }
+            for (service, _) in node
+                .pushes
+                .extract_if(.., |_, due| *due <= now)
+                .collect::<Vec<_>>()
+            {
+                let subscribers = self
+                    .connections
+                    .iter()
+                    .filter(|(_, it)| it.node == at && it.subscribed.contains(&service));
+                pushes.extend(subscribers.map(|(id, _)| (*id, service.clone(), self.list(at, &service))));
+            }
+        }
+        pushes
+    }
+}
