@@ -109,10 +109,31 @@ pub enum WebhookEventType {
     /// Such a member serves again.
     #[serde(rename = "member.up")]
     MemberUp,
+    /// A proposal waits for a review.
+    #[serde(rename = "proposal.opened")]
+    ProposalOpened,
+    /// A proposal has ended.
+    #[serde(rename = "proposal.closed")]
+    ProposalClosed,
+    /// A rollout has started, begun another step, or was resumed.
+    #[serde(rename = "rollout.advanced")]
+    RolloutAdvanced,
+    /// A rollout waits for a person.
+    #[serde(rename = "rollout.paused")]
+    RolloutPaused,
+    /// A rollout has published its content for everybody.
+    #[serde(rename = "rollout.promoted")]
+    RolloutPromoted,
+    /// A rollout was withdrawn, aborted or superseded.
+    #[serde(rename = "rollout.stopped")]
+    RolloutStopped,
+    /// A bad sign has come after the promotion of a rollout.
+    #[serde(rename = "rollout.alarm")]
+    RolloutAlarm,
 }
 
 impl WebhookEventType {
-    /// All types.
+    /// The types that all versions know. They stand for all types in a filter.
     pub const ALL: [Self; 7] = [
         Self::ServiceChanged,
         Self::ServiceEmpty,
@@ -129,7 +150,8 @@ impl WebhookEventType {
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct WebhookFilter {
-    /// The types. Without any: all, but for a chat not `service.changed`.
+    /// The types. Without any: all, but for a chat not `service.changed`. A list with all types of configurations and members,
+    /// `service.empty` and `service.recovered`, and none of proposals or rollouts, gets those too.
     #[serde(default)]
     pub types: Vec<WebhookEventType>,
     /// Patterns for the id of the namespace.

@@ -43,6 +43,10 @@ pub async fn follow(app: Application, mut changes: Changes) {
                         }
                         Change::Configuration(change) => configurations.take(change, node, turn),
                         Change::Users(change) => users.take(*change),
+                        Change::Rollout(_) => {}
+                        Change::Notice(number, notice) => {
+                            events::configurations::record_notice(node, number, *notice)
+                        }
                     }
                 }
             }

@@ -367,10 +367,12 @@ fn filter_text(filter: &WebhookFilter) -> String {
         .iter()
         .filter(|kind| !filter.types.contains(kind))
         .collect();
+    let named = || filter.types.iter().map(api_name).collect::<Vec<_>>().join(",");
     let types = match missing[..] {
+        _ if filter.types.len() + missing.len() > WebhookEventType::ALL.len() => named(),
         [] => "all".to_owned(),
         [one] => format!("all-but-{}", api_name(one)),
-        _ => filter.types.iter().map(api_name).collect::<Vec<_>>().join(","),
+        _ => named(),
     };
     let lists = [&filter.namespaces, &filter.groups, &filter.names];
     match lists

@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use rollcall_api_types::events::EventKind;
 use rollcall_core::events::{
-    Change, ConfigurationChange, Event, InstanceView, MemberChange, OverrideChange, Recorder,
+    Change, ConfigurationChange, Event, InstanceView, MemberChange, Milestone, OverrideChange, Recorder,
 };
 use rollcall_core::registry::Guarded;
-use rollcall_core::{Metadata, ServiceKey};
+use rollcall_core::{ConfigurationKey, Metadata, ServiceKey};
 use smol_str::SmolStr;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
@@ -41,6 +41,7 @@ pub(crate) fn record_of(event: Event, recorder: &Recorder) -> Option<Record> {
         }
         Change::Override(change) => of_override(*change),
         Change::Configuration(change) => of_configuration(*change),
+        Change::Notice(key, milestone) => of_notice(&key, milestone),
         Change::Member(member, change) => {
             let kind = match change {
                 MemberChange::Up => EventKind::MemberUp,
@@ -80,6 +81,10 @@ fn hash_of(subject: &Subject, kind: EventKind) -> u32 {
         } => (u64::from(*port) << 8, [Some(ip), cluster.as_ref()]),
         Subject::Service(_) => (1, [None, None]),
         Subject::Namespace(namespace) => (2, [Some(namespace), None]),
+        // One write may have a notice and a publication.
+        Subject::Configuration(..) if kind != EventKind::Configuration => {
+            (5 | (kind as u64) << 8, [None, None])
+        }
         Subject::Configuration(_, gray) => (3, [gray.as_ref(), None]),
         Subject::Member(address) => (4, [Some(address), None]),
     };
@@ -174,12 +179,33 @@ fn of_override(change: OverrideChange) -> Described {
     (EventKind::Override, subject, values)
 }
 
-fn of_configuration(change: ConfigurationChange) -> Described {
-    let name = Name {
-        namespace: change.key.namespace().into(),
-        group: change.key.group().into(),
-        name: change.key.data_id().into(),
+fn configuration_name(key: &ConfigurationKey) -> Name {
+    Name {
+        namespace: key.namespace().into(),
+        group: key.group().into(),
+        name: key.data_id().into(),
+    }
+}
+
+fn of_notice(key: &ConfigurationKey, milestone: Milestone) -> Described {
+    let kind = match milestone {
+        Milestone::ProposalOpened => EventKind::ProposalOpened,
+        Milestone::ProposalClosed => EventKind::ProposalClosed,
+        Milestone::RolloutAdvanced => EventKind::RolloutAdvanced,
+        Milestone::RolloutPaused => EventKind::RolloutPaused,
+        Milestone::RolloutPromoted => EventKind::RolloutPromoted,
+        Milestone::RolloutStopped => EventKind::RolloutStopped,
+        Milestone::RolloutAlarm => EventKind::RolloutAlarm,
     };
+    (
+        kind,
+        Subject::Configuration(configuration_name(key), None),
+        [None, None],
+    )
+}
+
+fn of_configuration(change: ConfigurationChange) -> Described {
+    let name = configuration_name(&change.key);
     let values =
         [change.before, change.after].map(|release| release.map(|r| Values::Configuration(r.version, r.md5)));
     (

@@ -16,11 +16,28 @@ pub(crate) fn fits(patterns: &[String], text: &str) -> bool {
     patterns.is_empty() || patterns.iter().any(|pattern| glob::matches(pattern, text))
 }
 
+/// True for the types of proposals and rollouts. Versions before them cannot read a filter that names one.
+pub fn is_later(kind: &WebhookEventType) -> bool {
+    !WebhookEventType::ALL.contains(kind)
+}
+
+/// The default types of a webhook or a chat, which all versions can read, also stand for the later ones.
+fn has_type(filter: &WebhookFilter, kind: WebhookEventType) -> bool {
+    let is_named = |kind: &WebhookEventType| filter.types.contains(kind);
+    let is_default = || {
+        WebhookEventType::ALL
+            .iter()
+            .all(|kind| *kind == ServiceChanged || is_named(kind))
+            && !filter.types.iter().any(is_later)
+    };
+    is_named(&kind) || (is_later(&kind) && is_default())
+}
+
 /// True when the filter lets an event pass. `name` has namespace, group and name; a member has none.
 pub fn wants(filter: &WebhookFilter, kind: WebhookEventType, name: Option<[&str; 3]>) -> bool {
     let fits = |(patterns, text): (&Vec<String>, &str)| fits(patterns, text);
     let lists = [&filter.namespaces, &filter.groups, &filter.names];
-    filter.types.contains(&kind) && name.is_none_or(|name| lists.into_iter().zip(name).all(fits))
+    has_type(filter, kind) && name.is_none_or(|name| lists.into_iter().zip(name).all(fits))
 }
 
 /// True when one of the filters lets any event about the subject pass.
@@ -52,6 +69,11 @@ mod tests {
             (ServiceEmpty, Some(["production", "G", "orders"]), false),
             (ServiceEmpty, Some(["prod", "G", "orders-2"]), false),
             (ServiceChanged, Some(["prod", "G", "orders"]), false),
+            (
+                WebhookEventType::RolloutStopped,
+                Some(["prod", "G", "orders"]),
+                false,
+            ),
             (MemberDown, None, true),
             (MemberUp, None, false),
         ] {

@@ -44,6 +44,20 @@ pub enum Event {
     MemberDown(MemberData),
     #[serde(rename = "member.up")]
     MemberUp(MemberData),
+    #[serde(rename = "proposal.opened")]
+    ProposalOpened(NoticeData),
+    #[serde(rename = "proposal.closed")]
+    ProposalClosed(NoticeData),
+    #[serde(rename = "rollout.advanced")]
+    RolloutAdvanced(NoticeData),
+    #[serde(rename = "rollout.paused")]
+    RolloutPaused(NoticeData),
+    #[serde(rename = "rollout.promoted")]
+    RolloutPromoted(NoticeData),
+    #[serde(rename = "rollout.stopped")]
+    RolloutStopped(NoticeData),
+    #[serde(rename = "rollout.alarm")]
+    RolloutAlarm(NoticeData),
     /// So many events will never arrive.
     #[serde(rename = "events.dropped")]
     Dropped { count: u64 },
@@ -72,6 +86,13 @@ impl Event {
             Event::ConfigRemoved(_) => "config.removed",
             Event::MemberDown(_) => "member.down",
             Event::MemberUp(_) => "member.up",
+            Event::ProposalOpened(_) => "proposal.opened",
+            Event::ProposalClosed(_) => "proposal.closed",
+            Event::RolloutAdvanced(_) => "rollout.advanced",
+            Event::RolloutPaused(_) => "rollout.paused",
+            Event::RolloutPromoted(_) => "rollout.promoted",
+            Event::RolloutStopped(_) => "rollout.stopped",
+            Event::RolloutAlarm(_) => "rollout.alarm",
             Event::Dropped { .. } => "events.dropped",
             Event::Test { .. } => "webhook.test",
         }
@@ -182,6 +203,28 @@ pub struct ConfigVersion {
     pub version: U64,
     /// The MD5 of the content; null if the history has lost it.
     pub md5: Option<String>,
+}
+
+/// What has become of a proposal or a rollout. Never has its content.
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
+pub struct NoticeData {
+    /// The id of the namespace.
+    pub namespace: String,
+    /// The group.
+    pub group: String,
+    /// The data id.
+    pub name: String,
+    /// The proposal or the rollout.
+    pub id: U64,
+    /// Who has done it; absent when the cluster has.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub by: Option<EventAuthor>,
+    /// One line in English.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reason: Option<String>,
+    /// The fields of its type.
+    #[serde(flatten)]
+    pub details: serde_json::Map<String, serde_json::Value>,
 }
 
 /// A member of the cluster.

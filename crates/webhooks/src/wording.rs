@@ -5,7 +5,25 @@ use rollcall_api_types::events::Cause;
 use rollcall_api_types::webhooks::WebhookLanguage;
 use rollcall_core::Millis;
 
-use crate::payload::{ConfigData, Event, ServiceData, Why};
+use crate::payload::{ConfigData, Event, NoticeData, ServiceData, Why};
+
+// The sentences about proposals and rollouts. `{}` stands for the configuration.
+const OPENED: [&str; 2] = ["A change of {} waits for a review", "配置 {} 的变更等待审核"];
+const CLOSED: [&str; 2] = ["A proposal for {} was closed", "配置 {} 的变更申请已关闭"];
+const ADVANCED: [&str; 2] = ["The rollout of {} goes on", "配置 {} 正在分批发布"];
+const PAUSED: [&str; 2] = [
+    "🟡 The rollout of {} waits for a person",
+    "🟡 配置 {} 的分批发布已暂停",
+];
+const PROMOTED: [&str; 2] = [
+    "🟢 The rollout of {} has reached everybody",
+    "🟢 配置 {} 已全量发布",
+];
+const STOPPED: [&str; 2] = ["🔴 The rollout of {} has stopped", "🔴 配置 {} 的分批发布已终止"];
+const ALARM: [&str; 2] = [
+    "🔴 A bad sign has followed the rollout of {}",
+    "🔴 配置 {} 全量发布后出现异常",
+];
 
 /// Makes the sentences of one chat.
 pub(crate) struct Wording<'a> {
@@ -113,6 +131,13 @@ impl Wording<'_> {
                     "🟢 节点 {address} 已重新上线"
                 )
             }
+            Event::ProposalOpened(data) => self.notice(data, OPENED),
+            Event::ProposalClosed(data) => self.notice(data, CLOSED),
+            Event::RolloutAdvanced(data) => self.notice(data, ADVANCED),
+            Event::RolloutPaused(data) => self.notice(data, PAUSED),
+            Event::RolloutPromoted(data) => self.notice(data, PROMOTED),
+            Event::RolloutStopped(data) => self.notice(data, STOPPED),
+            Event::RolloutAlarm(data) => self.notice(data, ALARM),
             Event::Dropped { count } => say!(
                 self,
                 "Events that could not be delivered, and are lost: {count}",
@@ -127,6 +152,20 @@ impl Wording<'_> {
                 )
             }
         }
+    }
+
+    fn notice(&self, data: &NoticeData, [english, chinese]: [&str; 2]) -> String {
+        let name = self.place(&data.namespace, &data.group, &data.name);
+        let why = match (&data.by, data.reason.as_deref().map(self.plain)) {
+            (Some(_), _) => self.explanation(&Why {
+                cause: Cause::Operator,
+                by: data.by.clone(),
+                reason: data.reason.clone(),
+            }),
+            (None, Some(reason)) => say!(self, ": {reason}", "：{reason}"),
+            (None, None) => String::new(),
+        };
+        self.pick(english, chinese).replace("{}", &name) + &why
     }
 
     fn place(&self, namespace: &str, group: &str, name: &str) -> String {

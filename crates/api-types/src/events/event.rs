@@ -74,6 +74,20 @@ pub enum EventKind {
     MemberJoined,
     /// A member was removed from the member list.
     MemberLeft,
+    /// A proposal waits for a review.
+    ProposalOpened,
+    /// A proposal has ended.
+    ProposalClosed,
+    /// A rollout has started, begun another step, or was resumed.
+    RolloutAdvanced,
+    /// A rollout waits for a person.
+    RolloutPaused,
+    /// A rollout has published its content for everybody.
+    RolloutPromoted,
+    /// A rollout was withdrawn, aborted or superseded.
+    RolloutStopped,
+    /// A bad sign has come after the promotion of a rollout.
+    RolloutAlarm,
     /// A kind of a later version.
     #[serde(other)]
     #[schemars(skip)]
@@ -82,7 +96,7 @@ pub enum EventKind {
 
 impl EventKind {
     /// All kinds of this version.
-    pub const ALL: [EventKind; 13] = [
+    pub const ALL: [EventKind; 20] = [
         EventKind::Up,
         EventKind::Down,
         EventKind::Healthy,
@@ -96,6 +110,13 @@ impl EventKind {
         EventKind::MemberDown,
         EventKind::MemberJoined,
         EventKind::MemberLeft,
+        EventKind::ProposalOpened,
+        EventKind::ProposalClosed,
+        EventKind::RolloutAdvanced,
+        EventKind::RolloutPaused,
+        EventKind::RolloutPromoted,
+        EventKind::RolloutStopped,
+        EventKind::RolloutAlarm,
     ];
 }
 

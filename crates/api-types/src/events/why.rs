@@ -8,7 +8,7 @@ use super::event::{Cause, Event, EventAuthor};
 use super::list::{Gap, SubjectFilter};
 use super::refusal::RefusalInfo;
 use crate::naming::ClientIdentity;
-use crate::{Limit, MissingMember, Name, Time};
+use crate::{Limit, MissingMember, Name, Time, U64};
 
 /// Which instances to explain. The query must have `name` or `ip`.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
@@ -136,6 +136,23 @@ pub struct InstanceExplanation {
     pub node: Option<String>,
     /// Its latest events and those of its overrides, the newest first; 20 at most.
     pub events: Vec<Event>,
+    /// The changed configurations that its IP address has fetched in the five minutes before it failed, the newest first; 10 at most.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub fetched: Vec<FetchedConfiguration>,
+}
+
+/// A change of a configuration that a listener has fetched.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct FetchedConfiguration {
+    /// The configuration.
+    #[serde(flatten)]
+    pub name: Name,
+    /// The version of the content.
+    pub version: U64,
+    /// True for a gray release, also that of a rollout.
+    pub gray: bool,
+    /// When it was fetched.
+    pub time: Time,
 }
 
 /// The state of an instance. Of several that hold, the first one counts.

@@ -186,6 +186,7 @@ impl Backup {
         let change = match change {
             Change::Instance(change) => change,
             Change::Configuration(change) => return self.configuration(change).await,
+            Change::Rollout(_) | Change::Notice(..) => return Ok(None),
             Change::Users(change) => {
                 return Ok(change
                     .now

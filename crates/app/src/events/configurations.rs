@@ -1,10 +1,11 @@
-//! Makes events of the changes of configurations.
+//! Makes events of the changes of configurations, and of the notices about their proposals and rollouts.
 
 use std::sync::Arc;
 
 use rollcall_consensus::parts::configurations::{Entry, Recorded, What, Which};
+use rollcall_consensus::parts::notices::{Notice, NoticeKind};
 use rollcall_core::events::{
-    Author, Cause, Change, ConfigurationChange, ConfigurationVersion, Event, Provenance,
+    Author, Cause, Change, ConfigurationChange, ConfigurationVersion, Event, Milestone, Provenance,
 };
 use rollcall_core::{ConfigurationKey, MemberId, limits};
 use rollcall_node::Node;
@@ -54,6 +55,33 @@ pub(crate) fn record(node: &Node, recorded: &Recorded) {
         change: Change::Configuration(Box::new(change)),
         provenance: Provenance {
             time: time << 16 | recorded.version & 0xffff,
+            by: Some(Arc::new(author)),
+            ..Provenance::at(MemberId::default(), Cause::Operator)
+        },
+    });
+}
+
+/// Records the event of the notice with this number, which has the same id at all members too.
+pub(crate) fn record_notice(node: &Node, number: u64, notice: Notice) {
+    let milestone = match notice.kind {
+        NoticeKind::ProposalOpened => Milestone::ProposalOpened,
+        NoticeKind::ProposalClosed => Milestone::ProposalClosed,
+        NoticeKind::RolloutAdvanced => Milestone::RolloutAdvanced,
+        NoticeKind::RolloutPaused => Milestone::RolloutPaused,
+        NoticeKind::RolloutPromoted => Milestone::RolloutPromoted,
+        NoticeKind::RolloutStopped => Milestone::RolloutStopped,
+        NoticeKind::RolloutAlarm => Milestone::RolloutAlarm,
+    };
+    let key = ConfigurationKey::new(&notice.key.namespace, &notice.key.group, &notice.key.data_id);
+    let author = Author {
+        user: notice.by.user,
+        ip: notice.by.ip.parse().ok(),
+        reason: notice.reason.map(|reason| limits::clipped(&reason).into()),
+    };
+    node.registry().events().record(Event {
+        change: Change::Notice(Box::new(key), milestone),
+        provenance: Provenance {
+            time: notice.time << 16 | number & 0xffff,
             by: Some(Arc::new(author)),
             ..Provenance::at(MemberId::default(), Cause::Operator)
         },

@@ -302,6 +302,17 @@ async fn put(
     base: Option<u64>,
     wall: Millis,
 ) -> Result<(), ApiError> {
+    if definition
+        .filter
+        .types
+        .iter()
+        .any(rollcall_webhooks::filter::is_later)
+        && webhooks.has_older_member()
+    {
+        return Err(ApiError::unavailable(
+            "the types of proposals and rollouts need all members upgraded",
+        ));
+    }
     let command = Command::Put {
         name: name.into(),
         definition: Secret(serde_json::to_string(definition).unwrap_or_default()),

@@ -1,4 +1,4 @@
-//! Makes the events about configurations from the entries of their history, which all members have.
+//! Makes the events about configurations from the entries of their history and from notices, which all members have.
 
 use std::collections::BTreeMap;
 use std::ops::{ControlFlow, Range};
@@ -8,8 +8,9 @@ use rollcall_api_types::webhooks::WebhookEventType;
 use rollcall_api_types::{Time, U64};
 use rollcall_consensus::StoreError;
 use rollcall_consensus::parts::configurations::{self as part, Recorded, What, Which};
+use rollcall_consensus::parts::notices::{self, Notice, NoticeKind};
 use rollcall_core::limits;
-use rollcall_webhooks::payload::{ConfigData, ConfigVersion, Event, Payload, Why};
+use rollcall_webhooks::payload::{ConfigData, ConfigVersion, Event, NoticeData, Payload, Why};
 use smol_str::SmolStr;
 
 use crate::application::Application;
@@ -36,7 +37,8 @@ pub(super) async fn end(app: &Application) -> Result<u64, StoreError> {
             end = number + 1;
             ControlFlow::Break(())
         })?;
-        Ok(end)
+        let notice = notices::last_in(rows, end..u64::MAX, 1)?;
+        Ok(notice.first().map_or(end, |(number, _)| number + 1))
     });
     reading.await
 }
@@ -62,6 +64,13 @@ pub(super) async fn read(
             };
             events.push(event(number, recorded, md5, &cluster));
         }
+        let notices = notices::last_in(rows, numbers.start..next, usize::MAX)?;
+        events.extend(
+            notices
+                .into_iter()
+                .map(|(number, notice)| of_notice(number, notice, &cluster)),
+        );
+        events.sort_by_key(|event| event.version);
         Ok((events, next))
     });
     reading.await
@@ -77,7 +86,6 @@ fn event(
         version: U64(version),
         md5: md5.map(|md5| part::hex(&md5)),
     };
-    let clipped = |text: &str| limits::clipped(text).to_owned();
     let data = ConfigData {
         namespace: entry.key.namespace.to_string(),
         group: entry.key.group.to_string(),
@@ -92,10 +100,7 @@ fn event(
         after: (entry.what != What::Removed).then(|| release(version, md5)),
         why: Why {
             cause: Cause::Operator,
-            by: Some(EventAuthor {
-                user: entry.by.user.as_deref().map(clipped),
-                ip: Some(clipped(&entry.by.ip)).filter(|ip| !ip.is_empty()),
-            }),
+            by: Some(author(&entry.by)),
             reason: note.as_deref().map(clipped),
         },
     };
@@ -111,6 +116,50 @@ fn event(
         payload: Payload {
             event,
             timestamp: Time(entry.time),
+            cluster: cluster.into(),
+        },
+    }
+}
+
+fn clipped(text: &str) -> String {
+    limits::clipped(text).to_owned()
+}
+
+fn author(by: &part::Author) -> EventAuthor {
+    EventAuthor {
+        user: by.user.as_deref().map(clipped),
+        ip: Some(clipped(&by.ip)).filter(|ip| !ip.is_empty()),
+    }
+}
+
+fn of_notice(number: u64, notice: Notice, cluster: &str) -> ConfigEvent {
+    let key = notice.key;
+    let data = NoticeData {
+        namespace: key.namespace.to_string(),
+        group: key.group.to_string(),
+        name: key.data_id.to_string(),
+        id: U64(notice.id),
+        by: (notice.by != part::Author::default()).then(|| author(&notice.by)),
+        reason: notice.reason.as_deref().map(clipped),
+        details: serde_json::from_str(&notice.details).unwrap_or_default(),
+    };
+    let (kind, event) = match notice.kind {
+        NoticeKind::ProposalOpened => (WebhookEventType::ProposalOpened, Event::ProposalOpened(data)),
+        NoticeKind::ProposalClosed => (WebhookEventType::ProposalClosed, Event::ProposalClosed(data)),
+        NoticeKind::RolloutAdvanced => (WebhookEventType::RolloutAdvanced, Event::RolloutAdvanced(data)),
+        NoticeKind::RolloutPaused => (WebhookEventType::RolloutPaused, Event::RolloutPaused(data)),
+        NoticeKind::RolloutPromoted => (WebhookEventType::RolloutPromoted, Event::RolloutPromoted(data)),
+        NoticeKind::RolloutStopped => (WebhookEventType::RolloutStopped, Event::RolloutStopped(data)),
+        NoticeKind::RolloutAlarm => (WebhookEventType::RolloutAlarm, Event::RolloutAlarm(data)),
+    };
+    ConfigEvent {
+        id: format!("msg_{:x}p{number:x}", notice.time),
+        kind,
+        name: [key.namespace, key.group, key.data_id],
+        version: number / part::first_number(1),
+        payload: Payload {
+            event,
+            timestamp: Time(notice.time),
             cluster: cluster.into(),
         },
     }

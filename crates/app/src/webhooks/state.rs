@@ -22,6 +22,9 @@ const MAX_TESTS: usize = 8;
 /// Longest time between two looks of the sender at the store and the registry.
 const MAX_ROUND: Duration = Duration::from_secs(1);
 
+/// The level of store commands that has brought proposals and rollouts.
+const LEVEL_OF_NOTICES: u8 = 5;
+
 counters! {
     pub(super) struct Counts {
         /// Events that receivers of webhooks have taken from this node.
@@ -86,6 +89,13 @@ impl Webhooks {
     pub(super) fn leads(&self) -> bool {
         let status = self.store.status();
         status.role == Role::Leader && !self.exec.node().is_leaving()
+    }
+
+    /// True while a member could not read a filter with the types of proposals and rollouts.
+    pub(super) fn has_older_member(&self) -> bool {
+        self.store
+            .lowest_level()
+            .is_some_and(|level| level < LEVEL_OF_NOTICES)
     }
 
     pub(super) async fn write(&self, command: Command) -> Result<Outcome, StoreError> {

@@ -49,6 +49,8 @@ pub(super) fn tone(kind: EventKind) -> Tone {
     match kind {
         EventKind::Down | EventKind::Unhealthy | EventKind::ServiceEmpty | EventKind::MemberDown => Tone::Bad,
         EventKind::Up | EventKind::Healthy | EventKind::ServiceRecovered | EventKind::MemberUp => Tone::Good,
+        EventKind::RolloutStopped | EventKind::RolloutAlarm => Tone::Bad,
+        EventKind::RolloutPromoted => Tone::Good,
         _ => Tone::Plain,
     }
 }

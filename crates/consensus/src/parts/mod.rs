@@ -6,13 +6,17 @@
 
 pub mod configurations;
 pub mod instances;
+pub mod notices;
+pub mod rollouts;
 pub(crate) mod table_numbers;
 pub mod users;
 pub mod webhooks;
 
 use serde::{Deserialize, Serialize};
 
-use self::table_numbers::{CONFIGURATION_HISTORY, CONFIGURATION_STATE, CONFIGURATIONS, INSTANCES, USERS};
+use self::table_numbers::{
+    CONFIGURATION_HISTORY, CONFIGURATION_STATE, CONFIGURATIONS, INSTANCES, NOTICES, ROLLOUTS, USERS,
+};
 use crate::tables::{RowChange, Tables};
 
 /// A change that a client wants.
@@ -26,6 +30,8 @@ pub enum Command {
     Users(users::Command),
     /// Changes a webhook, or what waits for it.
     Webhooks(webhooks::Command),
+    /// Changes a rollout.
+    Rollouts(rollouts::Command),
 }
 
 /// What a command has done. Conditions that do not hold are outcomes, too.
@@ -39,6 +45,8 @@ pub enum Outcome {
     Users(users::Outcome),
     /// Of a webhook.
     Webhooks(webhooks::Outcome),
+    /// Of a rollout.
+    Rollouts(rollouts::Outcome),
 }
 
 /// A row that has changed, for readers of the store.
@@ -50,12 +58,17 @@ pub enum Change {
     Configuration(configurations::Change),
     /// A user, a permission or a token.
     Users(Box<users::Change>),
+    /// A rollout.
+    Rollout(rollouts::Change),
+    /// A new notice, with its number. Never comes while all data follow anew.
+    Notice(u64, Box<notices::Notice>),
 }
 
 impl Command {
     /// The level that every member must know before the command may be written. All versions know level 1.
     pub fn level(&self) -> u8 {
         match self {
+            Command::Rollouts(_) => 5,
             Command::Webhooks(webhooks::Command::Skip { .. }) => 4,
             Command::Webhooks(_) => 3,
             Command::Configurations(
@@ -75,6 +88,7 @@ impl Command {
             Command::Configurations(command) => Outcome::Configurations(command.apply(tables)),
             Command::Users(command) => Outcome::Users(command.apply(tables)),
             Command::Webhooks(command) => Outcome::Webhooks(command.apply(tables)),
+            Command::Rollouts(command) => Outcome::Rollouts(command.apply(tables)),
         }
     }
 }
@@ -88,6 +102,8 @@ impl Change {
                 configurations::Change::read(row).map(Change::Configuration)
             }
             USERS => users::Change::read(row).map(Box::new).map(Change::Users),
+            ROLLOUTS => rollouts::Change::read(row).map(Change::Rollout),
+            NOTICES => notices::read(row).map(|(number, notice)| Change::Notice(number, notice)),
             _ => None,
         }
     }

@@ -10,6 +10,8 @@ pub(crate) const CONFIGURATION_HISTORY: Table = Table(5);
 pub(crate) const CONFIGURATION_HISTORY_OF: Table = Table(6);
 pub(crate) const USERS: Table = Table(7);
 pub(crate) const WEBHOOKS: Table = Table(8);
+pub(crate) const ROLLOUTS: Table = Table(12);
+pub(crate) const NOTICES: Table = Table(14);
 
 /// The tables whose rows readers learn when they begin, in order. The others are read only when somebody asks for a row.
-pub(crate) const TOLD: [Table; 4] = [INSTANCES, CONFIGURATIONS, CONFIGURATION_STATE, USERS];
+pub(crate) const TOLD: [Table; 5] = [INSTANCES, CONFIGURATIONS, CONFIGURATION_STATE, USERS, ROLLOUTS];

@@ -47,6 +47,8 @@ pub enum Change {
     Configuration(Box<ConfigurationChange>),
     /// Another member has come or gone.
     Member(MemberId, MemberChange),
+    /// Something has happened to a proposal or a rollout of a configuration.
+    Notice(Box<ConfigurationKey>, Milestone),
 }
 
 /// An instance with the values of its override.
@@ -120,6 +122,19 @@ pub struct ConfigurationVersion {
     pub md5: Option<[u8; 16]>,
 }
 
+/// What has become of a proposal or a rollout. The kinds of events of the API describe the variants.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[allow(missing_docs)]
+pub enum Milestone {
+    ProposalOpened,
+    ProposalClosed,
+    RolloutAdvanced,
+    RolloutPaused,
+    RolloutPromoted,
+    RolloutStopped,
+    RolloutAlarm,
+}
+
 /// What has become of a member.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum MemberChange {
@@ -145,7 +160,7 @@ impl Event {
                 OverrideChange::Values(_, _, [Some(before), _]) => BOXED + before.metadata.size(),
                 _ => BOXED,
             },
-            Change::Configuration(_) => BOXED,
+            Change::Configuration(_) | Change::Notice(..) => BOXED,
             Change::Service { .. } | Change::Member(..) => 0,
         };
         let author = self.provenance.by.as_ref().map_or(0, |_| size_of::<Author>());

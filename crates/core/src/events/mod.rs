@@ -14,7 +14,8 @@ mod recorder;
 
 pub use announcements::Announcements;
 pub use event::{
-    Change, ConfigurationChange, ConfigurationVersion, Event, InstanceView, MemberChange, OverrideChange,
+    Change, ConfigurationChange, ConfigurationVersion, Event, InstanceView, MemberChange, Milestone,
+    OverrideChange,
 };
 pub use provenance::{Author, Cause, Provenance, Since};
 pub use recorder::{Lapse, LapseReason, Recorder, SET_BACK, Taken};

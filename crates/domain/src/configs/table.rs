@@ -1,6 +1,6 @@
 //! All configurations of this member's copy of the store, without their texts.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::{Bound, ControlFlow};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -35,7 +35,11 @@ pub enum Tag {
 
 /// All releases of a configuration, sorted. Most configurations have one, for which a map would take ten times the memory.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Releases(Vec<(Which, Arc<Release>)>);
+pub struct Releases(
+    Vec<(Which, Arc<Release>)>,
+    /// The readers of the gray release by addresses. A rollout may have thousands.
+    Option<Arc<BTreeSet<SmolStr>>>,
+);
 
 impl Releases {
     /// One release.
@@ -50,6 +54,14 @@ impl Releases {
 
     /// Sets or removes a release, and returns the former one.
     fn set(&mut self, which: Which, now: Option<Arc<Release>>) -> Option<Arc<Release>> {
+        if which == Which::Beta {
+            self.1 = match now.as_ref().and_then(|now| now.audience.as_ref()) {
+                Some(Audience::Addresses(all)) => {
+                    Some(Arc::new(all.split(',').map(|one| one.trim().into()).collect()))
+                }
+                _ => None,
+            };
+        }
         let (at, former) = match self.place(&which) {
             Ok(at) => (at, Some(self.0.remove(at).1)),
             Err(at) => (at, None),
@@ -79,14 +91,17 @@ impl Releases {
             .filter(|release| release.audience.is_some())
     }
 
+    /// True when the gray release by addresses has this one.
+    pub fn is_gray_for(&self, ip: &str) -> bool {
+        self.1.as_ref().is_some_and(|all| all.contains(ip))
+    }
+
     /// The release that a reader gets. The addresses of a release count before its tag.
     pub fn for_reader(&self, reader: &Reader) -> Option<&Arc<Release>> {
-        let beta = self.get(&Which::Beta).filter(|beta| match &beta.audience {
-            Some(Audience::Addresses(addresses)) => {
-                addresses.split(',').any(|address| address.trim() == reader.ip)
-            }
-            _ => false,
-        });
+        let beta = self
+            .is_gray_for(&reader.ip)
+            .then(|| self.get(&Which::Beta))
+            .flatten();
         beta.or_else(|| match &reader.tag {
             Tag::None => self.formal(),
             Tag::Own(tag) => self.get(&Which::Tag(tag.clone())).or_else(|| self.formal()),

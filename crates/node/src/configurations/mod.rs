@@ -33,6 +33,9 @@ use crate::request::ConnectionId;
 use crate::room::Room;
 use crate::turn::Turn;
 
+/// Accepts some IP addresses; `None` stands for all.
+pub type IpFilter<'a> = Option<&'a dyn Fn(&str) -> bool>;
+
 /// Who listens to configurations.
 pub struct Configurations {
     base: Arc<Base>,
@@ -198,8 +201,16 @@ impl Configurations {
 
     /// Tells everybody who listens to this configuration that clients may read another text now.
     pub fn changed(&self, key: &ConfigurationKey, turn: &mut Turn<'_>) {
+        self.changed_for(key, None, turn);
+    }
+
+    /// The same for the listeners at the IP addresses that `picks` accepts.
+    pub fn changed_for(&self, key: &ConfigurationKey, picks: IpFilter<'_>, turn: &mut Turn<'_>) {
         let mut state = self.state.lock();
-        let listeners = state.by_key.get(key).cloned().unwrap_or_default();
+        let mut listeners = state.by_key.get(key).cloned().unwrap_or_default();
+        if let Some(picks) = picks {
+            listeners.retain(|who| self.heard(&state, *who).is_some_and(|(ip, _)| picks(&ip)));
+        }
         for listener in listeners {
             match listener {
                 Who::Poll(ticket) => {

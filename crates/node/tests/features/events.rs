@@ -41,7 +41,7 @@ fn told(events: &[Event]) -> Vec<(&'static str, Cause)> {
         Change::Service { is_empty: true, .. } => "empty",
         Change::Service { .. } => "recovered",
         Change::Override(_) => "override",
-        Change::Configuration(_) => "configuration",
+        Change::Configuration(_) | Change::Notice(..) => "configuration",
         Change::Member(_, MemberChange::Down) => "member down",
         Change::Member(..) => "member",
     };

@@ -100,6 +100,7 @@ impl Evidence<'_> {
             until: None,
             node: entered.and_then(|event| event.node.clone()),
             events: own.take(EVENTS_EACH).cloned().collect(),
+            fetched: Vec::new(),
         }
     }
 

@@ -1,8 +1,9 @@
 //! Applies the commands of clients and operators. Each edit passes the rules here.
 
-use super::publish::{complete, edit, holds};
+use super::publish::{complete, holds};
 use super::rules::{self, Exemption};
 use super::{Action, Command, Edit, Outcome};
+use crate::parts::rollouts::edit_beside;
 use crate::tables::{ReadRows, RowsError, Tables};
 
 impl Command {
@@ -42,16 +43,12 @@ pub(in crate::parts) fn batch(
         if index > 0 {
             tables.next_version();
         }
-        outcome = ordinary(tables, wanted);
+        outcome = edit_beside(tables, wanted);
         if outcome == Outcome::Refused {
             break;
         }
     }
     outcome
-}
-
-fn ordinary(tables: &mut Tables<'_>, wanted: Edit) -> Outcome {
-    edit(tables, wanted)
 }
 
 /// Checks the rules as a command would, and changes no row. The edit gets the note that the command would give it.

@@ -21,6 +21,7 @@ use smol_str::SmolStr;
 pub use self::commands::check_rules;
 pub use self::history::{Entry, Recorded, What, first_number};
 pub use self::look::{Text, entries, entry, md5_after, recorded, recorded_before, recorded_in, text};
+pub(in crate::parts) use self::publish::{edit, releases};
 use self::rules::{Exemption, Pattern, Rule, RuleViolation};
 
 /// Key of the row with all rules.
@@ -301,7 +302,7 @@ impl Which {
 }
 
 /// The key of the row with the text of a version.
-fn text_key(version: u64) -> [u8; 8] {
+pub(in crate::parts) fn text_key(version: u64) -> [u8; 8] {
     version.to_be_bytes()
 }
 

@@ -183,7 +183,7 @@ pub(super) fn release(tables: &mut Tables<'_>, key: &Key, which: &Which) -> Opti
 }
 
 /// All releases of a configuration.
-fn releases(tables: &mut Tables<'_>, key: &Key) -> Vec<(Which, Release)> {
+pub(in crate::parts) fn releases(tables: &mut Tables<'_>, key: &Key) -> Vec<(Which, Release)> {
     let mut found = Vec::new();
     let prefix = postcard::to_stdvec(key).unwrap_or_default();
     tables.scan(CONFIGURATIONS, &prefix, |row, value| {

@@ -1,0 +1,319 @@
+//! Rollouts: a new content reaches the listeners of a configuration in steps, and is withdrawn when they fail.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::configurations::ConfigurationType;
+use crate::{Json, May, MissingMember, Name, Nothing, Page, Paging, Span, Time, U64};
+
+crate::endpoints! {
+    /// Lists the last rollout of each configuration, the newest first. One that has ended stays for 7 days.
+    ListRollouts: GET "rollouts" (RolloutsQuery, Nothing) -> Json<Page<Rollout>>;
+    /// Shows the last rollout of a configuration, with what the leader sees of it now.
+    ///
+    /// Until it ends, its content is the gray release by IP addresses.
+    GetRollout: GET "rollout" (Name, Nothing) -> Json<RolloutStatus>;
+    /// Checks a plan, and says how many listeners each step would reach. Changes nothing, and asks no health path.
+    PreviewRollout: POST "rollout/preview" (Name, Json<RolloutPlan>) -> Json<RolloutPreview>;
+    /// Starts a rollout: the listeners of the first step get the content.
+    ///
+    /// 409 without listeners, beside a gray release, during a bridge, and unless `baseVersion` is the present version.
+    StartRollout: POST "rollout" (Name, Json<RolloutBody>) -> Json<Rollout>;
+    /// Pauses, resumes, promotes or aborts a rollout.
+    ControlRollout: PUT "rollout" (Name, Json<RolloutControl>) -> Json<Rollout>;
+    /// Removes a rollout that has ended from the list.
+    DismissRollout: DELETE "rollout" (Name, Nothing) -> Nothing;
+}
+
+/// Which rollouts to list.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+pub struct RolloutsQuery {
+    /// The id of the namespace. Without it, all.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub namespace: Option<String>,
+    /// The page.
+    #[serde(flatten)]
+    pub paging: Paging,
+}
+
+/// How a rollout proceeds. What is left out comes from the rule for the configuration, or else has its default.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct RolloutPlan {
+    /// How many addresses have the content at each step: rising counts such as `3`, then rising shares such as `10%`. At most
+    /// 10; the default is `1`, `10%`, `50%`. The publication for everybody follows the last one.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub steps: Vec<String>,
+    /// How long each step is watched once its listeners have the content, from `1s` to `1d`. The default is `2m`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub wait: Option<Span>,
+    /// An HTTP path that must respond with 200 at each instance, such as `/actuator/health`. Empty for none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub health_path: Option<String>,
+    /// The port of that path, if it is not that of the instance. Listeners without an instance are then asked too.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub health_port: Option<u16>,
+    /// A URL that must respond with 200 all the time. Readers of the configuration see it. Empty for none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub check_url: Option<String>,
+    /// True lets a step without any health signal end by its time. Otherwise it waits for a person.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub timed: Option<bool>,
+}
+
+/// A new version of a configuration, to be published in steps. Attributes that are left out stay as they are.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct RolloutBody {
+    /// The content.
+    pub content: String,
+    /// The version that the author has seen.
+    pub base_version: U64,
+    /// The steps and the health signals.
+    #[serde(default)]
+    pub plan: RolloutPlan,
+    /// Why, in at most 1,000 characters.
+    pub note: Option<String>,
+    /// The format.
+    #[serde(rename = "type")]
+    pub kind: Option<ConfigurationType>,
+    /// The description.
+    pub description: Option<String>,
+    /// The application.
+    pub application: Option<String>,
+    /// The tags for searches.
+    pub tags: Option<Vec<String>>,
+}
+
+/// What a plan would do now.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct RolloutPreview {
+    /// The plan with its defaults.
+    pub plan: RolloutPlan,
+    /// The number of addresses that listen.
+    pub listeners: usize,
+    /// The number of those with a health signal: a healthy instance, or the health port.
+    pub with_signal: usize,
+    /// The number of addresses that would have the content at each step.
+    pub steps: Vec<usize>,
+    /// The members whose listeners are not counted.
+    pub missing: Vec<MissingMember>,
+}
+
+/// What a person does to a rollout.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct RolloutControl {
+    /// The rollout that the caller has seen.
+    pub id: U64,
+    /// What to do.
+    pub action: RolloutAction,
+}
+
+/// An act of a person.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub enum RolloutAction {
+    /// Begins no further step. A bad sign still withdraws the content.
+    Pause,
+    /// Watches the step anew, with other addresses in the place of those that are gone or behind. After `noSignal` it begins the
+    /// next step.
+    Resume,
+    /// Publishes the content for everybody now.
+    Promote,
+    /// Withdraws the content.
+    Abort,
+}
+
+/// How far a rollout is.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub enum RolloutState {
+    /// Chosen addresses have the content, and are watched.
+    Running,
+    /// The same, but it waits for a person.
+    Paused,
+    /// The content is published for everybody, and is watched for one more wait.
+    Watching,
+    /// It has ended with the publication. With a `finding`, a bad sign came afterwards.
+    Promoted,
+    /// A bad sign has ended it, and all have the former content.
+    Withdrawn,
+    /// A person has ended it, and all have the former content.
+    Aborted,
+    /// Another publication, or the removal of the configuration, has ended it.
+    Superseded,
+}
+
+impl RolloutState {
+    /// True while only chosen addresses have the content.
+    pub fn is_gray(self) -> bool {
+        matches!(self, Self::Running | Self::Paused)
+    }
+
+    /// True when nothing more will happen.
+    pub fn has_ended(self) -> bool {
+        !self.is_gray() && self != Self::Watching
+    }
+}
+
+/// Why a rollout waits, or has stopped.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub enum RolloutCause {
+    /// The connection of an instance was closed.
+    ConnectionClosed,
+    /// An instance has stopped responding, or sending heartbeats.
+    Silent,
+    /// An instance has become unhealthy.
+    Unhealthy,
+    /// An instance has disabled itself.
+    Disabled,
+    /// The health path fails where it had passed.
+    HealthPath,
+    /// The check URL fails.
+    CheckUrl,
+    /// An instance has deregistered: a deployment, or a shutdown because of the content.
+    Deregistered,
+    /// Addresses without the content fail too, or clients have lost their node.
+    Outage,
+    /// A chosen address has not fetched the content.
+    Behind,
+    /// A chosen address does not listen any more.
+    Absent,
+    /// No address with the content has a health signal.
+    NoSignal,
+    /// The journal lacks events of a part of the step.
+    JournalGap,
+    /// A member does not respond.
+    SilentMember,
+    /// The store has no leader, so the rollout can neither go on nor be withdrawn.
+    NoQuorum,
+    /// It has come from a backup.
+    Restored,
+    /// A person has asked for it.
+    Operator,
+    /// A cause of a later version.
+    #[serde(other)]
+    #[schemars(skip)]
+    Other,
+}
+
+/// A cause with its place and time.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct RolloutFinding {
+    /// The cause.
+    pub cause: RolloutCause,
+    /// The instance as `ip:port`, the IP address of the listener, or the member. For `operator` the person.
+    pub subject: Option<String>,
+    /// When it was seen.
+    pub time: Time,
+    /// All of that in English.
+    pub message: String,
+}
+
+/// A step of a rollout.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct RolloutStep {
+    /// As in the plan; `all` for the publication, which is the last step.
+    pub size: String,
+    /// The number of addresses that it has added. 0 for a step that is still to come, or was skipped because it would add none.
+    pub added: usize,
+    /// When it began; null for the same steps.
+    pub began_at: Option<Time>,
+}
+
+/// A rollout.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Rollout {
+    /// The configuration.
+    #[serde(flatten)]
+    pub name: Name,
+    /// Tells it from other rollouts of the configuration.
+    pub id: U64,
+    /// How far it is.
+    pub state: RolloutState,
+    /// Why it is paused or has stopped.
+    pub finding: Option<RolloutFinding>,
+    /// The plan with its defaults.
+    pub plan: RolloutPlan,
+    /// The number of the present or last step, from 1.
+    pub step: usize,
+    /// All steps.
+    pub steps: Vec<RolloutStep>,
+    /// The number of addresses that were given the content.
+    pub chosen: usize,
+    /// The number of addresses that listened when the step began.
+    pub listeners: usize,
+    /// The version that it replaces.
+    pub base_version: U64,
+    /// The MD5 of its content.
+    pub md5: String,
+    /// Who has started it.
+    pub author: Option<String>,
+    /// What the author has said.
+    pub note: Option<String>,
+    /// When it began.
+    pub started_at: Time,
+    /// When its state or its step has changed last.
+    pub changed_at: Time,
+    /// What the caller may do with it.
+    pub may: May,
+}
+
+/// A rollout with its live view.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct RolloutStatus {
+    /// The rollout.
+    #[serde(flatten)]
+    pub rollout: Rollout,
+    /// What the leader sees.
+    #[serde(flatten)]
+    pub progress: RolloutProgress,
+}
+
+/// What the leader sees of a rollout.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct RolloutProgress {
+    /// What keeps the step from ending, beside its wait.
+    pub hold: Option<RolloutFinding>,
+    /// The rest of the wait; null while it does not run.
+    pub time_left: Option<Span>,
+    /// The number of chosen addresses that have the content now.
+    pub fetched: usize,
+    /// The chosen addresses, those with a problem first; 200 at most.
+    pub addresses: Vec<RolloutAddress>,
+}
+
+/// An address that was given the content.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct RolloutAddress {
+    /// The IP address.
+    pub ip: String,
+    /// The step that has added it, from 1.
+    pub step: usize,
+    /// The application of its listener, while it is watched.
+    pub application: Option<String>,
+    /// How it is; null while it is not watched.
+    pub state: Option<RolloutAddressState>,
+}
+
+/// How a chosen address is.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub enum RolloutAddressState {
+    /// It shows a bad sign, or its health path has just failed.
+    Failing,
+    /// It does not listen.
+    Absent,
+    /// It has not fetched the content yet.
+    Behind,
+    /// It has the content, and no health signal.
+    NoSignal,
+    /// It has the content, and is healthy.
+    Healthy,
+}

@@ -1,0 +1,118 @@
+//! What has become of proposals and rollouts. A command adds a notice together with its change. Each member makes an event
+//! of it, and the sender of webhooks reads notices beside the history of configurations, whose numbering they share.
+
+use std::ops::{ControlFlow, Range};
+
+use serde::{Deserialize, Serialize};
+use smol_str::SmolStr;
+
+use crate::parts::configurations::{Author, Key, first_number};
+use crate::parts::table_numbers::NOTICES;
+use crate::tables::{ReadRows, RowChange, RowsError, Tables, full_key};
+
+/// Number of notices that are kept. It decides what commands do, so it is the same in all versions.
+pub const MAX_NOTICES: u64 = 10_000;
+
+/// Key of the row with the number of notices. It follows all of them.
+const COUNT: [u8; 9] = [u8::MAX; 9];
+
+/// What has happened.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum NoticeKind {
+    /// A proposal waits for a review.
+    ProposalOpened,
+    /// A proposal has ended, in whatever way.
+    ProposalClosed,
+    /// A rollout has started, begun another step, or was resumed.
+    RolloutAdvanced,
+    /// A rollout waits for a person.
+    RolloutPaused,
+    /// A rollout has published its content for everybody.
+    RolloutPromoted,
+    /// A rollout has ended without that.
+    RolloutStopped,
+    /// A bad sign has come after the promotion.
+    RolloutAlarm,
+}
+
+/// Something that has happened to a proposal or a rollout. Never has a content.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Notice {
+    /// The configuration.
+    pub key: Key,
+    /// What has happened.
+    pub kind: NoticeKind,
+    /// The proposal or the rollout.
+    pub id: u64,
+    /// Who has done it; the default if nobody has.
+    pub by: Author,
+    /// When, in milliseconds since 1970.
+    pub time: u64,
+    /// One line for people.
+    pub reason: Option<SmolStr>,
+    /// Further fields for webhooks, as a JSON object; or empty.
+    pub details: String,
+}
+
+/// Adds a notice of the present command, and removes the oldest one if there are too many.
+pub(super) fn add(tables: &mut Tables<'_>, notice: Notice) {
+    let Ok(row) = postcard::to_stdvec(&notice) else {
+        return;
+    };
+    let mut number = first_number(tables.version());
+    while tables.get(NOTICES, &number.to_be_bytes()).is_some() {
+        number += 1;
+    }
+    tables.put(NOTICES, &number.to_be_bytes(), row);
+    let count = tables
+        .get(NOTICES, &COUNT)
+        .and_then(|row| number_in(&row))
+        .unwrap_or(0);
+    if count < MAX_NOTICES {
+        return tables.put(NOTICES, &COUNT, (count + 1).to_be_bytes().to_vec());
+    }
+    let mut oldest = Vec::new();
+    tables.scan(NOTICES, &[], |key, _| {
+        oldest = key.to_vec();
+        ControlFlow::Break(())
+    });
+    tables.remove(NOTICES, &oldest);
+}
+
+fn number_in(bytes: &[u8]) -> Option<u64> {
+    bytes.try_into().ok().map(u64::from_be_bytes)
+}
+
+/// Reads a new notice, with its number.
+pub(super) fn read(row: &RowChange) -> Option<(u64, Box<Notice>)> {
+    Some((
+        number_in(&row.key)?,
+        postcard::from_bytes(row.value.as_deref()?).ok()?,
+    ))
+}
+
+/// The last `limit` notices with these numbers, the oldest first.
+///
+/// # Errors
+/// The disk does not answer, or its answer is damaged.
+pub fn last_in(
+    rows: &dyn ReadRows,
+    numbers: Range<u64>,
+    limit: usize,
+) -> Result<Vec<(u64, Notice)>, RowsError> {
+    let [first, end] = [numbers.start, numbers.end].map(|number| full_key(NOTICES, &number.to_be_bytes()));
+    let mut found = Vec::new();
+    rows.scan_back(first.as_slice()..end.as_slice(), &mut |key, row| {
+        found.extend(
+            key.get(1..)
+                .and_then(number_in)
+                .zip(postcard::from_bytes(row).ok()),
+        );
+        match found.len() < limit {
+            true => ControlFlow::Continue(()),
+            false => ControlFlow::Break(()),
+        }
+    })?;
+    found.reverse();
+    Ok(found)
+}

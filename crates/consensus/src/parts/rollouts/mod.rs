@@ -1,0 +1,145 @@
+//! Rollouts: one row for each configuration that has one. Its content is the gray release by addresses, and each command
+//! changes both together. Steps and findings are opaque here, so a new field in them needs no new command.
+
+mod apply;
+#[cfg(test)]
+pub(crate) mod tests;
+
+use serde::{Deserialize, Serialize};
+use smol_str::SmolStr;
+
+pub(in crate::parts) use self::apply::edit_beside;
+use crate::parts::configurations::rules::{Exemption, RuleViolation};
+use crate::parts::configurations::{Author, Edit, Key, Origin};
+use crate::parts::notices::NoticeKind;
+use crate::tables::RowChange;
+
+/// The last rollout of a configuration.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Rollout {
+    /// Number of the write that has started it.
+    pub id: u64,
+    /// Number of the write that has changed it last.
+    pub revision: u64,
+    /// The version of the formal release that it replaces.
+    pub base: u64,
+    /// MD5 of its content.
+    pub md5: [u8; 16],
+    /// Who has started it, and so is the author of its publications.
+    pub author: Author,
+    /// What the author has said.
+    pub note: Option<SmolStr>,
+    /// True while it has the gray release.
+    pub is_gray: bool,
+    /// The ordinary write that has ended it.
+    pub interruption: Option<Interruption>,
+    /// Plan, steps and chosen addresses, as the writer has encoded them.
+    pub state: String,
+}
+
+/// An ordinary write that has ended a rollout.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Interruption {
+    /// True when it has changed the formal release; false when it has only withdrawn the gray one.
+    pub supersedes: bool,
+    /// Its author.
+    pub by: Author,
+    /// When, in milliseconds since 1970.
+    pub time: u64,
+}
+
+/// What the [notice](crate::parts::notices::Notice) of a command says.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Report {
+    /// What has happened.
+    pub kind: NoticeKind,
+    /// One line for people.
+    pub reason: SmolStr,
+    /// Further fields, as a JSON object.
+    pub details: String,
+}
+
+/// The start of a rollout.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Start {
+    /// Publishes the content for the addresses of the first step.
+    pub edit: Edit,
+    /// As [`Rollout::state`].
+    pub state: String,
+    /// Its notice.
+    pub report: Report,
+}
+
+/// The next state of a rollout.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Update {
+    /// The configuration.
+    pub key: Key,
+    /// The revision that the rollout must have. So a former leader decides nothing.
+    pub revision: u64,
+    /// As [`Rollout::state`].
+    pub state: String,
+    /// What becomes of the content.
+    pub effect: Effect,
+    /// Its notice, if any.
+    pub report: Option<Report>,
+    /// Who, and when. The leader is the default author.
+    pub origin: Origin,
+}
+
+/// What becomes of the content of a rollout.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Effect {
+    /// Nothing.
+    None,
+    /// These addresses get it, with commas between them.
+    Widen(SmolStr),
+    /// It becomes the formal release.
+    Promote,
+    /// It is withdrawn.
+    Withdraw,
+}
+
+/// A change of a rollout.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Command {
+    /// Starts one, if the configuration has a formal release and no other.
+    Start(Box<Start>, Exemption),
+    /// Changes one.
+    Update(Box<Update>),
+    /// Removes the one with this revision, unless it has the gray release.
+    Forget(Key, u64),
+}
+
+/// What a command has done.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Outcome {
+    /// It is done.
+    Done {
+        /// The id of the rollout.
+        id: u64,
+    },
+    /// Nothing has changed, because the rollout or the releases are not as the command expects.
+    Conflict,
+    /// Nothing has changed, because a rule forbids it.
+    Forbidden(Box<RuleViolation>),
+}
+
+/// A rollout has changed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Change {
+    /// The configuration.
+    pub key: Key,
+    /// Its new state; `None`: removed.
+    pub now: Option<Box<Rollout>>,
+}
+
+impl Change {
+    /// Reads a changed row.
+    pub(in crate::parts) fn read(row: &RowChange) -> Option<Change> {
+        Some(Change {
+            key: postcard::from_bytes(&row.key).ok()?,
+            now: row.value.as_deref().map(postcard::from_bytes).transpose().ok()?,
+        })
+    }
+}

@@ -1,0 +1,5 @@
+//! The decisions of a rollout.
+
+mod plan;
+
+pub use plan::{Plan, StepSize};
