@@ -10,7 +10,9 @@ use crate::cluster::{members, namespaces, status, switches};
 use crate::common_flags::{self, GlobalFlags, json};
 use crate::journal::{events, why};
 use crate::naming::{changes, clients, dns, instances, overrides, services};
-use crate::{backup, completion, config, login, register, restore, settings, store, users, verify, webhooks};
+use crate::{
+    backup, completion, config, login, migrate, register, restore, settings, store, users, verify, webhooks,
+};
 
 /// The help of the program itself. The list that clap makes would fill three screens.
 const OVERVIEW: &str = "\
@@ -26,6 +28,7 @@ Register a program      register, deregister
 Configurations          config, namespaces
 The cluster             members, health, drain, switches, store, verify, backup, restore, settings
 Users                   users, roles, rights, tokens, who-can, audit
+Move from Nacos         migrate
 This machine            login, logout, whoami, completion, demo
 
 Examples:
@@ -67,6 +70,8 @@ pub(crate) enum Action {
     Register(register::Register),
     #[command(subcommand)]
     Config(config::arguments::ConfigAction),
+    #[command(subcommand)]
+    Migrate(migrate::Migrate),
     Status(status::Status),
     Dismiss(status::Dismiss),
     Namespaces(namespaces::Namespaces),

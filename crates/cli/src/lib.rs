@@ -27,6 +27,7 @@ mod invocation;
 mod journal;
 mod library;
 mod login;
+mod migrate;
 mod naming;
 mod output;
 mod password;

@@ -20,8 +20,8 @@ use crate::journal::{events, why};
 use crate::naming::{changes, clients, dns, instances, overrides, services};
 use crate::output::complain;
 use crate::{
-    backup, completion, config, demo, health, login, register, restore, settings, store, users, verify,
-    webhooks,
+    backup, completion, config, demo, health, login, migrate, register, restore, settings, store, users,
+    verify, webhooks,
 };
 
 /// Runs a command line, whose first argument is the name of the program.
@@ -62,7 +62,10 @@ fn run_parsed(
             compares = match &action {
                 Action::Config(ConfigAction::Diff(diff)) => diff.exit_code,
                 Action::Status(status) => status.exit_code,
-                other => matches!(other, Action::Verify(_)),
+                other => matches!(
+                    other,
+                    Action::Verify(_) | Action::Migrate(migrate::Migrate::Check(_))
+                ),
             };
             block_on(&flags, execute(action, flags.clone()))
         }
@@ -121,6 +124,7 @@ async fn execute(action: Action, mut flags: GlobalFlags) -> Result<Outcome, Comm
         Action::Verify(verify) if !verify.nodes.is_empty() => flags.node.clone_from(&verify.nodes),
         // There, `--user` with `--password-file` names the user of the other server.
         Action::Config(ConfigAction::Import(import)) if import.password_file.is_some() => flags.user = None,
+        Action::Migrate(_) => flags.user = None,
         _ => {}
     }
     let call = || Invocation::new(&flags);
@@ -139,6 +143,7 @@ async fn execute(action: Action, mut flags: GlobalFlags) -> Result<Outcome, Comm
         Action::Webhooks(it) => webhooks::run(&call()?, it).await,
         Action::Register(it) => register::run(&call()?, &it).await,
         Action::Config(it) => config::run(&call()?, it).await,
+        Action::Migrate(it) => migrate::run(&call()?, it).await,
         Action::Dismiss(it) => status::dismiss(&call()?, it).await,
         Action::Status(it) => status::run(&call()?, it).await,
         Action::Namespaces(it) => namespaces::run(&call()?, it).await,

@@ -18,8 +18,8 @@ pub(crate) const MYSQLDUMP: &str =
 const PG_DUMP: &str = include_str!("../../../../crates/domain/src/import/dump/samples/pg_dump.sql");
 const SHOP: &str =
     "# it's \"quoted\"; -- no comment\r\npath: C:\\app\\new\\\n\tname: 订单 😀 /* $$ */ 100%_\n\\.\n";
-const PASSWORD: &str = "ann-secret-1";
-const HASH: &str = "$2a$04$abcdefghijklmnopqrstuuuZ8wEmoBclPvPAz4sFFkmz/BiXD/XB.";
+pub(crate) const PASSWORD: &str = "ann-secret-1";
+pub(crate) const HASH: &str = "$2a$04$abcdefghijklmnopqrstuuuZ8wEmoBclPvPAz4sFFkmz/BiXD/XB.";
 /// A hash of the password `nacos`.
 const DEFAULT_HASH: &str = "$2a$04$abcdefghijklmnopqrstuuerq2hHYn1VxA37rxH0csAKT9iwwjCWS";
 const AWAITS: (&str, &str) = ("--awaits-import", "true");
@@ -28,7 +28,7 @@ fn row(data_id: &str, content: &str) -> String {
     format!("INSERT INTO config_info (data_id, group_id, content) VALUES ('{data_id}', 'G', '{content}');\n")
 }
 
-async fn can_log_in(node: &Node, user: &str, password: &str) -> Result<bool> {
+pub(crate) async fn can_log_in(node: &Node, user: &str, password: &str) -> Result<bool> {
     Ok(node.http().log_in(user, password).await?.status == 200)
 }
 
@@ -168,7 +168,7 @@ async fn a_dump_opens_no_cluster_silently() -> Result<()> {
     ];
     let named = [
         "user root: the password is refused: it is the well-known default password",
-        "user LDAP_eve: the password is refused: Nacos gives all users of LDAP",
+        "user LDAP_eve gets no local password: Nacos gives all users of LDAP",
         "role ROLE_OPERATOR of user ann",
         "user nobody",
         "permission * x of role r",

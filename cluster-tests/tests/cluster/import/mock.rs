@@ -27,6 +27,11 @@ pub(crate) struct State {
     pub(crate) rows: Vec<Value>,
     pub(crate) asks_for_login: bool,
     pub(crate) refuses_wildcard: bool,
+    /// Fixed responses, by a path and perhaps `?` with the value of one parameter.
+    pub(crate) fixed: HashMap<&'static str, (u16, Value)>,
+    /// Denies this path until a login follows the denial, as if the token had ended there.
+    pub(crate) token_ends_at: Option<&'static str>,
+    pub(crate) has_token_ended: bool,
     /// Changes the rows after each first page of a list.
     pub(crate) after_first_page: Option<Change>,
 }
@@ -61,14 +66,31 @@ impl State {
             (is_wildcard || row["tenant"] == given("tenant"))
                 && (given("dataId").is_empty() || row["dataId"] == given("dataId"))
         };
-        match path.strip_prefix(self.context_path).unwrap_or_default() {
+        let path = path.strip_prefix(self.context_path).unwrap_or_default();
+        self.has_token_ended |= self.token_ends_at.take_if(|at| *at == path).is_some();
+        self.has_token_ended &= !path.ends_with("/login");
+        if self.has_token_ended {
+            return denied;
+        }
+        let mut keys = query
+            .values()
+            .map(|value| format!("{path}?{value}"))
+            .chain([path.into()]);
+        if let Some(fixed) = keys.find_map(|key| self.fixed.get(key.as_str())) {
+            return fixed.clone();
+        }
+        match path {
+            "/v1/cs/configs" if given("beta") == "true" => {
+                let beta = self.rows.iter().find(matches).map(|row| &row["beta"]);
+                (200, json!({"code": 200, "data": beta}))
+            }
             "/v1/auth/login" if body.ends_with(&format!("password={PASSWORD}")) => {
                 (200, json!({"accessToken": TOKEN}))
             }
             "/v1/auth/login" => denied,
             "/v1/console/namespaces" => (
                 200,
-                json!({"data": self.namespaces.iter().map(namespace).collect::<Vec<_>>()}),
+                json!({"code": 200, "data": self.namespaces.iter().map(namespace).collect::<Vec<_>>()}),
             ),
             "/v1/cs/configs" if self.asks_for_login && !has_token => denied,
             "/v1/cs/configs" if self.refuses_wildcard && given("tenant") == "*" => {

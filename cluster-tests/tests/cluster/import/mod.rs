@@ -1,7 +1,8 @@
-//! `rollcall config import` from zip files, SQL dumps and running servers: all that can come does, and the rest is named.
+//! `rollcall config import` and `migrate` from zip files, SQL dumps and running servers: all that can come does, and the rest is named.
 
 mod dumps;
 mod former_server;
+mod migrate;
 mod mock;
 mod proxy;
 mod repeated_writes;

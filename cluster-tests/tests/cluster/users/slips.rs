@@ -34,6 +34,10 @@ async fn a_change_that_gives_nothing_is_made_with_a_warning() -> Result<()> {
             "tokens add a --roles ROLE_VIEWER,shpo",
             "the role shpo allows nothing",
         ),
+        (
+            "rights add ROLE_OPERATOR public:*:* r",
+            "ROLE_OPERATOR is built in",
+        ),
         ("rights add shop prod:*:* r", "no namespace has the id prod\n"),
         (
             "rights add shop 生产:*:* r",

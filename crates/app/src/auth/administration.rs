@@ -163,6 +163,7 @@ impl Users {
         configurations: &Table,
     ) -> Result<WarnedChange, UserError> {
         let warning = warnings::about_resource(self.exec.node(), configurations, &grant.resource);
+        let warning = warnings::about_grantee(&grant.role).or(warning);
         let changed = self.write(Command::Add(Row::Grant(grant, 0))).await?;
         Ok((changed, warning.into_iter().collect()))
     }

@@ -24,6 +24,11 @@ pub(super) fn about_roles(directory: &Directory, roles: &BTreeSet<SmolStr>) -> V
     empty.take(ROLES_NAMED).cloned().map(Warning::EmptyRole).collect()
 }
 
+/// Warns of a permission for a built-in role, whose name is an ordinary one in Nacos.
+pub(super) fn about_grantee(role: &str) -> Option<Warning> {
+    (rank_of(role) != Rank::Client).then(|| Warning::BuiltInRole(role.into()))
+}
+
 /// Warns of a resource in a namespace that nobody has created, and that has no data.
 pub(super) fn about_resource(node: &Node, configurations: &Table, resource: &str) -> Option<Warning> {
     let id = namespace_of(resource.split_once(':')?.0);

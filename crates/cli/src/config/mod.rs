@@ -3,7 +3,7 @@
 //! | file | contents |
 //! |---|---|
 //! | `arguments.rs` | the arguments |
-//! | `server.rs` | requests to this cluster, and to a Nacos server |
+//! | `server.rs` | requests to this cluster |
 //! | `lookup.rs` | finds what a command names |
 //! | `lists.rs`, `versions.rs`, `compare.rs`, `watch.rs` | the subcommands that read |
 //! | `publish.rs`, `gray.rs`, `clone.rs`, `take_keys.rs` | the subcommands that write |
@@ -20,7 +20,7 @@ mod lookup;
 mod publish;
 pub(crate) mod server;
 mod take_keys;
-mod take_over;
+pub(crate) mod take_over;
 mod versions;
 mod watch;
 

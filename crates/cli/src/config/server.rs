@@ -1,9 +1,10 @@
-//! A server with configurations: a node of this program, or a Nacos server. Both have the same HTTP interface.
+//! Requests to this cluster over the APIs of Nacos, and over the paths beside them.
 
 use std::time::Duration;
 
 use reqwest::{Method, RequestBuilder, Response, StatusCode};
-use rollcall_core::model::service_key::DEFAULT_NAMESPACE;
+pub(crate) use rollcall_outbound::nacos::Configuration;
+use rollcall_outbound::nacos::{Namespace, error_reason};
 use rollcall_platform::root_cause::root_cause;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -11,12 +12,10 @@ use serde_json::Value;
 
 use crate::connection::{Connection, Refusal, Retry, author};
 
-/// Number of configurations on a page of a list of v1, which has their texts.
-const OLD_PAGE: usize = 200;
 /// Number of configurations on a page of a list of v3.
 const PAGE: usize = 500;
 /// For a server that refuses a request that it would take at another moment.
-const RETRY: Retry = Retry {
+pub(super) const RETRY: Retry = Retry {
     patience: Duration::from_secs(30),
     pause: Duration::from_millis(300),
 };
@@ -42,26 +41,6 @@ impl From<rollcall_api_types::Name> for Name {
     }
 }
 
-/// A configuration in answers. Lists leave out most fields.
-#[derive(Clone, Debug, Default, Deserialize)]
-#[serde(default, rename_all = "camelCase")]
-pub(crate) struct Configuration {
-    pub data_id: Option<String>,
-    #[serde(alias = "groupName")]
-    pub group: Option<String>,
-    pub md5: Option<String>,
-    pub content: Option<String>,
-    pub r#type: Option<String>,
-    pub app_name: Option<String>,
-    pub desc: Option<String>,
-    pub config_tags: Option<String>,
-    pub encrypted_data_key: Option<String>,
-    pub r#use: Option<String>,
-    pub effect: Option<String>,
-    pub schema: Option<String>,
-    pub create_user: Option<String>,
-}
-
 /// An entry of a history.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
@@ -80,17 +59,6 @@ impl Entry {
     pub(crate) fn is_gray(&self) -> bool {
         self.publish_type.as_deref() == Some("gray")
     }
-}
-
-/// A namespace.
-#[derive(Clone, Debug, Deserialize)]
-#[serde(rename_all = "camelCase")]
-pub(crate) struct Namespace {
-    pub namespace: String,
-    #[serde(default)]
-    pub namespace_show_name: String,
-    #[serde(default)]
-    pub namespace_desc: Option<String>,
 }
 
 /// A page of a list.
@@ -114,45 +82,18 @@ impl<T> Page<T> {
 /// A server.
 #[derive(Clone, Debug)]
 pub(crate) struct Server {
-    client: Connection,
+    pub(crate) client: Connection,
     /// Path before all paths, such as `/nacos`.
     context_path: String,
-    /// True for a Nacos server before 3.0.
-    is_old: bool,
 }
 
 impl Server {
-    /// A node of this program, or a Nacos server from 3.0 on.
+    /// For the nodes of a command.
     pub(crate) fn new(client: Connection, context_path: &str) -> Self {
         Server {
             client,
             context_path: context_path.to_owned(),
-            is_old: false,
         }
-    }
-
-    /// Finds out which paths the server has.
-    ///
-    /// # Errors
-    /// The server does not answer, or refuses both forms.
-    pub(super) async fn detect(client: Connection, context_path: &str) -> Result<Self, Refusal> {
-        let mut server = Server::new(client, context_path);
-        let refused = match server.namespaces().await {
-            Ok(_) => return Ok(server),
-            Err(refused) => refused,
-        };
-        server.is_old = true;
-        match server.namespaces().await {
-            Ok(_) => Ok(server),
-            // The answer of a new server to an old path says less than the answer to the new one.
-            Err(old) if refused.status == Some(StatusCode::NOT_FOUND) => Err(old),
-            Err(_) => Err(refused),
-        }
-    }
-
-    /// True for a Nacos server before 3.0.
-    pub(super) fn is_old(&self) -> bool {
-        self.is_old
     }
 
     /// A request to a path below the context path.
@@ -172,7 +113,6 @@ impl Server {
     /// The reason in the answer, or why there is none.
     pub(crate) async fn send<T: DeserializeOwned>(&self, request: RequestBuilder) -> Result<T, Refusal> {
         let body = self.fetch(request).await?;
-        let unclear = |error: serde_json::Error| Refusal::new(format!("the answer is unclear: {error}"));
         let mut answer: Value = serde_json::from_slice(&body).map_err(unclear)?;
         // Pages of v1 have nothing around them.
         if let Some(data) = answer.get_mut("data") {
@@ -205,7 +145,7 @@ impl Server {
             self.client.send(copy).await
         });
         sent.await.map_err(|refusal| Refusal {
-            text: reason(&refusal.text),
+            text: error_reason(&refusal.text),
             ..refusal
         })
     }
@@ -221,48 +161,22 @@ impl Server {
     /// # Errors
     /// As [`Server::send`].
     pub(crate) async fn namespaces(&self) -> Result<Vec<Namespace>, Refusal> {
-        let path = match self.is_old {
-            true => "/v1/console/namespaces",
-            false => "/v3/admin/core/namespace/list",
-        };
-        self.send(self.request(Method::GET, path)).await
+        self.send(self.request(Method::GET, "/v3/admin/core/namespace/list"))
+            .await
     }
 
-    /// The name of a namespace in requests. For an old server, the default one has an empty name only.
-    fn namespace<'a>(&self, name: &'a str) -> &'a str {
-        match self.is_old && name == DEFAULT_NAMESPACE {
-            true => "",
-            false => name,
-        }
-    }
-
-    /// A page of the configurations with these names, which are sent as they are. An empty group or data id stands for
-    /// all, and so does the namespace `*` at a Nacos server.
-    pub(super) async fn page<T: DeserializeOwned>(
-        &self,
-        wanted: &Name,
-        no: usize,
-    ) -> Result<Page<T>, Refusal> {
-        let request = match self.is_old {
-            true => self
-                .request(Method::GET, "/v1/cs/configs")
-                .query(&[(
-                    "search",
-                    if wanted.namespace == "*" {
-                        "blur"
-                    } else {
-                        "accurate"
-                    },
-                )])
-                .query(&old_parameters(wanted))
-                .query(&[("pageSize", OLD_PAGE)]),
-            false => self
-                .request(Method::GET, "/v3/admin/cs/config/list")
-                .query(&[("search", "blur")])
-                .query(&parameters(wanted))
-                .query(&[("pageSize", PAGE)]),
+    /// A page of the configurations of a namespace.
+    pub(super) async fn page(&self, namespace: &str, no: usize) -> Result<Page<Configuration>, Refusal> {
+        let wanted = Name {
+            namespace: namespace.to_owned(),
+            ..Name::default()
         };
-        self.send(request.query(&[("pageNo", no)])).await
+        let request = self
+            .request(Method::GET, "/v3/admin/cs/config/list")
+            .query(&[("search", "blur")])
+            .query(&parameters(&wanted));
+        self.send(request.query(&[("pageSize", PAGE), ("pageNo", no)]))
+            .await
     }
 
     /// Everything about a configuration; `None` if there is no such one.
@@ -270,34 +184,8 @@ impl Server {
     /// # Errors
     /// As [`Server::send`].
     pub(crate) async fn find(&self, name: &Name) -> Result<Option<Configuration>, Refusal> {
-        let sent = Name {
-            namespace: self.namespace(&name.namespace).to_owned(),
-            ..name.clone()
-        };
-        self.detail(&sent).await
-    }
-
-    /// As [`Server::find`], with names that are sent as they are.
-    pub(super) async fn detail<T: DeserializeOwned>(&self, name: &Name) -> Result<Option<T>, Refusal> {
-        let request = match self.is_old {
-            true => self
-                .request(Method::GET, "/v1/cs/configs")
-                .query(&[("show", "all")])
-                .query(&old_parameters(name)),
-            false => self
-                .request(Method::GET, "/v3/admin/cs/config")
-                .query(&parameters(name)),
-        };
-        if self.is_old {
-            let body = self.fetch(request).await?;
-            return match body.is_empty() {
-                true => Ok(None),
-                false => serde_json::from_slice(&body)
-                    .map(Some)
-                    .map_err(|error| Refusal::new(format!("the answer is unclear: {error}"))),
-            };
-        }
-        match self.send(request).await {
+        let request = self.request(Method::GET, "/v3/admin/cs/config");
+        match self.send(request.query(&parameters(name))).await {
             Ok(found) => Ok(found),
             Err(refusal) if refusal.status == Some(StatusCode::NOT_FOUND) => Ok(None),
             Err(refusal) => Err(refusal),
@@ -309,11 +197,19 @@ impl Server {
     /// # Errors
     /// As [`Server::send`].
     pub(crate) async fn find_whole(&self, name: &Name) -> Result<Option<Configuration>, Refusal> {
-        let over_v1 = Server {
-            is_old: true,
-            ..self.clone()
-        };
-        over_v1.find(name).await
+        let query = [
+            ("show", "all"),
+            ("dataId", &name.data_id),
+            ("group", &name.group),
+            ("tenant", &name.namespace),
+        ];
+        let body = self
+            .fetch(self.request(Method::GET, "/v1/cs/configs").query(&query))
+            .await?;
+        match body.is_empty() {
+            true => Ok(None),
+            false => serde_json::from_slice(&body).map_err(unclear),
+        }
     }
 
     /// Publishes the text and the attributes in `now`. With `md5`, only if the present text has this MD5.
@@ -358,40 +254,6 @@ pub(crate) fn parameters(name: &Name) -> [(&'static str, &str); 3] {
     ]
 }
 
-fn old_parameters(name: &Name) -> [(&'static str, &str); 3] {
-    [
-        ("dataId", &name.data_id),
-        ("group", &name.group),
-        ("tenant", &name.namespace),
-    ]
-}
-
-/// The reason in the body of an error.
-fn reason(body: &str) -> String {
-    let Ok(answer) = serde_json::from_str::<Value>(body) else {
-        return body.to_owned();
-    };
-    let said = ["data", "message"].map(|name| answer.get(name).and_then(Value::as_str));
-    let said = said.into_iter().flatten().find(|text| !text.is_empty());
-    said.unwrap_or(body).to_owned()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_reason_of_an_error_is_taken_out_of_its_json() {
-        for (body, expected) in [
-            (
-                r#"{"code":20004,"message":"resource not found","data":"no such one"}"#,
-                "no such one",
-            ),
-            (r#"{"status":403,"message":"log in first"}"#, "log in first"),
-            (r#"{"code":1,"message":"broken","data":null}"#, "broken"),
-            ("caused: x;", "caused: x;"),
-        ] {
-            assert_eq!(reason(body), expected);
-        }
-    }
+fn unclear(error: serde_json::Error) -> Refusal {
+    Refusal::new(format!("the answer is unclear: {error}"))
 }

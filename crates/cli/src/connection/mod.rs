@@ -28,7 +28,6 @@ use rollcall_api_types::events::LAST_EVENT_ID;
 use rollcall_api_types::query::to_pairs;
 use rollcall_api_types::{Endpoint, EventStream, Json, Limit, Nothing, Page};
 use rollcall_outbound::http_client::HttpClient;
-use rollcall_settings::tls::CommandTls;
 
 use self::credentials::Credentials;
 pub(crate) use self::endpoints::author;
@@ -51,7 +50,7 @@ pub(crate) const RETRY: Retry = Retry {
 /// Time between two looks at the age of the token.
 const RENEWAL_LOOK: Duration = Duration::from_secs(1);
 
-/// Asks the nodes of one cluster, or a Nacos server. Clones are cheap.
+/// Asks the nodes of one cluster. Clones are cheap.
 #[derive(Clone, Debug)]
 pub(crate) struct Connection {
     nodes: Nodes,
@@ -65,15 +64,6 @@ impl Connection {
         let origins = target.nodes.iter().map(NodeUrl::origin).collect();
         let nodes = Nodes::new(client, origins, target.path().to_owned());
         Ok(Connection { nodes, credentials })
-    }
-
-    /// For a server whose addresses begin with `origin`.
-    pub(crate) fn at(origin: String, token: Option<String>, tls: &CommandTls) -> Result<Self, ClientError> {
-        let client = HttpClient::new(tls, LIMIT).map_err(ClientError::Http)?;
-        Ok(Connection {
-            nodes: Nodes::new(client, vec![origin], String::new()),
-            credentials: token.map_or(Credentials::None(String::new()), Credentials::Token),
-        })
     }
 
     /// The node that was asked last.

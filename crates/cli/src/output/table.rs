@@ -58,7 +58,7 @@ impl Table {
         self
     }
 
-    pub(super) fn render(&self, has_colour: bool) -> String {
+    pub(crate) fn render(&self, has_colour: bool) -> String {
         let mut widths = vec![0; self.0.first().map_or(0, Vec::len)];
         for row in &self.0 {
             for (width, cell) in widths.iter_mut().zip(row) {

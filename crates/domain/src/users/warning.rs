@@ -20,6 +20,9 @@ pub enum Warning {
         "the role {0} allows nothing yet: it has no permission, and is none of ROLE_VIEWER, ROLE_OPERATOR and ROLE_ADMIN"
     )]
     EmptyRole(SmolStr),
+    /// A permission is for a role that has its rights by its name.
+    #[error("the role {0} is built in: it has rights in all namespaces, and no permission narrows them")]
+    BuiltInRole(SmolStr),
     /// A permission is for a namespace that does not exist.
     #[error("no namespace has the id {0:.64}")]
     NoNamespace(SmolStr),

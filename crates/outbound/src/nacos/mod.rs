@@ -21,7 +21,7 @@ pub use accounts::{Permission, RoleBinding, User};
 pub use admin_client::{AdminClient, Login};
 pub use configurations::{ALL_NAMESPACES, ConfigName, Configuration};
 pub use error::{ErrorKind, NacosError};
-pub use naming::{Cluster, Instance, Service, ServiceName, Subscriber};
+pub use naming::{Cluster, Instance, Service, ServiceDetail, ServiceName, Subscriber};
 pub use pages::{Listing, Page};
 pub use response::error_reason;
 pub use server::{Connection, Member, Namespace, ServerInfo};

@@ -142,9 +142,24 @@ pub struct Subscriber {
     pub agent: String,
 }
 
+/// The response with the settings of a service, in any version.
+#[derive(Deserialize)]
+pub struct ServiceDetail(DetailForm);
+
+impl From<ServiceDetail> for Service {
+    fn from(detail: ServiceDetail) -> Self {
+        let (service, mut clusters) = match detail.0 {
+            DetailForm::V1 { service, clusters } => (service, clusters),
+            DetailForm::V3 { service, clusters } => (service, clusters.into_values().collect()),
+        };
+        clusters.sort_by(|a, b| a.name.cmp(&b.name));
+        Service { clusters, ..service }
+    }
+}
+
 #[derive(Deserialize)]
 #[serde(untagged)]
-enum ServiceDetail {
+enum DetailForm {
     V1 {
         service: Service,
         clusters: Vec<Cluster>,
@@ -216,14 +231,10 @@ impl AdminClient {
             ["/v1/ns/catalog/service", "/v3/admin/ns/service"],
             self.spelled(name).await?,
         );
-        let (service, mut clusters) = match self.get(paths, &name.parameters()).await {
-            Ok(ServiceDetail::V1 { service, clusters }) => (service, clusters),
-            Ok(ServiceDetail::V3 { service, clusters }) => (service, clusters.into_values().collect()),
-            Err(error) if error.says(&MISSING) => return Ok(None),
-            Err(error) => return Err(error),
-        };
-        clusters.sort_by(|a, b| a.name.cmp(&b.name));
-        Ok(Some(Service { clusters, ..service }))
+        match self.get::<ServiceDetail>(paths, &name.parameters()).await {
+            Err(error) if error.says(&MISSING) => Ok(None),
+            detail => Ok(Some(detail?.into())),
+        }
     }
 
     /// All instances of a service, also disabled ones.

@@ -1,26 +1,26 @@
-//! Creates the users, roles and permissions of a dump.
+//! Creates the users, roles and permissions of a dump or a server.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use reqwest::Method;
-use rollcall_consensus::parts::users::{ADMINISTRATOR, Grant, Secret};
+use rollcall_consensus::parts::users::{ADMINISTRATOR, Secret};
 use rollcall_core::Limit;
 use rollcall_domain::import::dump::Record;
 use rollcall_domain::import::protocol::Policy;
 use rollcall_domain::users::rules::{self, RANKS};
 use rollcall_node::rights::Permission;
-use serde::Deserialize;
 
 use super::ImportError;
 use super::pipeline::Pipeline;
+use super::present_accounts::{PresentAccounts, PresentUser};
 use crate::progress::Progress;
 
 /// Nacos gives each user who logs in through LDAP a row with this prefix, and with [`DEFAULT_PASSWORD`].
-const LDAP_PREFIX: &str = "LDAP_";
+pub(crate) const LDAP_PREFIX: &str = "LDAP_";
 /// The password of the first administrator in the schema of Nacos before 2.4, and in most dumps that projects ship.
 const DEFAULT_PASSWORD: &str = "nacos";
 
-/// A user as the dump has it.
+/// A user as the source has it.
 #[derive(Default)]
 struct Wanted<'a> {
     /// False if only `roles` names the user.
@@ -30,15 +30,6 @@ struct Wanted<'a> {
     roles: BTreeSet<&'a str>,
 }
 
-/// A user of this cluster.
-#[derive(Deserialize)]
-#[serde(rename_all = "camelCase")]
-struct Present {
-    username: String,
-    roles: BTreeSet<String>,
-    has_password: bool,
-}
-
 struct Accounts<'a, 'b> {
     pipeline: &'a mut Pipeline<'b>,
     /// Somebody has set up this cluster before the import.
@@ -46,7 +37,7 @@ struct Accounts<'a, 'b> {
 }
 
 /// Imports the accounts among the records.
-pub(super) async fn import(pipeline: &mut Pipeline<'_>, records: &[Record]) -> Result<(), ImportError> {
+pub(crate) async fn import(pipeline: &mut Pipeline<'_>, records: &[Record]) -> Result<(), ImportError> {
     let (mut users, mut grants) = (BTreeMap::<&str, Wanted<'_>>::new(), BTreeSet::new());
     for record in records {
         match record {
@@ -75,21 +66,25 @@ pub(super) async fn import(pipeline: &mut Pipeline<'_>, records: &[Record]) -> R
     if users.is_empty() && grants.is_empty() {
         return Ok(());
     }
-    let here = pipeline.here;
-    let present: Vec<Present> = here
-        .send(here.own_request(Method::GET, "/rollcall/users"))
-        .await?;
-    let granted: Vec<Grant> = here
-        .send(here.own_request(Method::GET, "/rollcall/rights"))
-        .await?;
-    let has_administrator = present.iter().any(|user| user.roles.contains(ADMINISTRATOR));
-    let present: BTreeMap<_, _> = present
-        .iter()
-        .map(|user| (user.username.as_str(), user))
-        .collect();
-    for grant in &granted {
-        grants.remove(&[&*grant.role, &*grant.resource, &*grant.action]);
+    let present = PresentAccounts::read(pipeline.here).await?;
+    let has_administrator = present
+        .users
+        .values()
+        .any(|user| user.roles.contains(ADMINISTRATOR));
+    for (role, clash) in present.clashing_roles(records) {
+        // A dump may be a part that is meant to add to the roles here.
+        if pipeline.options.policy != Policy::Update {
+            pipeline.report.warn(format_args!("role {role}: {clash}"));
+            continue;
+        }
+        let advice = "Rename one of the two roles, or merge them with --overwrite";
+        pipeline
+            .report
+            .fail(format_args!("role {role}: {clash}. {advice}"));
+        users.values_mut().for_each(|user| _ = user.roles.remove(role));
+        grants.retain(|grant| grant[0] != role);
     }
+    grants.retain(|grant| !present.has_permission(*grant));
     let mut accounts = Accounts {
         pipeline,
         has_administrator,
@@ -97,7 +92,7 @@ pub(super) async fn import(pipeline: &mut Pipeline<'_>, records: &[Record]) -> R
     let mut progress = Progress::new("Users and permissions", Some((users.len() + grants.len()) as u64));
     let (mut n_users, mut n_grants) = (0, 0);
     for (name, user) in &users {
-        n_users += usize::from(accounts.user(name, user, present.get(name).copied()).await?);
+        n_users += usize::from(accounts.user(name, user, present.users.get(*name)).await?);
         progress.add(1);
     }
     for grant in grants {
@@ -115,11 +110,17 @@ pub(super) async fn import(pipeline: &mut Pipeline<'_>, records: &[Record]) -> R
     Ok(())
 }
 
-fn broken_role_rule(role: &str) -> Option<String> {
+/// Why a role with this name cannot come.
+pub(crate) fn broken_role_rule(role: &str) -> Option<String> {
     if role != ADMINISTRATOR && RANKS.iter().any(|(name, _)| *name == role) {
         return Some("here this name gives rights in all namespaces. Rename the role".to_owned());
     }
     rules::name("role", role).err().map(|error| error.to_string())
+}
+
+/// Whether it is the hash of [`DEFAULT_PASSWORD`]. Check its cost first.
+pub(crate) fn is_default_password(hash: &Secret) -> bool {
+    bcrypt::verify(DEFAULT_PASSWORD, &hash.0).unwrap_or(false)
 }
 
 impl Accounts<'_, '_> {
@@ -133,7 +134,7 @@ impl Accounts<'_, '_> {
         &mut self,
         name: &str,
         user: &Wanted<'_>,
-        present: Option<&Present>,
+        present: Option<&PresentUser>,
     ) -> Result<bool, ImportError> {
         if let Err(error) = rules::name("username", name) {
             return Ok(self.fail(name, error));
@@ -149,7 +150,7 @@ impl Accounts<'_, '_> {
         // The same name may be another person here, so a user who exists gets nothing unless the operator says so.
         match (present, self.pipeline.options.policy) {
             (None, _) if !user.has_row => {
-                return Ok(self.fail(name, "the dump has roles for it, and no row in `users`"));
+                return Ok(self.fail(name, "the source has roles for it, and no row in `users`"));
             }
             (None, _) | (Some(_), Policy::Overwrite) => {}
             (Some(_), Policy::Abort) if !missing.is_empty() => {
@@ -206,10 +207,14 @@ impl Accounts<'_, '_> {
     fn takes_password(&mut self, name: &str, hash: &Secret) -> bool {
         let change = format!("`rollcall users password {name} --password-file FILE`");
         let reason = if name.starts_with(LDAP_PREFIX) {
-            "Nacos gives all users of LDAP the same well-known local password, and Rollcall asks no LDAP server".to_owned()
+            let reason = "Nacos gives all users of LDAP the same well-known one";
+            self.pipeline
+                .report
+                .warn(format_args!("user {name} gets no local password: {reason}"));
+            return false;
         } else if rules::hash(&hash.0).is_err() {
             format!("it is no bcrypt hash with a cost from 4 to 13. Set one with {change}")
-        } else if !bcrypt::verify(DEFAULT_PASSWORD, &hash.0).unwrap_or(false) {
+        } else if !is_default_password(hash) {
             return true;
         } else if self.has_administrator {
             format!(

@@ -8,11 +8,12 @@ use rollcall_core::model::service_key::DEFAULT_NAMESPACE;
 use rollcall_domain::import::archive::{Archive, Bounds, Entry, Unknown};
 use rollcall_domain::import::dump::{Record, Survey, Warning, full_name};
 use rollcall_domain::import::protocol::{Options, Origin, Policy};
+use rollcall_outbound::nacos::Namespace;
 use rollcall_platform::files::saved_file::{self, STANDARD_INPUT, UnreadableFile};
 
 use super::pipeline::Pipeline;
 use super::{ImportError, accounts, namespaces};
-use crate::config::server::{Namespace, Server};
+use crate::config::server::Server;
 
 /// Largest file with metadata in a zip file, in bytes: enough for a million configurations.
 const MAX_METADATA: usize = 1 << 30;
@@ -176,9 +177,9 @@ async fn dump(pipeline: &mut Pipeline<'_>, survey: &Survey, input: &Input<'_>) -
             name,
             description,
         } => Some(Namespace {
-            namespace: id.clone(),
-            namespace_show_name: name.clone(),
-            namespace_desc: Some(description.clone()),
+            id: id.clone(),
+            name: name.clone(),
+            description: Some(description.clone()),
         }),
         _ => None,
     });

@@ -7,19 +7,22 @@
 //! | `report.rs` | what the command prints, and whether it has succeeded |
 //! | `file.rs` | zip files and dumps as sources |
 //! | `namespaces.rs`, `accounts.rs` | create namespaces; users, roles and permissions |
+//! | `present_accounts.rs` | compares accounts with those of this cluster |
 
-mod accounts;
+pub(crate) mod accounts;
 mod batch;
-pub(super) mod file;
-pub(super) mod namespaces;
-pub(super) mod pipeline;
-pub(super) mod report;
+pub(crate) mod file;
+pub(crate) mod namespaces;
+pub(crate) mod pipeline;
+pub(crate) mod present_accounts;
+pub(crate) mod report;
 
 use rollcall_domain::import::archive::Fault;
+use rollcall_outbound::nacos::{ErrorKind, NacosError};
 use rollcall_platform::files::saved_file::UnreadableFile;
 use rollcall_platform::printable::Printable;
 
-use crate::connection::{ClientError, Refusal};
+use crate::connection::Refusal;
 
 /// Why an import ends with the exit code 1.
 #[derive(Debug, thiserror::Error)]
@@ -49,15 +52,11 @@ pub(crate) enum ImportError {
     /// This cluster refuses a request.
     #[error("{}", Printable(.0))]
     Node(#[from] Refusal),
-    #[error("{0:?} is no address of a Nacos server, want one such as http://10.0.0.1:8848/nacos")]
-    Address(String),
-    #[error("give the login with --user and --password-file, not in the address")]
-    LoginInAddress,
-    #[error("{}", Printable(.0))]
-    Client(ClientError),
     /// The former server refuses a request, or does not answer.
-    #[error("{}", Printable(.0))]
-    FormerServer(String),
+    #[error("{}{}", Printable(.0), advice(.0))]
+    FormerServer(#[from] NacosError),
+    #[error("{} is a node of Rollcall, not a Nacos server. `rollcall backup` and `restore` copy a cluster", Printable(.0))]
+    NotNacos(String),
     #[error(
         "{} has no configuration. Check the address; if there is nothing to bring, run `rollcall config complete`",
         Printable(.0)
@@ -68,4 +67,14 @@ pub(crate) enum ImportError {
     /// The report of an import that has left something out.
     #[error("{0}")]
     Incomplete(String),
+}
+
+fn advice(error: &NacosError) -> &'static str {
+    match error.kind {
+        ErrorKind::NeedsLogin | ErrorKind::LoginInAddress => ". Add --user NAME --password-file FILE",
+        ErrorKind::OldVersion(_) => {
+            ". Upgrade it, or bring a dump or its configurations with `rollcall config import`"
+        }
+        _ => "",
+    }
 }

@@ -7,28 +7,24 @@ use rollcall_core::limits::{self, MAX_NAMESPACE_DESC, MAX_NAMESPACE_NAME};
 use rollcall_core::model::configuration_key::namespace_of;
 use rollcall_core::model::service_key::DEFAULT_NAMESPACE;
 use rollcall_domain::import::broken_rule;
+use rollcall_outbound::nacos::Namespace;
 use serde_json::Value;
 
 use super::ImportError;
 use super::pipeline::Pipeline;
-use crate::config::server::Namespace;
 
 /// Creates those that have no name here yet. One that cannot be created is named, and keeps nothing else out.
-pub(in super::super) async fn create(
-    pipeline: &mut Pipeline<'_>,
-    wanted: &[Namespace],
-) -> Result<(), ImportError> {
+pub(crate) async fn create(pipeline: &mut Pipeline<'_>, wanted: &[Namespace]) -> Result<(), ImportError> {
     let here = pipeline.here;
     // The list also has namespaces that are only in use. Those show their id as their name.
-    let is_named =
-        |known: &Namespace| known.namespace_show_name != known.namespace || known.namespace_desc.is_some();
+    let is_named = |known: &Namespace| known.name != known.id || known.description.is_some();
     let known = here.namespaces().await?;
     let mut known: HashMap<_, _> = known
         .iter()
-        .map(|known| (known.namespace.as_str(), is_named(known)))
+        .map(|known| (known.id.as_str(), is_named(known)))
         .collect();
     for namespace in wanted {
-        let id = namespace_of(&namespace.namespace);
+        let id = namespace_of(&namespace.id);
         let is_named = known.insert(id, true);
         if id == DEFAULT_NAMESPACE || is_named == Some(true) {
             continue;
@@ -39,7 +35,7 @@ pub(in super::super) async fn create(
                 .fail(format_args!("namespace {id}: {}", broken_rule(&violation.into())));
             continue;
         }
-        let given = Some(namespace.namespace_show_name.trim()).filter(|name| !name.is_empty());
+        let given = Some(namespace.name.trim()).filter(|name| !name.is_empty());
         let name = repaired_name(given.unwrap_or(id));
         if let Some(given) = given.filter(|given| *given != name) {
             pipeline.report.warn(format_args!(
@@ -48,7 +44,7 @@ pub(in super::super) async fn create(
             ));
         }
         let description = clipped(
-            namespace.namespace_desc.as_deref().unwrap_or_default(),
+            namespace.description.as_deref().unwrap_or_default(),
             MAX_NAMESPACE_DESC,
         );
         if pipeline.options.check {

@@ -17,10 +17,10 @@ use crate::progress::Progress;
 const MAX_UNCONFIRMED: usize = 3;
 
 /// One import. Only one batch of contents is in memory.
-pub(in super::super) struct Pipeline<'a> {
-    pub(in super::super) here: &'a Server,
-    pub(in super::super) options: Options,
-    pub(in super::super) report: Report,
+pub(crate) struct Pipeline<'a> {
+    pub(crate) here: &'a Server,
+    pub(crate) options: Options,
+    pub(crate) report: Report,
     /// Largest content that the node takes, in bytes.
     pub(super) message_limit: usize,
     awaits_import: bool,
@@ -32,43 +32,52 @@ pub(in super::super) struct Pipeline<'a> {
     /// Batches in a row of which the node has not confirmed all.
     n_unconfirmed: usize,
     /// For each namespace, the number of configurations that both the source and this cluster have.
-    pub(in super::super) n_in_both: BTreeMap<String, usize>,
+    pub(crate) n_in_both: BTreeMap<String, usize>,
     progress: Progress,
 }
 
 impl<'a> Pipeline<'a> {
     /// Fails if the node takes no import.
-    pub(in super::super) async fn start(here: &'a Server, options: Options) -> Result<Self, ImportError> {
+    pub(crate) async fn start(here: &'a Server, options: Options) -> Result<Self, ImportError> {
         let node = batch::probe(here, options).await?;
         Ok(Pipeline {
+            message_limit: node.message_limit,
+            awaits_import: node.awaits_import,
+            ..Self::without_configurations(here, options)
+        })
+    }
+
+    /// For an import of other things only, which a node takes also while it refuses configurations.
+    pub(crate) fn without_configurations(here: &'a Server, options: Options) -> Self {
+        Pipeline {
             here,
             options,
             report: Report::new(options),
-            message_limit: node.message_limit,
-            awaits_import: node.awaits_import,
+            message_limit: 0,
+            awaits_import: false,
             pending: Vec::new(),
             pending_bytes: 0,
             seen: HashMap::new(),
             n_unconfirmed: 0,
             n_in_both: BTreeMap::new(),
             progress: Progress::new("", None),
-        })
+        }
     }
 
     /// Shows the progress towards this number of configurations.
-    pub(in super::super) fn expect(&mut self, total: u64) {
+    pub(crate) fn expect(&mut self, total: u64) {
         let what = if self.options.check { "Checked" } else { "Imported" };
         self.progress = Progress::new(what, Some(total));
     }
 
     /// Names a configuration that the source cannot give.
-    pub(in super::super) fn fail(&mut self, line: impl Display) {
+    pub(crate) fn fail(&mut self, line: impl Display) {
         self.report.fail(line);
         self.progress.add(1);
     }
 
     /// Takes the next configuration, which has this name in the report.
-    pub(in super::super) async fn add(&mut self, name: String, item: Item) -> Result<(), ImportError> {
+    pub(crate) async fn add(&mut self, name: String, item: Item) -> Result<(), ImportError> {
         let (key, content) = (
             name_hash(&item.namespace, &item.group, &item.data_id),
             xxh3_64(item.content.as_bytes()),
@@ -117,7 +126,7 @@ impl<'a> Pipeline<'a> {
     }
 
     /// Sends what is pending.
-    pub(in super::super) async fn flush(&mut self) -> Result<(), ImportError> {
+    pub(crate) async fn flush(&mut self) -> Result<(), ImportError> {
         if self.pending.is_empty() {
             return Ok(());
         }
@@ -169,7 +178,7 @@ impl<'a> Pipeline<'a> {
     }
 
     /// Ends the wait of the cluster for a former server if `is_whole`, and otherwise says that it goes on.
-    pub(in super::super) async fn declare_complete(&mut self, is_whole: bool) {
+    pub(crate) async fn declare_complete(&mut self, is_whole: bool) {
         if self.options.check {
             return;
         }
@@ -187,7 +196,7 @@ impl<'a> Pipeline<'a> {
     }
 
     /// What to print.
-    pub(in super::super) fn conclude(self, ended: Result<(), ImportError>) -> Result<String, ImportError> {
+    pub(crate) fn conclude(self, ended: Result<(), ImportError>) -> Result<String, ImportError> {
         self.report.conclude(ended)
     }
 }

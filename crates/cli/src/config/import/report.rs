@@ -13,15 +13,16 @@ const MAX_NAMED: usize = 10;
 
 /// Counts outcomes and collects lines. Each line is escaped, because names come from files and from other servers.
 #[derive(Debug, Default)]
-pub(in super::super) struct Report {
+pub(crate) struct Report {
     options: Options,
     /// Configurations that are published, or would be.
-    pub(in super::super) n_written: usize,
+    pub(crate) n_written: usize,
     /// Configurations that an earlier import has brought.
-    pub(in super::super) n_imported_before: usize,
+    pub(crate) n_imported_before: usize,
     /// Items of any kind that cannot come.
-    pub(in super::super) n_failed: usize,
-    n_equal: usize,
+    pub(crate) n_failed: usize,
+    /// Other configurations that are equal here.
+    pub(crate) n_equal: usize,
     n_left_out: usize,
     /// By namespace, the names that a check of a server has found missing here.
     missing: BTreeMap<String, Vec<String>>,
@@ -39,17 +40,17 @@ impl Report {
     }
 
     /// Adds a line about something that went as asked.
-    pub(in super::super) fn detail(&mut self, line: impl Display) {
+    pub(crate) fn detail(&mut self, line: impl Display) {
         let _ = writeln!(self.details, "{}", Printable(line));
     }
 
     /// Adds a line that people should read, though nothing is left out.
-    pub(in super::super) fn warn(&mut self, line: impl Display) {
+    pub(crate) fn warn(&mut self, line: impl Display) {
         let _ = writeln!(self.warnings, "warning: {}", Printable(line));
     }
 
     /// Names an item that cannot come, with the reason.
-    pub(in super::super) fn fail(&mut self, line: impl Display) {
+    pub(crate) fn fail(&mut self, line: impl Display) {
         let label = if self.options.check {
             "would fail"
         } else {
@@ -110,8 +111,13 @@ impl Report {
         summary
     }
 
-    /// What to print. `ended` says whether the import has run to its end.
-    pub(super) fn conclude(mut self, ended: Result<(), ImportError>) -> Result<String, ImportError> {
+    /// The warnings and the failures.
+    pub(crate) fn problems(&self) -> String {
+        format!("{}{}", self.warnings, self.failures)
+    }
+
+    /// Takes out the lines about what went as asked.
+    pub(crate) fn take_details(&mut self) -> String {
         for (namespace, names) in std::mem::take(&mut self.missing) {
             match names.len() {
                 ..=MAX_NAMED => names
@@ -122,8 +128,13 @@ impl Report {
                 )),
             }
         }
+        std::mem::take(&mut self.details)
+    }
+
+    /// What to print. `ended` says whether the import has run to its end.
+    pub(super) fn conclude(mut self, ended: Result<(), ImportError>) -> Result<String, ImportError> {
         let (summary, n_failed) = (self.summary(), self.n_failed);
-        let (details, warnings, failures) = (&self.details, &self.warnings, &self.failures);
+        let (details, warnings, failures) = (self.take_details(), &self.warnings, &self.failures);
         let text = match ended {
             Ok(()) if n_failed == 0 && self.is_from_server() => {
                 return Ok(format!("{details}{warnings}{summary}\n"));

@@ -6,8 +6,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use reqwest::Url;
 use rollcall_client::{Client, Config, ConfigName, ConnectionState, Error};
-
-use crate::config::server::Name;
+use rollcall_outbound::nacos;
 
 /// Longest time for one query.
 const TIMEOUT: Duration = Duration::from_secs(10);
@@ -42,7 +41,7 @@ impl ClientPort {
         }
     }
 
-    pub(super) async fn query(&self, name: &Name) -> Result<Config, QueryError> {
+    pub(super) async fn query(&self, name: &nacos::ConfigName) -> Result<Config, QueryError> {
         let client = self.client(&name.namespace)?;
         // The client would wait out its time for each configuration, although the port is closed.
         let offline = async {

@@ -9,7 +9,7 @@
 
 mod encrypted;
 mod former;
-mod listing;
+pub(crate) mod listing;
 
 use std::collections::BTreeSet;
 
@@ -17,17 +17,18 @@ use futures_util::{StreamExt, stream};
 use rollcall_core::limits;
 use rollcall_core::model::configuration_key::namespace_of;
 use rollcall_core::model::service_key::DEFAULT_NAMESPACE;
-use rollcall_domain::import::protocol::{Options, Origin, Policy};
+use rollcall_domain::import::protocol::Origin;
+use rollcall_outbound::nacos::{ConfigName, Configuration, Namespace};
 use rollcall_settings::tls::CommandTls;
 
-pub(crate) use self::former::Source;
-use self::former::{Former, Unavailable};
+pub(crate) use self::former::{Former, Source, Unavailable};
+use self::listing::Listing;
 use super::import::pipeline::Pipeline;
 use super::import::{ImportError, namespaces};
-use super::server::{Configuration, Name, Namespace, Page, Server};
+use super::server::Server;
 
-/// Number of configurations that are read at a time.
-const AT_A_TIME: usize = 16;
+/// Number of requests that the former server gets at a time.
+pub(crate) const AT_A_TIME: usize = 16;
 /// The import stops when the server has failed for this many configurations in a row.
 const FAILURES: usize = 16;
 
@@ -36,18 +37,9 @@ const FAILURES: usize = 16;
 /// # Errors
 /// The reason. Some configurations may be taken over then, and the command can be repeated.
 pub(crate) async fn run(here: &Server, source: &Source, tls: &CommandTls) -> Result<String, ImportError> {
-    let options = Options {
-        policy: if source.overwrites {
-            Policy::Overwrite
-        } else {
-            Policy::Update
-        },
-        origin: Some(Origin::Server),
-        check: source.is_check,
-    };
     let imported = async {
         let former = Former::connect(source, tls).await?;
-        let mut pipeline = Pipeline::start(here, options).await?;
+        let mut pipeline = Pipeline::start(here, source.options()).await?;
         let ended = take_over(&mut pipeline, &former).await;
         pipeline.conclude(ended)
     };
@@ -55,37 +47,54 @@ pub(crate) async fn run(here: &Server, source: &Source, tls: &CommandTls) -> Res
 }
 
 async fn take_over(pipeline: &mut Pipeline<'_>, former: &Former) -> Result<(), ImportError> {
-    let created = former
-        .server
-        .namespaces()
-        .await
-        .map_err(|refusal| former.error(&refusal))?;
-    let listing = listing::all(former, &created, &mut pipeline.report).await?;
+    let created = former.admin.namespaces().await?;
+    let listing = listing::all(&former.admin, &created).await?;
     namespaces::create(pipeline, &created).await?;
-    if listing.names.is_empty() && pipeline.report.n_failed == 0 {
-        return Err(ImportError::EmptyServer(former.url.clone()));
+    if listing.names.is_empty() && listing.failures.is_empty() && pipeline.report.n_failed == 0 {
+        return Err(ImportError::EmptyServer(former.admin.url().into()));
     }
+    let has_imported_ones = configurations(pipeline, former, &listing).await?;
+    list_only_here(pipeline, &created, &listing.names).await?;
+    // The address may lead to this cluster itself. Then clients must not hear that their configurations do not exist.
+    let report = &mut pipeline.report;
+    let is_other_server = report.n_written > 0 || report.n_imported_before > 0 && !has_imported_ones;
+    let is_whole = is_other_server && listing.refused_search.is_none() && report.n_failed == 0;
+    if report.n_written == 0 && report.n_failed == 0 && !pipeline.options.check {
+        report.detail("nothing is new");
+    }
+    pipeline.declare_complete(is_whole).await;
+    Ok(())
+}
+
+/// Sends all listed configurations. Returns whether an import had brought any of them to the former server.
+pub(crate) async fn configurations(
+    pipeline: &mut Pipeline<'_>,
+    former: &Former,
+    listing: &Listing,
+) -> Result<bool, ImportError> {
+    listing
+        .refused_search
+        .iter()
+        .for_each(|line| pipeline.report.warn(line));
+    listing
+        .failures
+        .iter()
+        .for_each(|line| pipeline.report.fail(line));
     pipeline.expect(listing.names.len() as u64);
     let read = async |name| (name, former.read(name).await);
     let mut all = stream::iter(&listing.names).map(read).buffered(AT_A_TIME);
     let (mut n_failures, mut has_imported_ones) = (0, false);
     while let Some((name, read)) = all.next().await {
-        let label = format!(
-            "{} {} {}",
-            namespace_of(&name.namespace),
-            name.group,
-            name.data_id
-        );
         match read {
             Ok(Some((item, author))) => {
                 n_failures = 0;
                 has_imported_ones |= Origin::Server.has_made(author.as_deref());
-                pipeline.add(label, item).await?;
+                pipeline.add(name.to_string(), item).await?;
             }
             Ok(None) => {} // It was removed there in this moment.
-            Err(Unavailable::Item(reason)) => pipeline.fail(format_args!("{label}: {reason}")),
+            Err(Unavailable::Item(reason)) => pipeline.fail(format_args!("{name}: {reason}")),
             Err(Unavailable::Server(error)) => {
-                pipeline.fail(format_args!("{label}: {error}"));
+                pipeline.fail(format_args!("{name}: {error}"));
                 n_failures += 1;
                 if n_failures == FAILURES {
                     pipeline.flush().await?;
@@ -95,26 +104,17 @@ async fn take_over(pipeline: &mut Pipeline<'_>, former: &Former) -> Result<(), I
         }
     }
     pipeline.flush().await?;
-    list_only_here(pipeline, &created, &listing.names).await?;
-    // The address may lead to this cluster itself. Then clients must not hear that their configurations do not exist.
-    let report = &mut pipeline.report;
-    let is_other_server = report.n_written > 0 || report.n_imported_before > 0 && !has_imported_ones;
-    let is_whole = is_other_server && listing.has_all_namespaces && report.n_failed == 0;
-    if report.n_written == 0 && report.n_failed == 0 && !pipeline.options.check {
-        report.detail("nothing is new");
-    }
-    pipeline.declare_complete(is_whole).await;
-    Ok(())
+    Ok(has_imported_ones)
 }
 
 /// Names what this cluster has beside the configurations of the former server, in the namespaces of those.
-async fn list_only_here(
+pub(crate) async fn list_only_here(
     pipeline: &mut Pipeline<'_>,
     created: &[Namespace],
-    there: &BTreeSet<Name>,
+    there: &BTreeSet<ConfigName>,
 ) -> Result<(), ImportError> {
     let mut namespaces = std::mem::take(&mut pipeline.n_in_both);
-    for id in created.iter().map(|created| namespace_of(&created.namespace)) {
+    for id in created.iter().map(|created| namespace_of(&created.id)) {
         if limits::check_namespace(id).is_ok() {
             namespaces.entry(id.to_owned()).or_default();
         }
@@ -128,16 +128,12 @@ async fn list_only_here(
                 namespace.clone()
             },
         ];
-        let wanted = Name {
-            namespace,
-            ..Name::default()
-        };
         for no in 1.. {
-            let page: Page<Configuration> = pipeline.here.page(&wanted, no).await?;
+            let page = pipeline.here.page(&namespace, no).await?;
             let is_last = page.is_last(no) || page.total_count == Some(n_in_both);
             for Configuration { group, data_id, .. } in page.page_items {
                 let (group, data_id) = (group.unwrap_or_default(), data_id.unwrap_or_default());
-                let name = |namespace: &String| Name {
+                let name = |namespace: &String| ConfigName {
                     namespace: namespace.clone(),
                     group: group.clone(),
                     data_id: data_id.clone(),
@@ -145,7 +141,7 @@ async fn list_only_here(
                 if !spellings.iter().any(|namespace| there.contains(&name(namespace))) {
                     pipeline
                         .report
-                        .detail(format_args!("only here: {} {group} {data_id}", wanted.namespace));
+                        .detail(format_args!("only here: {namespace} {group} {data_id}"));
                 }
             }
             if is_last {
