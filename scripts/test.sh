@@ -18,6 +18,8 @@
 #   scripts/test.sh --image        also image: builds the image from a clone, with cargo in a container; needs root
 #   scripts/test.sh --upgrade      also upgrade: rolling upgrades from earlier releases, and to a test-only next format
 #   scripts/test.sh --rnacos       also rnacos: builds r-nacos, and runs the scenarios of the Rust client against it
+#   scripts/test.sh --migration    also migration: applications move from your Nacos, and back. --all has it only with
+#                                  NACOS_ADDRESSES (cluster-tests/ecosystem/README.md)
 #   scripts/test.sh --sim          also sim: many seeds of the simulations and a million inputs for each decoder; an hour
 #   scripts/test.sh --only NAME    one layer (repeatable)
 #
@@ -30,16 +32,17 @@ source "$(dirname "$0")/lib.sh"
 
 layers=(build tools check unit simulation cluster golden clients chaos library deploy chart native monitoring console timed hostile)
 flagged=(other-clients ecosystem outside console-long deploy-full chaos-full hostile-full soak image kubernetes release upgrade rnacos sim)
-extra=("${flagged[@]}" renew-instructions)
+extra=("${flagged[@]}" migration renew-instructions)
 only=() more=()
 while [ $# -gt 0 ]; do
   case $1 in
     --fast) only=(check unit simulation) ;;
-    --all) more=("${flagged[@]}") ;;
+    --all) more=("${flagged[@]}" ${NACOS_ADDRESSES:+migration}) ;;
     --clients) more+=(other-clients) ;;
     --console) more+=(console-long) ;;
     --deploy | --chaos | --hostile) more+=("${1#--}-full") ;;
     --ecosystem | --outside | --soak | --kubernetes | --release | --image | --upgrade | --rnacos | --sim) more+=("${1#--}") ;;
+    --migration) more+=(migration) ;;
     --chart) ;; # The layer runs by default.
     --only)
       [ $# -gt 1 ] || die "--only needs a name: ${layers[*]} ${extra[*]}"
@@ -285,7 +288,18 @@ run_other-clients() {
 # At most four Java processes run at a time.
 run_ecosystem() {
   scripts/ecosystem.sh >/dev/null
-  with_binary run_tests 'cluster-tests/long' --ignored --nocapture --test-threads 1 ecosystem::
+  with_binary run_tests 'cluster-tests/long' --ignored --nocapture --test-threads 1 ecosystem:: --skip migration::
+}
+
+run_migration() {
+  [ -n "${NACOS_ADDRESSES:-}" ] || die "set NACOS_ADDRESSES, see cluster-tests/ecosystem/README.md"
+  local skipped=()
+  if [ -z "${NACOS_RESTART:-}" ]; then
+    echo "without NACOS_RESTART, no node of Nacos restarts"
+    skipped=(--skip a_nacos_node_restarts)
+  fi
+  scripts/ecosystem.sh >/dev/null
+  with_binary run_tests 'cluster-tests/long' --ignored --nocapture --test-threads 1 ecosystem::migration:: "${skipped[@]}"
 }
 
 # Runs two quick scenarios. Then checks that the checker finds nodes that serve too early.

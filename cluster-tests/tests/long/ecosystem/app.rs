@@ -15,7 +15,7 @@ use rustix::process::{Pid, Signal, kill_process};
 
 use crate::ecosystem::consumer_log::ConsumerLog;
 
-/// Memory of one application. At most four run at a time.
+/// Memory of one application.
 const HEAP: &str = "-Xmx128m";
 
 /// The place where applications run: the network of a cluster and a separate folder.
@@ -54,6 +54,11 @@ impl Site {
             format!("-D{prefix}.username={user}"),
             format!("-D{prefix}.password={password}"),
         ];
+    }
+
+    /// Sends the applications that start from now on to another registry.
+    pub(crate) fn use_servers(&mut self, servers: &str) {
+        servers.clone_into(&mut self.servers);
     }
 
     /// The addresses of the registry in the form that clients need.

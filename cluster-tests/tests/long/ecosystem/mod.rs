@@ -7,6 +7,7 @@
 //! | [`configurations`] | applications that take their settings from configurations |
 //! | [`consumer_log`] | the lines that a consumer prints about its calls |
 //! | [`login`] | applications with credentials |
+//! | [`migration`] | applications that move from a real Nacos, and back |
 //! | [`steps`] | the steps of the tests for both kinds of applications |
 //!
 //! The applications are in `ecosystem/`, with a README. `scripts/ecosystem.sh` builds them and installs Java and Maven
@@ -16,6 +17,7 @@ mod app;
 mod configurations;
 mod consumer_log;
 mod login;
+mod migration;
 mod steps;
 
 use std::time::{Duration, Instant};
@@ -36,6 +38,17 @@ const SILENT: Duration = Duration::from_secs(40);
 // === Spring Cloud Alibaba ===
 
 fn spring(site: &Site, name: &str, class: &str, ip: u8, application: &str) -> Result<App> {
+    spring_with(site, name, class, ip, application, &[])
+}
+
+fn spring_with(
+    site: &Site,
+    name: &str,
+    class: &str,
+    ip: u8,
+    application: &str,
+    options: &[String],
+) -> Result<App> {
     let ip = site.ip(ip);
     let args = [
         format!("--server.address={ip}"),
@@ -44,7 +57,7 @@ fn spring(site: &Site, name: &str, class: &str, ip: u8, application: &str) -> Re
         format!("--spring.cloud.nacos.discovery.server-addr={}", site.servers()),
         format!("--spring.cloud.nacos.discovery.ip={ip}"),
     ];
-    site.start(name, &[], &format!("ecosystem.spring.{class}"), &args)
+    site.start(name, options, &format!("ecosystem.spring.{class}"), &args)
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
