@@ -21,12 +21,14 @@ class Tour:
         self.operations = {found.ok().definition.raw["operationId"]: found.ok() for found in schema.get_all_operations()}
         self.called = set()
 
-    def call(self, name, body=None, /, **query):
+    def call(self, name, body=None, token=None, /, **query):
         """Returns the JSON of the response. Required parameters have the known values. Waits for a leader of the store."""
         operation = self.operations[name]
         parameters = operation.definition.raw.get("parameters", [])
         query = {known["name"]: KNOWN.get(known["name"]) for known in parameters if known.get("required")} | query
         sent = {} if body is None else {"body": body, "media_type": next(iter(operation.body)).media_type}
+        if token:
+            sent["headers"] = {"Authorization": f"Bearer {token}"}
         case, deadline = operation.Case(query=query, **sent), time.monotonic() + 60
         while (response := case.call(base_url=self.base)).status_code == 503 and time.monotonic() < deadline:
             time.sleep(0.1)
@@ -101,6 +103,17 @@ def users(call):
     call("SignIn", login)
 
 
+def review(call):
+    author = call("CreateToken", {"roles": ["team"]}, name="author")["token"]
+    reviewer = call("IssueToken", {"username": KNOWN["name"], "password": PASSWORD})["accessToken"]
+    call("SetRule", {"rollout": {"steps": ["1"]}}, pattern="ruled:*")
+    call("PreviewRule", pattern="*")
+    proposal = call("OpenProposal", {"content": "a: 1", "baseVersion": "0"}, author, name="proposed")
+    call("ListProposals")
+    call("GetProposal", name="proposed", id=proposal["id"])
+    call("ApproveProposal", {"digest": proposal["digest"]}, reviewer, name="proposed", id=proposal["id"])
+
+
 def webhooks(call, base):
     """The node is its own receiver, and responds with 404."""
     call("CreateWebhook", {"url": f"{base}/receiver"})
@@ -116,7 +129,7 @@ def webhooks(call, base):
 
 def run(schema, base):
     tour = Tour(schema, base)
-    for area in (configurations, services, cluster, users):
+    for area in (configurations, services, cluster, users, review):
         area(tour.call)
     webhooks(tour.call, base)
     tour.read_the_rest()

@@ -12,6 +12,7 @@ mod events;
 mod full_disk;
 mod naming;
 mod nodes;
+mod review;
 mod session;
 mod visibility;
 mod webhooks;

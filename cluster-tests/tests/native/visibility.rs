@@ -127,7 +127,7 @@ async fn send_on(
         .map(drop)
 }
 
-fn signed(node: &Node, body: Value) -> Result<Value> {
+pub(crate) fn signed(node: &Node, body: Value) -> Result<Value> {
     let token = std::fs::read_to_string(node.dir().join(TOKEN_FILE))?;
     Ok(merged(body, json!({"headers": {"accessToken": token.trim()}})))
 }
@@ -168,6 +168,8 @@ async fn plant(node: &Node, place @ [namespace, group, name]: [&str; 3]) -> Resu
         merged(content.clone(), json!({"ips": [IP]})),
     )
     .await?;
+    api.post(&format!("proposal?{names}-proposed"), content.clone())
+        .await?;
     let removed = api
         .put(&format!("configuration?{names}-removed"), content)
         .await?;
@@ -278,6 +280,7 @@ async fn nothing_that_happens_elsewhere_changes_a_response_to_a_user() -> Result
         "search",
         "events",
         "why",
+        "proposals",
         "configurations",
     ] {
         let mut of_path = shown

@@ -113,6 +113,19 @@ async fn no_write_returns_what_its_caller_may_not_read() -> Result<()> {
     write("DELETE configuration?name=c&baseVersion=0", Value::Null, 409).await?;
     write("POST configurations/import", Value::Null, 400).await?;
 
+    let proposal = admin
+        .post("proposal?name=p", json!({"content": SECRET, "baseVersion": "0"}))
+        .await?;
+    let at = format!("name=p&id={}", proposal["id"].as_str().context("no id")?);
+    write(
+        &format!("POST proposal/approve?{at}"),
+        json!({"digest": proposal["digest"]}),
+        403,
+    )
+    .await?;
+    write(&format!("POST proposal/reject?{at}"), json!({}), 403).await?;
+    write(&format!("DELETE proposal?{at}"), Value::Null, 403).await?;
+
     // A right guess looks like a wrong one.
     let guess = json!({"content": SECRET, "description": SECRET, "baseVersion": "0"});
     write("PUT configuration?name=guess", guess, 200).await?;

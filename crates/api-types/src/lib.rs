@@ -14,6 +14,7 @@ pub mod naming;
 pub mod openapi;
 mod page;
 pub mod query;
+pub mod review;
 pub mod rollouts;
 mod scalars;
 mod sorting;

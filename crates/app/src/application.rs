@@ -26,6 +26,7 @@ use crate::namespaces::Namespaces;
 use crate::naming::lost_services::LostServices;
 use crate::naming::overview_scans::Overviews;
 use crate::naming::series::Series;
+use crate::review::open_proposals::OpenProposals;
 use crate::scans::Scans;
 use crate::webhooks::state::Webhooks;
 
@@ -64,6 +65,7 @@ struct Features {
     store: Store,
     dns: Option<Arc<Responder>>,
     configurations: Arc<Configurations>,
+    proposals: Arc<OpenProposals>,
     users: Users,
     audit: Audit,
     events: Arc<EventJournal>,
@@ -101,6 +103,7 @@ impl Application {
         add_slow_requests(sources, scans.clone(), configurations.clone());
         Application(Arc::new(Features {
             configurations,
+            proposals: OpenProposals::new(store.clone(), &executor),
             users: Users::new(settings.users, executor.clone(), store.clone()),
             audit: Audit::start(settings.audit, node.address().to_owned(), clock.clone(), sources),
             scans,
@@ -223,6 +226,11 @@ impl Application {
         self.0
             .lost_services
             .all(self.executor().node().registry(), self.events())
+    }
+
+    /// The open proposals.
+    pub fn proposals(&self) -> &Arc<OpenProposals> {
+        &self.0.proposals
     }
 
     /// The sender of webhooks.

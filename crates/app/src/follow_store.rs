@@ -32,6 +32,7 @@ pub async fn follow(app: Application, mut changes: Changes) {
             Update::Anew => {
                 node.persistent.begin_anew();
                 configurations.begin_anew();
+                app.proposals().begin_anew();
                 users.begin_anew();
             }
             Update::Changes(changes) => {
@@ -42,6 +43,7 @@ pub async fn follow(app: Application, mut changes: Changes) {
                             events::configurations::record(node, &entry)
                         }
                         Change::Configuration(change) => configurations.take(change, node, turn),
+                        Change::Proposal(change) => app.proposals().take(change),
                         Change::Users(change) => users.take(*change),
                         Change::Rollout(_) => {}
                         Change::Notice(number, notice) => {
@@ -53,12 +55,17 @@ pub async fn follow(app: Application, mut changes: Changes) {
             Update::Complete => {
                 node.persistent.complete(turn);
                 configurations.complete(node, turn);
+                app.proposals().complete();
                 users.complete();
             }
         });
         users.publish();
         if is_first {
             tokio::spawn(SUPERVISOR.service("catching up with the store", keep_up(app.clone())));
+            tokio::spawn(SUPERVISOR.service(
+                "expiry of proposals",
+                app.proposals().clone().expire(exec.clone()),
+            ));
             // Without a store, this task has nothing to follow.
             let app = app.clone();
             tokio::spawn(SUPERVISOR.job("users", async move { app.users().keep_up(app.audit()).await }));

@@ -19,6 +19,7 @@ pub mod namespaces;
 pub mod naming;
 pub mod persistent_instances;
 mod production_mark;
+pub mod review;
 pub mod scans;
 pub mod sender;
 mod sorted_page;

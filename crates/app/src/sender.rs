@@ -86,7 +86,12 @@ impl Sender {
 
     /// Begins an entry of the audit log for a call of this sender.
     pub fn entry(&self, call: String, subject: Option<Subject<'_>>) -> Entry {
-        Entry::new(&self.identity, self.from, call, subject)
+        let mut entry = Entry::new(&self.identity, self.from, call, subject);
+        let reason = self.override_reason.as_ref();
+        entry
+            .parameters
+            .extend(reason.map(|reason| ("overrideRule".to_owned(), reason.to_string())));
+        entry
     }
 
     /// What the sender may do with `subject`. Of many things, some are enough.

@@ -28,6 +28,9 @@ pub(crate) struct GlobalFlags {
     /// The value of [`json`], for the commands that have it.
     #[arg(skip)]
     pub json: bool,
+    /// The same of [`override_rule`].
+    #[arg(skip)]
+    pub override_reason: Option<String>,
 }
 
 impl GlobalFlags {
@@ -48,6 +51,7 @@ impl GlobalFlags {
                 settings: settings.collect(),
             },
             json: matches!(arguments.try_get_one("json"), Ok(Some(true))),
+            override_reason: arguments.try_get_one("override_rule").ok().flatten().cloned(),
             ..GlobalFlags::from_arg_matches(arguments)?
         })
     }
@@ -101,6 +105,13 @@ pub(crate) fn variable(name: &str) -> Option<String> {
 pub(crate) fn json() -> Arg {
     let flag = Arg::new("json").long("json").action(ArgAction::SetTrue);
     flag.help("print JSON, for scripts")
+}
+
+pub(crate) fn override_rule() -> Arg {
+    let flag = Arg::new("override_rule")
+        .long("override-rule")
+        .value_name("reason");
+    flag.help("in an emergency, pass all rules; for administrators")
 }
 
 /// Reads the largest number of items of a list.

@@ -74,7 +74,8 @@ impl Invocation {
     /// Sends nothing yet, but may ask for a password.
     pub(crate) fn new(flags: &GlobalFlags) -> Result<Self, ClientError> {
         let target = Target::read(flags)?;
-        let connection = Connection::to(&target, target.credentials(flags)?)?;
+        let mut connection = Connection::to(&target, target.credentials(flags)?)?;
+        connection.override_reason.clone_from(&flags.override_reason);
         Ok(Invocation {
             target,
             connection,

@@ -27,6 +27,8 @@ pub enum Verb {
     Remove,
     /// Change how this node or its cluster behaves.
     Operate,
+    /// Ask somebody else for a change. It is stored like a write, and needs the right to read.
+    Propose,
 }
 
 impl Verb {
@@ -41,6 +43,7 @@ impl Verb {
             Verb::Write => "write",
             Verb::Remove => "remove",
             Verb::Operate => "operate",
+            Verb::Propose => "propose",
         }
     }
 }

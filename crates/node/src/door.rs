@@ -98,7 +98,7 @@ pub(crate) fn refusal(stage: Stage) -> NodeError {
 /// Refuses calls that this node does not serve at its present stage.
 fn check_stage(call: &Call<'_>, stage: Stage) -> Result<(), NodeError> {
     // Every change needs the log of this member, also a change by a call about the process.
-    let is_change = matches!(call.verb, Verb::Write | Verb::Remove);
+    let is_change = matches!(call.verb, Verb::Write | Verb::Remove | Verb::Propose);
     if stage == Stage::Serving || (call.surface == Surface::Process && !is_change) {
         return Ok(());
     }

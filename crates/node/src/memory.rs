@@ -109,7 +109,7 @@ impl Memory {
     pub(crate) fn check(&self, call: &Call<'_>) -> Result<(), NodeError> {
         match call.verb {
             Verb::Connect if call.surface != Surface::Process => self.refuse_if(self.is_short()),
-            Verb::Subscribe | Verb::Write => self.check_growth(),
+            Verb::Subscribe | Verb::Write | Verb::Propose => self.check_growth(),
             Verb::Connect | Verb::Renew | Verb::Read | Verb::Unsubscribe | Verb::Remove | Verb::Operate => {
                 Ok(())
             }

@@ -62,7 +62,7 @@ impl Overload {
         }
         let patience = match call.verb {
             Verb::Connect => NEWCOMERS_AFTER,
-            Verb::Read | Verb::Subscribe | Verb::Write => WORK_AFTER,
+            Verb::Read | Verb::Subscribe | Verb::Write | Verb::Propose => WORK_AFTER,
             Verb::Renew | Verb::Unsubscribe | Verb::Remove | Verb::Operate => return Ok(()),
         };
         if now.mono.since(Millis(since)) < patience {

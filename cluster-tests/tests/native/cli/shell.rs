@@ -15,7 +15,7 @@ use serde_json::Value;
 use tempfile::TempDir;
 
 /// Longest wait for a condition.
-pub(super) const PATIENCE: Duration = Duration::from_secs(40);
+pub(crate) const PATIENCE: Duration = Duration::from_secs(40);
 
 pub(crate) struct Shell {
     home: TempDir,
@@ -38,7 +38,7 @@ impl Shell {
     }
 
     /// A shell for this node, in a new namespace, whose id is also returned.
-    pub(super) async fn in_own_namespace(node: &Node) -> Result<(Self, String)> {
+    pub(crate) async fn in_own_namespace(node: &Node) -> Result<(Self, String)> {
         let id = unique("cli");
         let shell = Shell::new()?
             .with("ROLLCALL_NODE", &node.address())
@@ -47,12 +47,12 @@ impl Shell {
         Ok((shell, id))
     }
 
-    pub(super) fn with(mut self, variable: &str, value: &str) -> Self {
+    pub(crate) fn with(mut self, variable: &str, value: &str) -> Self {
         self.variables.push((variable.into(), value.into()));
         self
     }
 
-    pub(super) fn home(&self) -> &Path {
+    pub(crate) fn home(&self) -> &Path {
         self.home.path()
     }
 
@@ -81,7 +81,7 @@ impl Shell {
         command
     }
 
-    pub(super) async fn run(&self, line: &str) -> Result<Printed> {
+    pub(crate) async fn run(&self, line: &str) -> Result<Printed> {
         let output = binary::output(self.command(line)).await?;
         Ok(Printed {
             code: output.status.code().context("ended by a signal")?,
@@ -91,11 +91,11 @@ impl Shell {
     }
 
     /// The output of a command that succeeds without a complaint.
-    pub(super) async fn ok(&self, line: &str) -> Result<String> {
+    pub(crate) async fn ok(&self, line: &str) -> Result<String> {
         self.run(line).await?.ok().with_context(|| line.to_owned())
     }
 
-    pub(super) async fn json(&self, line: &str) -> Result<Value> {
+    pub(crate) async fn json(&self, line: &str) -> Result<Value> {
         Ok(serde_json::from_str(&self.ok(&format!("{line} --json")).await?)?)
     }
 
@@ -110,7 +110,7 @@ impl Shell {
     }
 
     /// Repeats a command until it succeeds and prints all these texts. Several blanks count as one.
-    pub(super) async fn shows(&self, line: &str, texts: &[&str]) -> Result<()> {
+    pub(crate) async fn shows(&self, line: &str, texts: &[&str]) -> Result<()> {
         try_eventually(PATIENCE, || async {
             let printed = self.run(line).await?;
             let words = printed.output.split(' ').filter(|word| !word.is_empty());
@@ -126,7 +126,7 @@ impl Shell {
     }
 
     /// What a command shows on a terminal.
-    pub(super) async fn on_terminal(&self, line: &str) -> Result<String> {
+    pub(crate) async fn on_terminal(&self, line: &str) -> Result<String> {
         self.ok(&format!("script --quiet --return --command '{line}' /dev/null"))
             .await
     }
@@ -145,7 +145,7 @@ impl Shell {
     }
 
     /// Starts `rollcall register`, and waits until the instance is registered.
-    pub(super) async fn register(&self, arguments: &str) -> Result<Job> {
+    pub(crate) async fn register(&self, arguments: &str) -> Result<Job> {
         let job = self.start(&format!("rollcall register {arguments}"))?;
         job.prints("registered").await?;
         Ok(job)
@@ -176,12 +176,12 @@ impl Job {
         .await
     }
 
-    pub(super) fn signal(&self, signal: Signal) -> Result<()> {
+    pub(crate) fn signal(&self, signal: Signal) -> Result<()> {
         Ok(kill_process(Pid::from_child(&self.child), signal)?)
     }
 
     /// Waits for its end.
-    pub(super) async fn exit_code(&mut self) -> Result<i32> {
+    pub(crate) async fn exit_code(&mut self) -> Result<i32> {
         let status = try_eventually(PATIENCE, || {
             let status = self.child.try_wait();
             async move { status?.context("it still runs") }

@@ -7,7 +7,7 @@ mod events;
 mod failures;
 mod network;
 mod previous_release;
-mod receiver;
+pub(crate) mod receiver;
 mod refusals;
 
 use std::time::Duration;

@@ -21,7 +21,7 @@ use super::PATIENCE;
 
 /// What a receiver does with a request.
 #[derive(Clone, Debug)]
-pub(super) enum Response {
+pub(crate) enum Response {
     /// Sends this status, these lines of headers and this body.
     With(u16, String, String),
     /// Sends the first response if the body has one of these texts, and otherwise the second.
@@ -35,38 +35,38 @@ pub(super) enum Response {
 }
 
 impl Response {
-    pub(super) fn status(status: u16) -> Self {
+    pub(crate) fn status(status: u16) -> Self {
         Response::With(status, String::new(), String::new())
     }
 
-    pub(super) fn body(body: &str) -> Self {
+    pub(crate) fn body(body: &str) -> Self {
         Response::With(200, String::new(), body.into())
     }
 }
 
 /// A request.
 #[derive(Clone, Debug)]
-pub(super) struct Received {
-    pub(super) time: Instant,
+pub(crate) struct Received {
+    pub(crate) time: Instant,
     /// Method and target.
-    pub(super) line: String,
-    pub(super) headers: BTreeMap<String, String>,
-    pub(super) body: String,
+    pub(crate) line: String,
+    pub(crate) headers: BTreeMap<String, String>,
+    pub(crate) body: String,
     /// True when its response had a status of 2xx.
-    pub(super) is_taken: bool,
+    pub(crate) is_taken: bool,
 }
 
 impl Received {
-    pub(super) fn json(&self) -> Value {
+    pub(crate) fn json(&self) -> Value {
         serde_json::from_str(&self.body).unwrap_or_default()
     }
 
-    pub(super) fn id(&self) -> &str {
+    pub(crate) fn id(&self) -> &str {
         self.headers.get("webhook-id").map_or("", String::as_str)
     }
 
     /// Such as `service.empty orders`.
-    pub(super) fn summary(&self) -> String {
+    pub(crate) fn summary(&self) -> String {
         let event = self.json();
         let parts = [&event["type"], &event["data"]["name"], &event["data"]["address"]];
         parts
@@ -79,19 +79,19 @@ impl Received {
 
 type Shared = Arc<Mutex<(Response, Vec<Received>)>>;
 
-pub(super) struct Receiver {
-    pub(super) address: SocketAddr,
+pub(crate) struct Receiver {
+    pub(crate) address: SocketAddr,
     shared: Shared,
     _accepting: JoinSet<()>,
 }
 
 impl Receiver {
-    pub(super) async fn start(response: Response) -> Result<Self> {
+    pub(crate) async fn start(response: Response) -> Result<Self> {
         Self::start_on("127.0.0.1", response, None).await
     }
 
     /// A receiver at this loopback address. With an identity, it speaks TLS.
-    pub(super) async fn start_on(ip: &str, response: Response, identity: Option<Identity>) -> Result<Self> {
+    pub(crate) async fn start_on(ip: &str, response: Response, identity: Option<Identity>) -> Result<Self> {
         let (listener, tls) = (
             TcpListener::bind((ip, 0)).await?,
             identity.map(acceptor).transpose()?,
@@ -120,24 +120,24 @@ impl Receiver {
         })
     }
 
-    pub(super) fn url(&self) -> String {
+    pub(crate) fn url(&self) -> String {
         format!("http://{}/hook", self.address)
     }
 
-    pub(super) fn respond(&self, response: Response) {
+    pub(crate) fn respond(&self, response: Response) {
         self.shared.lock().0 = response;
     }
 
-    pub(super) fn requests(&self) -> Vec<Received> {
+    pub(crate) fn requests(&self) -> Vec<Received> {
         self.shared.lock().1.clone()
     }
 
-    pub(super) fn n_requests(&self) -> usize {
+    pub(crate) fn n_requests(&self) -> usize {
         self.shared.lock().1.len()
     }
 
     /// Waits for so many requests, and returns all.
-    pub(super) async fn at_least(&self, n_requests: usize) -> Vec<Received> {
+    pub(crate) async fn at_least(&self, n_requests: usize) -> Vec<Received> {
         eventually(&format!("{n_requests} requests"), PATIENCE, || async {
             let requests = self.requests();
             ensure!(requests.len() >= n_requests, "{requests:?}");
@@ -147,7 +147,7 @@ impl Receiver {
     }
 
     /// Waits until it has taken an event with this [`Received::summary`], and returns its JSON.
-    pub(super) async fn takes(&self, summary: &str) -> Value {
+    pub(crate) async fn takes(&self, summary: &str) -> Value {
         eventually(summary, PATIENCE, || async {
             let requests = self.requests();
             let found = requests

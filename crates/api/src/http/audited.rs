@@ -53,9 +53,9 @@ pub async fn serve(
     // Take only known names, because a misspelled parameter may be a password.
     let names = route.params(operation).map(|(name, _)| name);
     let shown = |name, value| short(if SECRET.contains(&name) { "(hidden)" } else { value });
-    entry.parameters = names
-        .filter_map(|name| Some((name.to_owned(), shown(name, params.get(name)?))))
-        .collect();
+    entry
+        .parameters
+        .extend(names.filter_map(|name| Some((name.to_owned(), shown(name, params.get(name)?)))));
     let address = params
         .get("ip")
         .zip(params.get("port").and_then(|port| port.parse().ok()));

@@ -26,6 +26,7 @@ use crate::http::request::params::{BodyKind, Params};
 use crate::http::request::{cors_and_csrf, headers};
 use crate::http::route::{Operation, Route};
 use crate::http::router::RouteMatch;
+use crate::http::rule_override;
 use crate::http::{audited, configs, console, refusals, router};
 use crate::native::{self, Failure};
 use crate::status_codes::{HttpFailure, HttpForm};
@@ -178,7 +179,7 @@ impl HttpApp {
             .as_ref()
             .is_ok_and(|params| audited::is_audited(self, operation, verb, params));
         // Refuse the request because of rights and the state of the node first, and only then because of its parameters.
-        let sender = self
+        let mut sender = self
             .admit(
                 (route, operation),
                 (verb, is_audited),
@@ -187,6 +188,9 @@ impl HttpApp {
             )
             .await?;
         let mut params = params?;
+        if is_audited {
+            rule_override::admit(self, &parts.headers, &mut sender, || route.call_name(operation))?;
+        }
         params.set_sender(sender);
         if is_audited {
             return Box::pin(audited::serve(self, (route, operation), params)).await;

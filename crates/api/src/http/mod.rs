@@ -44,5 +44,6 @@ pub mod rollcall;
 pub mod route;
 mod route_table;
 mod router;
+pub(crate) mod rule_override;
 #[cfg(test)]
 pub(crate) mod tests;

@@ -18,6 +18,7 @@ mod identity;
 mod naming;
 pub mod payload;
 pub mod request;
+mod review;
 pub mod row;
 pub(crate) mod serve;
 pub(crate) mod table;

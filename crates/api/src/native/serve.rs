@@ -21,6 +21,7 @@ use crate::http::app::HttpApp;
 use crate::http::request::body::{RequestBody, discard};
 use crate::http::request::client_address;
 use crate::http::request::params::{BodyKind, Params};
+use crate::http::rule_override;
 use crate::native::failure::Failure;
 use crate::native::request::{Admitted, Notes};
 use crate::native::row::{Decoded, Row};
@@ -97,12 +98,12 @@ async fn serve(
     let served = decoded.serve(Admitted::new(app, sender.clone(), parts, &notes), body);
     let (subject, verb) = (decoded.subject(), row.verb);
     let entry = || sender.entry(row.call_name(), Some(subject));
-    let result = if matches!(verb, Verb::Write | Verb::Remove | Verb::Operate) {
+    let result = if matches!(verb, Verb::Write | Verb::Remove | Verb::Operate | Verb::Propose) {
         let mut entry = entry();
         let parameters = params
             .pairs()
             .map(|(name, value)| (name.to_owned(), short(value)));
-        entry.parameters = parameters.collect();
+        entry.parameters.extend(parameters);
         let address = params
             .get("ip")
             .zip(params.get("port").and_then(|port| port.parse().ok()));
@@ -174,6 +175,9 @@ async fn admit(
         .map(|name| limits::clipped(&name).into());
     if needs_login {
         sender.scope = proven; // The door does not judge a public subject.
+    }
+    if matches!(row.verb, Verb::Write | Verb::Remove) {
+        rule_override::admit(app, &parts.headers, &mut sender, || row.call_name())?;
     }
     Ok((params, decoded, sender))
 }

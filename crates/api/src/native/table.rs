@@ -4,13 +4,14 @@ use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use crate::native::row::Row;
-use crate::native::{administration, configurations, events, naming, webhooks};
+use crate::native::{administration, configurations, events, naming, review, webhooks};
 
 static TABLE: LazyLock<BTreeMap<&'static str, Vec<Row>>> = LazyLock::new(|| {
     let areas = [
         naming::rows(),
         events::rows(),
         configurations::rows(),
+        review::rows(),
         administration::rows(),
         webhooks::rows(),
     ];

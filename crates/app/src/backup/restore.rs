@@ -1,7 +1,7 @@
 //! Restores the lines of a backup. Replaces what has the same name, and keeps the rest.
 
 use futures_util::stream::{self, TryStreamExt};
-use rollcall_api_types::ApiError;
+use rollcall_api_types::{ApiError, ErrorCode};
 use rollcall_consensus::StoreError;
 use rollcall_consensus::parts::users::{Command, Row};
 use rollcall_core::registry::{Record, RecordKey};
@@ -11,7 +11,10 @@ use rollcall_node::NodeError;
 
 use crate::application::Application;
 use crate::configs::Refusal;
+use crate::configs::request_error::RequestError;
 use crate::persistent_instances;
+use crate::review;
+use crate::review::backup::{restorable_proposal, restorable_rule, restore_proposal};
 use crate::switches::{self, SwitchError};
 use crate::webhooks::administration;
 
@@ -39,9 +42,20 @@ pub enum RestoreError {
     /// A switch is refused.
     #[error(transparent)]
     Switch(#[from] SwitchError),
-    /// A webhook is refused.
+    /// A webhook, a rule or a proposal is refused.
     #[error(transparent)]
-    Webhook(#[from] ApiError),
+    Api(#[from] ApiError),
+}
+
+impl From<RequestError> for RestoreError {
+    fn from(error: RequestError) -> Self {
+        match error {
+            RequestError::Api(error) => error.into(),
+            RequestError::Configuration(refusal) => refusal.into(),
+            RequestError::Node(error) => error.into(),
+            RequestError::Unreadable(_) => ApiError::new(ErrorCode::Forbidden, error).into(),
+        }
+    }
 }
 
 /// One restore at a node. Check all lines first, so that a wrong one changes nothing.
@@ -74,6 +88,8 @@ impl Restore<'_> {
                     .clone()
                     .check(self.0.configurations().table(), node.limits())?;
             }
+            Known::Rule(item) => restorable_rule(item).map(drop)?,
+            Known::Proposal(item) => restorable_proposal(self.0, item).map(drop)?,
             Known::Override(service, row, value) => node.records.check_override(service, row, value)?,
             Known::Record(RecordKey::Switch(name), Record::Switch(value)) => {
                 switches::check(name, value, node.limits())?
@@ -91,7 +107,11 @@ impl Restore<'_> {
         // The only administrator of a new cluster may be none in the backup. The store takes that only when there is another.
         let (administrators, rest): (Vec<_>, Vec<_>) =
             items.into_iter().partition(|item| self.is_administrator(item));
-        for items in [administrators, rest] {
+        // These refer to the versions that their configurations get.
+        let (last, rest) = rest
+            .into_iter()
+            .partition(|item| matches!(item, Known::Proposal(_)));
+        for items in [administrators, rest, last] {
             stream::iter(items.into_iter().map(Ok))
                 .try_for_each_concurrent(WRITES, |item| self.write(item))
                 .await?;
@@ -122,6 +142,8 @@ impl Restore<'_> {
                 administration::restore(self.0.webhooks(), &item, exec.now().wall).await?
             }
             Known::Configuration(draft) => self.0.configurations().restore(*draft, exec).await?,
+            Known::Rule(item) => review::rules::put(self.0, restorable_rule(&item)?).await?,
+            Known::Proposal(item) => restore_proposal(self.0, *item).await?,
             Known::Override(service, row, value) => {
                 exec.with_node(|node, turn| node.registry().restore_override(&service, &row, value, turn));
             }

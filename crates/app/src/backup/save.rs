@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use rollcall_consensus::parts::configurations;
+use rollcall_consensus::parts::proposals;
 use rollcall_consensus::parts::users::Row;
 use rollcall_consensus::parts::webhooks;
 use rollcall_consensus::{Change, Contents, Role};
@@ -20,6 +21,7 @@ use rollcall_wire::timestamp::timestamp;
 
 use crate::application::Application;
 use crate::persistent_instances;
+use crate::review::backup::{saved_proposal, saved_rule};
 use crate::webhooks::administration;
 
 /// Why a backup does not begin, or breaks off.
@@ -170,7 +172,11 @@ impl Backup {
                     while out.len() < LONG
                         && let Some(row) = self.rows.pop_front()
                     {
-                        if let Some(item) = self.persistent(row).await? {
+                        if let Change::Configuration(configurations::Change::Rules(rules)) = row {
+                            for rule in &rules {
+                                self.writer.item(&mut out, &saved_rule(rule));
+                            }
+                        } else if let Some(item) = self.persistent(row).await? {
                             self.writer.item(&mut out, &item);
                         }
                     }
@@ -187,6 +193,7 @@ impl Backup {
             Change::Instance(change) => change,
             Change::Configuration(change) => return self.configuration(change).await,
             Change::Rollout(_) | Change::Notice(..) => return Ok(None),
+            Change::Proposal(change) => return self.proposal(change).await,
             Change::Users(change) => {
                 return Ok(change
                     .now
@@ -205,6 +212,23 @@ impl Backup {
             instance.healthy = is_healthy;
         }
         Ok(Some(Item::of_instance(&service, instance)))
+    }
+
+    /// An open proposal with its text.
+    async fn proposal(
+        &self,
+        proposals::Change { id, now }: proposals::Change,
+    ) -> Result<Option<Item>, BackupError> {
+        let Some(proposal) = now else {
+            return Ok(None);
+        };
+        let text = self
+            .contents
+            .read(move |rows| proposals::text(rows, id))
+            .await
+            .map_err(BackupError::Store)?;
+        let text = text.ok_or_else(|| BackupError::Content(proposal.key.clone()))?;
+        Ok(Some(saved_proposal(*proposal, text)))
     }
 
     /// A release of a configuration with its text.

@@ -33,16 +33,16 @@ pub(super) fn kind_of(wanted: ConfigurationType) -> &'static str {
     found.map_or(draft::TEXT, |(kind, _)| kind)
 }
 
-pub(super) fn key_of(name: &Name) -> Result<ConfigurationKey, Refusal> {
+pub(crate) fn key_of(name: &Name) -> Result<ConfigurationKey, Refusal> {
     draft::key(&name.namespace, &name.group, &name.name)
 }
 
-pub(super) fn name_of(key: &ConfigurationKey) -> Name {
+pub(crate) fn name_of(key: &ConfigurationKey) -> Name {
     Name::new(key.namespace(), key.group(), key.data_id())
 }
 
 /// The id under which the table has a namespace.
-pub(super) fn namespace_id(namespace: &str) -> Result<&str, Refusal> {
+pub(crate) fn namespace_id(namespace: &str) -> Result<&str, Refusal> {
     limits::check_namespace(namespace)?;
     Ok(namespace_of(namespace))
 }

@@ -16,7 +16,7 @@ use rollcall_runtime::executor::Executor;
 use smol_str::SmolStr;
 
 use super::Configurations;
-use super::api_values::{author_of, gray_of, key_of, kind_of, name_of, not_found, type_of};
+use super::api_values::{author_of, gray_of, key_of, kind_of, leading, name_of, not_found, type_of};
 use super::request_error::RequestError;
 use crate::sender::Sender;
 
@@ -51,6 +51,16 @@ impl Editor<'_> {
     /// A broken rule, a conflict, or an error of the store. So for all methods here.
     pub async fn publish(self, name: &Name, body: PublishBody) -> Result<Published, RequestError> {
         let (key, bases) = (key_of(name)?, [base(Which::Formal, body.base_version)]);
+        let Edit { action, note, .. } = self.prepare(name, body).await?;
+        let version = self
+            .write(&key, action, &bases, note, author_of(self.sender))
+            .await?;
+        Ok(Published { version })
+    }
+
+    /// Checks a publication, and returns it without making it.
+    pub(crate) async fn prepare(self, name: &Name, body: PublishBody) -> Result<Edit, RequestError> {
+        let (key, bases) = (key_of(name)?, [base(Which::Formal, body.base_version)]);
         let note = note(body.note)?;
         let releases = self.releases(&key, &bases).await?;
         check_bases(&key, &releases, &bases)?;
@@ -82,7 +92,14 @@ impl Editor<'_> {
         };
         let mut draft = self.checked(self.draft(&key, body.content, attributes)).await?;
         draft.attributes.kind.get_or_insert(kind);
-        self.write_draft(&key, draft, &bases, note).await
+        let origin = self.configurations.origin(&draft.author, self.exec);
+        let publication = draft.check(&self.configurations.table, self.exec.node().limits())?;
+        Ok(Edit {
+            action: Action::Publish(Box::new(publication)),
+            base: vec![(Which::Formal, body.base_version.0)],
+            note,
+            origin,
+        })
     }
 
     /// Publishes a former version anew.
@@ -116,6 +133,25 @@ impl Editor<'_> {
     pub async fn remove(self, query: RemoveQuery) -> Result<(), RequestError> {
         let base = base(Which::Formal, query.base_version);
         self.remove_release(&key_of(&query.name)?, base, query.note).await
+    }
+
+    /// Checks the removal of a configuration, and returns it without making it.
+    pub(crate) async fn prepare_removal(
+        self,
+        name: &Name,
+        version: U64,
+        said: Option<String>,
+    ) -> Result<Edit, RequestError> {
+        let (key, bases) = (key_of(name)?, [base(Which::Formal, version)]);
+        let releases = self.releases(&key, &bases).await?;
+        check_bases(&key, &releases, &bases)?;
+        leading(&releases).ok_or_else(|| not_found(&key, &Which::Formal))?;
+        Ok(Edit {
+            action: Action::Remove(store_key(&key), Which::Formal),
+            base: vec![(Which::Formal, version.0)],
+            note: note(said)?,
+            origin: self.configurations.origin(&author_of(self.sender), self.exec),
+        })
     }
 
     /// Starts or changes a gray release.
@@ -358,9 +394,14 @@ fn encrypted(key: &ConfigurationKey) -> ApiError {
 }
 
 fn note(said: Option<String>) -> Result<Option<SmolStr>, ApiError> {
+    remark("note", said)
+}
+
+/// What somebody says about a change in this field, unless it is blank.
+pub(crate) fn remark(field: &str, said: Option<String>) -> Result<Option<SmolStr>, ApiError> {
     match said.filter(|note| !note.trim().is_empty()) {
         Some(note) if note.chars().nth(NOTE).is_some() => Err(ApiError::invalid(
-            "note",
+            field,
             format_args!("want at most {NOTE} characters"),
         )),
         note => Ok(note.map(SmolStr::from)),

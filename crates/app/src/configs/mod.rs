@@ -16,7 +16,7 @@
 //! | [`listeners`], [`compare`], [`take_over`], [`transfer`] | native API: listeners at all members; differences; chosen keys of another content; export, import and copies |
 //! | `api_values.rs`, [`request_error`] | native API: its types from those of the store; its errors |
 
-mod api_values;
+pub(crate) mod api_values;
 pub mod batch;
 mod change_counts;
 pub mod clone;
@@ -48,6 +48,7 @@ use parking_lot::RwLock;
 use rollcall_consensus::parts::configurations::{
     self as part, Action, Change, Command, Entry, Outcome, Release, Which,
 };
+use rollcall_consensus::tables::{ReadRows, RowsError};
 use rollcall_consensus::{Store, StoreError};
 use rollcall_core::model::configuration_key::namespace_of;
 use rollcall_core::{ConfigurationKey, Metrics};
@@ -118,6 +119,8 @@ counters! {
         without_key = "rollcall_configurations_without_key",
         /// Changes of configurations that a rule has refused.
         forbidden = "rollcall_configuration_rule_refusals",
+        /// Requests with which an administrator has overridden the rules.
+        overrides = "rollcall_configuration_rule_overrides",
     }
 }
 
@@ -269,6 +272,19 @@ impl Configurations {
         );
         self.counts.metrics(out);
         self.changes.metrics(out);
+    }
+
+    /// Counts a request with which an administrator overrides the rules.
+    pub fn count_override(&self) {
+        self.counts.overrides.add();
+    }
+
+    /// Reads from the store, within the limit for reads of the history.
+    pub(crate) async fn read_rows<T: Send + 'static>(
+        &self,
+        read: impl FnOnce(&dyn ReadRows) -> Result<T, RowsError> + Send + 'static,
+    ) -> Result<T, StoreError> {
+        self.history.read(read).await
     }
 
     /// The text of a version, also of a former one.
@@ -442,7 +458,7 @@ impl Configurations {
     /// # Errors
     /// [`Refusal::Store`].
     pub async fn entries(&self, numbers: Vec<u64>) -> Result<Vec<(u64, Entry)>, Refusal> {
-        let read = move |rows: &dyn rollcall_consensus::tables::ReadRows| {
+        let read = move |rows: &dyn ReadRows| {
             let mut found = Vec::with_capacity(numbers.len());
             for number in numbers {
                 found.extend(part::entry(rows, number)?.map(|entry| (number, entry)));
@@ -461,7 +477,7 @@ impl Configurations {
         releases: Vec<(ConfigurationKey, Arc<Release>)>,
         matches: impl Fn(&str) -> bool + Send + 'static,
     ) -> Result<Vec<(ConfigurationKey, Arc<Release>)>, Refusal> {
-        let read = move |rows: &dyn rollcall_consensus::tables::ReadRows| {
+        let read = move |rows: &dyn ReadRows| {
             let mut found = Vec::new();
             for (key, release) in releases {
                 let text = part::text(rows, release.version)?.unwrap_or_default();

@@ -26,7 +26,7 @@ pub enum RequestError {
 }
 
 /// Checks a resource that a request reads beside the one that admission control has checked.
-pub(super) fn check_readable<'a>(
+pub(crate) fn check_readable<'a>(
     sender: &Sender,
     subject: impl Into<Subject<'a>>,
 ) -> Result<(), RequestError> {

@@ -3,9 +3,11 @@
 use clap::{ArgGroup, Args, Subcommand, ValueHint};
 use rollcall_api_types::U64;
 use rollcall_api_types::configurations::ConfigurationType;
-use rollcall_domain::configs::draft::KINDS;
 
-use crate::common_flags::{FirstOnes, InGroup, InNamespace, Scope, Sorted, json, limit};
+use super::proposal_arguments::ProposalAction;
+use super::rules::RuleAction;
+pub(super) use super::shared_arguments::{Attributes, OneConfiguration, Publishing, Why};
+use crate::common_flags::{FirstOnes, InGroup, InNamespace, Scope, Sorted, json, limit, override_rule};
 use crate::library::Protocol;
 use crate::naming::selection::choice;
 
@@ -48,6 +50,7 @@ pub(crate) enum ConfigAction {
     #[command(arg = json())]
     History(OneConfiguration),
     /// Takes back the last change. A second time brings the change back
+    #[command(arg = override_rule())]
     Undo(OneConfiguration),
     /// Publishes a former version anew, with its attributes; also after a removal
     Rollback {
@@ -60,9 +63,15 @@ pub(crate) enum ConfigAction {
     },
     #[command(subcommand)]
     Gray(GrayAction),
+    #[command(subcommand, alias = "proposals")]
+    Proposal(ProposalAction),
+    #[command(subcommand, alias = "rules")]
+    Rule(RuleAction),
     #[command(alias = "copy")]
+    #[command(arg = override_rule())]
     Clone(Copies),
     TakeOver(TakeKeys),
+    #[command(arg = override_rule())]
     Import(Import),
     Export(Export),
     /// Declares the import from a former server complete
@@ -70,31 +79,6 @@ pub(crate) enum ConfigAction {
         after_help = "With the setting awaits_import, no client hears before that a configuration does not exist."
     )]
     Complete,
-}
-
-#[derive(Args)]
-pub(crate) struct OneConfiguration {
-    /// name of the configuration
-    pub data_id: String,
-    #[command(flatten)]
-    pub place: InGroup,
-}
-
-#[derive(Args)]
-pub(crate) struct Why {
-    /// why, for the history
-    #[arg(long, value_name = "text")]
-    pub note: Option<String>,
-}
-
-/// The flags of each command that publishes a text.
-#[derive(Args)]
-pub(crate) struct Publishing {
-    #[command(flatten)]
-    pub why: Why,
-    /// refuse a text with a mistake in its syntax
-    #[arg(long)]
-    pub check: bool,
 }
 
 /// Lists the configurations of a namespace, then its gray releases
@@ -163,22 +147,6 @@ pub(crate) struct Put {
     /// only check the syntax, and exit with 1 for a mistake
     #[arg(long)]
     pub dry_run: bool,
-}
-
-#[derive(Args, Default)]
-pub(crate) struct Attributes {
-    /// json, yaml, properties, toml, xml, html, text [default: by the name]
-    #[arg(long, value_parser = KINDS, hide_possible_values = true)]
-    pub r#type: Option<String>,
-    /// what it is for
-    #[arg(long, value_name = "text")]
-    pub description: Option<String>,
-    /// the application that it belongs to
-    #[arg(long, value_name = "name")]
-    pub application: Option<String>,
-    /// tags for searches, separated by commas
-    #[arg(long)]
-    pub tags: Option<String>,
 }
 
 /// Gives another text to some clients first

@@ -2,11 +2,12 @@
 //!
 //! | file | contents |
 //! |---|---|
-//! | `arguments.rs` | the arguments |
+//! | `arguments.rs`, `*_arguments.rs`, `plan_flags.rs` | the arguments |
 //! | `server.rs` | requests to this cluster |
 //! | `lookup.rs` | finds what a command names |
 //! | `lists.rs`, `versions.rs`, `compare.rs`, `watch.rs` | the subcommands that read |
 //! | `publish.rs`, `gray.rs`, `clone.rs`, `take_keys.rs` | the subcommands that write |
+//! | `rules.rs`, `proposals.rs` | rules that ask for a review or a rollout; the review |
 //! | `import/` | the way of all imports into the cluster, and imports of files |
 //! | `take_over/` | the import from a running Nacos server |
 
@@ -17,8 +18,13 @@ mod gray;
 pub(crate) mod import;
 mod lists;
 mod lookup;
+mod plan_flags;
+mod proposal_arguments;
+mod proposals;
 mod publish;
+mod rules;
 pub(crate) mod server;
+mod shared_arguments;
 mod take_keys;
 pub(crate) mod take_over;
 mod versions;
@@ -87,6 +93,8 @@ pub(crate) async fn run(call: &Invocation, action: ConfigAction) -> Result<Outco
             lookup::with_hint(call, &name, undo(server, &name.clone().into()).await).await?
         }
         ConfigAction::Gray(it) => gray::run(call, it).await?,
+        ConfigAction::Proposal(it) => proposals::run(call, it).await?,
+        ConfigAction::Rule(it) => rules::run(call, it).await?,
         ConfigAction::Clone(it) => clone::run(call, it).await?,
         ConfigAction::TakeOver(it) => take_keys::run(call, it).await?,
         ConfigAction::Import(it) => import(call, server, it).await?.into(),

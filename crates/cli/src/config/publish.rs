@@ -122,13 +122,6 @@ async fn publish_with_note(
     if md5.is_some_and(|md5| md5 != present_md5) {
         return Err(CommandError::Failed(Refusal::Conflict.to_string()));
     }
-    let tags = |tags: String| {
-        tags.split(',')
-            .map(str::trim)
-            .filter(|tag| !tag.is_empty())
-            .map(Into::into)
-            .collect()
-    };
     let body = PublishBody {
         content: new.content.unwrap_or_default(),
         base_version,
@@ -136,10 +129,19 @@ async fn publish_with_note(
         kind: serde_json::from_value(new.r#type.into()).ok(),
         description: new.desc,
         application: new.app_name,
-        tags: new.config_tags.map(tags),
+        tags: new.config_tags.as_deref().map(split_tags),
     };
     call.connection.call::<PublishConfiguration>(name, &body).await?;
     Ok(())
+}
+
+/// The tags in a text with commas between them.
+pub(super) fn split_tags(tags: &str) -> Vec<String> {
+    tags.split(',')
+        .map(str::trim)
+        .filter(|tag| !tag.is_empty())
+        .map(Into::into)
+        .collect()
 }
 
 /// Checks a text of this type. A mistake is an error if it `refuses`, and else a line to print after the publication.

@@ -22,10 +22,12 @@ pub(crate) mod target;
 use std::convert::Infallible;
 use std::time::Duration;
 
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use reqwest::{Method, RequestBuilder, Response};
 use rollcall_api_types::endpoint::Data;
 use rollcall_api_types::events::LAST_EVENT_ID;
 use rollcall_api_types::query::to_pairs;
+use rollcall_api_types::review::OVERRIDE_RULE;
 use rollcall_api_types::{Endpoint, EventStream, Json, Limit, Nothing, Page};
 use rollcall_outbound::http_client::HttpClient;
 
@@ -55,6 +57,8 @@ const RENEWAL_LOOK: Duration = Duration::from_secs(1);
 pub(crate) struct Connection {
     nodes: Nodes,
     pub credentials: Credentials,
+    /// Why all requests override the rules for configurations.
+    pub override_reason: Option<String>,
 }
 
 impl Connection {
@@ -63,7 +67,11 @@ impl Connection {
         let client = HttpClient::new(&target.tls, LIMIT).map_err(ClientError::Http)?;
         let origins = target.nodes.iter().map(NodeUrl::origin).collect();
         let nodes = Nodes::new(client, origins, target.path().to_owned());
-        Ok(Connection { nodes, credentials })
+        Ok(Connection {
+            nodes,
+            credentials,
+            override_reason: None,
+        })
     }
 
     /// The node that was asked last.
@@ -94,6 +102,12 @@ impl Connection {
     /// # Errors
     /// [`Refusal`] when no node answers, or one answers an error.
     pub(crate) async fn send(&self, request: RequestBuilder) -> Result<Response, Refusal> {
+        let request = self.override_reason.iter().fold(request, |request, reason| {
+            request.header(
+                OVERRIDE_RULE,
+                utf8_percent_encode(reason, NON_ALPHANUMERIC).to_string(),
+            )
+        });
         let (token, copy) = (self.token().await?, request.try_clone());
         let send = |request, token: &Option<String>| {
             self.nodes

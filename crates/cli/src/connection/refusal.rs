@@ -5,6 +5,7 @@ use std::time::Duration;
 use reqwest::{Method, Request, Response, StatusCode};
 use rollcall_api_types::webhooks::{RotateWebhookSecret, SkipWebhookEvent};
 use rollcall_api_types::{ApiError, Endpoint, ErrorCode};
+use rollcall_domain::configs::refusal::RULE_PREFIX;
 use tokio::time::{Instant, sleep};
 
 /// The paths of writes that are not idempotent. A second undo takes back the first, a second rotation ends the secret
@@ -150,7 +151,10 @@ impl Refusal {
         }
         let page: serde_json::Value = serde_json::from_str(&self.text).ok()?;
         let message = page["message"].as_str().map(str::to_owned);
-        message.filter(|_| self.status == Some(StatusCode::FORBIDDEN))
+        let is_of_rule = page["data"]
+            .as_str()
+            .is_some_and(|text| text.starts_with(RULE_PREFIX));
+        message.filter(|_| self.status == Some(StatusCode::FORBIDDEN) && !is_of_rule)
     }
 }
 

@@ -7,6 +7,7 @@
 pub mod configurations;
 pub mod instances;
 pub mod notices;
+pub mod proposals;
 pub mod rollouts;
 pub(crate) mod table_numbers;
 pub mod users;
@@ -15,7 +16,8 @@ pub mod webhooks;
 use serde::{Deserialize, Serialize};
 
 use self::table_numbers::{
-    CONFIGURATION_HISTORY, CONFIGURATION_STATE, CONFIGURATIONS, INSTANCES, NOTICES, ROLLOUTS, USERS,
+    CONFIGURATION_HISTORY, CONFIGURATION_STATE, CONFIGURATIONS, INSTANCES, NOTICES, PROPOSALS, ROLLOUTS,
+    USERS,
 };
 use crate::tables::{RowChange, Tables};
 
@@ -32,6 +34,8 @@ pub enum Command {
     Webhooks(webhooks::Command),
     /// Changes a rollout.
     Rollouts(rollouts::Command),
+    /// Opens or closes a proposal.
+    Proposals(proposals::Command),
 }
 
 /// What a command has done. Conditions that do not hold are outcomes, too.
@@ -47,6 +51,8 @@ pub enum Outcome {
     Webhooks(webhooks::Outcome),
     /// Of a rollout.
     Rollouts(rollouts::Outcome),
+    /// Of a proposal.
+    Proposals(proposals::Outcome),
 }
 
 /// A row that has changed, for readers of the store.
@@ -62,13 +68,15 @@ pub enum Change {
     Rollout(rollouts::Change),
     /// A new notice, with its number. Never comes while all data follow anew.
     Notice(u64, Box<notices::Notice>),
+    /// A proposal.
+    Proposal(proposals::Change),
 }
 
 impl Command {
     /// The level that every member must know before the command may be written. All versions know level 1.
     pub fn level(&self) -> u8 {
         match self {
-            Command::Rollouts(_) => 5,
+            Command::Proposals(_) | Command::Rollouts(_) => 5,
             Command::Webhooks(webhooks::Command::Skip { .. }) => 4,
             Command::Webhooks(_) => 3,
             Command::Configurations(
@@ -86,6 +94,7 @@ impl Command {
         match self {
             Command::Instances(command) => Outcome::Instances(command.apply(tables)),
             Command::Configurations(command) => Outcome::Configurations(command.apply(tables)),
+            Command::Proposals(command) => Outcome::Proposals(command.apply(tables)),
             Command::Users(command) => Outcome::Users(command.apply(tables)),
             Command::Webhooks(command) => Outcome::Webhooks(command.apply(tables)),
             Command::Rollouts(command) => Outcome::Rollouts(command.apply(tables)),
@@ -101,6 +110,7 @@ impl Change {
             CONFIGURATIONS | CONFIGURATION_STATE | CONFIGURATION_HISTORY => {
                 configurations::Change::read(row).map(Change::Configuration)
             }
+            PROPOSALS => proposals::Change::read(row).map(Change::Proposal),
             USERS => users::Change::read(row).map(Box::new).map(Change::Users),
             ROLLOUTS => rollouts::Change::read(row).map(Change::Rollout),
             NOTICES => notices::read(row).map(|(number, notice)| Change::Notice(number, notice)),

@@ -55,7 +55,7 @@ enum Text {
 
 /// JSON needs up to six bytes for a control character. So write a text with many of them in Base64. Then each text grows to 2.5
 /// times its length at most, and fits into a request that restores it.
-fn write_text<S: Serializer>(text: &str, to: S) -> Result<S::Ok, S::Error> {
+pub(super) fn write_text<S: Serializer>(text: &str, to: S) -> Result<S::Ok, S::Error> {
     let is_long_in_json = |byte: &u8| *byte < b' ' && !b"\n\r\t".contains(byte);
     if text.bytes().filter(is_long_in_json).count() <= text.len() / 8 {
         return to.serialize_str(text);
@@ -64,7 +64,7 @@ fn write_text<S: Serializer>(text: &str, to: S) -> Result<S::Ok, S::Error> {
     Text::Encoded { base64 }.serialize(to)
 }
 
-fn read_text<'de, D: Deserializer<'de>>(from: D) -> Result<String, D::Error> {
+pub(super) fn read_text<'de, D: Deserializer<'de>>(from: D) -> Result<String, D::Error> {
     let wrong = || D::Error::custom("content is no text in UTF-8, neither plain nor as {\"base64\":\"...\"}");
     match Text::deserialize(from).map_err(|_| wrong())? {
         Text::Plain(text) => Ok(text),

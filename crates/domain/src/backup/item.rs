@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
 use crate::backup::configuration_item::ConfigurationItem;
+use crate::backup::review_items::{ProposalItem, RuleItem};
 use crate::backup::webhook_item::WebhookItem;
 use crate::configs::draft::Draft;
 use crate::users::item::UserItem;
@@ -42,6 +43,10 @@ pub enum Item {
     Access(UserItem),
     /// A webhook with its URL and secrets.
     Webhook(WebhookItem),
+    /// A rule for changes of configurations.
+    Rule(RuleItem),
+    /// An open proposal.
+    Proposal(Box<ProposalItem>),
 }
 
 /// An item in the form of the registry.
@@ -59,6 +64,10 @@ pub enum Known {
     Access(UserItem),
     /// A webhook with its URL and secrets.
     Webhook(WebhookItem),
+    /// A rule for changes of configurations.
+    Rule(RuleItem),
+    /// An open proposal.
+    Proposal(Box<ProposalItem>),
 }
 
 impl Item {
@@ -170,6 +179,8 @@ impl Item {
             Item::Override(item) => return Ok(item.known()?),
             Item::Access(item) => return Ok(Known::Access(item)),
             Item::Webhook(item) => return Ok(Known::Webhook(item)),
+            Item::Rule(item) => return Ok(Known::Rule(item)),
+            Item::Proposal(item) => return Ok(Known::Proposal(item)),
             Item::Namespace(item) => item.record()?,
             Item::Service(item) => item.record(limits)?,
             Item::Cluster(item) => item.record(limits)?,

@@ -3,6 +3,7 @@
 //! | files | contents |
 //! |---|---|
 //! | `item.rs`, `configuration_item.rs`, `webhook_item.rs` | what a line says about an instance, a setting, a configuration or a webhook |
+//! | `review_items.rs` | the same for a rule or a proposal |
 //! | `whole_file.rs` | the first and the last line, by which a damaged file is found out |
 //! | `left_out.rs` | what a backup lacks, for the reports of both commands |
 //!
@@ -11,6 +12,7 @@
 pub mod configuration_item;
 pub mod item;
 mod left_out;
+pub mod review_items;
 pub mod webhook_item;
 pub mod whole_file;
 

@@ -5,6 +5,7 @@ pub mod draft;
 pub mod line_search;
 pub mod properties;
 pub mod refusal;
+pub mod rule_pattern;
 pub mod syntax;
 pub mod table;
 pub mod writer;

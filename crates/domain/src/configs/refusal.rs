@@ -7,6 +7,9 @@ use smol_str::SmolStr;
 
 use super::syntax::SyntaxError;
 
+/// How the text of [`Refusal::Rule`] begins. In the APIs of Nacos, nothing else tells it from a refused token.
+pub const RULE_PREFIX: &str = "the rule ";
+
 /// A refused request.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
@@ -92,7 +95,7 @@ fn advice(
         Requirement::ReviewOfRemoval => ("a review of a removal", "proposal open", "--remove"),
     };
     format!(
-        "the rule {pattern} asks for {needed}. Use `rollcall config {command} {} {argument} --namespace {} --group {}`",
+        "{RULE_PREFIX}{pattern} asks for {needed}. Use `rollcall config {command} {} {argument} --namespace {} --group {}`",
         key.data_id, key.namespace, key.group
     )
 }

@@ -205,7 +205,7 @@ impl Rights {
 /// The access that a verb needs. The answer to the end of a subscription has the list, so it is a read.
 pub fn access_of(verb: Verb) -> Access {
     match verb {
-        Verb::Connect | Verb::Read | Verb::Subscribe | Verb::Unsubscribe => Access::Read,
+        Verb::Connect | Verb::Read | Verb::Subscribe | Verb::Unsubscribe | Verb::Propose => Access::Read,
         Verb::Renew | Verb::Write | Verb::Remove | Verb::Operate => Access::Write,
     }
 }

@@ -70,6 +70,12 @@ impl Permission {
         })
     }
 
+    /// The patterns of namespace, group and data id, unless the permission is only for services.
+    pub fn configurations(&self) -> Option<[&str; 3]> {
+        self.has_configurations
+            .then_some([&self.namespace, &self.group, &self.name])
+    }
+
     /// True when the permission covers the subject. Of a list, it must cover some part.
     pub fn covers(&self, access: Access, subject: Subject<'_>) -> bool {
         let is_in =

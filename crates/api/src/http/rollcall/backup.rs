@@ -110,10 +110,8 @@ impl From<RestoreError> for HttpFailure {
             RestoreError::Node(error) => error.into(),
             RestoreError::User(error) => error.into(),
             RestoreError::Switch(error) => error.into(),
-            RestoreError::Webhook(error) if error.code == ErrorCode::Unavailable => {
-                unavailable(error.message)
-            }
-            RestoreError::Webhook(error) => Self::invalid(error.message),
+            RestoreError::Api(error) if error.code == ErrorCode::Unavailable => unavailable(error.message),
+            RestoreError::Api(error) => Self::invalid(error.message),
             RestoreError::Configuration(refusal) => refusal.into(),
         }
     }

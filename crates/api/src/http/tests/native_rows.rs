@@ -91,7 +91,7 @@ pub(super) fn calls() -> Vec<Call> {
             row,
             query,
             kind,
-            reads: matches!(row.verb, Verb::Read | Verb::Subscribe),
+            reads: matches!(row.verb, Verb::Read | Verb::Subscribe | Verb::Propose),
             operates: row.verb == Verb::Operate,
         }
     };
@@ -132,6 +132,7 @@ fn each_native_verb_fits_its_method_and_only_the_session_is_public() {
         let path = declaration.path.strip_prefix("/rollcall/v1/").unwrap();
         let fits = match (declaration.method, call.row.verb) {
             (_, Verb::Connect) => path.starts_with("session"),
+            (method, Verb::Propose) => method != "GET",
             ("GET", verb) => call.reads || verb == Verb::Operate,
             // A question with a body.
             ("POST", Verb::Read) => declaration.body.is_some() && declaration.response.is_some(),

@@ -1,0 +1,268 @@
+//! No write passes a rule. The routes come from the OpenAPI documents of the node, and the gRPC request types from their table,
+//! so a new one fails here until it has a case, or is known to change no configuration.
+
+use anyhow::{Context, Result, ensure};
+use cluster_tests::{Cluster, Node};
+use reqwest::{Method, RequestBuilder};
+use serde_json::{Value, json};
+
+use super::{CONFIGURATION, change, listener, start};
+use crate::api::Api;
+use crate::visibility::signed;
+
+const REFUSAL: &str = "the rule *:*:config/* asks for a review";
+const GROUP: &str = "DEFAULT_GROUP";
+const REQUEST_TYPES: &str = include_str!("../../../../crates/wire/src/grpc/payload.rs");
+
+/// The subjects of Nacos routes that are no configurations.
+const OTHER_SUBJECTS: [&str; 6] = ["service", "services", "namespace", "cluster", "users", "public"];
+/// Native calls that a writer of configurations may make, and that publish nothing unreviewed.
+const HARMLESS_CALLS: [&str; 9] = [
+    "POST configuration/check",
+    "POST configuration/take-over",
+    "POST proposal",
+    "DELETE proposal",
+    "POST proposal/approve",
+    "POST proposal/reject",
+    "POST rollout/preview",
+    "PUT rollout",
+    "DELETE rollout",
+];
+/// The gRPC requests that change no configuration.
+const HARMLESS_TYPES: &str = "ServerCheck HealthCheck Instance BatchInstance PersistentInstance ServiceQuery ServiceList \
+    SubscribeService NamingFuzzyWatch ConfigQuery ConfigBatchListen ConfigFuzzyWatch";
+
+/// What the writes refer to.
+struct Planted {
+    /// The first version of the configuration, which is also its id.
+    first: String,
+    present: String,
+    /// The version of `lone`, which has only a gray release. To withdraw or undo that would remove it.
+    lone: String,
+    /// An export of the first version.
+    zip: Vec<u8>,
+}
+
+async fn plant(admin: &Api) -> Result<Planted> {
+    let version = |of: Value| of["version"].as_str().map(str::to_owned).context("no version");
+    let first = version(admin.get(CONFIGURATION).await?)?;
+    let zip = admin
+        .request(Method::GET, "configurations/export")
+        .send()
+        .await?
+        .bytes()
+        .await?
+        .to_vec();
+    admin.put(CONFIGURATION, change(admin, "a: 2").await?).await?;
+    let present = version(admin.put(CONFIGURATION, change(admin, "a: 3").await?).await?)?;
+    let gray = json!({"content": "x", "baseVersion": "0", "ips": ["10.0.0.1"]});
+    let lone = version(admin.put("configuration/gray?name=lone", gray).await?)?;
+    Ok(Planted {
+        first,
+        present,
+        lone,
+        zip,
+    })
+}
+
+/// Method, path and description of each operation in an OpenAPI document.
+fn operations(document: &Value) -> impl Iterator<Item = (String, &str, &Value)> {
+    document["paths"]
+        .as_object()
+        .into_iter()
+        .flatten()
+        .flat_map(|(path, item)| {
+            let methods = item.as_object().into_iter().flatten();
+            methods.map(move |(method, operation)| (method.to_uppercase(), path.as_str(), operation))
+        })
+}
+
+/// A transfer may report on each configuration with the status 200.
+async fn is_refused(call: &str, request: RequestBuilder) -> Result<()> {
+    let response = request.send().await?;
+    let (status, text) = (response.status(), response.text().await?);
+    let is_report = status == 200 && (call.contains("import") || call.contains("clone"));
+    ensure!(
+        (status == 403 || is_report) && text.contains(REFUSAL),
+        "{call}: {status} {text}"
+    );
+    Ok(())
+}
+
+fn nacos_request(node: &Node, method: &str, path: &str, planted: &Planted) -> Result<RequestBuilder> {
+    let context = if path.starts_with("/rollcall") {
+        ""
+    } else {
+        "/nacos"
+    };
+    let is_of_gray = ["beta", "undo", "promote"].iter().any(|word| path.contains(word));
+    let name = if is_of_gray { "lone" } else { "c.yaml" };
+    let request = node
+        .operator()
+        .request(method.parse()?, &format!("{context}{path}"))
+        .query(&[
+            ("dataId", name),
+            ("group", GROUP),
+            ("groupName", GROUP),
+            ("content", "a: 4"),
+            ("desc", "new"),
+            ("ids", &planted.first),
+            ("policy", "OVERWRITE"),
+        ]);
+    Ok(match path {
+        "/rollcall/configurations/import" => {
+            request.json(&json!({"items": [{"group": GROUP, "dataId": "new", "content": "x"}]}))
+        }
+        "/rollcall/configurations/promote" => request.query(&[("beta", true)]),
+        _ if path.contains("clone") => request.json(&json!([{"id": planted.first, "dataId": "copy"}])),
+        _ if path.contains("import") => {
+            let head = "--bound\r\nContent-Disposition: form-data; name=\"file\"; filename=\"a.zip\"\r\n\r\n";
+            let body = [head.as_bytes(), &planted.zip, b"\r\n--bound--\r\n"].concat();
+            request
+                .header("content-type", "multipart/form-data; boundary=bound")
+                .body(body)
+        }
+        _ => request,
+    })
+}
+
+async fn nacos_routes(node: &Node, planted: &Planted) -> Result<Vec<Result<()>>> {
+    let (document, mut results) = (node.operator().get_json("/nacos/openapi.json").await?, Vec::new());
+    for (method, path, operation) in operations(&document) {
+        let listed = |field: &str| {
+            operation[field]
+                .as_array()
+                .into_iter()
+                .flatten()
+                .filter_map(Value::as_str)
+        };
+        if !listed("x-rollcall-verb").any(|verb| matches!(verb, "write" | "remove"))
+            || listed("x-rollcall-subjects").all(|subject| OTHER_SUBJECTS.contains(&subject))
+        {
+            continue;
+        }
+        let variants = match (method.as_str(), path) {
+            ("POST", "/v1/cs/configs") => &["", "?tag=blue", "?import=true", "?clone=true"][..],
+            ("DELETE", "/v1/cs/configs") => &["", "?beta=true", "?delType=ids"],
+            _ => &[""],
+        };
+        for path in variants.iter().map(|variant| format!("{path}{variant}")) {
+            results.push(
+                is_refused(
+                    &format!("{method} {path}"),
+                    nacos_request(node, &method, &path, planted)?,
+                )
+                .await,
+            );
+        }
+    }
+    Ok(results)
+}
+
+async fn native_routes(writer: &Api, planted: &Planted) -> Result<Vec<Result<()>>> {
+    let Planted {
+        first,
+        present,
+        lone,
+        zip,
+    } = planted;
+    let (document, mut results) = (writer.get("openapi.json").await?, Vec::new());
+    for (method, path, operation) in operations(&document) {
+        let path = path.trim_start_matches("/rollcall/v1/");
+        let (call, method) = (format!("{method} {path}"), method.parse::<Method>()?);
+        if method == Method::GET || path.starts_with("session") || HARMLESS_CALLS.contains(&call.as_str()) {
+            continue;
+        }
+        let with = |query: &str| writer.request(method.clone(), &format!("{path}?{query}"));
+        let request = match call.as_str() {
+            "PUT configuration" | "POST rollout" => with("name=c.yaml").json(&change(writer, "a: 4").await?),
+            "DELETE configuration" => with(&format!("name=c.yaml&baseVersion={present}")),
+            "POST configuration/restore" => {
+                with("name=c.yaml").json(&json!({"version": first, "baseVersion": present}))
+            }
+            "PUT configuration/gray" => {
+                with("name=c.yaml&tag=t").json(&json!({"content": "a: 4", "baseVersion": "0"}))
+            }
+            "DELETE configuration/gray" => with(&format!("name=lone&baseVersion={lone}")),
+            "POST configuration/gray/promote" => {
+                with("name=lone").json(&json!({"grayVersion": lone, "baseVersion": "0"}))
+            }
+            "POST configurations/import" => with("policy=overwrite").body(zip.clone()),
+            "POST configurations/clone" => {
+                with("").json(&json!({"items": [{"from": {"name": "c.yaml"}, "name": "copy"}]}))
+            }
+            _ => {
+                let text = with(&required_parameters(operation)).send().await?.text().await?;
+                ensure!(text.contains("this call needs"), "{call} needs a case: {text}");
+                continue;
+            }
+        };
+        results.push(is_refused(&call, request).await);
+    }
+    Ok(results)
+}
+
+fn required_parameters(operation: &Value) -> String {
+    let all = operation["parameters"].as_array().into_iter().flatten();
+    let names = all
+        .filter(|parameter| parameter["required"] == true)
+        .filter_map(|parameter| parameter["name"].as_str());
+    names
+        .map(|name| format!("{name}={}&", if name == "kind" { "metadata" } else { "1" }))
+        .collect()
+}
+
+async fn request_types(node: &Node) -> Result<Vec<Result<()>>> {
+    let (client, mut results) = (node.client().await?, Vec::new());
+    let types = REQUEST_TYPES
+        .lines()
+        .filter_map(|line| line.split_once("=> \"")?.1.strip_suffix("Request\","));
+    for kind in types.filter(|kind| !HARMLESS_TYPES.split(' ').any(|harmless| harmless == *kind)) {
+        let body = json!({"dataId": "c.yaml", "group": GROUP, "content": "a: 4"});
+        let answer = client
+            .send(&format!("{kind}Request"), &signed(node, body)?)
+            .await?;
+        let is_refused = answer.error_code() == 403 && answer.message().contains(REFUSAL);
+        results.push(
+            is_refused
+                .then_some(())
+                .with_context(|| format!("{kind}: {answer:?}")),
+        );
+    }
+    Ok(results)
+}
+
+#[tokio::test]
+async fn every_route_and_request_type_that_writes_a_configuration_meets_the_rule() -> Result<()> {
+    let (cluster, admin) = start(Cluster::builder(1)).await?;
+    let (node, planted) = (cluster.node(0), plant(&admin).await?);
+    let _listener = listener(node).await?;
+    let writer = Api::anonymous(node).with_token(
+        &node
+            .operator()
+            .add_user("writer", &[("*:*:config/*", "rw")])
+            .await?,
+    );
+    admin.put("rule?pattern=*", json!({"review": true})).await?;
+    let (before, mut faults) = (admin.all("configurations").await?, Vec::new());
+    for (results, at_least) in [
+        (nacos_routes(node, &planted).await?, 26),
+        (native_routes(&writer, &planted).await?, 9),
+        (request_types(node).await?, 2),
+    ] {
+        assert!(
+            results.len() >= at_least,
+            "only {} of {at_least} writes were found",
+            results.len()
+        );
+        faults.extend(
+            results
+                .into_iter()
+                .filter_map(Result::err)
+                .map(|fault| fault.to_string()),
+        );
+    }
+    assert!(faults.is_empty(), "{}", faults.join("\n"));
+    assert_eq!(admin.all("configurations").await?, before);
+    Ok(())
+}

@@ -1,0 +1,265 @@
+//! Rules that ask for a review or a rollout, and proposals that wait for a second user.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::configurations::ConfigurationType;
+use crate::rollouts::RolloutPlan;
+use crate::{Json, Name, Nothing, Page, Paging, Time, U64};
+
+/// The header with which an administrator overrides all rules for one request. Its value is the reason, percent-encoded.
+pub const OVERRIDE_RULE: &str = "rollcall-override-rule";
+
+crate::endpoints! {
+    /// Lists the rules for changes of configurations.
+    ListRules: GET "rules" (Paging, Nothing) -> Json<Page<ChangeRule>>;
+    /// Adds a rule, or replaces the one with this pattern.
+    SetRule: PUT "rule" (RuleQuery, Json<RuleBody>) -> Nothing;
+    /// Removes a rule.
+    RemoveRule: DELETE "rule" (RuleQuery, Nothing) -> Nothing;
+    /// Shows who has changed the configurations of a pattern in the last 7 days. Changes nothing.
+    PreviewRule: GET "rule/preview" (RuleQuery, Nothing) -> Json<RulePreview>;
+    /// Says what the rules ask of this caller for a new content of a configuration, which need not exist.
+    GetRequirements: GET "configuration/requirements" (Name, Nothing) -> Json<Requirements>;
+    /// Lists the open proposals for the configurations that the caller may read, the oldest first.
+    ListProposals: GET "proposals" (ProposalsQuery, Nothing) -> Json<Page<Proposal>>;
+    /// Reads an open proposal with its content.
+    GetProposal: GET "proposal" (ProposalQuery, Nothing) -> Json<ProposalWithContent>;
+    /// Proposes a change of a configuration. Needs only the right to read it.
+    ///
+    /// Responds with 409 and `currentVersion` unless `baseVersion` is the present version. The same proposal of the same
+    /// author is opened only once.
+    OpenProposal: POST "proposal" (Name, Json<ProposalBody>) -> Json<Proposal>;
+    /// Withdraws a proposal of the caller.
+    WithdrawProposal: DELETE "proposal" (ProposalQuery, Nothing) -> Nothing;
+    /// Approves the proposal of somebody else, which publishes it or starts its rollout.
+    ///
+    /// Only for a user with the rights to read and to write. Responds with 409 for another digest, and with 409 and
+    /// `currentVersion` when the configuration has changed since the base version.
+    ApproveProposal: POST "proposal/approve" (ProposalQuery, Json<ApprovalBody>) -> Json<Approved>;
+    /// Rejects a proposal. Needs the rights to read and to write.
+    RejectProposal: POST "proposal/reject" (ProposalQuery, Json<RejectionBody>) -> Nothing;
+}
+
+/// The configurations of a rule.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct RuleQuery {
+    /// As the resource of a permission, such as `prod:*:config/*.yaml` or `prod:*`.
+    pub pattern: String,
+}
+
+/// What a rule asks for: a review, a rollout, or both.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct RuleBody {
+    /// True when a second user must approve each change. Needs `auth = "on"`.
+    #[serde(default)]
+    pub review: bool,
+    /// Each new content needs a rollout, with these defaults.
+    pub rollout: Option<RolloutPlan>,
+    /// At most 20 roles for which the rule does not hold.
+    #[serde(default)]
+    pub exempt_roles: Vec<String>,
+}
+
+/// A rule for changes of configurations.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct ChangeRule {
+    /// Its configurations, as `namespace:group:config/name`.
+    pub pattern: String,
+    /// True when a second user must approve each change.
+    pub review: bool,
+    /// Each new content needs a rollout, with these defaults.
+    pub rollout: Option<RolloutPlan>,
+    /// The roles for which the rule does not hold.
+    pub exempt_roles: Vec<String>,
+}
+
+/// Whom a rule would concern.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct RulePreview {
+    /// The pattern in its full form.
+    pub pattern: String,
+    /// The number of configurations that it matches now.
+    pub configurations: usize,
+    /// Who has changed such configurations in the last 7 days, as far as the history goes back; the latest first.
+    pub writers: Vec<RecentWriter>,
+    /// True when there are more than these 100 writers.
+    pub truncated: bool,
+}
+
+/// An author in the history. Anonymous ones differ by their addresses.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct RecentWriter {
+    /// The name; null for an anonymous caller.
+    pub author: Option<String>,
+    /// The present roles of the user or the machine token with this name.
+    pub roles: Vec<String>,
+    /// The number of changes.
+    pub changes: usize,
+    /// The IP address of the last change.
+    pub ip: String,
+    /// The time of the last change.
+    pub time: Time,
+    /// The configuration of the last change.
+    pub configuration: Name,
+}
+
+/// What the rules ask of a caller.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Requirements {
+    /// The rules that hold for the caller. With any, a removal needs a proposal.
+    pub patterns: Vec<String>,
+    /// True when a change needs a proposal.
+    pub review: bool,
+    /// The default plan, if a new content needs a rollout. A configuration that does not exist needs none.
+    pub rollout: Option<RolloutPlan>,
+    /// True when the caller has logged in, as the author of a proposal must.
+    pub may_propose: bool,
+}
+
+/// Which proposals to list.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+pub struct ProposalsQuery {
+    /// Only this namespace.
+    pub namespace: Option<String>,
+    /// Only this group.
+    pub group: Option<String>,
+    /// Only configurations with this name.
+    pub name: Option<String>,
+    /// The page.
+    #[serde(flatten)]
+    pub paging: Paging,
+}
+
+/// One proposal.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct ProposalQuery {
+    /// Its configuration.
+    #[serde(flatten)]
+    pub name: Name,
+    /// Its id.
+    pub id: U64,
+}
+
+/// A change to propose. Attributes that are left out stay as they are.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct ProposalBody {
+    /// The content, of at most 1 MiB. Required, except for a removal.
+    pub content: Option<String>,
+    /// True proposes to remove the configuration.
+    #[serde(default)]
+    pub remove: bool,
+    /// The version that the author has seen; 0 to create the configuration.
+    pub base_version: U64,
+    /// Why, in at most 1,000 characters.
+    pub note: Option<String>,
+    /// The format.
+    #[serde(rename = "type")]
+    pub kind: Option<ConfigurationType>,
+    /// The description.
+    pub description: Option<String>,
+    /// The application.
+    pub application: Option<String>,
+    /// The tags for searches.
+    pub tags: Option<Vec<String>>,
+    /// The approval starts a rollout with this plan. Without one, it does so only where a rule asks for it.
+    pub plan: Option<RolloutPlan>,
+    /// A proposal for the same configuration that this one closes. One of another author needs the right to write.
+    pub replaces: Option<U64>,
+}
+
+/// What a proposal has beside its content. Null leaves an attribute as it is.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct ProposalDetails {
+    /// Why.
+    pub note: Option<String>,
+    /// The format.
+    #[serde(rename = "type")]
+    pub kind: Option<ConfigurationType>,
+    /// The description.
+    pub description: Option<String>,
+    /// The application.
+    pub application: Option<String>,
+    /// The tags for searches.
+    pub tags: Option<Vec<String>>,
+    /// The rollout that the author wants.
+    pub plan: Option<RolloutPlan>,
+}
+
+/// An open proposal.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Proposal {
+    /// Its id, which no other proposal of the cluster has.
+    pub id: U64,
+    /// Its configuration.
+    #[serde(flatten)]
+    pub name: Name,
+    /// Stands for all that is proposed. An approval must name it.
+    pub digest: String,
+    /// Who has proposed it.
+    pub author: String,
+    /// When.
+    pub created: Time,
+    /// When it closes by itself.
+    pub expires: Time,
+    /// The version that the author has seen; 0 for none. The history may no longer have it.
+    pub base_version: U64,
+    /// True when the configuration has changed since. Then only a new proposal can be approved.
+    pub outdated: bool,
+    /// True when it removes the configuration.
+    pub remove: bool,
+    /// Note, attributes and plan.
+    #[serde(flatten)]
+    pub details: ProposalDetails,
+    /// True when the caller may approve it.
+    pub may_approve: bool,
+    /// True when the caller may reject it.
+    pub may_reject: bool,
+    /// True when the caller is its author.
+    pub may_withdraw: bool,
+}
+
+/// An open proposal with its content.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct ProposalWithContent {
+    /// The proposal.
+    #[serde(flatten)]
+    pub proposal: Proposal,
+    /// The content; null for a removal.
+    pub content: Option<String>,
+}
+
+/// The approval of a proposal.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ApprovalBody {
+    /// The digest of the proposal that the caller has read.
+    pub digest: String,
+    /// A remark, in at most 1,000 characters.
+    pub remark: Option<String>,
+}
+
+/// The rejection of a proposal.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct RejectionBody {
+    /// Why, in at most 1,000 characters.
+    pub remark: Option<String>,
+}
+
+/// What an approval has done. Both are null after a removal.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+pub struct Approved {
+    /// The version that is published.
+    pub version: Option<U64>,
+    /// The id of the rollout that has started.
+    pub rollout: Option<U64>,
+}

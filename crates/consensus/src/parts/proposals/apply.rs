@@ -1,0 +1,159 @@
+//! What each command changes.
+
+use std::collections::BTreeMap;
+use std::ops::ControlFlow;
+
+use smol_str::format_smolstr;
+
+use super::{Closing, Command, Dismissal, Effect, MAX_PER_AUTHOR, MAX_PROPOSALS, Outcome, Proposal};
+use crate::parts::configurations::rules::Exemption;
+use crate::parts::configurations::{self, Key};
+use crate::parts::notices::{self, Notice, NoticeKind};
+use crate::parts::rollouts;
+use crate::parts::table_numbers::{PROPOSAL_TEXTS, PROPOSALS};
+use crate::tables::Tables;
+
+impl Command {
+    /// Does what the command says.
+    pub(in crate::parts) fn apply(self, tables: &mut Tables<'_>) -> Outcome {
+        let done = match self {
+            Command::Open {
+                proposal,
+                text,
+                replaces,
+            } => open(tables, *proposal, text, replaces),
+            Command::Dismiss(closing, dismissal) => {
+                let outcome = match dismissal {
+                    Dismissal::Rejected => "rejected",
+                    Dismissal::Withdrawn => "withdrawn",
+                    Dismissal::Expired => "expired",
+                };
+                find(tables, closing.id).map(|proposal| close(tables, proposal.key, closing, outcome))
+            }
+            Command::Approve(closing, effect, exemption) => approve(tables, closing, effect, exemption),
+        };
+        done.unwrap_or(Outcome::Missing)
+    }
+}
+
+fn open(
+    tables: &mut Tables<'_>,
+    proposal: Proposal,
+    text: Vec<u8>,
+    replaces: Option<u64>,
+) -> Option<Outcome> {
+    let mut others = all(tables);
+    let same = others.iter().find(|(_, other)| other.digest == proposal.digest);
+    let same = same.map(|(id, same)| (*id, same.created));
+    let (id, created) = same.unwrap_or((tables.version(), proposal.created));
+    others.remove(&id);
+    let replaced = match replaces.filter(|former| *former != id) {
+        Some(former) => Some(others.remove_entry(&former)?),
+        None => None,
+    };
+    let own = others
+        .values()
+        .filter(|other| other.author.user == proposal.author.user);
+    if own.count() >= MAX_PER_AUTHOR || others.len() >= MAX_PROPOSALS {
+        return Some(Outcome::TooMany);
+    }
+    let (key, by, time) = (proposal.key.clone(), proposal.author.clone(), proposal.created);
+    tables.put(
+        PROPOSALS,
+        &id.to_be_bytes(),
+        postcard::to_stdvec(&Proposal { created, ..proposal }).ok()?,
+    );
+    if let Some((former, replaced)) = replaced {
+        let remark = Some(format_smolstr!("see proposal {id}"));
+        close(
+            tables,
+            replaced.key,
+            Closing {
+                id: former,
+                by: by.clone(),
+                time,
+                remark,
+            },
+            "replaced",
+        );
+    }
+    if same.is_none() {
+        tables.put(PROPOSAL_TEXTS, &id.to_be_bytes(), text);
+        let kind = NoticeKind::ProposalOpened;
+        notices::add(
+            tables,
+            Notice {
+                key,
+                kind,
+                id,
+                by,
+                time,
+                reason: None,
+                details: String::new(),
+            },
+        );
+    }
+    Some(Outcome::Opened(id))
+}
+
+fn approve(
+    tables: &mut Tables<'_>,
+    closing: Closing,
+    effect: Effect,
+    mut exemption: Exemption,
+) -> Option<Outcome> {
+    let proposal = find(tables, closing.id)?;
+    exemption.is_approved = closing.by.user != proposal.author.user;
+    let failure = match effect {
+        Effect::Edit(edit) => match configurations::Command::Batch(vec![*edit], exemption).apply(tables) {
+            configurations::Outcome::Published { .. } | configurations::Outcome::Removed => None,
+            configurations::Outcome::Forbidden(violation) => Some(Outcome::Forbidden(violation)),
+            _ => Some(Outcome::Conflict),
+        },
+        Effect::Rollout(start) => match rollouts::Command::Start(start, exemption).apply(tables) {
+            rollouts::Outcome::Done { .. } => None,
+            rollouts::Outcome::Forbidden(violation) => Some(Outcome::Forbidden(violation)),
+            rollouts::Outcome::Conflict => Some(Outcome::Conflict),
+        },
+    };
+    Some(failure.unwrap_or_else(|| close(tables, proposal.key, closing, "approved")))
+}
+
+fn close(
+    tables: &mut Tables<'_>,
+    key: Key,
+    Closing { id, by, time, remark }: Closing,
+    outcome: &str,
+) -> Outcome {
+    tables.remove(PROPOSALS, &id.to_be_bytes());
+    tables.remove(PROPOSAL_TEXTS, &id.to_be_bytes());
+    let notice = Notice {
+        key,
+        kind: NoticeKind::ProposalClosed,
+        id,
+        by,
+        time,
+        reason: Some(remark.map_or(outcome.into(), |remark| format_smolstr!("{outcome}: {remark}"))),
+        details: format!(r#"{{"outcome":"{outcome}"}}"#),
+    };
+    notices::add(tables, notice);
+    Outcome::Closed(tables.version())
+}
+
+fn find(tables: &mut Tables<'_>, id: u64) -> Option<Proposal> {
+    postcard::from_bytes(&tables.get(PROPOSALS, &id.to_be_bytes())?).ok()
+}
+
+fn all(tables: &mut Tables<'_>) -> BTreeMap<u64, Proposal> {
+    let mut found = BTreeMap::new();
+    tables.scan(PROPOSALS, &[], |id, row| {
+        found.extend(
+            id.try_into()
+                .ok()
+                .map(u64::from_be_bytes)
+                .zip(postcard::from_bytes(row).ok()),
+        );
+        ControlFlow::Continue(())
+    });
+    found
+}

@@ -1,0 +1,137 @@
+//! Open proposals for changes of configurations. An approval closes one and makes its change, in one command.
+
+mod apply;
+#[cfg(test)]
+pub(crate) mod tests;
+
+use serde::{Deserialize, Serialize};
+use smol_str::SmolStr;
+
+use crate::parts::configurations::rules::{Exemption, RuleViolation};
+use crate::parts::configurations::{Author, Edit, Key};
+use crate::parts::rollouts::Start;
+use crate::parts::table_numbers::PROPOSAL_TEXTS;
+use crate::tables::{ReadRows, RowChange, RowsError, full_key};
+
+/// Largest number of open proposals of one author. It decides what commands do, so it is the same in all versions.
+pub const MAX_PER_AUTHOR: usize = 20;
+/// The same for all authors together.
+pub const MAX_PROPOSALS: usize = 1_000;
+
+/// A proposal without its text. Its id is the number of the write that has opened it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Proposal {
+    /// The configuration.
+    pub key: Key,
+    /// The version of the formal release that the author has seen; 0 for none.
+    pub base: u64,
+    /// The MD5 of that version, by which another cluster finds it after a restore.
+    pub base_md5: Option<SmolStr>,
+    /// The proven author.
+    pub author: Author,
+    /// When it was opened, in milliseconds since 1970.
+    pub created: u64,
+    /// A hash of the author, and of all that is proposed.
+    pub digest: SmolStr,
+    /// True when it removes the configuration.
+    pub removes: bool,
+    /// Note, attributes and plan, as the writer has encoded them.
+    pub details: String,
+}
+
+/// Who closes a proposal.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Closing {
+    /// The proposal.
+    pub id: u64,
+    /// Who; the default if nobody.
+    pub by: Author,
+    /// When, in milliseconds since 1970.
+    pub time: u64,
+    /// Why.
+    pub remark: Option<SmolStr>,
+}
+
+/// How a proposal ends without an approval or a successor.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Dismissal {
+    /// A reviewer does not want it.
+    Rejected,
+    /// Its author does not want it.
+    Withdrawn,
+    /// It is too old.
+    Expired,
+}
+
+/// What an approval does.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Effect {
+    /// Publishes or removes the formal release.
+    Edit(Box<Edit>),
+    /// Starts a rollout.
+    Rollout(Box<Start>),
+}
+
+/// A change of proposals.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Command {
+    /// Opens one. If an open one has the same digest, that one only takes the base version.
+    Open {
+        /// The proposal.
+        proposal: Box<Proposal>,
+        /// Its text.
+        #[serde(with = "crate::as_bytes")]
+        text: Vec<u8>,
+        /// A proposal that must be open, and is closed.
+        replaces: Option<u64>,
+    },
+    /// Closes one, and changes no configuration.
+    Dismiss(Closing, Dismissal),
+    /// Closes one, if its effect succeeds. What a proposal says never changes, so its id stands for its digest.
+    Approve(Closing, Effect, Exemption),
+}
+
+/// What a command has done. After the last four, nothing has changed.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Outcome {
+    /// The proposal with this id is open.
+    Opened(u64),
+    /// The proposal is closed, by the write with this number: the published version, or the id of the rollout.
+    Closed(u64),
+    /// The proposal is not open.
+    Missing,
+    /// There are too many proposals.
+    TooMany,
+    /// The releases are not as the effect expects.
+    Conflict,
+    /// A rule asks for more than an approval.
+    Forbidden(Box<RuleViolation>),
+}
+
+/// A proposal has changed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Change {
+    /// Its id.
+    pub id: u64,
+    /// `None`: closed.
+    pub now: Option<Box<Proposal>>,
+}
+
+impl Change {
+    /// Reads a changed row.
+    pub(in crate::parts) fn read(row: &RowChange) -> Option<Change> {
+        Some(Change {
+            id: u64::from_be_bytes(*row.key.first_chunk()?),
+            now: row.value.as_deref().map(postcard::from_bytes).transpose().ok()?,
+        })
+    }
+}
+
+/// The text of an open proposal; empty for a removal.
+///
+/// # Errors
+/// The disk does not answer, or its answer is damaged.
+pub fn text(rows: &dyn ReadRows, id: u64) -> Result<Option<String>, RowsError> {
+    let row = rows.get(&full_key(PROPOSAL_TEXTS, &id.to_be_bytes()))?;
+    Ok(row.map(String::from_utf8).transpose()?)
+}

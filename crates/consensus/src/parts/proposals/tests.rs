@@ -1,0 +1,342 @@
+//! Tests of rules, batches and proposals, as the state machine applies them.
+
+use super::*;
+use crate::parts::configurations::rules::{MAX_RULES, Pattern, Requirement, Rule};
+use crate::parts::configurations::{
+    self, Action, Attributes, Audience, Command as Plain, Condition, Kept, Origin, Outcome as Edited,
+    Publication, Which,
+};
+use crate::parts::{self, notices};
+use crate::tables::{MemoryRows, Tables};
+
+#[derive(Default)]
+struct World {
+    rows: MemoryRows,
+    version: u64,
+}
+
+impl World {
+    /// The configuration `a` had the texts `1`, `2` and `3` at these versions, and has a rule now.
+    fn with_rule(review: bool, rollout: bool) -> World {
+        let mut world = World::default();
+        for text in ["1", "2", "3"] {
+            world.edit(publication("a", text).into());
+        }
+        world.edit(Plain::SetRule(rule("a*", review, rollout)));
+        world
+    }
+
+    fn apply(&mut self, command: parts::Command) -> parts::Outcome {
+        let mut tables = Tables::new(&mut self.rows, self.version + 1);
+        let outcome = command.apply(&mut tables);
+        self.version = tables.version();
+        outcome
+    }
+
+    fn edit(&mut self, command: Plain) -> Edited {
+        match self.apply(parts::Command::Configurations(command)) {
+            parts::Outcome::Configurations(outcome) => outcome,
+            other => panic!("{other:?}"),
+        }
+    }
+
+    fn run(&mut self, command: Command) -> Outcome {
+        match self.apply(parts::Command::Proposals(command)) {
+            parts::Outcome::Proposals(outcome) => outcome,
+            other => panic!("{other:?}"),
+        }
+    }
+
+    /// What an edit lacks. It is made if it lacks nothing.
+    fn lacks(&mut self, edit: Edit, exempt: impl FnOnce(&mut Exemption)) -> Option<Requirement> {
+        let (before, mut exemption) = (self.rows.clone(), Exemption::default());
+        exempt(&mut exemption);
+        let lacking = match self.edit(Plain::Batch(vec![edit], exemption)) {
+            Edited::Forbidden(violation) => Some(violation.requirement),
+            _ => None,
+        };
+        assert_eq!(before == self.rows, lacking.is_some());
+        lacking
+    }
+}
+
+fn key(name: &str) -> Key {
+    Key {
+        namespace: "public".into(),
+        group: "G".into(),
+        data_id: name.into(),
+    }
+}
+
+fn user(name: &str) -> Author {
+    Author {
+        user: Some(name.into()),
+        ip: "10.0.0.1".into(),
+    }
+}
+
+fn rule(pattern: &str, review: bool, rollout: bool) -> Box<Rule> {
+    Box::new(Rule {
+        pattern: Pattern(key(pattern)),
+        review,
+        rollout: rollout.then(|| "{}".into()),
+        exempt_roles: ["dubbo".into()].into(),
+    })
+}
+
+fn plain(action: Action) -> Edit {
+    Edit::plain(
+        action,
+        Origin {
+            author: user("ann"),
+            time: 7,
+            kept: Kept {
+                since: 0,
+                bytes: 1 << 20,
+            },
+        },
+    )
+}
+
+/// Texts with the same first byte have the same MD5.
+fn publication_for(name: &str, text: &str, audience: Option<Audience>) -> Edit {
+    plain(Action::Publish(Box::new(Publication {
+        key: key(name),
+        text: text.into(),
+        md5: [text.as_bytes()[0]; 16],
+        attributes: Attributes::default(),
+        audience,
+        condition: Condition::None,
+    })))
+}
+
+fn publication(name: &str, text: &str) -> Edit {
+    publication_for(name, text, None)
+}
+
+fn on_base(base: u64, edit: Edit) -> Edit {
+    Edit {
+        base: vec![(Which::Formal, base)],
+        ..edit
+    }
+}
+
+fn opening(author: &str, text: &str, replaces: Option<u64>) -> Command {
+    let proposal = Proposal {
+        key: key("a"),
+        base: 3,
+        base_md5: Some("md5".into()),
+        author: user(author),
+        created: 7,
+        digest: format!("{author} {text}").into(),
+        removes: false,
+        details: "{}".into(),
+    };
+    Command::Open {
+        proposal: Box::new(proposal),
+        text: text.into(),
+        replaces,
+    }
+}
+
+fn closing(id: u64, by: &str) -> Closing {
+    Closing {
+        id,
+        by: user(by),
+        time: 8,
+        remark: Some("fine".into()),
+    }
+}
+
+fn approval(id: u64, by: &str) -> Command {
+    Command::Approve(
+        closing(id, by),
+        Effect::Edit(Box::new(on_base(3, publication("a", "4")))),
+        Exemption::default(),
+    )
+}
+
+/// Each command with its outcome, and the rows of rules and proposals.
+pub(crate) fn forms() -> Vec<(&'static str, Vec<u8>)> {
+    let exemption = Exemption {
+        roles: ["r".into()].into(),
+        override_reason: Some("why".into()),
+        is_copy: true,
+        ..Exemption::default()
+    };
+    let edits = [
+        Plain::SetRule(rule("b", false, true)),
+        Plain::RemoveRule(Pattern(key("c"))),
+        Plain::Batch(vec![publication("b", "1")], exemption),
+        publication("b", "2").into(),
+    ];
+    let proposals = [
+        opening("ann", "4", None),
+        approval(9, "bob"),
+        Command::Dismiss(closing(9, "bob"), Dismissal::Expired),
+        opening("ann", "5", None),
+    ];
+    let (mut world, mut forms) = (World::with_rule(true, false), Vec::new());
+    for command in edits
+        .map(parts::Command::Configurations)
+        .into_iter()
+        .chain(proposals.map(parts::Command::Proposals))
+    {
+        forms.push(("command", postcard::to_stdvec(&command).unwrap()));
+        forms.push(("outcome", postcard::to_stdvec(&world.apply(command)).unwrap()));
+    }
+    let own = world
+        .rows
+        .into_iter()
+        .filter(|(key, _)| [3, 10, 11].contains(&key[0]));
+    forms.extend(own.map(|(key, value)| ("row", [key, value].concat())));
+    forms
+}
+
+#[test]
+fn a_rule_holds_for_the_commands_of_a_member_that_has_not_seen_it() {
+    let mut world = World::with_rule(true, false);
+    for (edit, level) in [
+        (publication("a", "4"), 1),
+        (plain(Action::Remove(key("a"), Which::Formal)), 1),
+        (plain(Action::Promote(key("a"), Which::Beta)), 1),
+        (on_base(3, publication("a", "4")), 2),
+    ] {
+        assert_eq!(parts::Command::Configurations(edit.clone().into()).level(), level);
+        assert!(matches!(world.edit(edit.into()), Edited::Forbidden(_)));
+    }
+}
+
+#[test]
+fn a_role_must_be_exempt_from_each_rule_that_matches() {
+    let mut world = World::with_rule(true, false);
+    let dubbo = |exemption: &mut Exemption| exemption.roles = ["dubbo".into()].into();
+    assert_eq!(world.lacks(publication("a", "4"), dubbo), None);
+    world.edit(Plain::SetRule(Box::new(Rule {
+        exempt_roles: [].into(),
+        ..*rule("*", false, true)
+    })));
+    assert_eq!(
+        world.lacks(publication("a", "5"), dubbo),
+        Some(Requirement::Rollout)
+    );
+}
+
+#[test]
+fn only_the_content_before_the_last_change_passes_as_a_revert() {
+    let mut world = World::with_rule(true, true);
+    let reverts = |exemption: &mut Exemption| exemption.reverts = true;
+    world.lacks(publication("a", "3"), |exemption| exemption.is_copy = true);
+    for text in ["1", "2 with the same MD5", "4"] {
+        assert_eq!(
+            world.lacks(publication("a", text), reverts),
+            Some(Requirement::Review),
+            "{text}"
+        );
+    }
+    assert_eq!(
+        world.lacks(publication("a", "2"), |_| {}),
+        Some(Requirement::Review)
+    );
+    assert_eq!(world.lacks(publication("a", "2"), reverts), None);
+    world.lacks(plain(Action::Remove(key("a"), Which::Formal)), |exemption| {
+        exemption.is_approved = true
+    });
+    assert_eq!(world.lacks(publication("a", "2"), reverts), None);
+}
+
+#[test]
+fn a_rollout_is_asked_of_each_new_content_and_a_removal_is_no_way_around_it() {
+    let mut world = World::with_rule(false, true);
+    let gray = || publication_for("a", "4", Some(Audience::Addresses("10.0.0.1".into())));
+    world.lacks(gray(), |exemption| exemption.is_copy = true);
+    for (edit, lacking) in [
+        (
+            publication("a", "3 with the same MD5"),
+            Some(Requirement::Rollout),
+        ),
+        (gray(), Some(Requirement::Rollout)),
+        (
+            plain(Action::Promote(key("a"), Which::Beta)),
+            Some(Requirement::Rollout),
+        ),
+        (
+            plain(Action::Remove(key("a"), Which::Formal)),
+            Some(Requirement::ReviewOfRemoval),
+        ),
+        (plain(Action::Remove(key("a"), Which::Beta)), None),
+        (publication("a", "3"), None),
+        (publication("another", "1"), None),
+    ] {
+        assert_eq!(world.lacks(edit.clone(), |_| {}), lacking, "{edit:?}");
+    }
+}
+
+#[test]
+fn a_batch_is_applied_whole_and_in_order_or_not_at_all() {
+    let mut world = World::with_rule(true, false);
+    let before = world.rows.clone();
+    let batch = |edits: [Edit; 2]| Plain::Batch(edits.into(), Exemption::default());
+    let (first, second) = (publication("z", "first"), publication("y", "second"));
+    assert!(matches!(
+        world.edit(batch([first.clone(), publication("a", "4")])),
+        Edited::Forbidden(_)
+    ));
+    assert_eq!(
+        world.edit(batch([first.clone(), on_base(1, second.clone())])),
+        Edited::Refused
+    );
+    assert_eq!(
+        world.edit(batch([on_base(1, first.clone()), second.clone()])),
+        Edited::Refused
+    );
+    assert_eq!(world.rows, before);
+    assert_eq!(
+        world.edit(batch([first, on_base(0, second)])),
+        Edited::Published { version: 9 }
+    );
+    let texts = [8, 9].map(|version| configurations::text(&world.rows, version).unwrap().unwrap());
+    assert_eq!(texts, ["first", "second"].map(str::as_bytes));
+}
+
+#[test]
+fn of_two_proposals_on_one_base_only_one_is_published_and_only_once() {
+    let mut world = World::with_rule(true, false);
+    assert_eq!(world.run(opening("ann", "4", None)), Outcome::Opened(5));
+    assert_eq!(world.run(opening("cat", "4", None)), Outcome::Opened(6));
+    assert!(matches!(world.run(approval(5, "ann")), Outcome::Forbidden(_)));
+    assert_eq!(world.run(approval(5, "bob")), Outcome::Closed(8));
+    assert_eq!(world.run(approval(5, "bob")), Outcome::Missing);
+    assert_eq!(world.run(approval(6, "bob")), Outcome::Conflict);
+    assert_eq!(
+        [5, 6].map(|id| text(&world.rows, id).unwrap()),
+        [None, Some("4".into())]
+    );
+    assert_eq!(notices::last_in(&world.rows, 0..u64::MAX, 10).unwrap().len(), 3);
+}
+
+#[test]
+fn at_a_limit_nothing_is_added_but_all_can_be_replaced() {
+    let mut world = World::default();
+    for n in 1..=MAX_PER_AUTHOR as u64 {
+        assert_eq!(
+            world.run(opening("ann", &n.to_string(), None)),
+            Outcome::Opened(n)
+        );
+    }
+    assert_eq!(world.run(opening("ann", "more", None)), Outcome::TooMany);
+    assert_eq!(world.run(opening("ann", "2", None)), Outcome::Opened(2));
+    assert_eq!(world.run(opening("ann", "more", Some(1))), Outcome::Opened(23));
+    assert_eq!(world.run(opening("bob", "more", Some(1))), Outcome::Missing);
+    assert_eq!(world.run(opening("bob", "more", None)), Outcome::Opened(25));
+    for n in (0..MAX_RULES).chain([0]) {
+        assert_eq!(
+            world.edit(Plain::SetRule(rule(&n.to_string(), true, false))),
+            Edited::Done
+        );
+    }
+    assert_eq!(
+        world.edit(Plain::SetRule(rule("more", true, false))),
+        Edited::Refused
+    );
+}
