@@ -105,7 +105,7 @@ def users(call):
 
 def review(call):
     author = call("CreateToken", {"roles": ["team"]}, name="author")["token"]
-    reviewer = call("IssueToken", {"username": KNOWN["name"], "password": PASSWORD})["accessToken"]
+    reviewer = call("IssueToken", {"username": KNOWN["name"], "password": PASSWORD})["token"]
     call("SetRule", {"rollout": {"steps": ["1"]}}, pattern="ruled:*")
     call("PreviewRule", pattern="*")
     proposal = call("OpenProposal", {"content": "a: 1", "baseVersion": "0"}, author, name="proposed")

@@ -256,6 +256,24 @@ async fn has_webhook(node: &Node, release: &str, state: Value) -> Result<()> {
     Ok(())
 }
 
+/// A release that has the commands has stored a rule and a proposal.
+async fn has_rule_and_proposal(node: &Node, release: &str) -> Result<()> {
+    if fs::read_to_string(recorded(release, "surface.txt"))?.contains("\ncommand config proposal") {
+        let rule =
+            json!({"pattern": "ruled:*:config/*", "rollout": {"steps": ["2"]}, "exemptRoles": ["dubbo"]});
+        expect(&node.operator(), "/rollcall/v1/rules", json!({"items": [rule]})).await;
+        // The proposal may have expired since the recording.
+        eventually("the proposal", SOON, || async {
+            let open = node.operator().get_json("/rollcall/v1/proposals").await?;
+            let expired = node.operator().metric("rollcall_proposals_expired_total").await?;
+            ensure!(open["items"][0]["note"] == "提议" || expired == 1.0, "{open}");
+            Ok(())
+        })
+        .await;
+    }
+    Ok(())
+}
+
 async fn takes_the_profile(node: &Node, release: &str) -> Result<()> {
     let (home, profile) = (
         tempfile::tempdir()?,
@@ -331,6 +349,7 @@ async fn opens_whole(release: &str) -> Result<()> {
         .await;
         takes_the_profile(node, release).await?;
     }
+    has_rule_and_proposal(node, release).await?;
     has_webhook(
         node,
         release,
@@ -386,6 +405,7 @@ async fn is_restored_whole(release: &str) -> Result<()> {
     if has_native_api(release) {
         has_notes_of_overrides(node).await;
     }
+    has_rule_and_proposal(node, release).await?;
     has_webhook(node, release, json!({"queued": 0})).await?;
     has_operator_data(node).await?;
     has_replicated_data(node, release).await

@@ -182,8 +182,11 @@ async fn an_approval_starts_the_rollout_that_a_rule_asks_for() -> Result<()> {
     );
     let rollout = bob.get("rollout?name=c.yaml").await?;
     assert_eq!(rollout["plan"]["wait"], "7m");
-    bob.put("rollout?name=c.yaml", json!({"id": rollout["id"], "action": "promote"}))
-        .await?;
+    bob.put(
+        "rollout?name=c.yaml",
+        json!({"id": rollout["id"], "action": "promote"}),
+    )
+    .await?;
     let now = bob.get(CONFIGURATION).await?;
     assert_eq!(
         [&now["content"], &now["author"]],

@@ -27,6 +27,8 @@ def fill(node: Node, backup: Path) -> None:
         if is_native:
             with webhook(node) if node.has_command("webhooks") else nullcontext():
                 native_data(node, backup.with_name("profile.toml"))
+        if "\n  proposal " in node.help("config"):
+            rule_and_proposal(node)
         node.command("backup", str(backup), "--with-hashes")
     threading.Thread(target=lambda: asyncio.run(stay_connected(node.home)), daemon=True).start()
     wait_for("the gRPC client", lambda: "10.0.0.4" in node.call("GET /nacos/v1/ns/instance/list", None, **ORDERS))
@@ -53,6 +55,13 @@ def native_data(node: Node, profile: Path) -> None:
     node.native("PUT", "configuration?name=edited", content="a: 2", baseVersion=first["version"], note="第二")
     node.output("login", "--node", f"{HOST}:{PORT}", "--user", "orders", "-n", "dev", ROLLCALL_PASSWORD="password-of-orders")
     profile.write_bytes((node.home / "rollcall/default.toml").read_bytes())
+
+
+def rule_and_proposal(node: Node) -> None:
+    """The author is the user whom `native_data` has logged in."""
+    node.native("PUT", "rule?pattern=ruled:*", rollout={"steps": ["2"]}, exemptRoles=["dubbo"])
+    (node.home / "proposed.yaml").write_text("a: 3")
+    node.output("config", "proposal", "open", "proposed.yaml", "proposed.yaml", "--note", "提议")
 
 
 @contextmanager
