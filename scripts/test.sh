@@ -332,7 +332,8 @@ run_upgrade() {
   export CLUSTER_TESTS_FORMER_PROGRAM
   CLUSTER_TESTS_PREVIOUS_PROGRAM=$(release_program 9b1b697)
   export CLUSTER_TESTS_PREVIOUS_PROGRAM
-  with_binary run_tests 'cluster-tests/(cluster|native)' --ignored rolling_upgrade:: naming::members:: webhooks::previous_release::
+  with_binary run_tests 'cluster-tests/(cluster|native)' --ignored rolling_upgrade:: naming::members:: webhooks::previous_release:: \
+    bridge::preflight::
 }
 
 # The compose cluster and the files of a release, with a Docker engine that the script starts, and tests in namespaces.

@@ -12,6 +12,8 @@ from schemathesis.specs.openapi import checks
 CHECKS = [checks.status_code_conformance, checks.content_type_conformance, checks.response_schema_conformance]
 # Its response never ends; a single node refuses it.
 LEFT_OUT = {"StreamEvents", "DrainNode"}
+# These need a Nacos; tests/native/bridge calls them.
+LEFT_OUT |= {"StartBridge", "GetBridgeStatus", "PruneBridge", "FinishBridge"}
 PASSWORD = "a password"
 
 

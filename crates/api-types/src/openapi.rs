@@ -10,15 +10,16 @@ use serde_json::{Map, Value, json};
 
 use crate::endpoint::{Content, Declaration};
 use crate::error::ApiError;
-use crate::{administration, configurations, events, naming, query, review, webhooks};
+use crate::{administration, bridge, configurations, events, naming, query, review, webhooks};
 
 /// The endpoints of each area, with its tag in the document.
-const AREAS: [(&str, &[Declaration]); 6] = [
+const AREAS: [(&str, &[Declaration]); 7] = [
     ("naming", naming::ENDPOINTS),
     ("events", events::ENDPOINTS),
     ("configurations", configurations::ENDPOINTS),
     ("administration", administration::ENDPOINTS),
     ("review", review::ENDPOINTS),
+    ("bridge", bridge::ENDPOINTS),
     ("webhooks", webhooks::ENDPOINTS),
 ];
 

@@ -18,6 +18,7 @@ use rollcall_settings::webhooks::WebhookSettings;
 
 use crate::audit::Audit;
 use crate::auth::Users;
+use crate::bridge::state::Bridging;
 use crate::configs::Configurations;
 use crate::events::event_journal::EventJournal;
 use crate::events::refusals::Refusals;
@@ -66,6 +67,7 @@ struct Features {
     dns: Option<Arc<Responder>>,
     configurations: Arc<Configurations>,
     proposals: Arc<OpenProposals>,
+    bridging: Arc<Bridging>,
     users: Users,
     audit: Audit,
     events: Arc<EventJournal>,
@@ -108,6 +110,7 @@ impl Application {
             audit: Audit::start(settings.audit, node.address().to_owned(), clock.clone(), sources),
             scans,
             machine: Machine::new(),
+            bridging: Bridging::new(sources),
             backups: WorkLimit::new(1),
             comparisons: WorkLimit::new(1),
             process: settings.process,
@@ -149,6 +152,11 @@ impl Application {
     /// The configurations of applications.
     pub fn configurations(&self) -> &Configurations {
         &self.0.configurations
+    }
+
+    /// The bridge to Nacos.
+    pub(crate) fn bridging(&self) -> &Bridging {
+        &self.0.bridging
     }
 
     /// The namespaces.

@@ -12,7 +12,7 @@ use tracing::warn;
 
 use crate::application::Application;
 use crate::leader_wait::{LEADER, RETRY};
-use crate::{events, persistent_instances};
+use crate::{bridge, events, persistent_instances};
 
 /// Time between two looks at the store after the node has caught up.
 const PERIOD: Duration = Duration::from_millis(500);
@@ -38,6 +38,7 @@ pub async fn follow(app: Application, mut changes: Changes) {
             Update::Changes(changes) => {
                 for change in changes {
                     match change {
+                        Change::Bridge(state) => bridge::take(&app, *state),
                         Change::Instance(change) => persistent_instances::tell(node, change, turn),
                         Change::Configuration(ConfigurationChange::Recorded(entry)) => {
                             events::configurations::record(node, &entry)

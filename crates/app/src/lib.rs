@@ -5,6 +5,7 @@ pub mod audit;
 pub mod audited_change;
 pub mod auth;
 pub mod backup;
+pub mod bridge;
 pub mod cluster;
 pub mod configs;
 pub mod events;

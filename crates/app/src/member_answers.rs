@@ -39,6 +39,7 @@ const QUESTIONS: &[Row] = &[
     // Configurations.
     row::<crate::configs::listeners::ListenersQuestion>(),
     // The cluster and its administration.
+    row::<crate::bridge::applications::MovedClients>(),
     row::<cluster::audit_logs::Entries>(),
     row::<cluster::clients::Move>(),
     row::<cluster::nodes::Repairs>(),

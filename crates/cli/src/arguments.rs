@@ -67,6 +67,8 @@ pub(crate) enum Action {
     Watch(events::Watch),
     Why(why::WhyArguments),
     Webhooks(webhooks::Webhooks),
+    #[command(subcommand)]
+    Bridge(crate::bridge::BridgeAction),
     Register(register::Register),
     #[command(subcommand)]
     Config(config::arguments::ConfigAction),

@@ -14,6 +14,7 @@
 
 mod arguments;
 mod backup;
+mod bridge;
 mod cluster;
 mod common_flags;
 mod completion;

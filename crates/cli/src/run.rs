@@ -8,6 +8,7 @@ use clap::{ArgMatches, FromArgMatches, Subcommand};
 use rollcall_settings::{Config, environment};
 
 use crate::arguments::{self, Action};
+use crate::bridge::BridgeAction;
 use crate::cluster::{members, namespaces, status, switches};
 use crate::common_flags::GlobalFlags;
 use crate::config::arguments::ConfigAction;
@@ -60,6 +61,7 @@ fn run_parsed(
         Some(word) if Action::has_subcommand(word) => {
             let action = Action::from_arg_matches(matches)?;
             compares = match &action {
+                Action::Bridge(BridgeAction::Status { .. }) => true,
                 Action::Config(ConfigAction::Diff(diff)) => diff.exit_code,
                 Action::Status(status) => status.exit_code,
                 other => matches!(
@@ -122,6 +124,7 @@ fn block_on(
 async fn execute(action: Action, mut flags: GlobalFlags) -> Result<Outcome, CommandError> {
     match &action {
         Action::Verify(verify) if !verify.nodes.is_empty() => flags.node.clone_from(&verify.nodes),
+        Action::Bridge(BridgeAction::Start(_)) => flags.user = None,
         // There, `--user` with `--password-file` names the user of the other server.
         Action::Config(ConfigAction::Import(import)) if import.password_file.is_some() => flags.user = None,
         Action::Migrate(_) => flags.user = None,
@@ -140,6 +143,7 @@ async fn execute(action: Action, mut flags: GlobalFlags) -> Result<Outcome, Comm
         Action::Events(it) => events::list(&call()?, it).await,
         Action::Watch(it) => events::watch(&call()?, it).await,
         Action::Why(it) => why::run(&call()?, it).await,
+        Action::Bridge(it) => crate::bridge::run(&call()?, it).await,
         Action::Webhooks(it) => webhooks::run(&call()?, it).await,
         Action::Register(it) => register::run(&call()?, &it).await,
         Action::Config(it) => config::run(&call()?, it).await,

@@ -7,9 +7,10 @@
 //! | `request.rs`, `payload.rs` | what a handler gets; the bodies of requests and responses |
 //! | `failure.rs` | every error in the native form |
 //! | `identity.rs`, `cookie.rs` | who the caller is; the cookie of a session |
-//! | `naming/`, `events/`, `configurations/`, `administration/`, `webhooks.rs` | the handlers |
+//! | `naming/`, `events/`, `configurations/`, `administration/`, `bridge.rs`, `webhooks.rs` | the handlers |
 
 mod administration;
+mod bridge;
 mod configurations;
 mod cookie;
 mod events;

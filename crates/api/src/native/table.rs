@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use crate::native::row::Row;
-use crate::native::{administration, configurations, events, naming, review, webhooks};
+use crate::native::{administration, bridge, configurations, events, naming, review, webhooks};
 
 static TABLE: LazyLock<BTreeMap<&'static str, Vec<Row>>> = LazyLock::new(|| {
     let areas = [
@@ -13,6 +13,7 @@ static TABLE: LazyLock<BTreeMap<&'static str, Vec<Row>>> = LazyLock::new(|| {
         configurations::rows(),
         review::rows(),
         administration::rows(),
+        bridge::rows(),
         webhooks::rows(),
     ];
     let mut table: BTreeMap<_, Vec<_>> = BTreeMap::new();

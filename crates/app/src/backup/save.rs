@@ -191,6 +191,8 @@ impl Backup {
     async fn persistent(&self, change: Change) -> Result<Option<Item>, BackupError> {
         let change = match change {
             Change::Instance(change) => change,
+            // A restored cluster must not write to the Nacos of another.
+            Change::Bridge(_) => return Ok(None),
             Change::Configuration(change) => return self.configuration(change).await,
             Change::Rollout(_) | Change::Notice(..) => return Ok(None),
             Change::Proposal(change) => return self.proposal(change).await,

@@ -11,7 +11,6 @@ use rollcall_core::{ConfigurationKey, Millis};
 use rollcall_domain::configs::writer::Writer;
 use rollcall_node::rights::Scope;
 use rollcall_runtime::executor::Executor;
-use smol_str::SmolStr;
 
 use super::upstream::Upstream;
 use super::{Configurations, Refusal};
@@ -32,26 +31,6 @@ impl Configurations {
     /// [`Refusal::Bridged`].
     pub fn check_no_upstream(&self, what: &'static str) -> Result<(), Refusal> {
         self.upstream().map_or(Ok(()), |_| Err(Refusal::Bridged(what)))
-    }
-
-    /// Applies a change of the upstream server, whatever the rules say. Returns false when the formal release no longer
-    /// has the version `base`, which is 0 for none.
-    ///
-    /// # Errors
-    /// [`Refusal::Store`].
-    pub async fn copy(
-        &self,
-        action: Action,
-        base: u64,
-        user: Option<SmolStr>,
-        exec: &Executor,
-    ) -> Result<bool, Refusal> {
-        let writer = Writer::exempt(user);
-        let edit = Edit {
-            base: vec![(Which::Formal, base)],
-            ..Edit::plain(action, self.origin(&writer, exec))
-        };
-        Ok(self.apply(vec![edit], exemption(&writer, exec)).await? != Outcome::Refused)
     }
 
     pub(crate) fn origin(&self, writer: &Writer, exec: &Executor) -> Origin {
@@ -92,41 +71,42 @@ impl Configurations {
         }
     }
 
+    /// The upstream server has no batches. So all edits are checked first, and then passed in order until one fails.
     async fn pass_to(
         &self,
         upstream: &dyn Upstream,
         edits: Vec<Edit>,
         exemption: Exemption,
     ) -> Result<Outcome, Refusal> {
-        let Ok([edit]) = <[Edit; 1]>::try_from(edits) else {
-            return Err(Refusal::Bridged("an atomic change of several configurations"));
-        };
-        match &edit.action {
-            Action::Publish(publication) if publication.audience.is_none() => {}
-            Action::Remove(_, Which::Formal) => {}
-            // A gray release from before the bridge exists only here.
-            Action::Remove(..) => return self.apply(vec![edit], exemption).await,
-            Action::Publish(_) | Action::Promote(..) => return Err(Refusal::Bridged("a gray release")),
-        }
         self.store.catch_up().await?;
-        let mut edit = self.check_rules(edit, exemption).await?;
-        let key = edit.action.key();
-        let releases = self
-            .table
-            .releases(&ConfigurationKey::new(&key.namespace, &key.group, &key.data_id));
-        let version = |which| releases.get(which).map_or(0, |present| present.version);
-        if edit.base.iter().any(|(which, base)| version(which) != *base) {
-            return Ok(Outcome::Refused);
+        let mut checked = Vec::new();
+        for edit in edits {
+            match &edit.action {
+                Action::Publish(publication) if publication.audience.is_none() => {}
+                Action::Remove(_, Which::Formal) => {}
+                // A gray release from before the bridge exists only here. It is never part of a batch.
+                Action::Remove(..) => return self.apply(vec![edit], exemption).await,
+                Action::Publish(_) | Action::Promote(..) => return Err(Refusal::Bridged("a gray release")),
+            }
+            let edit = self.check_rules(edit, exemption.clone()).await?;
+            let key = edit.action.key();
+            let releases =
+                self.table
+                    .releases(&ConfigurationKey::new(&key.namespace, &key.group, &key.data_id));
+            let version = |which| releases.get(which).map_or(0, |present| present.version);
+            if edit.base.iter().any(|(which, base)| version(which) != *base) {
+                return Ok(Outcome::Refused);
+            }
+            checked.push(edit);
         }
-        upstream.pass(&mut edit).await?;
-        self.apply(
-            vec![edit],
-            Exemption {
-                is_copy: true,
-                ..Exemption::default()
-            },
-        )
-        .await
+        let mut outcome = Outcome::Done;
+        for edit in checked {
+            outcome = upstream.pass(edit).await?;
+            if outcome == Outcome::Refused {
+                break;
+            }
+        }
+        Ok(outcome)
     }
 
     /// Refuses what the rules would refuse now, and changes nothing.

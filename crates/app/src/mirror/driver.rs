@@ -97,7 +97,7 @@ pub async fn run(app: Application, source: Source) -> Result<(), MirrorError> {
     match never {}
 }
 
-fn connector(source: &Source) -> rollcall_client::Result<Connector> {
+pub(crate) fn connector(source: &Source) -> rollcall_client::Result<Connector> {
     let mut builder = Client::builder(source.nodes.join(","))
         .app_name(APP_NAME)
         .request_timeout(REQUEST_TIMEOUT);

@@ -20,6 +20,7 @@ pub(crate) mod pass_through;
 pub(crate) mod state;
 mod stored_copies;
 
+pub(crate) use driver::connector;
 pub use driver::{APP_NAME, MirrorError, Source, run};
 pub use ending::{adopt_persistent, remove_all};
 pub use members::{Report, hand_over, older_members, reports};

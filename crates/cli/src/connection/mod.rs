@@ -64,7 +64,16 @@ pub(crate) struct Connection {
 impl Connection {
     /// For the nodes of a command. Sends nothing yet.
     pub(crate) fn to(target: &Target, credentials: Credentials) -> Result<Self, ClientError> {
-        let client = HttpClient::new(&target.tls, LIMIT).map_err(ClientError::Http)?;
+        Self::waiting(target, credentials, LIMIT)
+    }
+
+    /// The same, for responses that may take as long as `limit`.
+    pub(crate) fn waiting(
+        target: &Target,
+        credentials: Credentials,
+        limit: Duration,
+    ) -> Result<Self, ClientError> {
+        let client = HttpClient::new(&target.tls, limit).map_err(ClientError::Http)?;
         let origins = target.nodes.iter().map(NodeUrl::origin).collect();
         let nodes = Nodes::new(client, origins, target.path().to_owned());
         Ok(Connection {

@@ -90,6 +90,7 @@ pub struct Publication {
     pub(crate) content: Arc<str>,
     pub(crate) content_type: Option<SmolStr>,
     pub(crate) expected_md5: Option<String>,
+    pub(crate) attributes: Vec<(&'static str, SmolStr)>,
 }
 
 impl Publication {
@@ -99,6 +100,7 @@ impl Publication {
             content: content.into(),
             content_type: None,
             expected_md5: None,
+            attributes: Vec::new(),
         }
     }
 
@@ -106,6 +108,14 @@ impl Publication {
     #[must_use]
     pub fn with_content_type(mut self, content_type: &str) -> Self {
         self.content_type = Some(content_type.into());
+        self
+    }
+
+    /// Adds an entry to the `additionMap` of a request over gRPC. For the bridge of the server.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_attribute(mut self, name: &'static str, value: &str) -> Self {
+        self.attributes.push((name, value.into()));
         self
     }
 

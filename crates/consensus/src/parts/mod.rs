@@ -4,6 +4,7 @@
 //! values stand in the command. Commands, outcomes and rows are on disks and on the way between nodes of two versions,
 //! so new variants and fields go to the end, and a new command has a new [level](Command::level).
 
+pub mod bridge;
 pub mod configurations;
 pub mod instances;
 pub mod notices;
@@ -16,8 +17,8 @@ pub mod webhooks;
 use serde::{Deserialize, Serialize};
 
 use self::table_numbers::{
-    CONFIGURATION_HISTORY, CONFIGURATION_STATE, CONFIGURATIONS, INSTANCES, NOTICES, PROPOSALS, ROLLOUTS,
-    USERS,
+    BRIDGE, CONFIGURATION_HISTORY, CONFIGURATION_STATE, CONFIGURATIONS, INSTANCES, NOTICES, PROPOSALS,
+    ROLLOUTS, USERS,
 };
 use crate::tables::{RowChange, Tables};
 
@@ -36,6 +37,8 @@ pub enum Command {
     Rollouts(rollouts::Command),
     /// Opens or closes a proposal.
     Proposals(proposals::Command),
+    /// Starts or ends the bridge to Nacos.
+    Bridge(bridge::Command),
 }
 
 /// What a command has done. Conditions that do not hold are outcomes, too.
@@ -53,6 +56,8 @@ pub enum Outcome {
     Rollouts(rollouts::Outcome),
     /// Of a proposal.
     Proposals(proposals::Outcome),
+    /// Of the bridge.
+    Bridge(bridge::Outcome),
 }
 
 /// A row that has changed, for readers of the store.
@@ -70,13 +75,15 @@ pub enum Change {
     Notice(u64, Box<notices::Notice>),
     /// A proposal.
     Proposal(proposals::Change),
+    /// The bridge.
+    Bridge(Box<bridge::State>),
 }
 
 impl Command {
     /// The level that every member must know before the command may be written. All versions know level 1.
     pub fn level(&self) -> u8 {
         match self {
-            Command::Proposals(_) | Command::Rollouts(_) => 5,
+            Command::Bridge(_) | Command::Proposals(_) | Command::Rollouts(_) => 5,
             Command::Webhooks(webhooks::Command::Skip { .. }) => 4,
             Command::Webhooks(_) => 3,
             Command::Configurations(
@@ -95,6 +102,7 @@ impl Command {
             Command::Instances(command) => Outcome::Instances(command.apply(tables)),
             Command::Configurations(command) => Outcome::Configurations(command.apply(tables)),
             Command::Proposals(command) => Outcome::Proposals(command.apply(tables)),
+            Command::Bridge(command) => Outcome::Bridge(command.apply(tables)),
             Command::Users(command) => Outcome::Users(command.apply(tables)),
             Command::Webhooks(command) => Outcome::Webhooks(command.apply(tables)),
             Command::Rollouts(command) => Outcome::Rollouts(command.apply(tables)),
@@ -106,6 +114,9 @@ impl Change {
     /// Reads a changed row. Rows that no reader needs give nothing.
     pub(crate) fn read(row: &RowChange) -> Option<Change> {
         match row.table {
+            BRIDGE => bridge::State::read(row.value.as_deref()?)
+                .map(Box::new)
+                .map(Change::Bridge),
             INSTANCES => instances::Change::read(&row.key, row.value.as_deref()).map(Change::Instance),
             CONFIGURATIONS | CONFIGURATION_STATE | CONFIGURATION_HISTORY => {
                 configurations::Change::read(row).map(Change::Configuration)

@@ -10,17 +10,19 @@ pub(crate) const CONFIGURATION_HISTORY: Table = Table(5);
 pub(crate) const CONFIGURATION_HISTORY_OF: Table = Table(6);
 pub(crate) const USERS: Table = Table(7);
 pub(crate) const WEBHOOKS: Table = Table(8);
+pub(crate) const BRIDGE: Table = Table(9);
 pub(crate) const PROPOSALS: Table = Table(10);
 pub(crate) const PROPOSAL_TEXTS: Table = Table(11);
 pub(crate) const ROLLOUTS: Table = Table(12);
 pub(crate) const NOTICES: Table = Table(14);
 
 /// The tables whose rows readers learn when they begin, in order. The others are read only when somebody asks for a row.
-pub(crate) const TOLD: [Table; 6] = [
+pub(crate) const TOLD: [Table; 7] = [
     INSTANCES,
     CONFIGURATIONS,
     CONFIGURATION_STATE,
     USERS,
+    BRIDGE,
     PROPOSALS,
     ROLLOUTS,
 ];

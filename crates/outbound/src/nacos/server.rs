@@ -141,7 +141,8 @@ impl AdminClient {
         })
     }
 
-    async fn has_native_api(&self) -> Result<bool, NacosError> {
+    /// Whether it is a node of Rollcall. Needs no login.
+    pub async fn has_native_api(&self) -> Result<bool, NacosError> {
         let url = self.address().origin().ascii_serialization() + "/rollcall/v1/session";
         let head = self.http.send(self.http.request(Method::GET, &url)).await;
         let head = head.map_err(|error| self.error(ErrorKind::Unreachable(error.to_string())))?;

@@ -1,0 +1,119 @@
+//! Listens at Nacos to the configurations of one namespace, and copies those that change.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::convert::Infallible;
+use std::sync::Arc;
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use rollcall_client::ConfigName;
+use rollcall_client::direct::{Connection, Pushes};
+use rollcall_client::machine::{Push, Request, Response, Topic};
+use rollcall_core::ConfigurationKey;
+use smol_str::SmolStr;
+use tokio::sync::Notify;
+use tokio::time::sleep;
+use tracing::debug;
+
+use crate::bridge::comparison::{formal_releases, unless_unfit};
+use crate::bridge::error::BridgeError;
+use crate::bridge::link::{IfMissing, Link};
+use crate::bridge::nacos::{client_name, for_each};
+
+/// Time between two health checks, each with a look for further configurations. Also the pause after a failure.
+const RENEWAL: Duration = Duration::from_secs(2);
+/// Time from a push to its copy. A write through this cluster is applied meanwhile, and so keeps its author.
+const DELAY: Duration = Duration::from_millis(200);
+/// Configurations in one request.
+const BATCH: usize = 500;
+
+struct Listener<'a> {
+    link: &'a Link,
+    namespace: &'a str,
+    /// Only configurations that exist here, which bounds it.
+    due: Mutex<BTreeSet<ConfigurationKey>>,
+    has_due: Notify,
+}
+
+/// Runs until it is dropped. Leaves removals to the caller, whom it tells by `removal`.
+pub(super) async fn run(link: Arc<Link>, namespace: SmolStr, removal: Arc<Notify>) {
+    let listener = Listener {
+        link: &link,
+        namespace: &namespace,
+        due: Mutex::default(),
+        has_due: Notify::new(),
+    };
+    loop {
+        let Err(error) = listener.listen(&removal).await;
+        link.app.bridging().counts.failures.add();
+        debug!(%namespace, %error, "listening at Nacos has failed");
+        sleep(RENEWAL).await;
+    }
+}
+
+impl Listener<'_> {
+    async fn listen(&self, removal: &Notify) -> Result<Infallible, BridgeError> {
+        let (connection, pushes) = self.link.nacos.connect(self.namespace).await?;
+        tokio::select! {
+            failed = self.receive(pushes) => failed,
+            failed = self.renew(&connection) => failed,
+            failed = self.copy(removal) => failed,
+        }
+    }
+
+    fn note(&self, name: &ConfigName) {
+        let key = ConfigurationKey::new(self.namespace, name.group(), name.data_id());
+        if self.link.here(&key).is_some() {
+            self.due.lock().insert(key);
+            self.has_due.notify_one();
+        }
+    }
+
+    async fn receive(&self, mut pushes: Pushes) -> Result<Infallible, BridgeError> {
+        loop {
+            match pushes.next().await? {
+                Push::Changed(Topic::Config(name)) => self.note(&name),
+                Push::Redirect(_) => return Err(rollcall_client::Error::Closed.into()),
+                _ => {}
+            }
+        }
+    }
+
+    /// Tells Nacos each MD5 that is new here. It answers with those that it does not have.
+    async fn renew(&self, connection: &Connection) -> Result<Infallible, BridgeError> {
+        let mut told = BTreeMap::new();
+        loop {
+            let present = formal_releases(self.link.app.configurations().table(), Some(self.namespace));
+            let mut news = Vec::new();
+            for (key, release) in &present {
+                if told.get(key) != Some(release) {
+                    news.push((client_name(key), release.md5_text()));
+                }
+            }
+            told = present;
+            for batch in news.chunks(BATCH) {
+                if let Response::Changed(names) = connection.send(&Request::Listen(batch.to_vec())).await? {
+                    names.iter().for_each(|name| self.note(name));
+                }
+            }
+            sleep(RENEWAL).await;
+            connection.send(&Request::HealthCheck).await?;
+        }
+    }
+
+    async fn copy(&self, removal: &Notify) -> Result<Infallible, BridgeError> {
+        loop {
+            self.has_due.notified().await;
+            let due = Vec::from_iter(std::mem::take(&mut *self.due.lock()));
+            sleep(DELAY).await;
+            let copying = for_each(&due, |key| async move {
+                unless_unfit(key, self.link.copy(key, IfMissing::Keep).await)
+            });
+            for (key, exists) in copying.await? {
+                if exists == Ok(false) && self.link.here(key).is_some() {
+                    removal.notify_one();
+                }
+            }
+        }
+    }
+}

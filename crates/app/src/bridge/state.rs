@@ -1,0 +1,113 @@
+//! What this member knows of the bridge, and the metrics.
+
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+use rollcall_api_types::bridge::{self as api, BridgeStatus};
+use rollcall_api_types::{ApiError, Time};
+use rollcall_consensus::parts::bridge::{Bridge, Command, Outcome, State};
+use rollcall_consensus::{Command as StoreCommand, Outcome as StoreOutcome, Store};
+use rollcall_platform::metrics::{Sources, counters};
+use tokio::sync::watch;
+use tokio::time::Instant;
+
+counters! {
+    pub(super) struct Counts {
+        /// Changes of configurations that this node has copied from Nacos.
+        copies = "rollcall_bridge_configuration_copies",
+        /// Writes of configurations that this node has passed to Nacos.
+        writes = "rollcall_bridge_configuration_writes",
+        /// Writes, look-ups and copies of configurations that have failed.
+        failures = "rollcall_bridge_configuration_failures",
+    }
+}
+
+/// The result of the leader's last round. The default at other members.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Backlog {
+    pub(super) is_failing: bool,
+    pub(super) n_stuck: usize,
+}
+
+/// The bridge at this member.
+#[derive(Default)]
+pub(crate) struct Bridging {
+    /// The row of the store.
+    pub(super) state: watch::Sender<Option<State>>,
+    pub(super) counts: Counts,
+    pub(super) backlog: Mutex<Backlog>,
+    /// The last status, with the time of its completion. Locked while one is made.
+    pub(super) status: tokio::sync::Mutex<Option<(Instant, BridgeStatus)>>,
+}
+
+impl Bridging {
+    pub(crate) fn new(sources: &Sources) -> Arc<Self> {
+        let bridging = Arc::new(Bridging::default());
+        let shared = bridging.clone();
+        sources.add(move |_, out| {
+            let backlog = *shared.backlog.lock();
+            shared.counts.metrics(out);
+            out.gauge("rollcall_bridge_running", "1 while a bridge to Nacos runs", usize::from(shared.is_running()));
+            out.gauge(
+                "rollcall_bridge_copy_failing",
+                "1 while configurations cannot be copied from Nacos; 0 except at the leader",
+                usize::from(backlog.is_failing),
+            );
+            out.gauge(
+                "rollcall_bridge_stuck_configurations",
+                "Configurations of Nacos that are refused here, or whose removal waits for an operator; 0 except at the leader",
+                backlog.n_stuck,
+            );
+        });
+        bridging
+    }
+
+    pub(super) fn is_running(&self) -> bool {
+        self.state
+            .borrow()
+            .as_ref()
+            .is_some_and(|state| state.bridge.is_some())
+    }
+
+    /// The version of the row, and the bridge if one runs.
+    pub(super) fn present(&self) -> (u64, Option<Bridge>) {
+        self.state
+            .borrow()
+            .clone()
+            .map_or((0, None), |state| (state.version, state.bridge))
+    }
+
+    /// As [`Bridging::present`], or 404.
+    pub(super) fn running(&self) -> Result<(u64, Bridge), ApiError> {
+        match self.present() {
+            (version, Some(bridge)) => Ok((version, bridge)),
+            _ => Err(ApiError::not_found(
+                "no bridge runs; `rollcall bridge start URL` starts one",
+            )),
+        }
+    }
+}
+
+/// Replaces the row if it still has the version `base`.
+pub(super) async fn set(store: &Store, base: u64, bridge: Option<Bridge>) -> Result<(), ApiError> {
+    let command = StoreCommand::Bridge(Command::Set {
+        base,
+        bridge: bridge.map(Box::new),
+    });
+    match store.write(command).await.map_err(ApiError::unavailable)? {
+        StoreOutcome::Bridge(Outcome::Done) => Ok(()),
+        _ => Err(ApiError::conflict(
+            "somebody else has just changed the bridge; see `rollcall bridge status`",
+        )),
+    }
+}
+
+/// A bridge without its password.
+pub(super) fn shown(bridge: &Bridge) -> api::Bridge {
+    api::Bridge {
+        nodes: bridge.source.nodes.clone(),
+        user: bridge.source.login.as_ref().map(|(user, _)| user.clone()),
+        namespaces: bridge.source.namespaces.clone(),
+        started_at: Time(bridge.started),
+    }
+}
