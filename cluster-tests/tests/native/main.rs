@@ -2,6 +2,7 @@
 
 mod administration;
 mod api;
+mod bridge;
 mod cli;
 mod clock_steps;
 mod configurations;

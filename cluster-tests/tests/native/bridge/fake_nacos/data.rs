@@ -1,0 +1,145 @@
+//! What the nodes of the fake hold, all in the default namespace and group. Tests change it as operators of Nacos would.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use cluster_tests::client::merged;
+use cluster_tests::connection::{Payload, payload};
+use md5::{Digest, Md5};
+use serde_json::{Value, json};
+use tokio::sync::mpsc::UnboundedSender;
+
+pub(crate) const PASSWORD: &str = "pass&word of Nacos";
+pub(super) const GROUP: &str = "DEFAULT_GROUP";
+
+pub(crate) fn md5(content: &str) -> String {
+    format!("{:032x}", u128::from_be_bytes(Md5::digest(content).into()))
+}
+
+pub(super) fn text(value: &Value) -> &str {
+    value.as_str().unwrap_or_default()
+}
+
+/// One TCP connection.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Peer {
+    pub(super) node: usize,
+    pub(super) id: u64,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Fault {
+    /// Lists of configurations have their total, but no items.
+    ShortLists,
+    /// Each connection reaches the other node than the last one.
+    Balanced,
+}
+
+pub(crate) struct Session {
+    pub(super) labels: Value,
+    pub(super) pushes: UnboundedSender<Result<Payload, tonic::Status>>,
+    pub(super) batches: BTreeMap<String, Vec<Value>>,
+    pub(super) subscribed: BTreeSet<String>,
+    pub(crate) listened: BTreeSet<String>,
+}
+
+impl Session {
+    pub(super) fn push(&self, kind: &str, body: Value) {
+        self.pushes
+            .send(Ok(payload(kind, &merged(body, json!({"requestId": "1"})))))
+            .ok();
+    }
+}
+
+#[derive(Default)]
+pub(crate) struct Data {
+    pub(crate) version: &'static str,
+    pub(crate) members: Vec<String>,
+    pub(crate) fault: Option<Fault>,
+    pub(crate) sessions: BTreeMap<Peer, Session>,
+    pub(crate) persistent: BTreeMap<String, Vec<Value>>,
+    /// As the admin API shows them, by data id.
+    pub(crate) configurations: BTreeMap<String, Value>,
+    pub(crate) gray: BTreeSet<String>,
+    /// The address of a 1.x client that polls for all configurations.
+    pub(crate) poller: Option<&'static str>,
+    /// The content before the last write.
+    pub(super) cache: BTreeMap<String, Value>,
+    pub(super) counter: usize,
+}
+
+impl Data {
+    pub(super) fn services(&self) -> BTreeSet<&String> {
+        self.sessions
+            .values()
+            .flat_map(|it| it.batches.keys())
+            .chain(self.persistent.keys())
+            .collect()
+    }
+
+    pub(super) fn rows(&self, service: &str) -> Vec<Value> {
+        let batches = self.sessions.values().filter_map(|it| it.batches.get(service));
+        let mut rows: Vec<_> = batches
+            .chain(self.persistent.get(service))
+            .flatten()
+            .cloned()
+            .collect();
+        rows.sort_by_key(Value::to_string);
+        rows.dedup();
+        rows
+    }
+
+    pub(super) fn service_info(&mut self, service: &str) -> Value {
+        let mut hosts = self.rows(service);
+        hosts.retain(|row| row["enabled"] == true);
+        self.counter += 1;
+        json!({"serviceInfo": {"name": service, "groupName": GROUP, "clusters": "", "lastRefTime": self.counter, "hosts": hosts}})
+    }
+
+    pub(super) fn push_list(&mut self, service: &str) {
+        let info = self.service_info(service);
+        for session in self
+            .sessions
+            .values()
+            .filter(|it| it.subscribed.contains(service))
+        {
+            session.push("NotifySubscriberRequest", info.clone());
+        }
+    }
+
+    pub(super) fn disconnect(&mut self, is_meant: impl Fn(&Peer) -> bool) {
+        let (gone, kept) = std::mem::take(&mut self.sessions)
+            .into_iter()
+            .partition(|(peer, _)| is_meant(peer));
+        self.sessions = kept;
+        for service in gone.values().flat_map(|session| session.batches.keys()) {
+            self.push_list(service);
+        }
+    }
+
+    pub(crate) fn content(&self, data_id: &str) -> Option<String> {
+        Some(text(&self.configurations.get(data_id)?["content"]).to_owned())
+    }
+
+    pub(crate) fn publish(&mut self, data_id: &str, content: &str) {
+        self.publish_with(data_id, content, &Value::Null);
+    }
+
+    pub(crate) fn publish_with(&mut self, data_id: &str, content: &str, more: &Value) {
+        self.remove(data_id);
+        let stored = json!({
+            "tenant": "", "group": GROUP, "dataId": data_id, "content": content, "md5": md5(content),
+            "type": more["type"].as_str().unwrap_or("text"), "desc": more["desc"], "configTags": more["config_tags"],
+        });
+        self.configurations.insert(data_id.into(), stored);
+    }
+
+    pub(crate) fn remove(&mut self, data_id: &str) {
+        self.cache.extend(self.configurations.remove_entry(data_id));
+        for session in self.sessions.values().filter(|it| it.listened.contains(data_id)) {
+            session.push(
+                "ConfigChangeNotifyRequest",
+                json!({"dataId": data_id, "group": GROUP}),
+            );
+        }
+    }
+}

@@ -1,0 +1,135 @@
+//! Two nodes that behave as a Nacos 2.5.1 with logins does, where that matters to a bridge:
+//!
+//! - A connection holds one batch for each service, which goes with it. One bad row refuses the batch.
+//! - Lists merge equal rows. Pushes lack disabled rows, and admin lists have them.
+//! - Clients read configurations from a cache that lags, here by one write.
+//! - Any `casMd5` creates a missing configuration, and a conflict is known only by its text.
+//! - A publication without type and description resets both. Lists have contents and no MD5.
+
+mod admin_api;
+mod data;
+mod grpc;
+
+use std::convert::Infallible;
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use anyhow::Result;
+use cluster_tests::ports::Block;
+use http::{Request, Response};
+use http_body_util::{BodyExt, Full};
+use hyper::body::Incoming;
+use hyper::service::service_fn;
+use hyper_util::rt::{TokioExecutor, TokioIo};
+use hyper_util::server::conn::auto::Builder;
+use parking_lot::{Mutex, MutexGuard};
+use reqwest::Url;
+use tokio::net::TcpListener;
+use tokio::task::JoinSet;
+use tonic::body::Body;
+
+pub(super) use self::data::{Data, Fault, PASSWORD, Peer, md5};
+
+pub(super) struct FakeNacos {
+    data: Arc<Mutex<Data>>,
+    addresses: Block,
+    /// The tasks of each node.
+    nodes: Vec<JoinSet<()>>,
+}
+
+impl FakeNacos {
+    pub(super) async fn start() -> Result<Self> {
+        let addresses = Block::claim(2);
+        let members = [0, 1].map(|node| addresses.place(node).address()).into();
+        let data = Arc::new(Mutex::new(Data {
+            members,
+            version: "2.5.1",
+            ..Data::default()
+        }));
+        let mut nacos = FakeNacos {
+            data,
+            addresses,
+            nodes: vec![JoinSet::new(), JoinSet::new()],
+        };
+        nacos.start_node(0).await?;
+        nacos.start_node(1).await?;
+        Ok(nacos)
+    }
+
+    pub(super) async fn start_node(&mut self, node: usize) -> Result<()> {
+        let place = self.addresses.place(node);
+        for address in [place.http(), place.grpc()] {
+            self.nodes[node].spawn(accept(TcpListener::bind(address).await?, node, self.data.clone()));
+        }
+        Ok(())
+    }
+
+    pub(super) async fn kill(&mut self, node: usize) {
+        self.nodes[node].shutdown().await;
+        self.data().disconnect(|peer| peer.node == node);
+    }
+
+    pub(super) fn url(&self, node: usize) -> String {
+        format!("http://{}/nacos", self.addresses.place(node).address())
+    }
+
+    pub(super) fn grpc_address(&self, node: usize) -> SocketAddr {
+        self.addresses.place(node).grpc()
+    }
+
+    /// An address of this Nacos at which nothing listens.
+    pub(super) fn closed_address(&self) -> String {
+        self.addresses.place(1).peer().to_string()
+    }
+
+    pub(super) fn data(&self) -> MutexGuard<'_, Data> {
+        self.data.lock()
+    }
+}
+
+async fn accept(listener: TcpListener, node: usize, data: Arc<Mutex<Data>>) {
+    let mut connections = JoinSet::new();
+    while let Ok((socket, _)) = listener.accept().await {
+        socket.set_nodelay(true).ok();
+        let (peer, data) = (
+            Peer {
+                node,
+                id: fastrand::u64(..),
+            },
+            data.clone(),
+        );
+        connections.spawn(async move {
+            let service = service_fn(|request| respond(data.clone(), peer, request));
+            Builder::new(TokioExecutor::new())
+                .serve_connection(TokioIo::new(socket), service)
+                .await
+                .ok();
+            data.lock().disconnect(|other| *other == peer);
+        });
+    }
+}
+
+async fn respond(
+    data: Arc<Mutex<Data>>,
+    peer: Peer,
+    request: Request<Incoming>,
+) -> Result<Response<Body>, Infallible> {
+    if request.version() == http::Version::HTTP_2 {
+        return Ok(grpc::respond(data, peer, request).await);
+    }
+    let (head, body) = request.into_parts();
+    let form = body.collect().await.unwrap_or_default().to_bytes();
+    let both = format!(
+        "http://localhost/?{}&{}",
+        head.uri.query().unwrap_or_default(),
+        String::from_utf8_lossy(&form)
+    );
+    let parameters = Url::parse(&both).iter().flat_map(Url::query_pairs).collect();
+    let (status, text) = match admin_api::respond(&mut data.lock(), peer.node, &head, &parameters) {
+        Ok(json) => (http::StatusCode::OK, json.to_string()),
+        Err(status) => (status, "refused".into()),
+    };
+    let mut response = Response::new(Body::new(Full::from(text)));
+    *response.status_mut() = status;
+    Ok(response)
+}
