@@ -15,7 +15,7 @@ use rollcall_platform::destinations::Destinations;
 use tokio::net::lookup_host;
 
 use crate::application::Application;
-use crate::bridge::comparison::Comparison;
+use crate::bridge::comparison::{Comparison, formal_releases};
 use crate::bridge::link::Link;
 use crate::bridge::nacos::admin_clients;
 use crate::bridge::state;
@@ -243,6 +243,7 @@ async fn check_configurations(link: &Link, overwrites: bool) -> Result<Vec<(Key,
         )));
     }
     let mut found = Comparison::of(link).await.map_err(unusable)?;
+    let listed: BTreeSet<_> = found.equal.iter().chain(&found.changed).cloned().collect();
     found
         .changed
         .retain(|key| !overwrites && link.here(key).is_some());
@@ -262,9 +263,12 @@ async fn check_configurations(link: &Link, overwrites: bool) -> Result<Vec<(Key,
             some.join(", ")
         )));
     }
-    let absent = found.removed.iter().chain(&found.held);
+    // Read anew, for what was published here during the comparison.
+    let absent = formal_releases(table, None)
+        .into_iter()
+        .filter(|(key, _)| !listed.contains(key));
     let mut only_here: Vec<_> = absent
-        .filter_map(|key| Some((store_key(key), link.here(key)?.version)))
+        .map(|(key, release)| (store_key(&key), release.version))
         .collect();
     only_here.sort();
     Ok(only_here)

@@ -82,3 +82,51 @@ impl Command {
         Outcome::Done
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::tables::MemoryRows;
+
+    #[test]
+    fn a_state_is_set_only_on_its_base_and_its_bytes_never_change() {
+        let key = Key {
+            namespace: "n".into(),
+            group: "g".into(),
+            data_id: "d".into(),
+        };
+        let source = Source {
+            nodes: vec!["h".into()],
+            login: Some(("u".into(), Secret("p".into()))),
+            namespaces: vec!["x".into()],
+        };
+        let bridge = Some(Box::new(Bridge {
+            source,
+            started: 2,
+            only_here: vec![(key, 3)],
+        }));
+        let start = Command::Set { base: 0, bridge };
+        let bytes = b"\x01\x01\x01h\x01\x01u\x01p\x01\x01x\x02\x01\x01n\x01g\x01d\x03".as_slice();
+        assert_eq!(postcard::to_stdvec(&start).unwrap(), [&[0, 0], bytes].concat());
+        let (mut rows, running) = (MemoryRows::new(), [&[7], bytes].concat());
+        for (version, command, outcome, row) in [
+            (7, start.clone(), Outcome::Done, running.clone()),
+            (8, start, Outcome::Refused, running),
+            (
+                9,
+                Command::Set {
+                    base: 7,
+                    bridge: None,
+                },
+                Outcome::Done,
+                vec![9, 0],
+            ),
+        ] {
+            let mut tables = Tables::new(&mut rows, version);
+            assert_eq!(
+                (command.apply(&mut tables), tables.get(BRIDGE, KEY)),
+                (outcome, Some(row))
+            );
+        }
+    }
+}
