@@ -151,6 +151,16 @@ def passes_secret_settings_variables_and_volumes() -> None:
     assert {"secret": {"name": "ca", "items": [item]}} in pod["volumes"][0]["projected"]["sources"]
 
 
+def prepares_a_bridge() -> None:
+    values: Values = {"bridge": {"nacos": ["http://nacos:8848/nacos"], "user": "nacos", "passwordSecret": "login"}}
+    pod = one(objects(values), "StatefulSet")["spec"]["template"]["spec"]
+    secret = {"name": "login", "optional": True, "items": [{"key": "password", "path": "nacos-password"}]}
+    assert {"secret": secret} in pod["volumes"][0]["projected"]["sources"]
+    assert settings(values)["awaits_import"] is True and "awaits_import" not in settings({})
+    assert settings(values | {"settings": {"awaits_import": False}})["awaits_import"] is False
+    outcome([], {"bridge": {"user": "nacos"}}, "give both user and passwordSecret")
+
+
 def names_nodes_by_their_pods() -> None:
     (endpoint,) = one(objects({"serviceMonitor": {"enabled": True}}), "ServiceMonitor")["spec"]["endpoints"]
     (rule,) = endpoint["relabelings"]
@@ -170,6 +180,7 @@ def main() -> int:
         fits_the_limits_into_the_volume,
         keeps_the_volume_claims_of_earlier_releases,
         passes_secret_settings_variables_and_volumes,
+        prepares_a_bridge,
         names_nodes_by_their_pods,
     ]
     failed = 0

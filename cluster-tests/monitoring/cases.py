@@ -103,6 +103,10 @@ CASES = [
     ),
     *(counter("RollcallQueuesOverflow", 11, one, *set(QUEUES) - {one}) for one in QUEUES),
     counter("RollcallLimitReached", 6, 'rollcall_above_limit_total{limit="batch"}'),
+    flag("RollcallBridgeFailing", 2, "rollcall_bridge_mirror_failing", 1),
+    flag("RollcallBridgeFailing", 2, "rollcall_bridge_copy_failing", 1),
+    flag("RollcallBridgeIncomplete", 10, "rollcall_bridge_refused_instances", 1),
+    flag("RollcallBridgeIncomplete", 10, "rollcall_bridge_stuck_configurations", 1),
     flag("RollcallWebhookFailing", 15, "rollcall_webhooks_failing", 1),
     # The leader changes meanwhile.
     Case(

@@ -267,6 +267,24 @@ groups:
           summary: "{{ $labels.job }} has dropped events that a webhook did not take in time."
           action: Find the webhook with `rollcall webhooks`, and mend it. Its receiver must read the present state from the API.
 
+  - name: rollcall-bridge
+    rules:
+      - alert: RollcallBridgeFailing
+        expr: max by (job) (rollcall_bridge_mirror_failing > 0 or rollcall_bridge_copy_failing > 0)
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: The bridge of {{ $labels.job }} to Nacos fails, so callers may lack providers or changes of the other side.
+          action: Move no application now. `rollcall bridge status` shows the reason.
+
+      - alert: RollcallBridgeIncomplete
+        expr: max by (job) (rollcall_bridge_refused_instances > 0 or rollcall_bridge_stuck_configurations > 0)
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: The bridge of {{ $labels.job }} leaves out instances or changes of configurations.
+          action: Run `rollcall bridge status`, which names each and says what to do.
+
   - name: rollcall-security
     rules:
       - alert: RollcallCertificateExpires

@@ -52,6 +52,15 @@ tls:
   # `ca.crt` with a private CA of receivers of webhooks. The image has the public ones.
   webhookAuthoritySecret: ""
 
+# Prepares a move from a running Nacos (docs/bridge.md). The notes of the release have the command that starts the bridge.
+# Until its first copy, the nodes tell no client that a configuration does not exist.
+bridge:
+  # The URL of one Nacos node, or of each.
+  nacos: []
+  # An administrator of Nacos, and the name of a secret with the key `password`.
+  user: ""
+  passwordSecret: ""
+
 # The volume of each node, for all that it stores.
 persistence:
   enabled: true

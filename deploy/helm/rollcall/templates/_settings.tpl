@@ -56,6 +56,10 @@
 {{- if .Values.tls.webhookAuthoritySecret }}
 {{- $_ := set $own "webhook_authority" "/etc/rollcall/webhook-ca.crt" }}
 {{- end }}
+{{- with .Values.bridge }}
+{{- if ne (empty .user) (empty .passwordSecret) }}{{ fail "bridge: give both user and passwordSecret, or neither" }}{{ end }}
+{{- if and .nacos (not (hasKey $.Values.settings "awaits_import")) }}{{ $_ := set $own "awaits_import" true }}{{ end }}
+{{- end }}
 {{- range $key := .Values.secretSettings }}
 {{- if not $.Values.existingSecret }}{{ fail "secretSettings: needs existingSecret" }}{{ end }}
 {{- if has $key (list "admin_password" "token_keys") }}

@@ -150,6 +150,14 @@ spec:
                     - { key: tls.key, path: peer.key }
                     - { key: ca.crt, path: peer-ca.crt }
               {{- end }}
+              {{- with (.Values.bridge).passwordSecret }}
+              # Optional, because the secret may go with Nacos.
+              - secret:
+                  name: {{ . }}
+                  optional: true
+                  items:
+                    - { key: password, path: nacos-password }
+              {{- end }}
               {{- with .Values.tls.webhookAuthoritySecret }}
               - secret:
                   name: {{ . }}
