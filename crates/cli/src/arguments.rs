@@ -28,7 +28,7 @@ Register a program      register, deregister
 Configurations          config, namespaces
 The cluster             members, health, drain, switches, store, verify, backup, restore, settings
 Users                   users, roles, rights, tokens, who-can, audit
-Move from Nacos         migrate
+Move from Nacos         migrate, bridge
 This machine            login, logout, whoami, completion, demo
 
 Examples:
