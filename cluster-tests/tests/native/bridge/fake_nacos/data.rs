@@ -92,7 +92,8 @@ impl Data {
         let mut hosts = self.rows(service);
         hosts.retain(|row| row["enabled"] == true);
         self.counter += 1;
-        json!({"serviceInfo": {"name": service, "groupName": GROUP, "clusters": "", "cacheMillis": 10000, "lastRefTime": self.counter, "hosts": hosts}})
+        json!({"serviceInfo": {"name": service, "groupName": GROUP, "clusters": "", "cacheMillis": 10000,
+            "checksum": "", "reachProtectionThreshold": false, "lastRefTime": self.counter, "hosts": hosts}})
     }
 
     pub(super) fn push_list(&mut self, service: &str) {
