@@ -180,7 +180,7 @@ unit_tests() { run_tests "(?!($in_virtual_time|crates/client/servers)\$)(crates/
 run_library() { with_binary run_tests 'crates/client/servers' --test-threads 4; }
 
 # Tests that compute for long and never look at a real clock.
-in_virtual_time='crates/((core|distro|node|mirror)/.*|server/ring|client/simulation)'
+in_virtual_time='crates/((core|distro|node|mirror|rollout)/.*|server/ring|client/simulation)'
 run_simulation() { run_tests "$in_virtual_time" --show-output; }
 
 run_build() { compile cluster; }
@@ -259,7 +259,7 @@ run_soak() {
   run_tests 'cluster-tests/(timed|cluster)' --ignored --nocapture --test-threads 1 many_clients:: overload:: memory:: tls::
   # Optimise the clients too. Otherwise these tests measure the clients instead of the nodes.
   cargo test --locked --profile soak -p cluster-tests --test timed -- --ignored --nocapture --test-threads 1 _load::
-  run_tests 'cluster-tests/native' --ignored --nocapture --test-threads 1 configurations::scale events::cost
+  run_tests 'cluster-tests/native' --ignored --nocapture --test-threads 1 configurations::scale events::cost rollouts::cost
   run_tests 'crates/journal/lib' --ignored --nocapture
   # Twenty rounds of all crashes instead of two, and ten times the power cuts.
   STORE_ROUNDS=20 STORE_CUTS=400 run_tests 'crates/consensus/(processes|disk_faults)'
@@ -269,6 +269,7 @@ run_soak() {
 run_sim() {
   run_tests 'crates/(node|client)/simulation|crates/consensus/group' --ignored --nocapture
   MIRROR_SEEDS=2000 run_tests 'crates/mirror/simulation' random_runs::
+  ROLLOUT_SEEDS=20000 run_tests 'crates/rollout/simulation' no_fault
   ROLLCALL_FUZZ_RUNS=1000000 run_tests 'crates/fuzz/mutate' --nocapture
 }
 
@@ -283,6 +284,7 @@ run_clients() {
 run_other-clients() {
   scripts/clients.sh --all >/dev/null
   with_binary run_tests 'cluster-tests/clients' --ignored --nocapture --test-threads 2
+  run_tests 'cluster-tests/native' --ignored rollouts::python::
 }
 
 # At most four Java processes run at a time.

@@ -5,6 +5,7 @@ The data stay for the random requests.
 
 import sys
 import time
+import urllib.request
 
 from hooks import KNOWN
 from schemathesis.specs.openapi import checks
@@ -129,11 +130,23 @@ def webhooks(call, base):
     call("SkipWebhookEvent")
 
 
+def rollouts(call, base):
+    """A long poll counts as a listener for some seconds after its response."""
+    name = {"name": "stepwise"}
+    version = call("PublishConfiguration", {"content": "1", "baseVersion": "0"}, **name)["version"]
+    urllib.request.urlopen(f"{base}/nacos/v1/cs/configs/listener", b"Listening-Configs=stepwise%02DEFAULT_GROUP%02%01").close()
+    call("PreviewRollout", {"steps": ["1"]}, **name)
+    started = call("StartRollout", {"content": "2", "baseVersion": version}, **name)
+    call("GetRollout", **name)
+    call("ControlRollout", {"id": started["id"], "action": "abort"}, **name)
+
+
 def run(schema, base):
     tour = Tour(schema, base)
     for area in (configurations, services, cluster, users, review):
         area(tour.call)
     webhooks(tour.call, base)
+    rollouts(tour.call, base)
     tour.read_the_rest()
     if unchecked := tour.unchecked():
         sys.exit(f"add a successful call to {__file__}: {', '.join(unchecked)}")

@@ -182,12 +182,25 @@ impl Client {
     /// # Errors
     /// The node refuses the connection.
     pub async fn connect_with(address: SocketAddr, options: ClientOptions) -> Result<Self> {
-        timeout(CALL_TIMEOUT, Self::connect_now(address, options))
+        timeout(CALL_TIMEOUT, Self::connect_now(address, options, None))
             .await
             .context("no setup in time")?
     }
 
-    async fn connect_now(address: SocketAddr, options: ClientOptions) -> Result<Self> {
+    /// Connects as a client that says that it is at `ip`.
+    ///
+    /// # Errors
+    /// As [`Client::connect_with`].
+    pub async fn connect_as(address: SocketAddr, ip: &str) -> Result<Self> {
+        timeout(
+            CALL_TIMEOUT,
+            Self::connect_now(address, ClientOptions::default(), Some(ip)),
+        )
+        .await
+        .context("no setup in time")?
+    }
+
+    async fn connect_now(address: SocketAddr, options: ClientOptions, ip: Option<&str>) -> Result<Self> {
         let window = (!options.reads).then_some(SMALL_WINDOW);
         let connection = Arc::new(Connection::open_with_window(address, window).await?);
         let check = connection
@@ -199,7 +212,11 @@ impl Client {
             .context("a server check without connectionId")?
             .to_owned();
         let (up, down) = connection.stream().await?;
-        up.send(payload("ConnectionSetupRequest", &options.setup))?;
+        let mut setup = payload("ConnectionSetupRequest", &options.setup);
+        if let Some((metadata, ip)) = setup.metadata.as_mut().zip(ip) {
+            metadata.client_ip = ip.into();
+        }
+        up.send(setup)?;
         let (into_pushes, pushes) = mpsc::unbounded_channel();
         let (into_ready, mut ready) = watch::channel(false);
         let (into_closed, closed) = watch::channel(false);

@@ -129,6 +129,27 @@ async fn n_versions(http: &Http) -> Result<Value> {
     Ok(http.get_json(&path).await?["totalCount"].clone())
 }
 
+async fn rollout_ends(http: &Http, name: &str, state: &str) -> Result<()> {
+    try_eventually(PATIENCE, || async {
+        let rollout = http
+            .get_json(&format!("/rollcall/v1/rollout?group={GROUP}&name={name}"))
+            .await?;
+        ensure!(rollout["state"] == state, "{rollout}");
+        Ok(())
+    })
+    .await
+}
+
+async fn check_first_rollout(http: &Http) -> Result<()> {
+    rollout_ends(http, "payments.properties", "withdrawn").await?;
+    try_eventually(PATIENCE, || async {
+        let hosts = hosts(http, "public", "payments").await?;
+        ensure!(hosts.iter().all(|host| host["healthy"] == true), "{hosts:?}");
+        Ok(())
+    })
+    .await
+}
+
 async fn check_services(http: &Http) -> Result<()> {
     let (production, staging) = (all_hosts(http, "public").await?, all_hosts(http, STAGING).await?);
     assert_eq!(distinct(&production, "/serviceName").len(), 12);
@@ -194,6 +215,7 @@ async fn the_demo_shop_lives_as_long_as_the_script_and_a_second_run_keeps_edits(
     let script = Script::start(place, dir.path()).await?;
     let url = format!("console: http://127.0.0.1:{}/nacos/\n", place.port);
     assert!(script.output.contains(&url), "{}", script.output);
+    check_first_rollout(&http).await?;
     check_services(&http).await?;
     check_configurations(&http).await?;
     for expected in [1, 2] {
@@ -204,6 +226,7 @@ async fn the_demo_shop_lives_as_long_as_the_script_and_a_second_run_keeps_edits(
         })
         .await?;
     }
+    rollout_ends(&http, "cart.properties", "promoted").await?;
     http.eventually_publish(GROUP, "orders.yaml", "edited: true")
         .await;
 

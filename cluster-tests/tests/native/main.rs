@@ -14,6 +14,7 @@ mod full_disk;
 mod naming;
 mod nodes;
 mod review;
+mod rollouts;
 mod session;
 mod visibility;
 mod webhooks;

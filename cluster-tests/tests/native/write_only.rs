@@ -111,6 +111,8 @@ async fn no_write_returns_what_its_caller_may_not_read() -> Result<()> {
     let promote = json!({"baseVersion": base, "grayVersion": gray});
     write("POST configuration/gray/promote?name=c&tag=t", promote, 200).await?;
     write("DELETE configuration?name=c&baseVersion=0", Value::Null, 409).await?;
+    write("POST rollout?name=c", content(base), 403).await?;
+    write("PUT rollout?name=c", json!({"id": "1", "action": "abort"}), 403).await?;
     write("POST configurations/import", Value::Null, 400).await?;
 
     let proposal = admin

@@ -10,16 +10,17 @@ use serde_json::{Map, Value, json};
 
 use crate::endpoint::{Content, Declaration};
 use crate::error::ApiError;
-use crate::{administration, bridge, configurations, events, naming, query, review, webhooks};
+use crate::{administration, bridge, configurations, events, naming, query, review, rollouts, webhooks};
 
 /// The endpoints of each area, with its tag in the document.
-const AREAS: [(&str, &[Declaration]); 7] = [
+const AREAS: [(&str, &[Declaration]); 8] = [
     ("naming", naming::ENDPOINTS),
     ("events", events::ENDPOINTS),
     ("configurations", configurations::ENDPOINTS),
     ("administration", administration::ENDPOINTS),
     ("review", review::ENDPOINTS),
     ("bridge", bridge::ENDPOINTS),
+    ("rollouts", rollouts::ENDPOINTS),
     ("webhooks", webhooks::ENDPOINTS),
 ];
 

@@ -236,6 +236,8 @@ pub struct Rollout {
     pub id: U64,
     /// How far it is.
     pub state: RolloutState,
+    /// State, step and finding as one line in English.
+    pub summary: String,
     /// Why it is paused or has stopped.
     pub finding: Option<RolloutFinding>,
     /// The plan with its defaults.

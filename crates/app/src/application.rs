@@ -28,6 +28,7 @@ use crate::naming::lost_services::LostServices;
 use crate::naming::overview_scans::Overviews;
 use crate::naming::series::Series;
 use crate::review::open_proposals::OpenProposals;
+use crate::rollouts::state::Rollouts;
 use crate::scans::Scans;
 use crate::webhooks::state::Webhooks;
 
@@ -73,6 +74,7 @@ struct Features {
     events: Arc<EventJournal>,
     refusals: Arc<Refusals>,
     lost_services: LostServices,
+    rollouts: Arc<Rollouts>,
     mirror: Arc<Mirror>,
     webhooks: Webhooks,
     peers: Option<Peers>,
@@ -121,6 +123,7 @@ impl Application {
             refusals: Refusals::start(sources),
             mirror: Mirror::start(sources),
             lost_services: LostServices::default(),
+            rollouts: Rollouts::start(&executor, &settings.webhooks),
             webhooks: Webhooks::new(settings.webhooks, executor.clone(), store.clone()),
             peers,
             dns,
@@ -239,6 +242,11 @@ impl Application {
     /// The open proposals.
     pub fn proposals(&self) -> &Arc<OpenProposals> {
         &self.0.proposals
+    }
+
+    /// The rollouts.
+    pub(crate) fn rollouts(&self) -> &Rollouts {
+        &self.0.rollouts
     }
 
     /// The sender of webhooks.

@@ -32,6 +32,7 @@ pub async fn follow(app: Application, mut changes: Changes) {
             Update::Anew => {
                 node.persistent.begin_anew();
                 configurations.begin_anew();
+                app.rollouts().begin_anew();
                 app.proposals().begin_anew();
                 users.begin_anew();
             }
@@ -43,10 +44,13 @@ pub async fn follow(app: Application, mut changes: Changes) {
                         Change::Configuration(ConfigurationChange::Recorded(entry)) => {
                             events::configurations::record(node, &entry)
                         }
-                        Change::Configuration(change) => configurations.take(change, node, turn),
+                        Change::Configuration(change) => match app.rollouts().step_in(&change) {
+                            Some(key) => configurations.take_step(&key, change, node, turn),
+                            None => configurations.take(change, node, turn),
+                        },
                         Change::Proposal(change) => app.proposals().take(change),
                         Change::Users(change) => users.take(*change),
-                        Change::Rollout(_) => {}
+                        Change::Rollout(change) => app.rollouts().take(change),
                         Change::Notice(number, notice) => {
                             events::configurations::record_notice(node, number, *notice)
                         }
@@ -56,6 +60,7 @@ pub async fn follow(app: Application, mut changes: Changes) {
             Update::Complete => {
                 node.persistent.complete(turn);
                 configurations.complete(node, turn);
+                app.rollouts().complete();
                 app.proposals().complete();
                 users.complete();
             }

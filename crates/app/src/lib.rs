@@ -21,6 +21,7 @@ pub mod naming;
 pub mod persistent_instances;
 mod production_mark;
 pub mod review;
+pub mod rollouts;
 pub mod scans;
 pub mod sender;
 mod sorted_page;

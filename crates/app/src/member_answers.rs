@@ -36,8 +36,10 @@ const QUESTIONS: &[Row] = &[
     // Events.
     row::<EventSearch>(),
     row::<RefusalsHere>(),
+    row::<crate::events::why::fetched::FetchesHere>(),
     // Configurations.
     row::<crate::configs::listeners::ListenersQuestion>(),
+    row::<crate::rollouts::status::ProgressQuestion>(),
     // The cluster and its administration.
     row::<crate::bridge::applications::MovedClients>(),
     row::<cluster::audit_logs::Entries>(),

@@ -1,5 +1,6 @@
 //! The settings of a client, and their checks.
 
+use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -39,6 +40,7 @@ pub struct ClientBuilder {
     transport: Transport,
     namespace: String,
     app_name: String,
+    client_ip: Option<IpAddr>,
     credentials: Credentials,
     tls: Option<Tls>,
     snapshot_dir: Option<PathBuf>,
@@ -67,6 +69,7 @@ impl Client {
             transport: Transport::default(),
             namespace: PUBLIC.into(),
             app_name: "unknown".into(),
+            client_ip: None,
             credentials: Credentials::None,
             tls: None,
             snapshot_dir: None,
@@ -97,6 +100,13 @@ impl ClientBuilder {
     /// The name of the application, which operators see in lists of clients. Default: `unknown`.
     pub fn app_name(mut self, name: &str) -> Self {
         self.app_name = name.into();
+        self
+    }
+
+    /// The address that the client gives as its own over gRPC. Gray releases and rollouts go by it, so set it if the instance is
+    /// registered at another address. The default is that of its socket.
+    pub fn client_ip(mut self, ip: IpAddr) -> Self {
+        self.client_ip = Some(ip);
         self
     }
 
@@ -233,7 +243,8 @@ impl ClientBuilder {
                 &self.app_name,
                 self.max_response_bytes,
                 self.tls.as_ref(),
-            )?,
+            )?
+            .with_client_ip(self.client_ip),
             login: Login::new(self.credentials.clone()),
             request_timeout: self.request_timeout,
             grpc_port_offset: self.grpc_port_offset,

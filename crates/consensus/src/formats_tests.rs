@@ -500,6 +500,7 @@ fn forms() -> String {
         .chain(forms_of_level_2())
         .chain(forms_of_webhooks())
         .chain(forms_of_level_4())
+        .chain(crate::parts::rollouts::tests::forms())
         .chain(crate::parts::proposals::tests::forms())
     {
         add(name, &bytes);

@@ -1,4 +1,5 @@
 # Demo data. Edit it and publish: the three instances of `orders` listen.
+# A timeout of 0s makes them unhealthy: publish that in steps, and watch the rollout stop.
 server:
   port: 8080
   shutdown: graceful

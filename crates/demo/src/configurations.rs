@@ -46,6 +46,12 @@ fn apply(content: String, (old, new): &Edit) -> String {
     content.replacen(old, new, 1)
 }
 
+/// Changes to roll out in production, each as data id, text and replacement. The first succeeds, and the second is withdrawn.
+pub const ROLLOUTS: [[&str; 3]; 2] = [
+    ["cart.properties", "life=30d", "life=45d"],
+    ["payments.properties", "timeout=5s", "timeout=0s"],
+];
+
 macro_rules! configuration {
     ($data_id:literal, $history:expr, $staging:expr) => {
         Configuration {

@@ -7,5 +7,6 @@ mod process;
 mod services;
 mod shop;
 
-pub use services::STAGING;
+pub use configurations::ROLLOUTS;
+pub use services::{GROUP, STAGING};
 pub use shop::Shop;

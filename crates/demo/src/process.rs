@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use rollcall_client::{
-    Client, ClientBuilder, ConfigName, ConfigWatch, Instance, Result, ServiceName, ServiceWatch,
+    Client, ClientBuilder, ConfigName, ConfigWatch, Instance, Registration, Result, ServiceName, ServiceWatch,
 };
 use tokio::sync::watch;
 use tokio::time::sleep;
@@ -16,6 +16,9 @@ const FIRST_STAY: Duration = Duration::from_secs(4);
 const STAY: Duration = Duration::from_secs(30);
 const ABSENCE: Duration = Duration::from_secs(8);
 
+/// Values with which a process of the shop fails.
+const BROKEN: [&str; 2] = ["timeout=0s", "timeout: 0s"];
+
 /// All that is needed to start a process.
 pub(crate) struct Launch {
     pub(crate) builder: ClientBuilder,
@@ -27,15 +30,21 @@ pub(crate) struct Launch {
 pub(crate) struct Process {
     client: Client,
     _services: Vec<ServiceWatch>,
-    _configurations: Vec<ConfigWatch>,
+    configurations: Vec<ConfigWatch>,
+    registration: Registration,
+    instance: Instance,
 }
 
 impl Launch {
     pub(crate) async fn start(&self) -> Result<Process> {
         let service = self.service;
-        let client = self
-            .builder
-            .clone()
+        let builder = self
+            .instance
+            .ip()
+            .parse()
+            .into_iter()
+            .fold(self.builder.clone(), ClientBuilder::client_ip);
+        let client = builder
             .namespace(self.namespace)
             .app_name(service.name)
             .transport(service.transport)
@@ -47,14 +56,15 @@ impl Launch {
         for name in service.subscriptions(self.namespace) {
             services.push(client.watch(ServiceName::new(GROUP, name)).await?);
         }
-        client
+        let registration = client
             .register(ServiceName::new(GROUP, service.name), self.instance.clone())
-            .await?
-            .detach();
+            .await?;
         Ok(Process {
             client,
             _services: services,
-            _configurations: configurations,
+            configurations,
+            registration,
+            instance: self.instance.clone(),
         })
     }
 
@@ -87,12 +97,40 @@ impl Launch {
 impl Process {
     /// Deregisters, and closes the connection.
     pub(crate) async fn end(self) -> Result<()> {
+        self.registration.detach();
         self.client.shutdown().await
     }
 
+    /// Reports the instance as unhealthy while its first configuration has a value that it cannot work with. Never ends.
+    async fn follow_configuration(&mut self) {
+        let mut was_broken = false;
+        while let Some(watch) = self.configurations.first_mut()
+            && let Some(config) = watch.next().await
+        {
+            let is_broken =
+                config.is_some_and(|config| BROKEN.iter().any(|value| config.content().contains(value)));
+            if std::mem::replace(&mut was_broken, is_broken) != is_broken {
+                let instance = self.instance.clone();
+                // The client repeats it after an outage.
+                self.registration
+                    .update([if is_broken {
+                        instance.with_healthy(false)
+                    } else {
+                        instance
+                    }])
+                    .await
+                    .ok();
+            }
+        }
+        std::future::pending().await
+    }
+
     /// Runs until `closing` has no sender.
-    pub(crate) async fn stay(self, mut closing: watch::Receiver<()>) -> Result<()> {
-        closing.changed().await.ok();
+    pub(crate) async fn stay(mut self, mut closing: watch::Receiver<()>) -> Result<()> {
+        tokio::select! {
+            () = self.follow_configuration() => {}
+            _ = closing.changed() => {}
+        }
         self.end().await
     }
 }

@@ -5,7 +5,7 @@ use rollcall_client::{Instance, Transport};
 use self::Zone::{East, West};
 
 /// The group of all demo data.
-pub(crate) const GROUP: &str = "DEMO";
+pub const GROUP: &str = "DEMO";
 /// The id of the namespace that stands for production.
 pub(crate) const PRODUCTION: &str = "public";
 /// The id of the second namespace, which has a part of the shop in newer versions.

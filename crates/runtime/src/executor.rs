@@ -137,6 +137,11 @@ impl Executor {
         let _ = self.0.prober.set(prober);
     }
 
+    /// What makes health checks, once it is set.
+    pub fn prober(&self) -> Option<&Prober> {
+        self.0.prober.get()
+    }
+
     /// Warns of addresses that nobody can call.
     pub fn unusable_addresses(&self) -> &UnusableAddresses {
         &self.0.unusable_addresses

@@ -80,6 +80,21 @@ impl Prober {
         });
     }
 
+    /// The addresses that may be probed.
+    pub fn destinations(&self) -> &Destinations {
+        &self.destinations
+    }
+
+    /// Whether an HTTP path responds with 200. `None` for a host name, and for an address that may not be probed.
+    pub async fn passes(&self, ip: &str, port: u16, path: &str) -> Option<bool> {
+        let address = SocketAddr::new(as_ip(ip).filter(|ip| self.destinations.allow(*ip))?, port);
+        let checker = Checker {
+            path: Some(path.into()),
+            ..Checker::default()
+        };
+        Some(self.ask(address, &checker, ip).await == Verdict::Healthy)
+    }
+
     async fn probe(&self, probe: &Probe) -> Verdict {
         let settings = probe.settings.as_deref();
         let checker = Checker::of(settings);

@@ -96,6 +96,8 @@ pub async fn run(mut config: Config, log: Log) -> Result<(), StartError> {
     tokio::spawn(process.stop.clone().run_until_cancelled_owned(sending));
     let bridging = SUPERVISOR.service("the bridge", rollcall_app::bridge::run(app.clone()));
     tokio::spawn(process.stop.clone().run_until_cancelled_owned(bridging));
+    let driving = SUPERVISOR.service("rollouts", rollcall_app::rollouts::driver::run(app.clone()));
+    tokio::spawn(process.stop.clone().run_until_cancelled_owned(driving));
     log.lost_lines.add_metrics(exec.sources());
     let counts = DiscoveryCounts::start(exec.sources());
     // Measure this only in a real process, because a simulated one has no machine that could be busy.

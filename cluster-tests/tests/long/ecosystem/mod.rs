@@ -8,6 +8,7 @@
 //! | [`consumer_log`] | the lines that a consumer prints about its calls |
 //! | [`login`] | applications with credentials |
 //! | [`migration`] | applications that move from a real Nacos, and back |
+//! | [`rollouts`] | rollouts that watch the actuator |
 //! | [`steps`] | the steps of the tests for both kinds of applications |
 //!
 //! The applications are in `ecosystem/`, with a README. `scripts/ecosystem.sh` builds them and installs Java and Maven
@@ -18,6 +19,7 @@ mod configurations;
 mod consumer_log;
 mod login;
 mod migration;
+mod rollouts;
 mod steps;
 
 use std::time::{Duration, Instant};

@@ -20,6 +20,7 @@ mod naming;
 pub mod payload;
 pub mod request;
 mod review;
+mod rollouts;
 pub mod row;
 pub(crate) mod serve;
 pub(crate) mod table;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use crate::native::row::Row;
-use crate::native::{administration, bridge, configurations, events, naming, review, webhooks};
+use crate::native::{administration, bridge, configurations, events, naming, review, rollouts, webhooks};
 
 static TABLE: LazyLock<BTreeMap<&'static str, Vec<Row>>> = LazyLock::new(|| {
     let areas = [
@@ -14,6 +14,7 @@ static TABLE: LazyLock<BTreeMap<&'static str, Vec<Row>>> = LazyLock::new(|| {
         review::rows(),
         administration::rows(),
         bridge::rows(),
+        rollouts::rows(),
         webhooks::rows(),
     ];
     let mut table: BTreeMap<_, Vec<_>> = BTreeMap::new();

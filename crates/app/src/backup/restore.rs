@@ -15,6 +15,7 @@ use crate::configs::request_error::RequestError;
 use crate::persistent_instances;
 use crate::review;
 use crate::review::backup::{restorable_proposal, restorable_rule, restore_proposal};
+use crate::rollouts::backup::{restorable_rollout, restore_rollout};
 use crate::switches::{self, SwitchError};
 use crate::webhooks::administration;
 
@@ -88,6 +89,7 @@ impl Restore<'_> {
                     .clone()
                     .check(self.0.configurations().table(), node.limits())?;
             }
+            Known::Rollout(item) => restorable_rollout(self.0, item).map(drop)?,
             Known::Rule(item) => restorable_rule(item).map(drop)?,
             Known::Proposal(item) => restorable_proposal(self.0, item).map(drop)?,
             Known::Override(service, row, value) => node.records.check_override(service, row, value)?,
@@ -110,7 +112,7 @@ impl Restore<'_> {
         // These refer to the versions that their configurations get.
         let (last, rest) = rest
             .into_iter()
-            .partition(|item| matches!(item, Known::Proposal(_)));
+            .partition(|item| matches!(item, Known::Proposal(_) | Known::Rollout(_)));
         for items in [administrators, rest, last] {
             stream::iter(items.into_iter().map(Ok))
                 .try_for_each_concurrent(WRITES, |item| self.write(item))
@@ -142,6 +144,7 @@ impl Restore<'_> {
                 administration::restore(self.0.webhooks(), &item, exec.now().wall).await?
             }
             Known::Configuration(draft) => self.0.configurations().restore(*draft, exec).await?,
+            Known::Rollout(item) => restore_rollout(self.0, &item).await?,
             Known::Rule(item) => review::rules::put(self.0, restorable_rule(&item)?).await?,
             Known::Proposal(item) => restore_proposal(self.0, *item).await?,
             Known::Override(service, row, value) => {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use rollcall_consensus::parts::configurations;
 use rollcall_consensus::parts::proposals;
+use rollcall_consensus::parts::rollouts;
 use rollcall_consensus::parts::users::Row;
 use rollcall_consensus::parts::webhooks;
 use rollcall_consensus::{Change, Contents, Role};
@@ -22,6 +23,7 @@ use rollcall_wire::timestamp::timestamp;
 use crate::application::Application;
 use crate::persistent_instances;
 use crate::review::backup::{saved_proposal, saved_rule};
+use crate::rollouts::backup::saved_rollout;
 use crate::webhooks::administration;
 
 /// Why a backup does not begin, or breaks off.
@@ -251,6 +253,16 @@ impl Backup {
             .map_err(BackupError::Store)?;
         let text = text.and_then(|text| String::from_utf8(text).ok());
         let text = text.ok_or_else(|| BackupError::Content(key.clone()))?;
+        if release.audience.is_some() {
+            let of = key.clone();
+            let found = self
+                .contents
+                .read(move |rows| rollouts::with_gray_release(rows, &of))
+                .await;
+            if let Some(rollout) = found.map_err(BackupError::Store)? {
+                return Ok(Some(saved_rollout(key, *release, text, rollout)));
+            }
+        }
         Ok(Some(Item::Configuration(Box::new(ConfigurationItem::new(
             key, *release, text,
         )))))

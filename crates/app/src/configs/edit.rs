@@ -351,6 +351,7 @@ impl Editor<'_> {
             Outcome::Published { version } => Ok(U64(version)),
             Outcome::Removed | Outcome::Done => Ok(U64(0)),
             Outcome::Forbidden(violation) => Err(Refusal::Rule(violation).into()),
+            Outcome::RollingOut => Err(Refusal::RollingOut.into()),
             Outcome::Missing => Err(not_found(key, &Which::Formal).into()),
             Outcome::Refused => {
                 check_bases(key, &configurations.table.releases(key), bases)?;

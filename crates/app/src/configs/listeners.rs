@@ -8,18 +8,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use rollcall_api_types::configurations::{
     ConfigurationListener, ListenerCounts, ListenerProtocol, ListenerState, ListenersPage, ListenersQuery,
 };
-use rollcall_api_types::{Name, Page, U64};
-use rollcall_consensus::parts::configurations::hex;
+use rollcall_api_types::{MissingMember, Name, Page, U64};
+use rollcall_consensus::parts::configurations::{Change, Which, hex};
 use rollcall_core::{ConfigurationKey, Now};
 use rollcall_domain::configs::table::{Reader, Releases, Tag};
-use rollcall_node::Node;
 use rollcall_node::configurations::ListenerProgress;
 use rollcall_node::rights::Scope;
+use rollcall_node::{Node, Turn};
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
 use super::Configurations;
-use super::api_values::key_of;
+use super::api_values::{key_of, name_of};
 use super::request_error::RequestError;
 use crate::application::Application;
 use crate::member_questions::{Question, ask_all};
@@ -36,13 +36,13 @@ pub struct ListenersQuestion(Name);
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Listening {
     number: u64,
-    ip: SmolStr,
+    pub(crate) ip: SmolStr,
     #[serde(skip_serializing_if = "Option::is_none")]
     tag: Option<SmolStr>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    app: Option<SmolStr>,
+    pub(crate) app: Option<SmolStr>,
     sdk: Option<SmolStr>,
-    md5: Option<String>,
+    pub(crate) md5: Option<String>,
     waited: u64,
     #[serde(skip_serializing_if = "Option::is_none")]
     poll: Option<Poll>,
@@ -182,6 +182,29 @@ pub async fn page(
     app.scans().page(merge).await
 }
 
+/// The listeners at all members, without long polls whose clients have not come back.
+pub(crate) async fn present(
+    app: &Application,
+    sender: &Sender,
+    key: &ConfigurationKey,
+) -> (Vec<Listening>, Vec<MissingMember>) {
+    let asked = ask_all(app, sender, ListenersQuestion(name_of(key))).await;
+    let all = asked
+        .answers
+        .into_iter()
+        .flat_map(|(_, found)| found)
+        .map(|one| ((), one));
+    let all = without_former_polls(all.collect())
+        .into_iter()
+        .map(|((), one)| one);
+    let is_present = |one: &Listening| {
+        one.poll
+            .and_then(|poll| poll.answered)
+            .is_none_or(|age| age < FETCH_TIME)
+    };
+    (all.filter(is_present).collect(), asked.missing)
+}
+
 /// Removes each answered poll whose client has polled again elsewhere, as behind a load balancer. Polls do not name their
 /// client, so the next poll from the same address counts, unless it has followed another one already.
 fn without_former_polls<N>(mut all: Vec<(N, Listening)>) -> Vec<(N, Listening)> {
@@ -206,6 +229,18 @@ fn without_former_polls<N>(mut all: Vec<(N, Listening)>) -> Vec<(N, Listening)> 
 }
 
 impl Configurations {
+    /// Takes a change of the gray release of a rollout, and tells only those who get another content.
+    pub(crate) fn take_step(&self, key: &ConfigurationKey, change: Change, node: &Node, turn: &mut Turn<'_>) {
+        let before = self.table.releases(key);
+        self.table.take(change);
+        let after = self.table.releases(key);
+        // The publication for everybody has just told them all.
+        if before.get(&Which::Beta).map(|gray| gray.md5) != after.formal().map(|formal| formal.md5) {
+            let is_concerned = |ip: &str| before.is_gray_for(ip) != after.is_gray_for(ip);
+            node.configurations.changed_for(key, Some(&is_concerned), turn);
+        }
+    }
+
     /// The configurations that `scope` shows and that listeners at this member should have fetched by now, each with the
     /// number of these listeners. Reads all listeners, so call it in a scan.
     pub fn listeners_behind(&self, node: &Node, scope: &Scope, now: Now) -> Vec<(ConfigurationKey, usize)> {

@@ -24,6 +24,7 @@ pub mod compare;
 mod disk_reads;
 pub mod edit;
 pub mod export;
+pub mod fetches;
 mod filter;
 pub mod import;
 pub mod import_zip;
@@ -108,6 +109,8 @@ pub struct Configurations {
     exporters: AddressQueues,
     counts: Counts,
     changes: ChangeCounts,
+    /// The changes that listeners have fetched last.
+    pub fetches: fetches::Fetches,
     upstream: RwLock<Option<Arc<dyn Upstream>>>,
 }
 
@@ -139,6 +142,7 @@ impl Configurations {
             exporters: AddressQueues::new(),
             counts: Counts::default(),
             changes: ChangeCounts::default(),
+            fetches: fetches::Fetches::default(),
             upstream: RwLock::default(),
             rules,
         }
@@ -272,6 +276,7 @@ impl Configurations {
         );
         self.counts.metrics(out);
         self.changes.metrics(out);
+        self.fetches.metrics(out);
     }
 
     /// Counts a request with which an administrator overrides the rules.

@@ -153,6 +153,7 @@ impl Configurations {
         };
         match outcome {
             Outcome::Forbidden(violation) => Err(self.forbidden(violation)),
+            Outcome::RollingOut => Err(Refusal::RollingOut),
             outcome => Ok(outcome),
         }
     }

@@ -4,6 +4,7 @@ use clap::{ArgGroup, Args, Subcommand, ValueHint};
 use rollcall_api_types::U64;
 use rollcall_api_types::configurations::ConfigurationType;
 
+use super::plan_flags::PlanFlags;
 use super::proposal_arguments::ProposalAction;
 use super::rules::RuleAction;
 pub(super) use super::shared_arguments::{Attributes, OneConfiguration, Publishing, Why};
@@ -63,6 +64,8 @@ pub(crate) enum ConfigAction {
     },
     #[command(subcommand)]
     Gray(GrayAction),
+    #[command(subcommand)]
+    Rollout(RolloutAction),
     #[command(subcommand, alias = "proposals")]
     Proposal(ProposalAction),
     #[command(subcommand, alias = "rules")]
@@ -194,6 +197,55 @@ pub(crate) struct OneGrayRelease {
     /// the release for clients with this tag [default: the one by IP addresses]
     #[arg(long)]
     pub tag: Option<String>,
+}
+
+/// Publishes in steps, and takes the text back if its first clients fail
+#[derive(Subcommand)]
+pub(crate) enum RolloutAction {
+    /// Starts a rollout and follows it; exits with 0 only for a promotion
+    Start(Box<RolloutStart>),
+    /// Shows the step, who has the text, and how they are
+    #[command(arg = json())]
+    Status {
+        #[command(flatten)]
+        of: OneConfiguration,
+        /// print each change until the end, and exit as `start` does
+        #[arg(long)]
+        follow: bool,
+    },
+    /// Lists the open rollouts, and those of the last 7 days
+    #[command(arg = json())]
+    List(Scope),
+    /// Begins no further step. A bad sign still takes the text back
+    Pause(OneConfiguration),
+    /// Goes on after a pause
+    Resume(OneConfiguration),
+    /// Publishes the text for everybody now
+    Promote(OneConfiguration),
+    /// Takes the text back
+    Abort(OneConfiguration),
+    /// Removes a rollout that has ended from the list
+    Dismiss(OneConfiguration),
+}
+
+#[derive(Args)]
+#[command(arg = json().help("print one line of JSON for each change"))]
+pub(crate) struct RolloutStart {
+    #[command(flatten)]
+    pub of: OneConfiguration,
+    /// the text, - for standard input
+    #[arg(value_hint = ValueHint::FilePath)]
+    pub file: String,
+    #[command(flatten)]
+    pub plan: PlanFlags,
+    #[command(flatten)]
+    pub how: Publishing,
+    /// exit once the first step has begun
+    #[arg(long)]
+    pub detach: bool,
+    /// only check, and say whom the steps would reach
+    #[arg(long)]
+    pub dry_run: bool,
 }
 
 /// The configurations that a command takes from a namespace.

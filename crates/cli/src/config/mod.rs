@@ -6,7 +6,7 @@
 //! | `server.rs` | requests to this cluster |
 //! | `lookup.rs` | finds what a command names |
 //! | `lists.rs`, `versions.rs`, `compare.rs`, `watch.rs` | the subcommands that read |
-//! | `publish.rs`, `gray.rs`, `clone.rs`, `take_keys.rs` | the subcommands that write |
+//! | `publish.rs`, `gray.rs`, `rollout.rs`, `clone.rs`, `take_keys.rs` | the subcommands that write |
 //! | `rules.rs`, `proposals.rs` | rules that ask for a review or a rollout; the review |
 //! | `import/` | the way of all imports into the cluster, and imports of files |
 //! | `take_over/` | the import from a running Nacos server |
@@ -22,6 +22,7 @@ mod plan_flags;
 mod proposal_arguments;
 mod proposals;
 mod publish;
+mod rollout;
 mod rules;
 pub(crate) mod server;
 mod shared_arguments;
@@ -95,6 +96,7 @@ pub(crate) async fn run(call: &Invocation, action: ConfigAction) -> Result<Outco
         ConfigAction::Gray(it) => gray::run(call, it).await?,
         ConfigAction::Proposal(it) => proposals::run(call, it).await?,
         ConfigAction::Rule(it) => rules::run(call, it).await?,
+        ConfigAction::Rollout(it) => rollout::run(call, it).await?,
         ConfigAction::Clone(it) => clone::run(call, it).await?,
         ConfigAction::TakeOver(it) => take_keys::run(call, it).await?,
         ConfigAction::Import(it) => import(call, server, it).await?.into(),

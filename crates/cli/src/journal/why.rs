@@ -2,8 +2,8 @@
 
 use clap::Args;
 use rollcall_api_types::events::{
-    EventKind, ExplainedState, Explanation, InstanceExplanation, RefusalInfo, RefusedRequest,
-    ServiceExplanation, WaitingSubscriber, Why, WhyQuery,
+    EventKind, ExplainedState, Explanation, FetchedConfiguration, InstanceExplanation, RefusalInfo,
+    RefusedRequest, ServiceExplanation, WaitingSubscriber, Why, WhyQuery,
 };
 use rollcall_api_types::{DEFAULT_NAMESPACE, Limit, Name, Time};
 use rollcall_core::model::service_key::DEFAULT_CLUSTER;
@@ -302,6 +302,7 @@ fn about_instance(instance: &InstanceExplanation) -> Vec<(Tone, String)> {
         causes::cause(instance),
         end.unwrap_or_default()
     )];
+    below.extend(instance.fetched.iter().map(about_fetch));
     let outage = (instance.events.iter())
         .position(|event| matches!(event.kind, EventKind::Down | EventKind::Unhealthy));
     // An instance that is up again shows its last outage, with what came before and after.
@@ -318,6 +319,16 @@ fn about_instance(instance: &InstanceExplanation) -> Vec<(Tone, String)> {
     }
     lines.extend(below.into_iter().map(|line| (Tone::Plain, format!("  {line}"))));
     lines
+}
+
+fn about_fetch(fetch: &FetchedConfiguration) -> String {
+    let gray = if fetch.gray { "the gray " } else { "" };
+    format!(
+        "Shortly before, at {}, its address fetched {gray}version {} of {}.",
+        exact(fetch.time),
+        fetch.version,
+        full_name(&fetch.name)
+    )
 }
 
 /// Such as ` since 2030-01-31 03:12:00 CET (5h ago)`.

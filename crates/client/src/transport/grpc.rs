@@ -70,7 +70,7 @@ impl GrpcConnection {
         let addresses = extensions
             .get::<HttpInfo>()
             .ok_or_else(|| Error::unreachable("the socket has no address"))?;
-        let local_ip = addresses.local_addr().ip();
+        let local_ip = network.client_ip.unwrap_or(addresses.local_addr().ip());
         let handshake = h2::client::Builder::new()
             .initial_window_size(STREAM_WINDOW)
             .initial_connection_window_size(CONNECTION_WINDOW)

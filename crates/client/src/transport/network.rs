@@ -1,5 +1,6 @@
 //! TCP and TLS for both transports, and responses of bounded size.
 
+use std::net::IpAddr;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -32,6 +33,7 @@ pub(crate) type HttpClient = Client<Connector, Full<Bytes>>;
 pub(crate) struct Network {
     pub(crate) namespace: String,
     pub(crate) app_name: String,
+    pub(crate) client_ip: Option<IpAddr>,
     pub(crate) max_response_bytes: usize,
     /// Set if the application has asked for TLS, which then holds for all servers.
     tls: Option<ClientConfig>,
@@ -50,11 +52,16 @@ impl Network {
         Ok(Network {
             namespace: namespace.into(),
             app_name: app_name.into(),
+            client_ip: None,
             max_response_bytes,
             tls: tls.map(Tls::client_config).transpose()?,
             default_tls: OnceLock::new(),
             server_name: tls.map(Tls::expected_name).transpose()?.flatten(),
         })
+    }
+
+    pub(crate) fn with_client_ip(self, client_ip: Option<IpAddr>) -> Self {
+        Network { client_ip, ..self }
     }
 
     pub(crate) fn is_encrypted(&self, server: &Server) -> bool {

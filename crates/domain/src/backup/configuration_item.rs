@@ -128,3 +128,15 @@ impl From<ConfigurationItem> for Draft {
         }
     }
 }
+
+/// See [`Item::Rollout`](super::item::Item::Rollout).
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct RolloutItem {
+    /// Its content, as the formal release that it would become.
+    pub configuration: ConfigurationItem,
+    /// What its author has said.
+    pub note: Option<SmolStr>,
+    /// Plan, steps and chosen addresses.
+    pub state: serde_json::Value,
+}

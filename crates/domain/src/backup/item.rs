@@ -9,7 +9,7 @@ use rollcall_node::error::NodeError;
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
-use crate::backup::configuration_item::ConfigurationItem;
+use crate::backup::configuration_item::{ConfigurationItem, RolloutItem};
 use crate::backup::review_items::{ProposalItem, RuleItem};
 use crate::backup::webhook_item::WebhookItem;
 use crate::configs::draft::Draft;
@@ -47,6 +47,8 @@ pub enum Item {
     Rule(RuleItem),
     /// An open proposal.
     Proposal(Box<ProposalItem>),
+    /// A rollout with its gray release.
+    Rollout(Box<RolloutItem>),
 }
 
 /// An item in the form of the registry.
@@ -68,6 +70,8 @@ pub enum Known {
     Rule(RuleItem),
     /// An open proposal.
     Proposal(Box<ProposalItem>),
+    /// A rollout with its gray release.
+    Rollout(Box<RolloutItem>),
 }
 
 impl Item {
@@ -179,6 +183,7 @@ impl Item {
             Item::Override(item) => return Ok(item.known()?),
             Item::Access(item) => return Ok(Known::Access(item)),
             Item::Webhook(item) => return Ok(Known::Webhook(item)),
+            Item::Rollout(item) => return Ok(Known::Rollout(item)),
             Item::Rule(item) => return Ok(Known::Rule(item)),
             Item::Proposal(item) => return Ok(Known::Proposal(item)),
             Item::Namespace(item) => item.record()?,

@@ -74,6 +74,11 @@ pub enum Refusal {
         "{0} is not possible during a bridge: Nacos is the home of configurations until `rollcall bridge finish`"
     )]
     Bridged(&'static str),
+    /// A gray release is published or promoted beside a rollout.
+    #[error(
+        "the configuration has a rollout, and so no other gray release; use `rollcall config rollout promote` or `abort`"
+    )]
+    RollingOut,
     /// The server that is the home of configurations does not answer, or does not take the change.
     #[error("{0}")]
     Upstream(String),

@@ -129,6 +129,13 @@ async fn poll(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
         release.map(|release| release.md5_text()).unwrap_or_default() != known.md5
     };
     let now: Vec<&Known<'_>> = known.iter().filter(has_changed).collect();
+    // The client fetches what the response names, perhaps at another node.
+    let note_fetch = |key: &ConfigurationKey| {
+        if let Some(release) = configurations.table().release(key, &reader) {
+            configurations.fetches.note(&reader.ip, key, &release, exec.now());
+        }
+    };
+    now.iter().for_each(|known| note_fetch(&known.key));
     let Some(timeout) = params.header(TIMEOUT)? else {
         waiting.answered();
         return Ok(in_headers(&now));
@@ -148,7 +155,11 @@ async fn poll(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     waiting.answered();
     // The right may have ended during the wait.
     let scope = exec.node().rights().scope(&params.sender().identity, exec.now());
-    let changed = changed.ok().and_then(Result::ok).filter(|key| scope.shows(key));
+    let changed = changed
+        .ok()
+        .and_then(Result::ok)
+        .filter(|key| scope.shows(key))
+        .inspect(note_fetch);
     let changed = known.iter().filter(|known| Some(&known.key) == changed.as_ref());
     Ok(in_body(&changed.collect::<Vec<_>>()))
 }

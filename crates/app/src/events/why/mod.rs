@@ -1,5 +1,6 @@
 //! Explains the state of instances from the registry, and its cause from the history and the refusals.
 
+pub(crate) mod fetched;
 mod instance;
 pub(crate) mod refusals;
 mod service;
@@ -108,7 +109,8 @@ pub async fn explain(app: &Application, sender: &Sender, query: WhyQuery) -> Res
         }
         (items, total, services, refusals)
     });
-    let (items, total, services, refusals) = explaining.await;
+    let (mut items, total, services, refusals) = explaining.await;
+    fetched::add(app, sender, &mut items).await;
     let similar = similar(app, sender, &subject, &services).await;
     Ok(Explanation {
         items,

@@ -261,6 +261,8 @@ pub enum Outcome {
     Done,
     /// Nothing has changed, because a rule forbids it.
     Forbidden(Box<RuleViolation>),
+    /// Nothing has changed, because a rollout has the only gray release.
+    RollingOut,
 }
 
 /// What readers learn.

@@ -125,7 +125,7 @@ pub(in crate::parts) fn edit_beside(tables: &mut Tables<'_>, edit: Edit) -> Edit
         }
         Action::Remove(_, Which::Formal) => (true, "superseded by the removal of the configuration"),
         Action::Remove(..) => (false, "aborted by the withdrawal of its gray release"),
-        Action::Publish(_) | Action::Promote(..) => return Edited::Refused,
+        Action::Publish(_) | Action::Promote(..) => return Edited::RollingOut,
     };
     let (key, origin) = (edit.action.key().clone(), edit.origin.clone());
     let outcome = configurations::edit(tables, edit);

@@ -12,7 +12,7 @@ pub(in crate::parts) use self::apply::edit_beside;
 use crate::parts::configurations::rules::{Exemption, RuleViolation};
 use crate::parts::configurations::{Author, Edit, Key, Origin};
 use crate::parts::notices::NoticeKind;
-use crate::tables::RowChange;
+use crate::tables::{ReadRows, RowChange, RowsError, Tables};
 
 /// The last rollout of a configuration.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -142,4 +142,14 @@ impl Change {
             now: row.value.as_deref().map(postcard::from_bytes).transpose().ok()?,
         })
     }
+}
+
+/// The rollout that has the gray release of a configuration.
+///
+/// # Errors
+/// The disk does not answer, or its answer is damaged.
+pub fn with_gray_release(rows: &dyn ReadRows, key: &Key) -> Result<Option<Rollout>, RowsError> {
+    Tables::read_only(rows, |tables| {
+        apply::find(tables, key).filter(|found| found.is_gray)
+    })
 }

@@ -46,7 +46,13 @@ impl<'a> Request<'a> for ConfigQueryRequest<'a> {
             reader.tag = Tag::Only(SmolStr::new(self.tag.as_str()));
         }
         let app = context.app.clone();
-        let md5 = || Some(app.configurations().table().release(&key, &reader)?.md5);
+        let md5 = || {
+            let release = app.configurations().table().release(&key, &reader)?;
+            app.configurations()
+                .fetches
+                .note(&reader.ip, &key, &release, context.exec.now());
+            Some(release.md5)
+        };
         let listeners = &context.exec.node().configurations;
         listeners.read(context.connection.id, &key, md5);
         if let Some(found) = app.configurations().find_now(&key, &reader) {

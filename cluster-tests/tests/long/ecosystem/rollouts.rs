@@ -1,0 +1,88 @@
+//! Rollouts to Spring Boot applications, with their actuator as the health path.
+
+use anyhow::{Result, ensure};
+use cluster_tests::command_line::rollcall;
+use cluster_tests::{Cluster, eventually};
+
+use crate::ecosystem::app::{App, Site};
+use crate::ecosystem::configurations::{has_settings, publish};
+use crate::ecosystem::steps::JVM_STARTS;
+
+fn watched(site: &Site, host: u8) -> Result<App> {
+    let ip = site.ip(host);
+    let args = [
+        "--spring.config.name=watched".into(),
+        format!("--server.address={ip}"),
+        format!("--spring.cloud.nacos.server-addr={}", site.servers()),
+        format!("--spring.cloud.nacos.discovery.ip={ip}"),
+    ];
+    let options = [format!("-Dcom.alibaba.nacos.client.local.ip={ip}")];
+    site.start(
+        &format!("watched-{host}"),
+        &options,
+        "ecosystem.spring.Watched",
+        &args,
+    )
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "run by scripts/test.sh --ecosystem"]
+async fn a_wrong_value_reaches_only_one_spring_application() -> Result<()> {
+    let cluster = Cluster::start(1).await;
+    let (site, node) = (Site::beside(&cluster, "spring").await?, cluster.node(0));
+    publish(&node.http(), "DEFAULT_GROUP", "watched.properties", "mode=old").await;
+    let apps = [watched(&site, 101)?, watched(&site, 102)?, watched(&site, 103)?];
+    let roll_out = async |mode: &str, flags: &str| {
+        std::fs::write(node.dir().join("new"), format!("mode={mode}"))?;
+        let words =
+            format!("config rollout start watched.properties new --health-path /actuator/health {flags}");
+        rollcall(node, &words.split(' ').collect::<Vec<_>>()).await
+    };
+    eventually(
+        "three applications that listen and are healthy",
+        3 * JVM_STARTS,
+        || async {
+            for host in 101..=103 {
+                cluster_tests::Http::new((site.ip(host), 8080).into())
+                    .get_json("/actuator/health")
+                    .await?;
+            }
+            let preview = roll_out("any", "--dry-run").await?.ok()?;
+            ensure!(preview.contains("3 with a health signal"), "{preview}");
+            Ok(())
+        },
+    )
+    .await;
+    let first = format!("{}:8080", site.ip(101));
+    for (mode, end, afterwards, survivors) in [
+        (
+            "sick",
+            format!("withdrawn at step 1 of 4: the health path fails at {first}"),
+            "old",
+            &apps[..],
+        ),
+        ("good", ": promoted\n".into(), "good", &apps[..]),
+        (
+            "exit",
+            format!("withdrawn at step 1 of 4: {first} has lost its connection"),
+            "good",
+            &apps[1..],
+        ),
+    ] {
+        let printed = roll_out(mode, "--wait 10s").await?;
+        assert!(
+            printed.output.contains(&end) && (printed.code == 0) == (mode == "good"),
+            "{printed:?}"
+        );
+        for app in survivors {
+            has_settings(app, afterwards, JVM_STARTS).await;
+        }
+        let n_reached = apps
+            .iter()
+            .filter(|app| app.log().contains(&format!("has the mode {mode}")))
+            .count();
+        assert_eq!(n_reached, if mode == "good" { 3 } else { 1 });
+        println!("ok  spring, rollout of {mode}:\n{}", printed.output);
+    }
+    Ok(())
+}

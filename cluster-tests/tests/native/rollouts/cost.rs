@@ -1,0 +1,79 @@
+//! What a rollout costs with many listeners. Prints the figures for docs/performance.md.
+
+use std::time::{Duration, Instant};
+
+use anyhow::Result;
+use cluster_tests::{Cluster, Node};
+use futures_util::{StreamExt, TryStreamExt, stream};
+use serde_json::json;
+
+use super::application::Application;
+use super::{CONFIGURATION, change, nodes, start, stops_as, until};
+
+const ROUNDS: usize = 5;
+
+async fn all_get(applications: &[Application], content: &str) -> Result<()> {
+    for application in applications {
+        application.gets(content).await?;
+    }
+    Ok(())
+}
+
+async fn connect(node: &Node, numbers: std::ops::Range<usize>) -> Result<Vec<Application>> {
+    stream::iter(numbers)
+        .map(|number| Application::registered(node, number))
+        .buffered(64)
+        .try_collect()
+        .await
+}
+
+fn report(what: &str, mut times: Vec<Duration>) -> Duration {
+    times.sort();
+    println!(
+        "{what}: median {:.0?}, longest {:.0?}",
+        times[ROUNDS / 2],
+        times[ROUNDS - 1]
+    );
+    times[ROUNDS / 2]
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "run by scripts/test.sh --soak"]
+async fn a_step_and_a_withdrawal_with_ten_thousand_listeners() -> Result<()> {
+    let n: usize = std::env::var("ROLLOUT_LISTENERS").map_or(Ok(10_000), |n| n.parse())?;
+    let (cluster, api) = nodes(Cluster::builder(1)).await?;
+    let (node, half) = (cluster.node(0), n / 2);
+    let mut applications = connect(node, 0..half).await?;
+    let [mut plain, mut steps, mut first_back, mut all_back] = [const { Vec::new() }; 4];
+    for round in (0..ROUNDS).rev() {
+        let (content, began) = (format!("plain {round}"), Instant::now());
+        api.put(CONFIGURATION, change(&api, &content).await?).await?;
+        all_get(&applications, &content).await?;
+        plain.push(began.elapsed());
+    }
+    applications.extend(connect(node, half..n).await?);
+    for _ in 0..ROUNDS {
+        let began = Instant::now();
+        start(&api, "new", json!({"steps": [half.to_string()]})).await?;
+        all_get(&applications[..half], "new").await?;
+        steps.push(began.elapsed());
+        until(&api, |rollout| rollout["timeLeft"].is_string()).await;
+
+        let began = Instant::now();
+        applications.remove(0);
+        applications[0].gets("plain 0").await?;
+        first_back.push(began.elapsed());
+        all_get(&applications[..half - 1], "plain 0").await?;
+        all_back.push(began.elapsed());
+        stops_as(&api, "withdrawn").await?;
+    }
+    let plain = report(&format!("a plain publication to {half} listeners"), plain);
+    let step = report(&format!("a step to {half} of {n} listeners"), steps);
+    println!("the step takes {:.2} times as long", step.div_duration_f64(plain));
+    report(
+        "from a crash until another listener has the former content",
+        first_back,
+    );
+    report("until all have it", all_back);
+    Ok(())
+}

@@ -1,0 +1,83 @@
+//! Names the configurations that an address has fetched shortly before its instance failed.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+
+use rollcall_api_types::events::{Cause, ExplainedState, FetchedConfiguration, InstanceExplanation};
+use rollcall_api_types::{Time, U64};
+use rollcall_core::model::host;
+use rollcall_node::rights::Scope;
+use serde::{Deserialize, Serialize};
+
+use crate::application::Application;
+use crate::configs::api_values::name_of;
+use crate::configs::fetches::Fetch;
+use crate::member_questions::{Question, ask_all};
+use crate::sender::Sender;
+
+/// Milliseconds before a failure in which a fetch may be its reason.
+const WINDOW: u64 = 300_000;
+/// Largest number of instances in a question, and of fetches for each.
+const MAX_INSTANCES: usize = 100;
+const MAX_EACH: usize = 10;
+
+/// Asks a member what each of these IP addresses has fetched before its time.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct FetchesHere(Vec<(String, Time)>);
+
+impl Question for FetchesHere {
+    const NAME: &'static str = "fetches";
+    type Answer = Vec<Vec<FetchedConfiguration>>;
+
+    async fn answer(self, app: &Application, scope: Scope) -> Self::Answer {
+        let application = app.clone();
+        let finding = app.scans().page(move |_, _| {
+            let ips: BTreeSet<_> = self.0.iter().map(|(ip, _)| host::canonical(ip)).collect();
+            let found = application
+                .configurations()
+                .fetches
+                .find(|fetch| ips.contains(&*host::canonical(&fetch.ip)));
+            let of = |(ip, failed): &(String, Time)| {
+                let before = failed.0.saturating_sub(WINDOW)..=failed.0;
+                let own = found.iter().filter(|fetch| {
+                    before.contains(&fetch.time.0) && host::is_same(ip, &fetch.ip) && scope.shows(&fetch.key)
+                });
+                own.take(MAX_EACH).map(shown).collect()
+            };
+            self.0.iter().take(MAX_INSTANCES).map(of).collect()
+        });
+        finding.await
+    }
+}
+
+fn shown(fetch: &Fetch) -> FetchedConfiguration {
+    FetchedConfiguration {
+        name: name_of(&fetch.key),
+        version: U64(fetch.version),
+        gray: fetch.is_gray,
+        time: fetch.time,
+    }
+}
+
+/// Adds the fetches to the instances that have failed without the doing of an operator.
+pub(super) async fn add(app: &Application, sender: &Sender, items: &mut [InstanceExplanation]) {
+    use ExplainedState::{Disabled, Gone, Unhealthy};
+    let failed = items
+        .iter_mut()
+        .filter(|item| matches!(item.state, Gone | Unhealthy | Disabled) && item.cause != Cause::Operator);
+    let (wanted, mut failed): (Vec<_>, Vec<_>) = failed
+        .filter_map(|item| Some(((host::ip_of(&item.ip)?.to_string(), item.since?), item)))
+        .take(MAX_INSTANCES)
+        .unzip();
+    if wanted.is_empty() || app.configurations().table().is_empty() {
+        return;
+    }
+    for (_, answer) in ask_all(app, sender, FetchesHere(wanted)).await.answers {
+        for (item, fetched) in failed.iter_mut().zip(answer) {
+            item.fetched.extend(fetched);
+            item.fetched.sort_by_key(|fetch| Reverse(fetch.time));
+            item.fetched.dedup_by_key(|fetch| fetch.version);
+            item.fetched.truncate(MAX_EACH);
+        }
+    }
+}

@@ -1,0 +1,84 @@
+//! A rollout as a line of a backup. It comes back paused: its addresses may be gone, and nobody has watched them since.
+
+use rollcall_api_types::ApiError;
+use rollcall_api_types::rollouts::{RolloutCause, RolloutState};
+use rollcall_consensus::parts::configurations::{Action, Edit, Key, Release};
+use rollcall_consensus::parts::rollouts::{self as part, Command, Start};
+use rollcall_domain::backup::configuration_item::{ConfigurationItem, RolloutItem};
+use rollcall_domain::backup::item::Item;
+use rollcall_domain::configs::draft::Draft;
+use rollcall_domain::configs::writer::Writer;
+use rollcall_rollout::{Plan, Rollout, finding};
+use serde::Deserialize;
+
+use crate::application::Application;
+use crate::configs::request_error::RequestError;
+use crate::configs::write::exemption;
+use crate::rollouts::state::{clocks, key_of};
+use crate::rollouts::{start, transition};
+
+/// The line for the gray release of a rollout.
+pub(crate) fn saved_rollout(key: Key, gray: Release, text: String, row: part::Rollout) -> Item {
+    Item::Rollout(Box::new(RolloutItem {
+        configuration: ConfigurationItem::new(
+            key,
+            Release {
+                audience: None,
+                ..gray
+            },
+            text,
+        ),
+        note: row.note,
+        state: serde_json::from_str(&row.state).unwrap_or_default(),
+    }))
+}
+
+/// Checks a line.
+pub(crate) fn restorable_rollout(app: &Application, item: &RolloutItem) -> Result<Start, RequestError> {
+    let (configurations, exec) = (app.configurations(), app.executor());
+    let saved = Rollout::deserialize(&item.state).map_err(|error| ApiError::invalid("state", error))?;
+    Plan::new(&saved.plan.shown())?;
+    if saved.chosen.is_empty() || !(1..=saved.plan.steps.len()).contains(&saved.step()) {
+        return Err(ApiError::invalid("state", "want a step of the plan, with its addresses").into());
+    }
+    let (draft, now) = (Draft::from(item.configuration.clone()), clocks(exec.now()).wall);
+    let origin = configurations.origin(&draft.author, exec);
+    let action = Action::Publish(Box::new(
+        draft.check(configurations.table(), exec.node().limits())?,
+    ));
+    let paused = saved.turned(
+        RolloutState::Paused,
+        Some(finding(RolloutCause::Restored, None, now)),
+        now,
+    );
+    Ok(start::command(
+        Edit {
+            note: item.note.clone(),
+            ..Edit::plain(action, origin)
+        },
+        &paused,
+    ))
+}
+
+/// Starts the rollout of a line. The restore of its configuration has ended any other one.
+pub(crate) async fn restore_rollout(app: &Application, item: &RolloutItem) -> Result<(), RequestError> {
+    let start = restorable_rollout(app, item)?;
+    let key = key_of(start.edit.action.key());
+    let is_done = transition::write(
+        app,
+        Command::Start(Box::new(start), exemption(&Writer::exempt(None), app.executor())),
+    )
+    .await?;
+    // A request may come twice.
+    let present = app
+        .rollouts()
+        .get(&key)
+        .and_then(|stored| Some(stored.rollout.finding.as_ref()?.cause));
+    match is_done || present == Some(RolloutCause::Restored) {
+        true => Ok(()),
+        false => Err(ApiError::conflict(format!(
+            "the rollout of {key} cannot come back beside a gray release; withdraw that first"
+        ))
+        .into()),
+    }
+}

@@ -1,0 +1,84 @@
+//! What people do to a rollout. Any member does it, on the condition that the rollout has not changed.
+
+use rollcall_api_types::rollouts::{self as api, RolloutAction, RolloutControl};
+use rollcall_api_types::{ApiError, Name};
+use rollcall_rollout::Survey;
+
+use crate::application::Application;
+use crate::configs::api_values::{author_of, key_of};
+use crate::configs::request_error::{RequestError, check_readable};
+use crate::rollouts::state::clocks;
+use crate::rollouts::{status, survey, transition};
+use crate::sender::Sender;
+
+/// Number of attempts to pause or abort a rollout that the leader changes at the same moment.
+const ATTEMPTS: usize = 3;
+
+/// Pauses, resumes, promotes or aborts a rollout.
+///
+/// # Errors
+/// There is none, it is another one, its state does not allow the action, or the store has no quorum.
+pub async fn act(
+    app: &Application,
+    sender: &Sender,
+    name: &Name,
+    wanted: &RolloutControl,
+) -> Result<api::Rollout, RequestError> {
+    let (key, by) = (key_of(name)?, author_of(sender));
+    check_readable(sender, &key)?;
+    app.store().catch_up().await?;
+    let widens = matches!(wanted.action, RolloutAction::Resume | RolloutAction::Promote);
+    for _ in 0..if widens { 1 } else { ATTEMPTS } {
+        let stored = status::find(app, &key)?;
+        if stored.row.id != wanted.id.0 {
+            return Err(ApiError::conflict(format!("{name} has another rollout now"))
+                .at("id")
+                .into());
+        }
+        let survey = match widens && stored.row.is_gray {
+            true => survey::for_step(app, &key, &stored.rollout, stored.row.md5).await,
+            false => Survey::default(),
+        };
+        // Its listeners would count as gone, and others would take their place.
+        if let Some(member) = survey
+            .silent_member
+            .as_ref()
+            .filter(|_| wanted.action == RolloutAction::Resume)
+        {
+            return Err(ApiError::conflict(format!(
+                "cannot resume while the member {member} does not respond"
+            ))
+            .into());
+        }
+        let next = stored.rollout.act(
+            wanted.action,
+            by.author().user.as_deref(),
+            &survey,
+            clocks(app.executor().now()).wall,
+        );
+        let next =
+            next.map_err(|obstacle| ApiError::conflict(format!("{name} stays as it is: {obstacle}")))?;
+        if transition::commit(app, &stored, &next, &by).await? {
+            return Ok(status::shown(&*status::find(app, &key)?, sender));
+        }
+    }
+    Err(ApiError::conflict(format!(
+        "the rollout of {name} has just changed; look at it again"
+    ))
+    .into())
+}
+
+/// Removes a rollout that has ended from the list.
+///
+/// # Errors
+/// There is none, it has not ended, or the store has no quorum.
+pub async fn dismiss(app: &Application, sender: &Sender, name: &Name) -> Result<(), RequestError> {
+    let key = key_of(name)?;
+    check_readable(sender, &key)?;
+    app.store().catch_up().await?;
+    let stored = status::find(app, &key)?;
+    match stored.rollout.state.has_ended() && transition::forget(app, &stored).await? {
+        true => Ok(()),
+        false => Err(ApiError::conflict(format!("the rollout of {name} has not ended")).into()),
+    }
+}

@@ -1,0 +1,231 @@
+//! The tasks of the leader. Each open rollout has two loops: a slow one surveys listeners and health paths, and a quick one reads
+//! events and decides. So no silent member and no hanging probe delays a withdrawal.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::StreamExt;
+use futures_util::stream::FuturesUnordered;
+use parking_lot::Mutex;
+use rollcall_api_types::Time;
+use rollcall_api_types::events::{Event, EventFilter, EventSubject};
+use rollcall_consensus::Role;
+use rollcall_core::model::host;
+use rollcall_core::{ConfigurationKey, Millis};
+use rollcall_domain::configs::writer::Writer;
+use rollcall_rollout::{EVENT_KINDS, Rollout, Watch};
+use tokio::time::sleep;
+use tracing::debug;
+
+use crate::application::Application;
+use crate::events::convert;
+use crate::events::history::{self, EventSearch, MAX_EVENTS};
+use crate::rollouts::state::{StoredRollout, clocks};
+use crate::rollouts::{survey, transition};
+
+/// Time between two decisions.
+const TICK: Duration = Duration::from_millis(50);
+/// Time between two looks at who leads while a rollout is open, and after a failure.
+const PAUSE: Duration = Duration::from_millis(250);
+/// Time between two looks for old rollouts.
+const CLEANING: Duration = Duration::from_secs(3600);
+/// Time for which a rollout stays after its end.
+const LIFE: Millis = Millis(7 * 86_400_000);
+/// An event may arrive so many milliseconds after its time.
+const LATENESS: u64 = 10_000;
+
+/// Drives the open rollouts whenever this node leads the store. Runs until it is dropped, and sleeps while there is no rollout.
+pub async fn run(app: Application) {
+    let (rollouts, mut drivers) = (app.rollouts(), FuturesUnordered::new());
+    loop {
+        let all = rollouts.all();
+        let pause = if all.iter().all(|stored| stored.rollout.state.has_ended()) {
+            CLEANING
+        } else {
+            PAUSE
+        };
+        if let Some(term) = led_term(&app) {
+            let oldest = Time(app.executor().now().cutoff(LIFE).0);
+            for stored in all
+                .iter()
+                .filter(|stored| !stored.rollout.state.has_ended() || stored.rollout.changed < oldest)
+            {
+                rollouts.watches.lock().entry(stored.row.id).or_insert_with(|| {
+                    let driver = Driver {
+                        app: app.clone(),
+                        key: stored.key.clone(),
+                        id: stored.row.id,
+                        term,
+                        watch: Arc::default(),
+                    };
+                    let watch = driver.watch.clone();
+                    drivers.push(driver.run(stored.clone()));
+                    watch
+                });
+            }
+        }
+        tokio::select! {
+            () = rollouts.changed.notified() => {}
+            () = sleep(pause), if !all.is_empty() => {}
+            Some(id) = drivers.next() => drop(rollouts.watches.lock().remove(&id)),
+        }
+    }
+}
+
+/// The term in which this node leads. A node that still loads would miss instances.
+fn led_term(app: &Application) -> Option<u64> {
+    let (status, node) = (app.store().status(), app.executor().node());
+    (status.role == Role::Leader && node.is_ready() && !node.is_leaving()).then_some(status.term)
+}
+
+/// Drives one rollout for one term.
+struct Driver {
+    app: Application,
+    key: ConfigurationKey,
+    id: u64,
+    term: u64,
+    watch: Arc<Mutex<Watch>>,
+}
+
+impl Driver {
+    /// Drives an open rollout, or removes an old one. Returns its id.
+    async fn run(self, stored: Arc<StoredRollout>) -> u64 {
+        if !stored.rollout.state.has_ended() {
+            tokio::select! {
+                () = self.survey() => {}
+                () = self.decide() => {}
+            }
+        } else if !transition::forget(&self.app, &stored).await.unwrap_or(false) {
+            sleep(PAUSE).await;
+        }
+        self.id
+    }
+
+    /// The rollout, while it is open and this node leads.
+    fn current(&self) -> Option<Arc<StoredRollout>> {
+        let stored = self.app.rollouts().get(&self.key)?;
+        let is_open = stored.row.id == self.id && !stored.rollout.state.has_ended();
+        (is_open && led_term(&self.app) == Some(self.term)).then_some(stored)
+    }
+
+    async fn survey(&self) {
+        let app = &self.app;
+        while let Some(stored) = self.current() {
+            let rollout = &stored.rollout;
+            let (mut survey, _) = survey::look(app, &self.key, rollout, stored.row.md5).await;
+            let with_next = self.watch.lock().is_due(rollout, survey.began);
+            survey::probe(app, rollout, &mut survey, with_next).await;
+            // Many listeners take long to list.
+            let pause = (rollout.plan.wait.0 / 8).clamp(200, 1000) + survey.addresses.len() as u64 / 10;
+            if self
+                .current()
+                .is_some_and(|current| current.row.revision == stored.row.revision)
+            {
+                self.watch
+                    .lock()
+                    .observe(rollout, survey, clocks(app.executor().now()));
+            }
+            sleep(Duration::from_millis(pause)).await;
+        }
+        // The other loop may still wait for its last write.
+        std::future::pending().await
+    }
+
+    async fn decide(&self) {
+        let (app, mut position) = (&self.app, None);
+        while let Some(stored) = self.current() {
+            position = self.read_events(&stored.rollout, position).await;
+            let next = self
+                .watch
+                .lock()
+                .decide(&stored.rollout, clocks(app.executor().now()));
+            // Without all events, a rollout may stop, but not go on.
+            if let Some(next) = next.filter(|next| position.is_some() || next.step() == stored.rollout.step())
+                && let Err(error) = transition::commit(app, &stored, &next, &Writer::exempt(None)).await
+            {
+                debug!(configuration = %self.key, %error, "a rollout changes later");
+                app.rollouts().counts.failures.add();
+                sleep(PAUSE).await;
+            }
+            sleep(if position.is_some() { TICK } else { PAUSE }).await;
+        }
+    }
+
+    /// Notes the events after a position of the live feed, or else all of the step. Returns the next position, unless some
+    /// events are missing.
+    async fn read_events(&self, rollout: &Rollout, position: Option<u64>) -> Option<u64> {
+        let live = self.app.events().live();
+        let position = match position.filter(|position| live.after(*position).is_ok()) {
+            Some(position) => position,
+            None => {
+                let head = live.head();
+                self.read_history(rollout).await.then_some(head)?
+            }
+        };
+        let (records, time) = (live.after(position).ok()?, clocks(self.app.executor().now()).wall);
+        for record in records.iter().filter(|record| EVENT_KINDS.contains(&record.kind)) {
+            // It has just happened, whatever the clocks of other members say.
+            self.note(
+                rollout,
+                Event {
+                    time: time.max(rollout.changed),
+                    ..convert::event(record)
+                },
+            );
+        }
+        Some(position + records.len() as u64)
+    }
+
+    /// Returns false when a member that does not respond may have further events.
+    async fn read_history(&self, rollout: &Rollout) -> bool {
+        let since = rollout.judged_until;
+        let mut search = EventSearch {
+            filter: EventFilter {
+                kind: EVENT_KINDS.to_vec(),
+                ..EventFilter::default()
+            },
+            times: vec![(
+                Time(since.0.saturating_sub(LATENESS)),
+                convert::time(self.app.events().horizon()),
+            )],
+            before: None,
+            limit: MAX_EVENTS,
+            each: None,
+        };
+        let mut is_whole = true;
+        loop {
+            let found = history::search(&self.app, &survey::cluster(), search.clone()).await;
+            found
+                .events
+                .into_iter()
+                .rev()
+                .for_each(|event| self.note(rollout, event));
+            match found
+                .gaps
+                .iter()
+                .map(|gap| gap.to)
+                .chain(found.begins)
+                .max()
+                .filter(|to| *to > since)
+            {
+                Some(to) if found.missing.is_empty() => self.watch.lock().note_gap(to),
+                gap => is_whole &= gap.is_none(),
+            }
+            if found.reached.is_none() {
+                return is_whole;
+            }
+            search.before = found.reached;
+        }
+    }
+
+    fn note(&self, rollout: &Rollout, mut event: Event) {
+        // An instance and a listener may spell an IPv6 address differently.
+        if let EventSubject::Instance { ip, .. } = &mut event.subject
+            && ip.contains(':')
+            && let Some(chosen) = rollout.chosen.keys().find(|chosen| host::is_same(chosen, ip))
+        {
+            *ip = chosen.to_string();
+        }
+        self.watch.lock().note(rollout, &event);
+    }
+}

@@ -1,0 +1,18 @@
+//! Rollouts. `rollcall-rollout` decides, the store has the state, and its leader is the one driver.
+//!
+//! | file | contents |
+//! |---|---|
+//! | `state` | this member's copy of the rows, and the metrics |
+//! | `survey` | finds listeners and their instances, and asks health paths |
+//! | `transition` | writes the next state |
+//! | `start`, `control`, `status`, `backup` | the use cases |
+//! | `driver` | the tasks of the leader |
+
+pub(crate) mod backup;
+pub mod control;
+pub mod driver;
+pub mod start;
+pub(crate) mod state;
+pub mod status;
+mod survey;
+mod transition;

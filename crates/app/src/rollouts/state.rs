@@ -1,0 +1,177 @@
+//! This member's copy of the rollouts in the store, and what their drivers share.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use parking_lot::{Mutex, RwLock};
+use rollcall_api_types::Time;
+use rollcall_api_types::rollouts::{RolloutCause, RolloutState};
+use rollcall_consensus::parts::configurations::{Change as ConfigurationChange, Key, Which};
+use rollcall_consensus::parts::rollouts::{self as part, Change};
+use rollcall_core::{ConfigurationKey, Metrics, Now};
+use rollcall_outbound::webhook_client::WebhookClient;
+use rollcall_platform::metrics::counters;
+use rollcall_platform::work_limit::WorkLimit;
+use rollcall_rollout::{Clocks, Rollout, Watch, finding};
+use rollcall_runtime::executor::Executor;
+use rollcall_settings::webhooks::WebhookSettings;
+use tokio::sync::Notify;
+
+/// Largest number of health paths that a node asks at a time.
+pub(super) const MAX_PROBES: u32 = 256;
+
+counters! {
+    pub(super) struct Counts {
+        /// Rollouts that this node has published for everybody.
+        promoted = "rollcall_rollouts_promoted",
+        /// Rollouts that this node has withdrawn because of a bad sign.
+        withdrawn = "rollcall_rollouts_withdrawn",
+        /// Decisions about rollouts that this node could not write, and makes again.
+        failures = "rollcall_rollout_write_failures",
+    }
+}
+
+/// A row of the store, decoded.
+#[derive(Debug)]
+pub(crate) struct StoredRollout {
+    pub(super) key: ConfigurationKey,
+    /// The row without its state.
+    pub(super) row: part::Rollout,
+    pub(super) rollout: Rollout,
+}
+
+impl StoredRollout {
+    fn read(key: ConfigurationKey, mut row: part::Rollout) -> Option<Self> {
+        let mut rollout: Rollout = serde_json::from_str(&std::mem::take(&mut row.state)).ok()?;
+        if let Some(end) = &row.interruption {
+            let state = if end.supersedes {
+                RolloutState::Superseded
+            } else {
+                RolloutState::Aborted
+            };
+            let (by, time) = (end.by.user.as_deref(), Time(end.time));
+            rollout = rollout.turned(state, Some(finding(RolloutCause::Operator, by, time)), time);
+        }
+        Some(StoredRollout { key, row, rollout })
+    }
+}
+
+type All = BTreeMap<ConfigurationKey, Arc<StoredRollout>>;
+
+/// The rollouts at this node.
+pub(crate) struct Rollouts {
+    all: RwLock<All>,
+    /// What the store has told since it began anew.
+    anew: Mutex<Option<All>>,
+    /// Wakes the driver when a row has changed.
+    pub(super) changed: Notify,
+    /// At the leader: what it sees of each rollout, by id.
+    pub(super) watches: Mutex<BTreeMap<u64, Arc<Mutex<Watch>>>>,
+    pub(super) probes: WorkLimit,
+    /// Asks check URLs, with the CA and the proxy of webhooks, and within the networks of health checks.
+    pub(super) checker: Option<WebhookClient>,
+    pub(super) counts: Counts,
+}
+
+impl Rollouts {
+    pub(crate) fn start(exec: &Executor, webhooks: &WebhookSettings) -> Arc<Self> {
+        let settings = exec.prober().map(|prober| WebhookSettings {
+            destinations: prober.destinations().clone(),
+            ..webhooks.clone()
+        });
+        let rollouts = Arc::new(Rollouts {
+            all: RwLock::default(),
+            anew: Mutex::default(),
+            changed: Notify::new(),
+            watches: Mutex::default(),
+            probes: WorkLimit::new(MAX_PROBES),
+            checker: settings.map(WebhookClient::new),
+            counts: Counts::default(),
+        });
+        let shared = rollouts.clone();
+        exec.sources().add(move |_, out| shared.metrics(out));
+        rollouts
+    }
+
+    pub(crate) fn begin_anew(&self) {
+        *self.anew.lock() = Some(All::new());
+    }
+
+    pub(crate) fn take(&self, change: Change) {
+        let key = key_of(&change.key);
+        let now = change.now.and_then(|row| StoredRollout::read(key.clone(), *row));
+        let (mut anew, mut all) = (self.anew.lock(), self.all.write());
+        let all = anew.as_mut().unwrap_or(&mut all);
+        match now {
+            Some(now) => all.insert(key, Arc::new(now)),
+            None => all.remove(&key),
+        };
+        self.changed.notify_one();
+    }
+
+    pub(crate) fn complete(&self) {
+        if let Some(anew) = self.anew.lock().take() {
+            *self.all.write() = anew;
+        }
+        self.changed.notify_one();
+    }
+
+    /// The configuration, if the change is one of the gray release of a rollout.
+    pub(crate) fn step_in(&self, change: &ConfigurationChange) -> Option<ConfigurationKey> {
+        let ConfigurationChange::Release {
+            key,
+            which: Which::Beta,
+            ..
+        } = change
+        else {
+            return None;
+        };
+        Some(key_of(key)).filter(|key| self.get(key).is_some_and(|stored| stored.row.is_gray))
+    }
+
+    pub(super) fn get(&self, key: &ConfigurationKey) -> Option<Arc<StoredRollout>> {
+        self.all.read().get(key).cloned()
+    }
+
+    pub(super) fn all(&self) -> Vec<Arc<StoredRollout>> {
+        self.all.read().values().cloned().collect()
+    }
+
+    pub(super) fn count(&self, counts: impl Fn(RolloutState) -> bool) -> usize {
+        self.all
+            .read()
+            .values()
+            .filter(|stored| counts(stored.rollout.state))
+            .count()
+    }
+
+    fn metrics(&self, out: &mut Metrics) {
+        self.counts.metrics(out);
+        out.gauge(
+            "rollcall_rollouts_open",
+            "Rollouts in the cluster that have not ended",
+            self.count(|state| !state.has_ended()),
+        );
+        out.gauge(
+            "rollcall_rollouts_paused",
+            "Rollouts in the cluster that wait for a person",
+            self.count(|state| state == RolloutState::Paused),
+        );
+        out.gauge(
+            "rollcall_rollout_probes_waiting",
+            "Requests to health paths that wait because enough of them run",
+            self.probes.n_waiting(),
+        );
+    }
+}
+
+pub(super) fn key_of(key: &Key) -> ConfigurationKey {
+    ConfigurationKey::new(&key.namespace, &key.group, &key.data_id)
+}
+
+pub(super) fn clocks(now: Now) -> Clocks {
+    Clocks {
+        mono: now.mono.0,
+        wall: Time(now.wall.0),
+    }
+}

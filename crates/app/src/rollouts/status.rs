@@ -1,0 +1,104 @@
+//! Lists rollouts, and shows one with the view of the leader.
+
+use std::cmp::Reverse;
+use std::sync::Arc;
+
+use rollcall_api_types::rollouts::{Rollout, RolloutCause, RolloutProgress, RolloutStatus, RolloutsQuery};
+use rollcall_api_types::{ApiError, Name, Page, U64};
+use rollcall_consensus::parts::configurations::hex;
+use rollcall_core::ConfigurationKey;
+use rollcall_core::model::configuration_key::namespace_of;
+use rollcall_node::rights::Scope;
+use rollcall_rollout::{Watch, finding};
+use serde::{Deserialize, Serialize};
+
+use crate::application::Application;
+use crate::configs::api_values::{key_of, name_of};
+use crate::configs::request_error::RequestError;
+use crate::member_questions::{Question, ask_one};
+use crate::rollouts::state::{StoredRollout, clocks};
+use crate::sender::Sender;
+
+/// Asks the leader what it sees of the rollout of a configuration.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct ProgressQuestion(Name);
+
+impl Question for ProgressQuestion {
+    const NAME: &'static str = "rolloutProgress";
+    type Answer = Option<RolloutProgress>;
+
+    async fn answer(self, app: &Application, scope: Scope) -> Self::Answer {
+        let stored = app
+            .rollouts()
+            .get(&key_of(&self.0).ok().filter(|key| scope.shows(key))?)?;
+        let watch = app.rollouts().watches.lock().get(&stored.row.id)?.clone();
+        Some(
+            watch
+                .lock()
+                .progress(&stored.rollout, clocks(app.executor().now())),
+        )
+    }
+}
+
+/// The last rollout of each configuration that the sender may read.
+///
+/// # Errors
+/// A wrong cursor.
+pub fn list(app: &Application, sender: &Sender, query: &RolloutsQuery) -> Result<Page<Rollout>, ApiError> {
+    let (mut all, namespace) = (app.rollouts().all(), query.namespace.as_deref().map(namespace_of));
+    all.retain(|stored| {
+        sender.scope.shows(&stored.key) && namespace.is_none_or(|id| id == stored.key.namespace())
+    });
+    Ok(Page::of(all, &query.paging, |stored| Reverse(stored.row.id))?.map(|stored| shown(&stored, sender)))
+}
+
+/// The last rollout of a configuration.
+///
+/// # Errors
+/// There is none.
+pub async fn status(app: &Application, sender: &Sender, name: &Name) -> Result<RolloutStatus, RequestError> {
+    let key = key_of(name)?;
+    let has_quorum = app.store().catch_up().await.is_ok();
+    let (stored, now) = (find(app, &key)?, clocks(app.executor().now()));
+    let mut progress = Watch::default().progress(&stored.rollout, now);
+    match app.store().status().leader.filter(|_| has_quorum) {
+        _ if stored.rollout.state.has_ended() => {}
+        None => progress.hold = Some(finding(RolloutCause::NoQuorum, None, now.wall)),
+        Some(leader) => match ask_one(app, sender, &leader, ProgressQuestion(name.clone())).await {
+            Ok(seen) => progress = seen.unwrap_or(progress),
+            Err(_) => progress.hold = Some(finding(RolloutCause::SilentMember, Some(&leader), now.wall)),
+        },
+    }
+    Ok(RolloutStatus {
+        rollout: shown(&stored, sender),
+        progress,
+    })
+}
+
+pub(super) fn find(app: &Application, key: &ConfigurationKey) -> Result<Arc<StoredRollout>, ApiError> {
+    app.rollouts()
+        .get(key)
+        .ok_or_else(|| ApiError::not_found(format!("{} has no rollout", name_of(key))))
+}
+
+pub(super) fn shown(StoredRollout { key, row, rollout }: &StoredRollout, sender: &Sender) -> Rollout {
+    Rollout {
+        name: name_of(key),
+        id: U64(row.id),
+        state: rollout.state,
+        summary: rollout.summary(),
+        finding: rollout.finding.clone(),
+        plan: rollout.plan.shown(),
+        step: rollout.step(),
+        steps: rollout.steps(),
+        chosen: rollout.chosen.len(),
+        listeners: rollout.n_listeners,
+        base_version: U64(row.base),
+        md5: hex(&row.md5),
+        author: row.author.user.as_deref().map(Into::into),
+        note: row.note.as_deref().map(Into::into),
+        started_at: rollout.started,
+        changed_at: rollout.changed,
+        may: sender.may(key),
+    }
+}

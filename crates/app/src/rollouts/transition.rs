@@ -1,0 +1,97 @@
+//! Writes the next state of a rollout, together with what becomes of its content.
+
+use rollcall_api_types::rollouts::RolloutState;
+use rollcall_consensus::parts::notices::NoticeKind;
+use rollcall_consensus::parts::rollouts::{Command, Effect, Outcome, Report, Update};
+use rollcall_consensus::{Command as StoreCommand, Outcome as StoreOutcome, StoreError};
+use rollcall_domain::configs::draft::store_key;
+use rollcall_domain::configs::refusal::Refusal;
+use rollcall_domain::configs::writer::Writer;
+use rollcall_rollout::Rollout;
+use serde_json::json;
+use tracing::info;
+
+use crate::application::Application;
+use crate::rollouts::state::StoredRollout;
+
+/// Returns false for a conflict.
+pub(super) async fn write(app: &Application, command: Command) -> Result<bool, Refusal> {
+    match app.store().write(StoreCommand::Rollouts(command)).await? {
+        StoreOutcome::Rollouts(Outcome::Forbidden(violation)) => {
+            Err(app.configurations().forbidden(violation))
+        }
+        StoreOutcome::Rollouts(outcome) => Ok(outcome != Outcome::Conflict),
+        _ => Err(StoreError::WrongOutcome.into()),
+    }
+}
+
+/// Replaces the state, unless it has changed meanwhile.
+pub(super) async fn commit(
+    app: &Application,
+    stored: &StoredRollout,
+    next: &Rollout,
+    by: &Writer,
+) -> Result<bool, Refusal> {
+    let effect = match next.state {
+        _ if !stored.row.is_gray => Effect::None,
+        RolloutState::Watching => Effect::Promote,
+        state if !state.is_gray() => Effect::Withdraw,
+        _ if next.chosen.len() > stored.rollout.chosen.len() => Effect::Widen(next.audience()),
+        _ => Effect::None,
+    };
+    if effect == Effect::Promote {
+        app.configurations().check_no_upstream("a rollout")?;
+    }
+    // The promotion was reported when the last wait began.
+    let is_news = next.changed != stored.rollout.changed
+        && (next.state != RolloutState::Promoted || next.finding.is_some());
+    let update = Update {
+        key: store_key(&stored.key),
+        revision: stored.row.revision,
+        state: serde_json::to_string(next).unwrap_or_default(),
+        effect,
+        report: is_news.then(|| report(next)),
+        origin: app.configurations().origin(by, app.executor()),
+    };
+    let is_done = write(app, Command::Update(Box::new(update))).await?;
+    if is_done && is_news {
+        info!(configuration = %stored.key, state = next.summary(), "a rollout has changed");
+        match next.state {
+            RolloutState::Watching => app.rollouts().counts.promoted.add(),
+            RolloutState::Withdrawn => app.rollouts().counts.withdrawn.add(),
+            _ => {}
+        }
+    }
+    Ok(is_done)
+}
+
+/// What events and webhooks say about a new state.
+pub(super) fn report(rollout: &Rollout) -> Report {
+    let finding = rollout.finding.as_ref();
+    let details = json!({
+        "state": rollout.state,
+        "step": rollout.step(),
+        "chosen": rollout.chosen.len(),
+        "listeners": rollout.n_listeners,
+        "cause": finding.map(|finding| finding.cause),
+        "subject": finding.map(|finding| &finding.subject),
+    });
+    Report {
+        kind: match rollout.state {
+            RolloutState::Running => NoticeKind::RolloutAdvanced,
+            RolloutState::Paused => NoticeKind::RolloutPaused,
+            RolloutState::Watching => NoticeKind::RolloutPromoted,
+            RolloutState::Promoted => NoticeKind::RolloutAlarm,
+            RolloutState::Withdrawn | RolloutState::Aborted | RolloutState::Superseded => {
+                NoticeKind::RolloutStopped
+            }
+        },
+        reason: rollout.summary().into(),
+        details: details.to_string(),
+    }
+}
+
+/// Removes a rollout that has ended.
+pub(super) async fn forget(app: &Application, stored: &StoredRollout) -> Result<bool, Refusal> {
+    write(app, Command::Forget(store_key(&stored.key), stored.row.revision)).await
+}

@@ -1,0 +1,48 @@
+//! Causes in English.
+
+use rollcall_api_types::Time;
+use rollcall_api_types::rollouts::{RolloutCause as Cause, RolloutFinding};
+
+/// A finding with its message.
+pub fn finding(cause: Cause, subject: Option<&str>, time: Time) -> RolloutFinding {
+    let it = subject.unwrap_or("an operator");
+    let message = match cause {
+        Cause::ConnectionClosed => format!("{it} has lost its connection; its process has probably ended"),
+        Cause::Silent => format!("{it} has stopped responding or sending heartbeats"),
+        Cause::Unhealthy => format!("{it} has become unhealthy"),
+        Cause::Disabled => format!("{it} has disabled itself"),
+        Cause::HealthPath => format!("the health path fails at {it}"),
+        Cause::CheckUrl => "the check URL fails".into(),
+        Cause::Deregistered => format!("{it} has deregistered, in a deployment or because of the content"),
+        Cause::Outage => format!("{it} has failed, but so have addresses without the content, or a node"),
+        Cause::Behind => format!("{it} has not fetched the content"),
+        Cause::Absent => format!("{it} does not listen any more"),
+        Cause::NoSignal => {
+            "no address with the content has a health signal, so a person must judge the step".into()
+        }
+        Cause::JournalGap => {
+            "the journal lacks events of this step, so a failure may have gone unseen".into()
+        }
+        Cause::SilentMember => format!("the member {it} does not respond"),
+        Cause::NoQuorum => {
+            "no leader responds; without a quorum the rollout can neither go on nor be withdrawn".into()
+        }
+        Cause::Restored => "it has come from a backup".into(),
+        Cause::Operator => format!("by {it}"),
+        Cause::Other => "for a cause that only a later version knows".into(),
+    };
+    RolloutFinding {
+        cause,
+        subject: subject.map(Into::into),
+        time,
+        message,
+    }
+}
+
+/// An IP address with a port.
+pub(crate) fn instance(ip: &str, port: u16) -> String {
+    ip.parse().map_or_else(
+        |_| format!("{ip}:{port}"),
+        |ip| std::net::SocketAddr::new(ip, port).to_string(),
+    )
+}
