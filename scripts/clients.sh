@@ -5,8 +5,8 @@
 source "$(dirname "$0")/lib.sh"
 
 clients=$PWD/cluster-tests/clients
-default=(python-grpc python-http python-2 formats)
-other=(rust rust-tls go node java-1 java-2 java-3 java-admin)
+default=(python-grpc python-http python-2 python-ai formats)
+other=(rust rust-tls go node java-1 java-2 java-3 java-admin mcp-router)
 
 # node_modules NAME FOLDER: installs the exact versions of the lock file in the folder, and prints the new folder.
 # Installs them again when the lock file changes.
@@ -71,6 +71,18 @@ client() {
     java-2) maven "$1" grpc.Java2 ;;
     java-3) maven "$1" fuzzy.Java3 ;;
     java-admin) maven "$1" admin.Admin ;;
+    java-ai) maven java-3 ai.AiClient | sed 's/^java-3=/java-ai=/' ;;
+    java-admin-ai) maven java-admin admin.AiAdmin | sed 's/=/-ai=/' ;;
+    go-gateway) client go | sed 's/=/-gateway=env GATEWAY=1 /' ;;
+    python-ai)
+      python=$(venv client-ai "$clients/python/requirements-ai.txt")/bin/python
+      echo "$1=$python $clients/python/ai_client.py"
+      ;;
+    mcp-router)
+      # The router asks for Python 3.12 and a vector database. The test needs neither.
+      python=$(PIP_IGNORE_REQUIRES_PYTHON=1 PIP_NO_DEPS=1 venv mcp-router "$clients/python/requirements-router.txt")/bin/python
+      echo "$1=$python $clients/python/mcp_router.py"
+      ;;
     java-application) maven java-2 driver.Application | sed 's/^java-2=/java-application=/' ;;
     rust-tls)
       rust_program --features tls --bin tls

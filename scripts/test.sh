@@ -259,7 +259,7 @@ run_soak() {
   run_tests 'cluster-tests/(timed|cluster)' --ignored --nocapture --test-threads 1 many_clients:: overload:: memory:: tls::
   # Optimise the clients too. Otherwise these tests measure the clients instead of the nodes.
   cargo test --locked --profile soak -p cluster-tests --test timed -- --ignored --nocapture --test-threads 1 _load::
-  run_tests 'cluster-tests/native' --ignored --nocapture --test-threads 1 configurations::scale events::cost rollouts::cost
+  run_tests 'cluster-tests/native' --ignored --nocapture --test-threads 1 configurations::scale events::cost rollouts::cost ai::cost
   run_tests 'crates/journal/lib' --ignored --nocapture
   # Twenty rounds of all crashes instead of two, and ten times the power cuts.
   STORE_ROUNDS=20 STORE_CUTS=400 run_tests 'crates/consensus/(processes|disk_faults)'

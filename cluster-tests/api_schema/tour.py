@@ -141,9 +141,18 @@ def rollouts(call, base):
     call("ControlRollout", {"id": started["id"], "action": "abort"}, **name)
 
 
+def agents(call):
+    card = '{"name": "planner", "url": "http://planner", "skills": [{"name": "plan"}], "versionDetails": [{"version": "1"}]}'
+    for group, name in (("agent-version", "planner-1"), ("agent", "planner")):
+        call("PublishConfiguration", {"content": card, "baseVersion": "0"}, group=group, name=name)
+    call("ListAiResources", kind="agent")
+    call("GetAiResource", kind="agent", name="planner")
+    call("RemoveAiResource", kind="agent", name="planner")
+
+
 def run(schema, base):
     tour = Tour(schema, base)
-    for area in (configurations, services, cluster, users, review):
+    for area in (configurations, agents, services, cluster, users, review):
         area(tour.call)
     webhooks(tour.call, base)
     rollouts(tour.call, base)

@@ -31,6 +31,9 @@ func main() {
 		obey()
 		return
 	}
+	if os.Getenv("GATEWAY") != "" {
+		os.Exit(runAll([]scenario{{name: "gateway", run: gateway}}))
+	}
 	if os.Getenv("TLS_AUTHORITY") != "" {
 		os.Exit(runOverTLS())
 	}

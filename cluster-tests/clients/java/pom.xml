@@ -12,6 +12,7 @@
     <folder>target</folder>
     <nacos.artifact>nacos-client</nacos.artifact>
     <shared.sources>driver/**</shared.sources>
+    <ai.sources>none</ai.sources>
   </properties>
 
   <dependencies>
@@ -39,6 +40,7 @@
             <include>${shared.sources}</include>
             <include>${sources}/**</include>
             <include>${more.sources}/**</include>
+            <include>${ai.sources}</include>
           </includes>
           <compilerArgs>
             <arg>-Xlint:all,-processing</arg>
@@ -80,6 +82,7 @@
         <nacos.version>3.1.1</nacos.version>
         <sources>grpc</sources>
         <more.sources>fuzzy</more.sources>
+        <ai.sources>ai/**</ai.sources>
       </properties>
     </profile>
     <profile>
@@ -90,6 +93,7 @@
         <shared.sources>driver/Driver.java</shared.sources>
         <sources>admin</sources>
         <more.sources>admin</more.sources>
+        <ai.sources>ai/Samples.java</ai.sources>
       </properties>
     </profile>
   </profiles>

@@ -5,6 +5,7 @@
 //! `scripts/clients.sh` builds and installs the programs. If a client cannot be installed, its test fails.
 //! `scripts/test.sh --clients` runs the clients of the other languages.
 
+mod ai;
 mod dns;
 mod login;
 mod tls;

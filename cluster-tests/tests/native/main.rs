@@ -1,6 +1,7 @@
 //! Tests of the native API and of the commands that use it, with real nodes.
 
 mod administration;
+mod ai;
 mod api;
 mod bridge;
 mod cli;

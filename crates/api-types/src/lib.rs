@@ -4,6 +4,7 @@
 //! calls of the command line all follow from these declarations. Doc comments become the descriptions in the document.
 
 pub mod administration;
+pub mod ai;
 pub mod bridge;
 pub mod configurations;
 pub mod endpoint;

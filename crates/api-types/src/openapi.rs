@@ -10,11 +10,12 @@ use serde_json::{Map, Value, json};
 
 use crate::endpoint::{Content, Declaration};
 use crate::error::ApiError;
-use crate::{administration, bridge, configurations, events, naming, query, review, rollouts, webhooks};
+use crate::{administration, ai, bridge, configurations, events, naming, query, review, rollouts, webhooks};
 
 /// The endpoints of each area, with its tag in the document.
-const AREAS: [(&str, &[Declaration]); 8] = [
+const AREAS: [(&str, &[Declaration]); 9] = [
     ("naming", naming::ENDPOINTS),
+    ("ai", ai::ENDPOINTS),
     ("events", events::ENDPOINTS),
     ("configurations", configurations::ENDPOINTS),
     ("administration", administration::ENDPOINTS),

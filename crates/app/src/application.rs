@@ -16,6 +16,7 @@ use rollcall_settings::features::{AuditPlace, EventSettings, Rules, UserSettings
 use rollcall_settings::keys::Setting;
 use rollcall_settings::webhooks::WebhookSettings;
 
+use crate::ai::index::AiIndex;
 use crate::audit::Audit;
 use crate::auth::Users;
 use crate::bridge::state::Bridging;
@@ -66,6 +67,7 @@ struct Features {
     executor: Executor,
     store: Store,
     dns: Option<Arc<Responder>>,
+    ai: AiIndex,
     configurations: Arc<Configurations>,
     proposals: Arc<OpenProposals>,
     bridging: Arc<Bridging>,
@@ -106,6 +108,7 @@ impl Application {
         let scans = Scans::new(node.clone());
         add_slow_requests(sources, scans.clone(), configurations.clone());
         Application(Arc::new(Features {
+            ai: AiIndex::new(configurations.clone(), sources),
             configurations,
             proposals: OpenProposals::new(store.clone(), &executor),
             users: Users::new(settings.users, executor.clone(), store.clone()),
@@ -160,6 +163,11 @@ impl Application {
     /// The bridge to Nacos.
     pub(crate) fn bridging(&self) -> &Bridging {
         &self.0.bridging
+    }
+
+    /// The index of MCP servers and agents.
+    pub fn ai(&self) -> &AiIndex {
+        &self.0.ai
     }
 
     /// The namespaces.

@@ -1,5 +1,6 @@
 //! The features that are built on a node, and their use cases. Knows neither HTTP nor gRPC.
 
+pub mod ai;
 pub mod application;
 pub mod audit;
 pub mod audited_change;

@@ -6,6 +6,7 @@ use clap::error::ErrorKind;
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, Subcommand};
 use rollcall_settings::secret_slips;
 
+use crate::ai::AiArguments;
 use crate::cluster::{members, namespaces, status, switches};
 use crate::common_flags::{self, GlobalFlags, json};
 use crate::journal::{events, why};
@@ -21,7 +22,7 @@ Service discovery and configuration for clients of Nacos
 Usage: rollcall [SETTINGS]   runs a node. --config FILE has settings, --port 0 takes free ports
        rollcall COMMAND      asks the node on this machine, or --node URL, or that of a login
 
-What is registered      status, services, instances, subscribers, clients, overrides, dns
+What is registered      status, services, instances, subscribers, clients, overrides, dns, mcp, agents
 What has happened       why, events, watch, webhooks, dismiss
 Steer traffic           disable, enable, quarantine, weight
 Register a program      register, deregister
@@ -66,6 +67,10 @@ pub(crate) enum Action {
     Events(events::Events),
     Watch(events::Watch),
     Why(why::WhyArguments),
+    /// Lists, shows or removes MCP servers
+    Mcp(AiArguments),
+    /// Lists, shows or removes A2A agents
+    Agents(AiArguments),
     Webhooks(webhooks::Webhooks),
     #[command(subcommand)]
     Bridge(crate::bridge::BridgeAction),

@@ -12,6 +12,7 @@
 //! | `naming/`, `journal/`, `cluster/`, `config/`, `users/` | the commands of one area each |
 //! | all others | one subcommand each |
 
+mod ai;
 mod arguments;
 mod backup;
 mod bridge;

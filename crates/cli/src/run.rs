@@ -5,6 +5,7 @@ use std::io::ErrorKind;
 use std::process::ExitCode;
 
 use clap::{ArgMatches, FromArgMatches, Subcommand};
+use rollcall_api_types::ai::AiKind;
 use rollcall_settings::{Config, environment};
 
 use crate::arguments::{self, Action};
@@ -21,7 +22,7 @@ use crate::journal::{events, why};
 use crate::naming::{changes, clients, dns, instances, overrides, services};
 use crate::output::complain;
 use crate::{
-    backup, completion, config, demo, health, login, migrate, register, restore, settings, store, users,
+    ai, backup, completion, config, demo, health, login, migrate, register, restore, settings, store, users,
     verify, webhooks,
 };
 
@@ -144,6 +145,8 @@ async fn execute(action: Action, mut flags: GlobalFlags) -> Result<Outcome, Comm
         Action::Watch(it) => events::watch(&call()?, it).await,
         Action::Why(it) => why::run(&call()?, it).await,
         Action::Bridge(it) => crate::bridge::run(&call()?, it).await,
+        Action::Mcp(it) => ai::run(&call()?, AiKind::Mcp, it).await,
+        Action::Agents(it) => ai::run(&call()?, AiKind::Agent, it).await,
         Action::Webhooks(it) => webhooks::run(&call()?, it).await,
         Action::Register(it) => register::run(&call()?, &it).await,
         Action::Config(it) => config::run(&call()?, it).await,

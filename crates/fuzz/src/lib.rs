@@ -79,6 +79,13 @@ const TYPES: &[&str] = &[
     "ConfigBatchListenRequest",
     "ConfigFuzzyWatchRequest",
     "NamingFuzzyWatchRequest",
+    "QueryMcpServerRequest",
+    "ReleaseMcpServerRequest",
+    "McpServerEndpointRequest",
+    "QueryAgentCardRequest",
+    "ReleaseAgentCardRequest",
+    "AgentEndpointRequest",
+    "BatchAgentEndpointRequest",
 ];
 
 const PAYLOADS: &[&[u8]] = &[b"\x12\x17\x1a\x10ServerCheckRequest\x42\x05\x12\x03127\x1a\x04\x12\x02{}"];
@@ -96,6 +103,9 @@ const REQUESTS: &[&[u8]] = &[
     br#"={"listen":true,"configListenContexts":[{"dataId":"a","group":"g","tenant":"","md5":"f97c5d29941bfb1b2fdab0874906ab82"}]}"#,
     br#">{"groupKeyPattern":"public>>g*>>*a","watchType":"WATCH","receivedGroupKeys":["a+g+public"],"initializing":true}"#,
     br#"?{"groupKeyPattern":"public>>g*>>*s","watchType":"WATCH","receivedGroupKeys":["public@@g@@s"],"initializing":true}"#,
+    br#"A{"serverSpecification":{"name":"a","version":"1","remoteServerConfig":{"frontEndpointConfigList":[{"endpointType":"DIRECT","endpointData":"[::1]:1"}]}},"toolSpecification":{"tools":[{}]},"endpointSpecification":{"type":"DIRECT","data":{"address":"::1","port":"1"}}}"#,
+    br#"D{"agentCard":{"name":"a 1","version":"1","protocolVersion":"1","preferredTransport":"t","url":"u","skills":[{}],"provider":{}}}"#,
+    br#"F{"agentName":"a 1","endpoints":[{"address":"::1","port":1,"version":"1","supportTls":true}]}"#,
 ];
 
 const UDP_ACKS: &[&[u8]] = &[

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use rollcall_core::model::configuration_key::namespace_of;
-use rollcall_core::model::service_key::GROUP_SEPARATOR;
+use rollcall_core::model::service_key::{DEFAULT_GROUP, GROUP_SEPARATOR};
 use rollcall_core::{ConfigurationKey, ServiceKey};
 
 use crate::rights::identity::{ANONYMOUS, Identity};
@@ -74,6 +74,15 @@ pub enum Subject<'a> {
     Services(Option<&'a str>),
     /// The same for configurations.
     Configurations(Option<&'a str>),
+    /// One MCP server or agent.
+    AiResource {
+        /// Namespace id; blank for the default one.
+        namespace: &'a str,
+        /// Name.
+        name: &'a str,
+    },
+    /// MCP servers and agents of a namespace. The handler checks each one.
+    AiResources(&'a str),
     /// A namespace itself.
     Namespace(&'a str),
     /// The list of namespaces. The handler leaves out those in which the caller may do nothing.
@@ -130,6 +139,10 @@ impl fmt::Display for Subject<'_> {
             Subject::Configurations(namespace) => {
                 write!(f, "{}:*:config/*", namespace.map_or("*", namespace_of))
             }
+            Subject::AiResource { namespace, name } => {
+                write!(f, "{}:{DEFAULT_GROUP}:ai/{name}", namespace_of(namespace))
+            }
+            Subject::AiResources(namespace) => write!(f, "{}:{DEFAULT_GROUP}:ai/*", namespace_of(namespace)),
             Subject::Namespace(id) => write!(f, "namespace {id}"),
             Subject::Namespaces => f.write_str("namespaces"),
             Subject::Cluster => f.write_str("cluster"),

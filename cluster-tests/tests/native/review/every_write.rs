@@ -30,7 +30,23 @@ const HARMLESS_CALLS: [&str; 9] = [
 ];
 /// The gRPC requests that change no configuration.
 const HARMLESS_TYPES: &str = "ServerCheck HealthCheck Instance BatchInstance PersistentInstance ServiceQuery ServiceList \
-    SubscribeService NamingFuzzyWatch ConfigQuery ConfigBatchListen ConfigFuzzyWatch";
+    SubscribeService NamingFuzzyWatch ConfigQuery ConfigBatchListen ConfigFuzzyWatch QueryMcpServer McpServerEndpoint \
+    QueryAgentCard AgentEndpoint BatchAgentEndpoint";
+
+/// What counts both as the specification of an MCP server and as the card of an agent.
+fn ai_resource(name: &str) -> Value {
+    json!({"name": name, "version": "1", "protocol": "stdio", "protocolVersion": "1", "preferredTransport": "t", "url": "u"})
+}
+
+fn with_ai_resource(request: RequestBuilder, name: &str) -> RequestBuilder {
+    let text = &*ai_resource(name).to_string();
+    request.query(&[
+        ("mcpName", name),
+        ("agentName", name),
+        ("serverSpecification", text),
+        ("agentCard", text),
+    ])
+}
 
 /// What the writes refer to.
 struct Planted {
@@ -114,6 +130,7 @@ fn nacos_request(node: &Node, method: &str, path: &str, planted: &Planted) -> Re
             request.json(&json!({"items": [{"group": GROUP, "dataId": "new", "content": "x"}]}))
         }
         "/rollcall/configurations/promote" => request.query(&[("beta", true)]),
+        _ if path.contains("/ai/") => with_ai_resource(request, if method == "POST" { "new" } else { "old" }),
         _ if path.contains("clone") => request.json(&json!([{"id": planted.first, "dataId": "copy"}])),
         _ if path.contains("import") => {
             let head = "--bound\r\nContent-Disposition: form-data; name=\"file\"; filename=\"a.zip\"\r\n\r\n";
@@ -176,6 +193,7 @@ async fn native_routes(writer: &Api, planted: &Planted) -> Result<Vec<Result<()>
         let with = |query: &str| writer.request(method.clone(), &format!("{path}?{query}"));
         let request = match call.as_str() {
             "PUT configuration" | "POST rollout" => with("name=c.yaml").json(&change(writer, "a: 4").await?),
+            "DELETE ai/resource" => with("name=old"),
             "DELETE configuration" => with(&format!("name=c.yaml&baseVersion={present}")),
             "POST configuration/restore" => {
                 with("name=c.yaml").json(&json!({"version": first, "baseVersion": present}))
@@ -218,7 +236,10 @@ async fn request_types(node: &Node) -> Result<Vec<Result<()>>> {
         .lines()
         .filter_map(|line| line.split_once("=> \"")?.1.strip_suffix("Request\","));
     for kind in types.filter(|kind| !HARMLESS_TYPES.split(' ').any(|harmless| harmless == *kind)) {
-        let body = json!({"dataId": "c.yaml", "group": GROUP, "content": "a: 4"});
+        let body = json!({
+            "dataId": "c.yaml", "group": GROUP, "content": "a: 4",
+            "serverSpecification": ai_resource("new"), "agentCard": ai_resource("new"),
+        });
         let answer = client
             .send(&format!("{kind}Request"), &signed(node, body)?)
             .await?;
@@ -236,11 +257,17 @@ async fn request_types(node: &Node) -> Result<Vec<Result<()>>> {
 async fn every_route_and_request_type_that_writes_a_configuration_meets_the_rule() -> Result<()> {
     let (cluster, admin) = start(Cluster::builder(1)).await?;
     let (node, planted) = (cluster.node(0), plant(&admin).await?);
+    for path in ["/nacos/v3/admin/ai/mcp", "/nacos/v3/admin/ai/a2a"] {
+        with_ai_resource(node.operator().request(Method::POST, path), "old")
+            .send()
+            .await?
+            .error_for_status()?;
+    }
     let _listener = listener(node).await?;
     let writer = Api::anonymous(node).with_token(
         &node
             .operator()
-            .add_user("writer", &[("*:*:config/*", "rw")])
+            .add_user("writer", &[("*:*:config/*", "rw"), ("*:*:ai/*", "rw")])
             .await?,
     );
     admin.put("rule?pattern=*", json!({"review": true})).await?;

@@ -91,6 +91,7 @@ pub struct Permission {
     /// The role.
     pub role: String,
     /// `namespace:group:naming/service`, `namespace:group:config/dataId` or `namespace:group:*`, with `*` for any text.
+    /// MCP servers and agents are `namespace:DEFAULT_GROUP:ai/name`.
     pub resource: String,
     /// What the role may do.
     pub action: PermissionAction,

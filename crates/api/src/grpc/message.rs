@@ -191,7 +191,7 @@ mod tests {
             refused.body.into_bytes(),
             br#"{"resultCode":500,"errorCode":400,"message":"m\"","success":false}"#[..]
         );
-        let refused = Message::failure(RequestType::ServiceQuery, &GrpcFailure::no_handler());
+        let refused = Message::failure(RequestType::ServiceQuery, &GrpcFailure::no_handler(""));
         assert_eq!(refused.type_name, "ErrorResponse");
     }
 }

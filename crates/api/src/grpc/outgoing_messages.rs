@@ -14,17 +14,23 @@ use rollcall_wire::service_info::{self, Header};
 
 use crate::grpc::message::Message;
 
+/// New clients take a missing ability as unknown, and then blame the network. With `false` they name what is missing.
+const ABILITIES: &str = concat!(
+    r#""supportPersistentInstanceByGrpc":true,"mcp":true,"agent":true,"#,
+    r#""lock":false,"agentCardV1":false,"radV1":false,"radWatchV1":false,"mcpDraftRelease":false"#,
+);
+
 /// The message to send. `None` ends the stream.
 pub(crate) fn encode(outgoing: Outgoing, transport: &Transport) -> Option<Message> {
     let (type_name, body) = match outgoing {
         Outgoing::SetupAck => {
-            let body: &'static [u8] = match transport.established().map(|e| e.generation) {
-                    Some(Generation::Three) => {
-                        b"{\"headers\":{},\"abilityTable\":{\"supportPersistentInstanceByGrpc\":true,\"fuzzyWatch\":true},\"module\":\"internal\"}"
-                    }
-                    _ => b"{\"headers\":{},\"abilityTable\":{\"supportPersistentInstanceByGrpc\":true},\"module\":\"internal\"}",
-                };
-            ("SetupAckRequest", Bytes::from_static(body).into())
+            let watch = match transport.established().map(|e| e.generation) {
+                Some(Generation::Three) => r#","fuzzyWatch":true"#,
+                _ => "",
+            };
+            let body =
+                format!(r#"{{"headers":{{}},"abilityTable":{{{ABILITIES}{watch}}},"module":"internal"}}"#);
+            ("SetupAckRequest", Bytes::from(body).into())
         }
         Outgoing::Push(push) => {
             let generation = transport.established().map(|e| e.generation).unwrap_or_default();

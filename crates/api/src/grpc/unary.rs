@@ -21,6 +21,9 @@ use rollcall_wire::grpc::payload::{self, RequestType};
 use rollcall_wire::pb::Payload;
 
 use crate::grpc::credentials;
+use crate::grpc::handler::ai::endpoint::{AgentEndpointRequest, McpServerEndpointRequest};
+use crate::grpc::handler::ai::query::{QueryAgentCardRequest, QueryMcpServerRequest};
+use crate::grpc::handler::ai::release::{ReleaseAgentCardRequest, ReleaseMcpServerRequest};
 use crate::grpc::handler::batch_instance::BatchInstanceRequest;
 use crate::grpc::handler::configuration::listen::ConfigBatchListenRequest;
 use crate::grpc::handler::configuration::publish::ConfigPublishRequest;
@@ -147,11 +150,25 @@ impl Unary {
                 self.serve::<ConfigFuzzyWatchRequest<'_>>(transport, payload)
                     .await
             }
+            RequestType::McpQuery => self.ai::<QueryMcpServerRequest<'_>>(transport, payload).await,
+            RequestType::McpRelease => self.ai::<ReleaseMcpServerRequest<'_>>(transport, payload).await,
+            RequestType::McpEndpoint => self.ai::<McpServerEndpointRequest<'_>>(transport, payload).await,
+            RequestType::AgentQuery => self.ai::<QueryAgentCardRequest<'_>>(transport, payload).await,
+            RequestType::AgentRelease => self.ai::<ReleaseAgentCardRequest<'_>>(transport, payload).await,
+            RequestType::AgentEndpoint | RequestType::BatchAgentEndpoint => {
+                self.ai::<AgentEndpointRequest<'_>>(transport, payload).await
+            }
             RequestType::Unknown => {
                 self.admit(transport, &ANONYMOUS, Verb::Remove, None, "")?;
-                Err(GrpcFailure::no_handler())
+                Err(GrpcFailure::no_handler(payload::type_name(payload)))
             }
         }
+    }
+
+    /// Serves a request about an MCP server or an agent. Its specifications become trees in memory, so limits come first.
+    async fn ai<'a, R: Request<'a>>(&self, transport: &Transport, payload: &'a Payload) -> Answer {
+        rollcall_ai::json::check_limits(payload::type_name(payload), payload::body(payload))?;
+        Box::pin(self.serve::<R>(transport, payload)).await
     }
 
     /// Serves a request that needs a connection.
@@ -201,14 +218,18 @@ impl Unary {
                 .inspect_err(note);
         }
         let reply: Result<Reply, _> = request?.handle(&context).map(Into::into);
+        let answer = match reply {
+            Ok(reply) => reply.answer().await,
+            Err(failure) => Err(failure),
+        };
         if let Err(GrpcFailure {
             denial: Some(denial), ..
-        }) = reply
+        }) = answer
         {
             let entry = context.sender.entry(name.to_owned(), None);
             self.app.audit().note(entry.because(denial), Verdict::Refused);
         }
-        reply.inspect_err(note)?.answer().await
+        answer.inspect_err(note)
     }
 
     /// Notes a refused registration. Reads the request again, so that accepted ones need not keep their names.
@@ -225,7 +246,7 @@ impl Unary {
         };
         let refused = Refused {
             verb: request.verb(),
-            subject: request.subject(),
+            subject: request.subject_of_refusal(),
             address: request.address(),
             identity,
             from: transport.remote().ip(),

@@ -14,7 +14,7 @@ use crate::http::route::{Operation, Route};
 use crate::status_codes::HttpFailure;
 
 /// Parameters that may have secrets.
-const SECRET: [&str; 8] = [
+const SECRET: &[&str] = &[
     "healthChecker",
     "password",
     "newPassword",
@@ -23,6 +23,10 @@ const SECRET: [&str; 8] = [
     "encryptedDataKey",
     "lines",
     "file",
+    "serverSpecification",
+    "toolSpecification",
+    "resourceSpecification",
+    "agentCard",
 ];
 
 /// True for every change, except registrations, removals and beats of ephemeral instances.

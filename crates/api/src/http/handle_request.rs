@@ -29,7 +29,7 @@ use crate::http::router::RouteMatch;
 use crate::http::rule_override;
 use crate::http::{audited, configs, console, refusals, router};
 use crate::native::{self, Failure};
-use crate::status_codes::{HttpFailure, HttpForm};
+use crate::status_codes::{HttpFailure, HttpForm, left_out};
 
 impl HttpApp {
     /// Answers a request.
@@ -151,6 +151,10 @@ impl HttpApp {
         accepted: AcceptedForm,
     ) -> Response<Body> {
         let now = self.exec().now().wall;
+        if let Some(text) = left_out::message(path).filter(|_| path.contains("/v3/")) {
+            let failure = HttpFailure::text(StatusCode::NOT_IMPLEMENTED, text);
+            return reply::failure(failure, Api::V3, accepted, path, now);
+        }
         let text = match below {
             Some(below) if Api::of(below) == Api::V3 => format!("No endpoint {method} {path}."),
             Some(below) if !below.starts_with("/v1/ns") => "No message available".to_owned(),

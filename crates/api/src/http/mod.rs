@@ -25,6 +25,7 @@
 //! | `console.rs` | the page and the assets of the web console |
 //! | `openapi/` | the description of this API |
 
+mod ai;
 pub mod app;
 pub mod audited;
 pub mod auth;

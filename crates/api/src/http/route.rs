@@ -37,6 +37,7 @@ pub struct Route {
 pub struct PathKind {
     is_template: bool,
     is_about_configurations: bool,
+    has_specifications: bool,
 }
 
 impl PathKind {
@@ -44,6 +45,7 @@ impl PathKind {
     pub const fn of(path: &str) -> Self {
         PathKind {
             is_template: find(path, "{").is_some(),
+            has_specifications: find(path, "/ai/").is_some(),
             is_about_configurations: find(path, "/cs/").is_some()
                 || matches!(find(path, "/rollcall/configuration"), Some(0)),
         }
@@ -129,7 +131,7 @@ impl Route {
 
     /// True when a body may have whole texts of configurations.
     fn has_whole_texts(&self) -> bool {
-        self.is_about_configurations() || self.path == backup::PATH
+        self.is_about_configurations() || self.kind.has_specifications || self.path == backup::PATH
     }
 
     /// The form of a body with this content type.

@@ -19,13 +19,13 @@ use crate::http::naming::{catalog, client, instance, prometheus_targets, service
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::http::request::verb_and_subject::{
-    ANY_CONFIGURATIONS, ANY_SERVICES, CLUSTER, CONFIGURATION, CONFIGURATIONS, CUSTOM_NAMESPACE,
-    FIRST_ADMINISTRATOR, LOG_IN, NAMED_NAMESPACE, NAMESPACE, NAMESPACES, ONE_OR_MANY, OPERATE, PASSWORD,
-    PUBLIC, READ, REMOVE, SERVICE, SERVICE_BY_KEY, SERVICE_OR_ALL, SERVICE_OR_NAMESPACE, SERVICES, USERS,
-    WAIT, WRITE,
+    AGENT, AI_RESOURCES, ANY_CONFIGURATIONS, ANY_SERVICES, CLUSTER, CONFIGURATION, CONFIGURATIONS,
+    CUSTOM_NAMESPACE, FIRST_ADMINISTRATOR, LOG_IN, MCP_SERVER, NAMED_NAMESPACE, NAMESPACE, NAMESPACES,
+    ONE_OR_MANY, OPERATE, PASSWORD, PUBLIC, READ, REMOVE, SERVICE, SERVICE_BY_KEY, SERVICE_OR_ALL,
+    SERVICE_OR_NAMESPACE, SERVICES, USERS, WAIT, WRITE,
 };
 use crate::http::route::{Route, route};
-use crate::http::{auth, configs, namespace, openapi, rollcall};
+use crate::http::{ai, auth, configs, namespace, openapi, rollcall};
 use crate::status_codes::HttpFailure;
 
 /// Calls about the process and its cluster.
@@ -393,6 +393,33 @@ pub(crate) static PATHS: &[Route] = &[
         POST(OPERATE USERS) auth::permissions::ADD,
         DELETE(OPERATE USERS) auth::permissions::REMOVE),
     process!(V3, "/v3/auth/permission/list", GET(READ USERS) auth::permissions::LIST),
+    // === v3, MCP servers and agents ===
+    clients!(V3, "/v3/admin/ai/mcp",
+        GET(READ MCP_SERVER) ai::GET_SERVER,
+        POST(WRITE MCP_SERVER) ai::CREATE_SERVER,
+        PUT(WRITE MCP_SERVER) ai::UPDATE_SERVER,
+        DELETE(REMOVE MCP_SERVER) ai::REMOVE_SERVER),
+    clients!(V3, "/v3/admin/ai/mcp/list", GET(READ AI_RESOURCES) ai::LIST_SERVERS),
+    clients!(V3, "/v3/admin/ai/a2a",
+        GET(READ AGENT) ai::GET_AGENT,
+        POST(WRITE AGENT) ai::CREATE_AGENT,
+        PUT(WRITE AGENT) ai::UPDATE_AGENT,
+        DELETE(REMOVE AGENT) ai::REMOVE_AGENT),
+    clients!(V3, "/v3/admin/ai/a2a/list", GET(READ AI_RESOURCES) ai::LIST_AGENTS),
+    clients!(V3, "/v3/admin/ai/a2a/version/list", GET(READ AGENT) ai::AGENT_VERSIONS),
+    clients!(V3, "/v3/console/ai/mcp",
+        GET(READ MCP_SERVER) ai::GET_SERVER,
+        POST(WRITE MCP_SERVER) ai::CREATE_SERVER,
+        PUT(WRITE MCP_SERVER) ai::UPDATE_SERVER,
+        DELETE(REMOVE MCP_SERVER) ai::REMOVE_SERVER),
+    clients!(V3, "/v3/console/ai/mcp/list", GET(READ AI_RESOURCES) ai::LIST_SERVERS),
+    clients!(V3, "/v3/console/ai/a2a",
+        GET(READ AGENT) ai::GET_AGENT,
+        POST(WRITE AGENT) ai::CREATE_AGENT,
+        PUT(WRITE AGENT) ai::UPDATE_AGENT,
+        DELETE(REMOVE AGENT) ai::REMOVE_AGENT),
+    clients!(V3, "/v3/console/ai/a2a/list", GET(READ AI_RESOURCES) ai::LIST_AGENTS),
+    clients!(V3, "/v3/console/ai/a2a/version/list", GET(READ AGENT) ai::AGENT_VERSIONS),
 ];
 
 /// Paths that only Rollcall has. They are outside the context path.

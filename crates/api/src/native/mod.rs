@@ -10,6 +10,7 @@
 //! | `naming/`, `events/`, `configurations/`, `administration/`, `bridge.rs`, `webhooks.rs` | the handlers |
 
 mod administration;
+mod ai;
 mod bridge;
 mod configurations;
 mod cookie;

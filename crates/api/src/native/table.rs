@@ -4,11 +4,12 @@ use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use crate::native::row::Row;
-use crate::native::{administration, bridge, configurations, events, naming, review, rollouts, webhooks};
+use crate::native::{administration, ai, bridge, configurations, events, naming, review, rollouts, webhooks};
 
 static TABLE: LazyLock<BTreeMap<&'static str, Vec<Row>>> = LazyLock::new(|| {
     let areas = [
         naming::rows(),
+        ai::rows(),
         events::rows(),
         configurations::rows(),
         review::rows(),

@@ -1,6 +1,8 @@
 //! The answers for each error of the node: HTTP status and text, gRPC codes and message.
 
 mod codes;
+pub(crate) mod left_out;
+mod of_ai;
 mod of_operators;
 mod of_users;
 
@@ -210,8 +212,11 @@ impl GrpcFailure {
     }
 
     /// The type of the request has no handler.
-    pub fn no_handler() -> Self {
-        Self::error(500, 302, "RequestHandler Not Found")
+    pub fn no_handler(type_name: &str) -> Self {
+        match left_out::message(type_name) {
+            Some(message) => Self::error(500, 501, message),
+            None => Self::error(500, 302, "RequestHandler Not Found"),
+        }
     }
 
     /// The type of the request is for members only.

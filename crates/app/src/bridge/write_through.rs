@@ -153,7 +153,7 @@ fn request(key: &ConfigurationKey, edit: &mut Edit, base: Option<Option<&Release
         (Condition::Md5(md5), _) => sent.if_md5(&md5),
         (Condition::Absent, _) | (Condition::None, Some(None)) => sent.if_absent(),
         (Condition::None, Some(Some(base))) => sent.if_md5(&base.md5_text()),
-        (Condition::None, None) => sent,
+        (Condition::None, None) | (Condition::UniqueApp, _) => sent,
     };
     Request::Publish(client_name(key), sent)
 }

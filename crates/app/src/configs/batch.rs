@@ -1,6 +1,6 @@
 //! Changes several configurations atomically.
 
-use rollcall_consensus::parts::configurations::{Action, Attributes, Edit, Outcome, Which};
+use rollcall_consensus::parts::configurations::{Action, Attributes, Condition, Edit, Outcome, Which};
 use rollcall_core::{ConfigurationKey, Limit};
 use rollcall_domain::configs::draft::{Draft, store_key};
 use rollcall_domain::configs::writer::Writer;
@@ -17,6 +17,8 @@ pub struct BatchEdit {
     pub base: Option<u64>,
     /// What to publish, without a check of the syntax. `None` removes the configuration, if it exists.
     pub content: Option<(String, Attributes)>,
+    /// A further condition for publishing.
+    pub condition: Condition,
 }
 
 impl Configurations {
@@ -32,14 +34,23 @@ impl Configurations {
     ) -> Result<(), Refusal> {
         let (origin, limits) = (self.origin(writer, exec), exec.node().limits());
         let (mut edits, mut n_configurations) = (Vec::with_capacity(batch.len()), self.table.len());
-        for BatchEdit { key, base, content } in batch {
+        for BatchEdit {
+            key,
+            base,
+            content,
+            condition,
+        } in batch
+        {
             let action = match content {
                 Some((text, attributes)) => {
                     if self.table.releases(&key).formal().is_none() {
                         n_configurations += 1;
                         limits.check(Limit::Configurations, n_configurations)?;
                     }
-                    let draft = Draft::formal(&key, text, attributes, writer.clone());
+                    let draft = Draft {
+                        condition,
+                        ..Draft::formal(&key, text, attributes, writer.clone())
+                    };
                     Action::Publish(Box::new(draft.check(&self.table, limits)?))
                 }
                 None => Action::Remove(store_key(&key), Which::Formal),

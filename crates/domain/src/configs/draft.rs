@@ -206,7 +206,10 @@ fn check_attributes(attributes: &Attributes) -> Result<(), Refusal> {
     if tags().count() > TAGS {
         return Err(Refusal::TooManyTags(TAGS));
     }
-    tags().try_for_each(|tag| check_length("tag", Some(tag), TAG))?;
+    // The name of an MCP server may be longer. The length of all tags bounds it.
+    tags()
+        .filter(|tag| !tag.starts_with("mcpServerName="))
+        .try_for_each(|tag| check_length("tag", Some(tag), TAG))?;
     for (name, text, max) in [
         ("config_tags", &attributes.tags, TAGS * (TAG + 1)),
         ("desc", &attributes.description, 128),

@@ -28,8 +28,8 @@ pub enum Access {
 pub enum PermissionError {
     /// The resource is wrong.
     #[error(
-        "Param 'resource' is illegal, it must be namespace:group:naming/service, namespace:group:config/dataId or \
-         namespace:group:*, with * for any characters, without blanks, in at most {LONGEST} bytes."
+        "Param 'resource' is illegal, it must be namespace:group:naming/service, namespace:group:config/dataId, \
+         namespace:*:ai/name or namespace:group:*, with * for any characters, without blanks, in at most {LONGEST} bytes."
     )]
     Resource,
     /// The action is wrong.
@@ -45,6 +45,7 @@ pub struct Permission {
     name: SmolStr,
     has_services: bool,
     has_configurations: bool,
+    has_ai: bool,
     accesses: &'static [Access],
 }
 
@@ -59,8 +60,9 @@ impl Permission {
             namespace: or_default(namespace, DEFAULT_NAMESPACE).into(),
             group: group.into(),
             name: name.into(),
-            has_services: kind != "config",
-            has_configurations: kind != "naming",
+            has_services: matches!(kind, "naming" | "*"),
+            has_configurations: matches!(kind, "config" | "*"),
+            has_ai: matches!(kind, "ai" | "*") && glob::matches(group, DEFAULT_GROUP),
             accesses: match action {
                 "r" => &[Access::Read],
                 "w" => &[Access::Write],
@@ -101,6 +103,10 @@ impl Permission {
             Subject::Configurations(namespace) => {
                 self.has_configurations && namespace.map(namespace_of).is_none_or(is_in)
             }
+            Subject::AiResource { namespace, name } => {
+                self.has_ai && is_in(namespace_of(namespace)) && is_named(DEFAULT_GROUP, name)
+            }
+            Subject::AiResources(namespace) => self.has_ai && is_in(namespace_of(namespace)),
             // Whoever may do anything in a namespace sees its name.
             Subject::Namespace(namespace) => return access == Access::Read && is_in(namespace),
             _ => false,
@@ -109,7 +115,7 @@ impl Permission {
     }
 }
 
-/// The service or the configuration that a resource names.
+/// The service, configuration, MCP server or agent that a resource names.
 pub fn subject_of(resource: &str) -> Option<Subject<'_>> {
     match split(resource)? {
         [namespace, group, "naming", name] => Some(Subject::Service {
@@ -122,6 +128,7 @@ pub fn subject_of(resource: &str) -> Option<Subject<'_>> {
             group,
             data_id,
         }),
+        [namespace, DEFAULT_GROUP, "ai", name] => Some(Subject::AiResource { namespace, name }),
         _ => None,
     }
 }
@@ -142,7 +149,7 @@ fn split(resource: &str) -> Option<[&str; 4]> {
         "*" => ("*", "*"),
         rest => rest.rsplit_once(':')?,
     };
-    let is_whole = ["naming", "config", "*"].contains(&kind) && !group.is_empty() && !name.is_empty();
+    let is_whole = ["naming", "config", "ai", "*"].contains(&kind) && !group.is_empty() && !name.is_empty();
     is_whole.then_some([namespace, group, kind, name])
 }
 

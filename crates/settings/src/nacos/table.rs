@@ -176,7 +176,7 @@ pub(crate) static ROWS: &[Row] = &[
     row(&["nacos.istio.*", "nacos.k8s.*"], &["NACOS_ISTIO_*", "NACOS_K8S_SYNC_*"],
         Effect::Nothing("this server has no bridge to Istio or Kubernetes")),
     row(&["nacos.ai.*", "nacos.extension.ai.*"], &["NACOS_AI_*", "NACOS_EXTENSION_AI_*"],
-        Effect::Nothing("this server has no AI registry")),
+        Effect::Nothing("MCP servers and agents are always on, and there is no AI registry port")),
     row(&["nacos.plugin.*", "nacos.core.config.plugin.*", "nacos.cmdb.*"],
         &["NACOS_PLUGIN_*", "NACOS_CORE_CONFIG_PLUGIN_*", "NACOS_CMDB_*"], Effect::Nothing("this server loads no plug-ins")),
     row(&["server.tomcat.accesslog.*"], &["TOMCAT_ACCESSLOG_*"],

@@ -38,13 +38,27 @@ pub enum RequestType {
     ConfigurationListen,
     /// Starts or ends a watch of configurations by a pattern.
     ConfigurationFuzzyWatch,
+    /// Asks for an MCP server.
+    McpQuery,
+    /// Adds a version of an MCP server.
+    McpRelease,
+    /// Registers or removes an endpoint of an MCP server.
+    McpEndpoint,
+    /// Asks for the card of an agent.
+    AgentQuery,
+    /// Adds a version of an agent.
+    AgentRelease,
+    /// Registers or removes an endpoint of an agent.
+    AgentEndpoint,
+    /// Registers a list of endpoints of an agent.
+    BatchAgentEndpoint,
     /// All other types.
     Unknown,
 }
 
 impl RequestType {
     /// All types that clients may send, the most frequent first.
-    pub const SERVED: [RequestType; 14] = [
+    pub const SERVED: [RequestType; 21] = [
         RequestType::Instance,
         RequestType::ServiceQuery,
         RequestType::Subscribe,
@@ -59,6 +73,13 @@ impl RequestType {
         RequestType::ConfigurationPublish,
         RequestType::ConfigurationRemove,
         RequestType::ConfigurationFuzzyWatch,
+        RequestType::McpQuery,
+        RequestType::McpRelease,
+        RequestType::McpEndpoint,
+        RequestType::AgentQuery,
+        RequestType::AgentRelease,
+        RequestType::AgentEndpoint,
+        RequestType::BatchAgentEndpoint,
     ];
 
     /// The type with this name.
@@ -93,6 +114,13 @@ impl RequestType {
             RequestType::ConfigurationRemove => "ConfigRemoveRequest",
             RequestType::ConfigurationListen => "ConfigBatchListenRequest",
             RequestType::ConfigurationFuzzyWatch => "ConfigFuzzyWatchRequest",
+            RequestType::McpQuery => "QueryMcpServerRequest",
+            RequestType::McpRelease => "ReleaseMcpServerRequest",
+            RequestType::McpEndpoint => "McpServerEndpointRequest",
+            RequestType::AgentQuery => "QueryAgentCardRequest",
+            RequestType::AgentRelease => "ReleaseAgentCardRequest",
+            RequestType::AgentEndpoint => "AgentEndpointRequest",
+            RequestType::BatchAgentEndpoint => "BatchAgentEndpointRequest",
             RequestType::Cluster | RequestType::Unknown => "Unknown",
         }
     }
@@ -107,6 +135,13 @@ impl RequestType {
             | RequestType::ConfigurationRemove
             | RequestType::ConfigurationListen
             | RequestType::ConfigurationFuzzyWatch => "config",
+            RequestType::McpQuery
+            | RequestType::McpRelease
+            | RequestType::McpEndpoint
+            | RequestType::AgentQuery
+            | RequestType::AgentRelease
+            | RequestType::AgentEndpoint
+            | RequestType::BatchAgentEndpoint => "ai",
             _ => "naming",
         }
     }
@@ -127,6 +162,12 @@ impl RequestType {
             RequestType::ConfigurationRemove => "ConfigRemoveResponse",
             RequestType::ConfigurationListen => "ConfigChangeBatchListenResponse",
             RequestType::ConfigurationFuzzyWatch => "ConfigFuzzyWatchResponse",
+            RequestType::McpQuery => "QueryMcpServerResponse",
+            RequestType::McpRelease => "ReleaseMcpServerResponse",
+            RequestType::McpEndpoint => "McpServerEndpointResponse",
+            RequestType::AgentQuery => "QueryAgentCardResponse",
+            RequestType::AgentRelease => "ReleaseAgentCardResponse",
+            RequestType::AgentEndpoint | RequestType::BatchAgentEndpoint => "AgentEndpointResponse",
             RequestType::Cluster | RequestType::Unknown => ERROR_TYPE,
         }
     }

@@ -94,7 +94,6 @@ impl<'a> Request<'a> for InstanceRequest<'a> {
             .take()
             .ok_or_else(|| GrpcFailure::invalid("Instance can not be null."))?;
         let instance = instance.into_instance(&service, port);
-        let id = context.connection.id;
         match self.operation.0.as_deref() {
             Some(REGISTER) => {
                 limits::check_instance(&instance).map_err(NodeError::from)?;
@@ -102,10 +101,7 @@ impl<'a> Request<'a> for InstanceRequest<'a> {
                 Ok(Reply::Body(REGISTERED.into()))
             }
             Some(DEREGISTER) => {
-                let (row, by) = (instance.row_key(), context.sender.event_author(None));
-                let pending = context.exec.with_node_as(by, |node, turn| {
-                    node.clients.begin_deregistration(id, &service, &row, turn)
-                })?;
+                let pending = context.deregister(&service, &instance.row_key())?;
                 Ok(reply_when_removed(context, pending, DEREGISTERED.into()))
             }
             other => Err(unsupported(other)),

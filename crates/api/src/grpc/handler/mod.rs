@@ -1,5 +1,6 @@
 //! One file for each type of request: the fields of the body, verb and subject, and the answer.
 
+pub mod ai;
 pub mod batch_instance;
 pub mod configuration;
 pub mod fuzzy_watch;
@@ -18,7 +19,7 @@ use std::pin::Pin;
 use rollcall_app::application::Application;
 use rollcall_app::sender::Sender;
 use rollcall_core::model::service_key::{DEFAULT_NAMESPACE, GROUP_SEPARATOR};
-use rollcall_core::{Instance, ServiceKey, Violation, limits};
+use rollcall_core::{Instance, RowKey, ServiceKey, Violation, limits};
 use rollcall_net::client_connection::Established;
 use rollcall_node::clients::PendingRemoval;
 use rollcall_node::{NodeError, Subject, Verb};
@@ -69,6 +70,21 @@ impl Context<'_> {
         let (id, by) = (self.connection.id, self.sender.event_author(None));
         self.exec.with_node_as(by, |node, turn| {
             node.clients.register_batch(id, service, instances, turn)
+        })
+    }
+
+    /// Deregisters an instance. Returns the deregistration, if that is not complete.
+    ///
+    /// # Errors
+    /// The refusal of the node.
+    pub fn deregister(
+        &self,
+        service: &ServiceKey,
+        row: &RowKey,
+    ) -> Result<Option<PendingRemoval>, NodeError> {
+        let (id, by) = (self.connection.id, self.sender.event_author(None));
+        self.exec.with_node_as(by, |node, turn| {
+            node.clients.begin_deregistration(id, service, row, turn)
         })
     }
 
@@ -150,6 +166,11 @@ pub trait Request<'a>: Deserialize<'a> + Send {
 
     /// Subject of this request.
     fn subject(&self) -> Subject<'_>;
+
+    /// The service for which `why` names a refusal.
+    fn subject_of_refusal(&self) -> Subject<'_> {
+        self.subject()
+    }
 
     /// Serves the request.
     ///

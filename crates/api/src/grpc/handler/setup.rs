@@ -75,7 +75,7 @@ pub fn read(transport: &Transport, client_ip: &str, body: &[u8]) -> Result<Setup
         tag: label("app_Vipserver-Tag").map(|tag| SmolStr::new(limits::clipped(tag))),
         is_sdk: label("source").is_some_and(|source| source.eq_ignore_ascii_case("sdk")),
         // Some SDKs send no labels. Nearly all of them are for naming.
-        is_naming: label("module").is_none_or(|module| module == "naming"),
+        is_naming: label("module").is_none_or(|module| matches!(module, "naming" | "ai")),
     };
     Ok(Setup {
         info,

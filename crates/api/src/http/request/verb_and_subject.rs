@@ -38,6 +38,9 @@ pub enum SubjectRule {
     Services,
     /// Configurations of the namespace in the parameters. Requests with ids may reach any namespace.
     Configurations,
+    /// The MCP server or agent in the parameter with this name, or else those of the namespace. The handler checks the
+    /// true name, which may follow from an id or a specification.
+    Ai(Option<&'static str>),
     /// The password of the user in `username`.
     Password,
     /// The namespace in the parameter with this name.
@@ -83,6 +86,12 @@ pub const CONFIGURATIONS: SubjectRule = SubjectRule::Configurations;
 /// Configurations of any namespace. The handler must filter them.
 pub const ANY_CONFIGURATIONS: SubjectRule =
     SubjectRule::Always(Subject::Configurations(None), "all configurations");
+/// One MCP server.
+pub const MCP_SERVER: SubjectRule = SubjectRule::Ai(Some("mcpName"));
+/// One agent.
+pub const AGENT: SubjectRule = SubjectRule::Ai(Some("agentName"));
+/// MCP servers or agents of one namespace. The handler must filter them.
+pub const AI_RESOURCES: SubjectRule = SubjectRule::Ai(None);
 /// One service.
 pub const SERVICE: SubjectRule = SubjectRule::Service;
 /// One service, named by `key`.
@@ -128,6 +137,7 @@ impl SubjectRule {
             SubjectRule::Always(_, name) => vec![name],
             SubjectRule::Services => vec!["services"],
             SubjectRule::Configurations => vec!["configurations"],
+            SubjectRule::Ai(_) => vec!["ai"],
             SubjectRule::Password => vec!["users"],
             SubjectRule::Service | SubjectRule::ServiceByKey => vec!["service"],
             SubjectRule::Configuration => vec!["configuration"],
@@ -146,6 +156,13 @@ impl SubjectRule {
                 let namespace = params.first(&["targetNamespaceId", "namespace", "tenant", "namespaceId"]);
                 Subject::Configurations(params.get("ids").is_none().then(|| namespace.unwrap_or_default()))
             }
+            SubjectRule::Ai(name) => match name.and_then(|name| params.get(name)) {
+                Some(name) => Subject::AiResource {
+                    namespace: params.namespace(),
+                    name,
+                },
+                None => Subject::AiResources(params.namespace()),
+            },
             SubjectRule::Password => Subject::Password(params.exact("username").unwrap_or_default()),
             SubjectRule::Service => Subject::Service {
                 namespace: given("namespaceId"),
@@ -173,7 +190,7 @@ impl SubjectRule {
 
     fn is_named(&self, params: &Params) -> bool {
         match self {
-            SubjectRule::Always(..) | SubjectRule::Password => true,
+            SubjectRule::Always(..) | SubjectRule::Ai(_) | SubjectRule::Password => true,
             SubjectRule::Services => params.get("namespaceId").is_some(),
             SubjectRule::Configurations => params
                 .first(&["search", "export", "exportV2", "import", "clone", "delType"])

@@ -46,7 +46,8 @@ const OPEN: [&str; 14] = [
 /// The same, but not in v3.
 const OPEN_BEFORE_V3: [&str; 5] = ["/metrics", "/switches", "/checkers", "/ids", "/idInfo"];
 /// Parts of paths about the data of one namespace.
-const DATA: [&str; 13] = [
+const DATA: [&str; 14] = [
+    "/ai/",
     "/ns/instance",
     "/ns/service",
     "/ns/cluster",
@@ -256,7 +257,7 @@ async fn each_type_of_grpc_request_serves_those_who_have_the_right_and_nobody_el
         for (caller, token) in &callers {
             let body = json!({
                 "namespace": "dev", "groupName": "G", "serviceName": "s", "tenant": "dev", "group": "G", "dataId": "d",
-                "groupKeyPattern": "dev>>*>>*", "configListenContexts": [key], "headers": {"accessToken": token},
+                "namespaceId": "dev", "groupKeyPattern": "dev>>*>>*", "configListenContexts": [key], "headers": {"accessToken": token},
                 "subscribe": begins, "listen": begins, "watchType": if begins { "WATCH" } else { "CANCEL_WATCH" },
                 "type": if begins { "registerInstance" } else { "deregisterInstance" },
             });

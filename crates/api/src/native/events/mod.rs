@@ -3,7 +3,8 @@
 mod stream;
 
 use rollcall_api_types::events::{EventPage, Explanation, ListEvents, StreamEvents, Why};
-use rollcall_app::events::{list, why};
+use rollcall_app::ai::why;
+use rollcall_app::events::list;
 use rollcall_node::{Subject, Verb};
 
 use crate::native::failure::Failure;

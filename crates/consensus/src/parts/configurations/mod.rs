@@ -120,6 +120,8 @@ pub enum Condition {
     Md5(String),
     /// If there is none.
     Absent,
+    /// If no other configuration of its group has its application. Only for a [`Command::Batch`], which has its level.
+    UniqueApp,
 }
 
 /// A text to publish.

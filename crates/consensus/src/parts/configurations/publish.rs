@@ -29,15 +29,27 @@ pub(in crate::parts) fn holds(tables: &mut Tables<'_>, edit: &Edit) -> bool {
                     present(&which).is_none_or(|former| *expected == hex(&former.md5))
                 }
                 Condition::Absent => present(&which).is_none(),
+                Condition::UniqueApp => has_unique_app(tables, publication),
             }
         }
         Action::Remove(..) | Action::Promote(..) => true,
     };
     meets_condition
-        && edit
-            .base
-            .iter()
-            .all(|(which, base)| present(which).map_or(0, |present| present.version) == *base)
+        && edit.base.iter().all(|(which, base)| {
+            release(tables, edit.action.key(), which).map_or(0, |present| present.version) == *base
+        })
+}
+
+fn has_unique_app(tables: &mut Tables<'_>, Publication { key, attributes, .. }: &Publication) -> bool {
+    let group = postcard::to_stdvec(&(&key.namespace, &key.group)).unwrap_or_default();
+    let (own, mut is_unique) = (postcard::to_stdvec(key).unwrap_or_default(), true);
+    tables.scan(CONFIGURATIONS, &group, |row, value| {
+        let has_app =
+            postcard::from_bytes::<Release>(value).is_ok_and(|other| other.attributes.app == attributes.app);
+        is_unique &= !has_app || row.starts_with(&own);
+        std::ops::ControlFlow::Continue(())
+    });
+    is_unique
 }
 
 /// Applies an edit if its conditions hold, whatever the rules say.

@@ -1,0 +1,158 @@
+//! MCP servers and agents. `tests/clients/ai.rs` has the official SDKs.
+
+mod cost;
+mod endpoints;
+mod releases;
+mod rights;
+
+use anyhow::Result;
+use cluster_tests::client::merged;
+use cluster_tests::cluster::SOON;
+use cluster_tests::{Answer, Client, Cluster, Http, Reply, eventually, unique};
+use reqwest::Method;
+use serde_json::{Value, json};
+
+use crate::api::{Api, with_logins};
+
+const RELEASE: &str = "ReleaseMcpServerRequest";
+const QUERY: &str = "QueryMcpServerRequest";
+const ENDPOINT: &str = "McpServerEndpointRequest";
+
+/// A user with a namespace of the same name, at the first of three nodes.
+struct Caller {
+    cluster: &'static Cluster,
+    namespace: String,
+    token: String,
+    client: Client,
+    http: Http,
+    operator: Api,
+}
+
+impl Caller {
+    async fn new() -> Result<Self> {
+        Self::with_rights(&[("*:*", "rw")]).await
+    }
+
+    async fn with_rights(rights: &[(&str, &str)]) -> Result<Self> {
+        let (cluster, namespace) = (with_logins().await, unique("ai"));
+        let resources: Vec<_> = rights
+            .iter()
+            .map(|(rest, _)| format!("{namespace}:{rest}"))
+            .collect();
+        let rights: Vec<_> = resources
+            .iter()
+            .zip(rights)
+            .map(|(all, right)| (all.as_str(), right.1))
+            .collect();
+        let node = cluster.node(0);
+        let token = node.operator().add_user(&namespace, &rights).await?;
+        for other in cluster.nodes() {
+            let (api, path) = (
+                Api::anonymous(other).with_token(&token),
+                format!("ai/resources?kind=mcp&namespace={namespace}"),
+            );
+            eventually("each node knows the user", SOON, || api.get(&path)).await;
+        }
+        let (client, http) = (node.client().await?, node.http().with_token(&token));
+        Ok(Caller {
+            cluster,
+            namespace,
+            token,
+            client,
+            http,
+            operator: Api::of(node),
+        })
+    }
+
+    async fn send(&self, kind: &str, body: Value) -> Result<Answer> {
+        self.send_on(&self.client, kind, body).await
+    }
+
+    async fn send_on(&self, client: &Client, kind: &str, body: Value) -> Result<Answer> {
+        let common = json!({"namespaceId": self.namespace, "headers": {"accessToken": self.token}});
+        client.send(kind, &merged(body, common)).await
+    }
+
+    async fn detail(&self, name: &str, version: &str) -> Result<Value> {
+        let answer = self
+            .send(QUERY, json!({"mcpName": name, "version": version}))
+            .await?;
+        Ok(answer.accepted()?.body["mcpServerDetailInfo"].take())
+    }
+
+    /// Calls a path below `/v3/admin/`. Values that are no strings are sent as JSON.
+    async fn admin(&self, method: Method, path: &str, fields: Value) -> Result<Reply> {
+        let text = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
+        let fields = merged(fields, json!({"namespaceId": self.namespace}));
+        let params: Vec<_> = fields
+            .as_object()
+            .into_iter()
+            .flatten()
+            .map(|(key, value)| (key.clone(), text(value)))
+            .collect();
+        let path = format!("/nacos/v3/admin/{path}");
+        match method {
+            Method::POST | Method::PUT => self.http.form(method, &path, &params).await,
+            _ => self.http.query(method, &path, &params).await,
+        }
+    }
+
+    /// The number of items of a native list in the namespace.
+    async fn count(&self, list: &str) -> Result<usize> {
+        Ok(self
+            .operator
+            .all(&format!("{list}?namespace={}", self.namespace))
+            .await?
+            .len())
+    }
+
+    async fn command(&self, words: &[&str]) -> Result<String> {
+        let words = [words, &["-n", &self.namespace]].concat();
+        cluster_tests::command_line::rollcall(self.cluster.node(0), &words)
+            .await?
+            .ok()
+    }
+}
+
+fn server(name: &str, version: &str) -> Value {
+    json!({
+        "serverSpecification": {
+            "name": name, "protocol": "mcp-sse", "description": format!("edition {version}"),
+            "versionDetail": {"version": version}, "remoteServerConfig": {"exportPath": "/sse"},
+        },
+        "toolSpecification": {"tools": [{"name": "forecast", "description": "Says\u{1b}[2J it"}]},
+    })
+}
+
+fn direct(server: Value, port: u16) -> Value {
+    let data = json!({"address": "127.0.0.1", "port": port.to_string()});
+    merged(
+        server,
+        json!({"endpointSpecification": {"type": "DIRECT", "data": data}}),
+    )
+}
+
+fn referring(server: Value, group: &str, service: &str) -> Value {
+    merged(
+        server,
+        json!({"endpointSpecification": {"type": "REF", "data": {"groupName": group, "serviceName": service}}}),
+    )
+}
+
+fn endpoint(name: &str, version: &str, port: u16, operation: &str) -> Value {
+    json!({"mcpName": name, "version": version, "address": "127.0.0.1", "port": port, "type": format!("{operation}Endpoint")})
+}
+
+fn agent(name: &str, version: &str) -> Value {
+    json!({"agentCard": {"name": name, "version": version, "protocolVersion": "0.3.0", "preferredTransport": "JSONRPC", "url": "http://card"}})
+}
+
+/// One field of each item of an array.
+fn each(items: &Value, field: &str) -> Vec<Value> {
+    items
+        .as_array()
+        .into_iter()
+        .flatten()
+        .map(|item| item[field].clone())
+        .collect()
+}

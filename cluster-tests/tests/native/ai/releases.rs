@@ -1,0 +1,251 @@
+//! What releases and removals store.
+
+use futures_util::future::try_join_all;
+
+use super::*;
+
+#[tokio::test]
+async fn ten_replicas_that_release_one_name_at_once_get_one_id() -> Result<()> {
+    let caller = Caller::new().await?;
+    let clients = try_join_all((0..10).map(|n| caller.cluster.node(n % 3).client())).await?;
+    for (name, n_versions) in [("same-version", 1), ("own-versions", 10), ("own-ids", 10)] {
+        let releases = clients.iter().enumerate().map(|(n, client)| {
+            let mut body = server(name, &(n % n_versions).to_string());
+            if name == "own-ids" {
+                body["serverSpecification"]["id"] = format!("00000000-0000-4000-8000-{n:012}").into();
+            }
+            caller.send_on(client, RELEASE, body)
+        });
+        let mut answers = try_join_all(releases).await?;
+        answers.retain(|answer| answer.error_code() != 409);
+        assert_eq!(answers.len(), n_versions, "{name}: {answers:?}");
+        for version in 0..n_versions {
+            let id = &caller.detail(name, &version.to_string()).await?["id"];
+            assert!(
+                answers.iter().all(|answer| answer.body["mcpId"] == *id),
+                "{name}: {answers:?}"
+            );
+        }
+    }
+    assert_eq!(caller.count("configurations").await?, 3 + 2 * 21);
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_removed_version_leaves_nothing_behind_and_keeps_the_others() -> Result<()> {
+    let (caller, name) = (Caller::new().await?, &"a/b.".repeat(32));
+    for (method, version, port) in [
+        (Method::POST, "1", 81),
+        (Method::PUT, "2", 82),
+        (Method::PUT, "2", 83),
+    ] {
+        caller
+            .admin(method, "ai/mcp", direct(server(name, version), port))
+            .await?
+            .json()?;
+        assert_eq!(
+            each(&caller.detail(name, "").await?["backendEndpoints"], "port"),
+            [port]
+        );
+    }
+    // The MCP router sends a response back, with a reference to the service of the fixed address.
+    let echo = json!({"serverSpecification": caller.detail(name, "").await?});
+    caller
+        .admin(
+            Method::PUT,
+            "ai/mcp",
+            referring(echo, "mcp-endpoints", &format!("{name}::2")),
+        )
+        .await?
+        .json()?;
+    assert_eq!(
+        (
+            caller.count("configurations").await?,
+            caller.count("instances").await?
+        ),
+        (4, 2)
+    );
+
+    caller.command(&["mcp", "remove", name, "2"]).await?;
+    let list = caller
+        .admin(Method::GET, "ai/mcp/list", json!({}))
+        .await?
+        .json()?;
+    assert_eq!(each(&list["data"]["pageItems"], "description"), ["edition 1"]);
+    assert_eq!(
+        (
+            caller.count("configurations").await?,
+            caller.count("instances").await?
+        ),
+        (3, 1)
+    );
+    caller
+        .admin(Method::DELETE, "ai/mcp", json!({"mcpName": name}))
+        .await?
+        .json()?;
+    for list in ["configurations", "instances", "services"] {
+        assert_eq!(caller.count(list).await?, 0, "{list}");
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_bad_specification_is_refused_with_its_rule_and_stores_nothing() -> Result<()> {
+    let caller = Caller::new().await?;
+    let deep = (0..70).fold(json!(1), |inner, _| json!([inner]));
+    for (field, value, rule) in [
+        ("serverSpecification", json!("{name"), "serverSpecification: "),
+        (
+            "serverSpecification",
+            json!({"name": "a b", "version": "1"}),
+            "name: want at most 128",
+        ),
+        ("serverSpecification", json!({"name": "a"}), "version is missing"),
+        (
+            "serverSpecification",
+            json!({"name": "a", "version": "1", "id": "x"}),
+            "want a UUID",
+        ),
+        (
+            "serverSpecification",
+            json!({"remoteServerConfig": 1}),
+            "remoteServerConfig: want an object",
+        ),
+        (
+            "toolSpecification",
+            json!({"tools": [{"name": 1}]}),
+            "tools[0].name: want a string",
+        ),
+        ("toolSpecification", deep, "64 levels"),
+        ("toolSpecification", json!(vec![0; 100_001]), "100000 values"),
+        ("toolSpecification", json!(["x".repeat(4 << 20)]), "4194304 bytes"),
+        (
+            "endpointSpecification",
+            json!({"type": "DIRECT", "data": {"address": "127.0.0.1"}}),
+            "want a port",
+        ),
+    ] {
+        let mut body = direct(server("a", "1"), 80);
+        body[field] = value;
+        let reply = caller
+            .admin(Method::POST, "ai/mcp", body.clone())
+            .await?
+            .with_status(400)?;
+        let answer = caller.send(RELEASE, body).await?.refused(400)?;
+        assert!(
+            reply.text.contains(rule) && answer.message().contains(rule),
+            "{rule}: {} {answer:?}",
+            reply.text
+        );
+    }
+    assert_eq!(
+        (
+            caller.count("configurations").await?,
+            caller.count("services").await?
+        ),
+        (0, 0)
+    );
+    Ok(())
+}
+
+#[tokio::test]
+async fn imported_configurations_count_and_a_broken_manifest_hides_no_other() -> Result<()> {
+    let caller = Caller::new().await?;
+    let publish = async |group: &str, data_id: &str, content: &str| {
+        let fields = json!({"groupName": group, "dataId": data_id, "content": content});
+        caller.admin(Method::POST, "cs/config", fields).await?.json()
+    };
+    publish("mcp-server-versions", "broken-mcp-versions.json", "{").await?;
+    publish("agent", "settings", "of an application").await?;
+    caller
+        .send(QUERY, json!({"mcpName": "old"}))
+        .await?
+        .refused(404)?;
+    let manifest = "\u{feff}{\"name\":\"old\",\r\n\"versionDetails\":[{\"version\":\"1\"}]}";
+    publish("mcp-server-versions", "x-mcp-versions.json", manifest).await?;
+    for edition in [1, 2] {
+        publish(
+            "mcp-server",
+            "x-1-mcp-server.json",
+            &json!({"unknown": edition}).to_string(),
+        )
+        .await?;
+        assert_eq!(caller.detail("old", "").await?["unknown"], edition);
+    }
+    let list = caller
+        .admin(Method::GET, "ai/mcp/list", json!({}))
+        .await?
+        .json()?;
+    assert_eq!(each(&list["data"]["pageItems"], "name"), ["old"]);
+    let table = caller.command(&["mcp"]).await?;
+    assert!(
+        table.contains("old") && table.contains("it is no JSON"),
+        "{table}"
+    );
+    assert_eq!(caller.command(&["agents"]).await?, "");
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_rename_frees_the_name_and_takes_none_from_another_server() -> Result<()> {
+    let caller = Caller::new().await?;
+    let release = async |name| {
+        anyhow::Ok(caller.send(RELEASE, server(name, "1")).await?.accepted()?.body["mcpId"].take())
+    };
+    let (id, _) = (release("first").await?, release("taken").await?);
+    for (name, status) in [("taken", 409), ("second", 200)] {
+        let body =
+            json!({"serverSpecification": {"id": id, "name": name, "version": "1", "protocol": "stdio"}});
+        caller
+            .admin(Method::PUT, "ai/mcp", body)
+            .await?
+            .with_status(status)?;
+    }
+    assert_ne!(release("first").await?, id);
+    assert_eq!(caller.detail("second", "").await?["id"], id);
+    Ok(())
+}
+
+#[tokio::test]
+async fn an_agent_does_not_overwrite_another_with_the_same_data_id() -> Result<()> {
+    let caller = Caller::new().await?;
+    caller
+        .send("ReleaseAgentCardRequest", agent("a-b", "c"))
+        .await?
+        .accepted()?;
+    caller
+        .send("ReleaseAgentCardRequest", agent("a", "b-c"))
+        .await?
+        .refused(409)?;
+    assert_eq!(caller.count("configurations").await?, 2);
+    Ok(())
+}
+
+#[tokio::test]
+async fn calls_for_locks_prompts_and_skills_say_what_is_missing() -> Result<()> {
+    let caller = Caller::new().await?;
+    for (kind, feature) in [
+        ("LockOperationRequest", "locks"),
+        ("QueryPromptRequest", "prompts"),
+    ] {
+        assert!(
+            caller
+                .send(kind, json!({}))
+                .await?
+                .refused(501)?
+                .message()
+                .contains(feature)
+        );
+    }
+    let reply = caller
+        .http
+        .call("GET /nacos/v3/client/ai/skills")
+        .await?
+        .with_status(501)?;
+    assert!(
+        reply.text.contains("does not support the skills"),
+        "{}",
+        reply.text
+    );
+    Ok(())
+}

@@ -1,0 +1,79 @@
+//! Who may do what, and what the audit log has of it.
+
+use anyhow::ensure;
+
+use super::*;
+
+#[tokio::test]
+async fn rights_follow_the_true_name_and_cover_no_other_service() -> Result<()> {
+    let mut caller = Caller::with_rights(&[("DEFAULT_GROUP:ai/mine*", "rw"), ("G:naming/seen", "r")]).await?;
+    let own = std::mem::replace(&mut caller.http, caller.cluster.node(0).operator());
+    let id = caller
+        .admin(Method::POST, "ai/mcp", direct(server("theirs", "1"), 80))
+        .await?
+        .json()?["data"]
+        .take();
+    caller.http = own;
+    caller
+        .send(RELEASE, referring(server("mine", "1"), "G", "seen"))
+        .await?
+        .accepted()?;
+    let disguised = merged(direct(server("new", "2"), 80), json!({"mcpName": "mine"}));
+    for (kind, body) in [
+        (RELEASE, disguised.clone()),
+        (
+            RELEASE,
+            referring(server("mine", "2"), "mcp-endpoints", "theirs::1"),
+        ),
+        (ENDPOINT, endpoint("mine", "1", 80, "register")),
+        (QUERY, json!({"mcpName": "theirs"})),
+    ] {
+        caller.send(kind, body).await?.refused(403)?;
+    }
+    let by_id = json!({"mcpName": "mine", "mcpId": id});
+    let rename =
+        json!({"serverSpecification": {"id": id, "name": "mine-too", "version": "1", "protocol": "stdio"}});
+    for (method, path, body) in [
+        (Method::POST, "ai/mcp", disguised),
+        (Method::GET, "ai/mcp", by_id.clone()),
+        (Method::DELETE, "ai/mcp", by_id),
+        (Method::PUT, "ai/mcp", rename),
+        (
+            Method::POST,
+            "ai/a2a",
+            merged(agent("theirs", "1"), json!({"agentName": "mine"})),
+        ),
+        (
+            Method::GET,
+            "cs/config",
+            json!({"dataId": "mine", "groupName": "DEFAULT_GROUP"}),
+        ),
+    ] {
+        caller.admin(method, path, body).await?.with_status(403)?;
+    }
+    let list = caller
+        .admin(Method::GET, "ai/mcp/list", json!({}))
+        .await?
+        .json()?;
+    assert_eq!(each(&list["data"]["pageItems"], "name"), ["mine"]);
+
+    let (operator, request) = (
+        caller.cluster.node(0).operator(),
+        format!("GET /rollcall/audit?contains={}", caller.namespace),
+    );
+    eventually(
+        "the audit log has releases and refusals, but no specification",
+        SOON,
+        || async {
+            let log = operator.call(&request).await?.text;
+            let wanted = [RELEASE, ENDPOINT, "DEFAULT_GROUP:ai/mine", r#""name":"theirs""#];
+            ensure!(
+                wanted.iter().all(|text| log.contains(text)) && !log.contains("forecast"),
+                "{log}"
+            );
+            Ok(())
+        },
+    )
+    .await;
+    Ok(())
+}

@@ -1,0 +1,187 @@
+//! Checks the card of an A2A agent, and puts its endpoints into it.
+
+use rollcall_api_types::ai::AiKind;
+use rollcall_core::{Instance, Metadata, ServiceKey};
+use serde_json::{Value, json};
+use xxhash_rust::xxh3::xxh3_64_with_seed;
+
+use crate::endpoints::{Lookup, url};
+use crate::error::SpecError;
+use crate::json::{fill, items, or, remove, required, text, without_nulls};
+use crate::release::NewVersion;
+use crate::{layout, shape};
+
+const DEFAULT_TRANSPORT: &str = "JSONRPC";
+const TRANSPORT: &str = "__nacos.agent.endpoint.transport__";
+const PATH: &str = "__nacos.agent.endpoint.path__";
+const TLS: &str = "__nacos.agent.endpoint.supportTls__";
+const PROTOCOL: &str = "__nacos.agent.endpoint.protocol__";
+const QUERY: &str = "__nacos.agent.endpoint.query__";
+
+/// Where the URLs in a card come from.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RegistrationType {
+    /// The card itself.
+    Url,
+    /// The registered endpoints, if there are any.
+    Service,
+}
+
+impl RegistrationType {
+    /// `None` for an empty text.
+    pub fn parse(text: &str) -> Result<Option<Self>, SpecError> {
+        match text.to_ascii_uppercase().as_str() {
+            "" => Ok(None),
+            "URL" => Ok(Some(Self::Url)),
+            "SERVICE" => Ok(Some(Self::Service)),
+            _ => Err(SpecError::invalid("registrationType", "want URL or SERVICE")),
+        }
+    }
+}
+
+/// Checks a card, and fills the fields without which the Python SDK refuses it.
+pub fn check_card(
+    namespace: &str,
+    mut card: Value,
+    registration: RegistrationType,
+) -> Result<NewVersion, SpecError> {
+    shape::CARD.conform("agentCard", &mut card)?;
+    layout::check_name(AiKind::Agent, "agentCard.name", text(&card["name"]))?;
+    layout::check_version("agentCard.version", text(&card["version"]))?;
+    for field in ["protocolVersion", "preferredTransport", "url"] {
+        required(&format!("agentCard.{field}"), text(&card[field]))?;
+    }
+    remove(
+        &mut card,
+        &["latestVersion", "latestPublishedVersion", "versionDetails"],
+    );
+    fill(&mut card["description"], "");
+    fill(&mut card["capabilities"], json!({}));
+    for field in ["skills", "defaultInputModes", "defaultOutputModes"] {
+        fill(&mut card[field], json!([]));
+    }
+    for skill in card["skills"].as_array_mut().into_iter().flatten() {
+        ["id", "name", "description"]
+            .iter()
+            .for_each(|field| fill(&mut skill[field], ""));
+        fill(&mut skill["tags"], json!([]));
+    }
+    if let Some(provider) = card.get_mut("provider") {
+        ["organization", "url"]
+            .iter()
+            .for_each(|field| fill(&mut provider[field], ""));
+    }
+    card["registrationType"] = match registration {
+        RegistrationType::Url => "URL".into(),
+        RegistrationType::Service => "SERVICE".into(),
+    };
+    Ok(NewVersion {
+        kind: AiKind::Agent,
+        namespace: layout::namespace(namespace)?.into(),
+        name: text(&card["name"]).into(),
+        version: text(&card["version"]).into(),
+        specification: card,
+        ..NewVersion::default()
+    })
+}
+
+/// The metadata of the instance for an endpoint.
+pub fn endpoint_metadata(
+    transport: &str,
+    protocol: &str,
+    has_tls: bool,
+    path: &str,
+    query: &str,
+) -> Metadata {
+    let pairs = [
+        (TRANSPORT, or(transport, DEFAULT_TRANSPORT)),
+        (PROTOCOL, protocol),
+        (TLS, if has_tls { "true" } else { "false" }),
+        (PATH, path),
+        (QUERY, query),
+    ];
+    Metadata::from_pairs(pairs.map(|(key, value)| (key.into(), value.into())))
+}
+
+fn interface(instance: &Instance) -> Value {
+    let said = |key| instance.metadata.get(key).unwrap_or_default();
+    let scheme = or(said(PROTOCOL), "http").to_ascii_lowercase();
+    let scheme: &str = if scheme == "http" && said(TLS) == "true" {
+        "https"
+    } else {
+        &scheme
+    };
+    let mut url = url(scheme, instance, said(PATH));
+    if !said(QUERY).is_empty() {
+        url.extend(["?", said(QUERY)]);
+    }
+    json!({"url": url, "transport": or(said(TRANSPORT), DEFAULT_TRANSPORT)})
+}
+
+/// What the card for one reader depends on.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct CardReader {
+    /// `None` for the stored type.
+    pub registration: Option<RegistrationType>,
+    /// Tells readers apart, so that they spread over the endpoints.
+    pub seed: u64,
+}
+
+/// The sources of the endpoints of one version of an agent.
+#[derive(Debug)]
+pub(crate) struct AgentEndpoints {
+    pub(crate) service: ServiceKey,
+    pub(crate) registration: RegistrationType,
+    stored: Value,
+}
+
+impl AgentEndpoints {
+    /// Takes the fields that depend on endpoints out of `card`.
+    pub(crate) fn take(service: ServiceKey, card: &mut Value) -> Result<Self, SpecError> {
+        const FIELDS: [&str; 3] = ["url", "preferredTransport", "additionalInterfaces"];
+        required("url", text(&card["url"]))?;
+        let stored = without_nulls(
+            FIELDS
+                .into_iter()
+                .map(|field| (field, card[field].take()))
+                .collect(),
+        );
+        remove(card, &FIELDS);
+        let registration =
+            RegistrationType::parse(text(&card["registrationType"]))?.unwrap_or(RegistrationType::Url);
+        Ok(AgentEndpoints {
+            service,
+            registration,
+            stored,
+        })
+    }
+
+    /// Chooses `url` by rendezvous hashing: a reader keeps its endpoint when another one leaves.
+    pub(crate) fn fields(&self, lookup: Lookup<'_>, reader: CardReader) -> Value {
+        let all: Vec<_> = match reader.registration.unwrap_or(self.registration) {
+            RegistrationType::Service => lookup(&self.service).iter().map(|one| interface(one)).collect(),
+            RegistrationType::Url => Vec::new(),
+        };
+        let rank = |one: &&Value| {
+            let is_preferred =
+                text(&one["transport"]).eq_ignore_ascii_case(text(&self.stored["preferredTransport"]));
+            (
+                is_preferred,
+                xxh3_64_with_seed(text(&one["url"]).as_bytes(), reader.seed),
+            )
+        };
+        match all.iter().max_by_key(rank) {
+            Some(one) => {
+                json!({"url": one["url"], "preferredTransport": one["transport"], "additionalInterfaces": all})
+            }
+            None => self.stored.clone(),
+        }
+    }
+
+    pub(crate) fn urls(&self, lookup: Lookup<'_>) -> Vec<String> {
+        let fields = self.fields(lookup, CardReader::default());
+        let all = items(&fields["additionalInterfaces"]).iter().chain([&fields]);
+        let urls: std::collections::BTreeSet<_> = all.map(|one| text(&one["url"]).to_owned()).collect();
+        urls.into_iter().collect()
+    }
+}

@@ -1,0 +1,155 @@
+//! One stored version, prepared so that a query only has to add the endpoints.
+
+use std::sync::Arc;
+
+use rollcall_api_types::ai::{AiKind, AiTool};
+use rollcall_core::ServiceKey;
+use serde_json::Value;
+
+use crate::agent::{AgentEndpoints, CardReader, RegistrationType};
+use crate::endpoints::{Lookup, McpEndpoints};
+use crate::error::SpecError;
+use crate::json::{self, items, or, remove, text};
+use crate::layout::{ATTACHMENTS, Location, own_service};
+use crate::manifest::{Manifest, conform};
+use crate::shape;
+
+#[derive(Debug)]
+enum Endpoints {
+    Mcp(McpEndpoints),
+    Agent(AgentEndpoints),
+}
+
+/// A version of an MCP server or an agent.
+#[derive(Debug)]
+pub struct Definition {
+    /// The response in the form of Nacos, up to [`Definition::write_tail`].
+    pub head: Arc<[u8]>,
+    /// The name under which it was released.
+    pub released_as: String,
+    /// The version.
+    pub version: String,
+    /// Its description.
+    pub description: String,
+    /// The protocol, or the preferred transport.
+    pub protocol: String,
+    /// False for a disabled server.
+    pub enabled: bool,
+    /// Tools or skills.
+    pub tools: Vec<AiTool>,
+    endpoints: Endpoints,
+}
+
+impl Definition {
+    /// Reads the contents of [`Location::parts`].
+    pub fn parse(
+        location: &Location,
+        manifest: &Manifest,
+        version: &str,
+        parts: &[Option<&[u8]>],
+    ) -> Result<Self, SpecError> {
+        let part = |at: usize, field: &str| match parts.get(at) {
+            Some(Some(stored)) => json::parse(field, stored),
+            _ => Err(SpecError::Missing(field.into())),
+        };
+        let mut detail = part(0, "specification")?;
+        conform(location.kind, "specification", &mut detail)?;
+        let protocol = or(text(&detail["protocol"]), text(&detail["preferredTransport"])).into();
+        let released_as = text(&std::mem::replace(&mut detail["name"], manifest.name().into())).into();
+        detail["version"] = version.into();
+        let endpoints = match location.kind {
+            AiKind::Mcp => {
+                for (at, attachment) in ATTACHMENTS.iter().enumerate() {
+                    if !text(&detail[attachment.reference]).is_empty() {
+                        detail[attachment.field] = part(at + 1, attachment.parameter)?;
+                        shape::ATTACHMENT.conform(attachment.parameter, &mut detail[attachment.field])?;
+                    }
+                    remove(&mut detail, &[attachment.reference]);
+                }
+                remove(&mut detail, &["backendEndpoints", "frontendEndpoints"]);
+                detail["id"] = location.id.as_str().into();
+                detail["namespaceId"] = location.namespace.as_str().into();
+                detail["versionDetail"] = manifest.detail(version);
+                detail["allVersions"] = manifest.details().into();
+                Endpoints::Mcp(McpEndpoints::of(&location.namespace, &detail)?)
+            }
+            AiKind::Agent => {
+                detail["latestVersion"] = (manifest.latest() == version).into();
+                let service = own_service(location.kind, &location.namespace, manifest.name(), version);
+                Endpoints::Agent(AgentEndpoints::take(service, &mut detail)?)
+            }
+        };
+        let mut head = detail.to_string().into_bytes();
+        head.pop();
+        Ok(Definition {
+            head: head.into(),
+            released_as,
+            version: version.into(),
+            description: text(&detail["description"]).into(),
+            protocol,
+            enabled: detail["enabled"] != false,
+            tools: tools(&detail),
+            endpoints,
+        })
+    }
+
+    /// Appends the rest of the response.
+    pub fn write_tail(&self, lookup: Lookup<'_>, reader: CardReader, out: &mut Vec<u8>) {
+        match &self.endpoints {
+            Endpoints::Mcp(endpoints) => {
+                endpoints.write(lookup, out);
+                out.push(b'}');
+            }
+            Endpoints::Agent(endpoints) => {
+                out.push(b',');
+                out.extend(endpoints.fields(lookup, reader).to_string().bytes().skip(1));
+            }
+        }
+    }
+
+    /// The endpoints that clients get, sorted.
+    pub fn urls(&self, lookup: Lookup<'_>) -> Vec<String> {
+        match &self.endpoints {
+            Endpoints::Mcp(endpoints) => endpoints.urls(lookup),
+            Endpoints::Agent(endpoints) => endpoints.urls(lookup),
+        }
+    }
+
+    /// The services whose instances are its endpoints.
+    pub fn services(&self) -> Vec<ServiceKey> {
+        match &self.endpoints {
+            Endpoints::Mcp(endpoints) => endpoints.services(),
+            Endpoints::Agent(endpoints) => vec![endpoints.service.clone()],
+        }
+    }
+
+    /// The service in which endpoints register themselves.
+    pub fn target(&self) -> Option<&ServiceKey> {
+        match &self.endpoints {
+            Endpoints::Mcp(endpoints) => endpoints.target.as_ref(),
+            Endpoints::Agent(endpoints) => Some(&endpoints.service),
+        }
+    }
+
+    /// The stored type of an agent.
+    pub fn registration(&self) -> Option<RegistrationType> {
+        match &self.endpoints {
+            Endpoints::Mcp(_) => None,
+            Endpoints::Agent(endpoints) => Some(endpoints.registration),
+        }
+    }
+}
+
+fn tools(detail: &Value) -> Vec<AiTool> {
+    let specification = &detail["toolSpec"];
+    let tool = |tool: &Value| AiTool {
+        name: text(&tool["name"]).into(),
+        description: text(&tool["description"]).into(),
+        enabled: specification["toolsMeta"][text(&tool["name"])]["enabled"] != false,
+    };
+    items(&specification["tools"])
+        .iter()
+        .chain(items(&detail["skills"]))
+        .map(tool)
+        .collect()
+}

@@ -1,0 +1,16 @@
+//! MCP servers and A2A agents in the stored form of Nacos 3.1: definitions are configurations, and endpoints are
+//! instances. Has no I/O and no clock. Documents stay JSON values, because their models grow with each release of Nacos.
+
+pub mod agent;
+pub mod definition;
+pub mod endpoints;
+mod error;
+pub mod json;
+pub mod layout;
+pub mod manifest;
+pub mod mcp;
+pub mod release;
+mod shape;
+
+pub use error::SpecError;
+pub use rollcall_api_types::ai::AiKind;

@@ -1,0 +1,97 @@
+//! `ReleaseMcpServerRequest` and `ReleaseAgentCardRequest`: add a version.
+
+use rollcall_ai::agent::{RegistrationType, check_card};
+use rollcall_ai::json::{or, text};
+use rollcall_ai::mcp::Specifications;
+use rollcall_app::ai::changes::{ReleaseMode, release};
+use rollcall_node::{Subject, Verb};
+use rollcall_wire::grpc::lenient_json::{Bool, Text, object};
+use rollcall_wire::grpc::payload::{OK_HEAD, OK_TAIL};
+use rollcall_wire::json;
+use serde_json::Value;
+
+use super::{answer, subject};
+use crate::grpc::handler::{Context, Later, Request};
+use crate::status_codes::GrpcFailure;
+
+object! {
+    /// A version of an MCP server.
+    ReleaseMcpServerRequest<'a> {
+        /// Namespace.
+        namespace ("namespaceId"): Text<'a> = Text(None),
+        /// Name of the server.
+        name ("mcpName"): Text<'a> = Text(None),
+        /// The server.
+        server ("serverSpecification"): Value = Value::Null,
+        /// Its tools.
+        tools ("toolSpecification"): Value = Value::Null,
+        /// Its resources.
+        resources ("resourceSpecification"): Value = Value::Null,
+        /// Where its endpoints are.
+        endpoint ("endpointSpecification"): Value = Value::Null,
+    }
+}
+
+object! {
+    /// A version of an agent.
+    ReleaseAgentCardRequest<'a> {
+        /// Namespace.
+        namespace ("namespaceId"): Text<'a> = Text(None),
+        /// The card.
+        card ("agentCard"): Value = Value::Null,
+        /// `URL` or `SERVICE`.
+        registration ("registrationType"): Text<'a> = Text(None),
+        /// Makes it the latest.
+        as_latest ("setAsLatest"): Bool = Bool(false),
+    }
+}
+
+impl<'a> Request<'a> for ReleaseMcpServerRequest<'a> {
+    type Done = Later;
+    const VERB: Verb = Verb::Write;
+    const IS_AUDITED: bool = true;
+
+    fn subject(&self) -> Subject<'_> {
+        subject(
+            &self.namespace,
+            or(text(&self.server["name"]), self.name.as_str()),
+        )
+    }
+
+    fn handle(self, context: &Context<'_>) -> Result<Later, GrpcFailure> {
+        let sent = Specifications {
+            server: self.server,
+            attachments: [self.tools, self.resources],
+            endpoint: self.endpoint,
+            needs_endpoint: false,
+        };
+        let new = sent.check(self.namespace.as_str(), self.name.as_str())?;
+        let (app, sender) = (context.app.clone(), context.sender.clone());
+        Ok(Box::pin(async move {
+            let id = release(&app, &sender, new, ReleaseMode::Add).await?;
+            Ok(answer("mcpId", |out| json::string(out, &id)))
+        }))
+    }
+}
+
+impl<'a> Request<'a> for ReleaseAgentCardRequest<'a> {
+    type Done = Later;
+    const VERB: Verb = Verb::Write;
+    const IS_AUDITED: bool = true;
+
+    fn subject(&self) -> Subject<'_> {
+        subject(&self.namespace, text(&self.card["name"]))
+    }
+
+    fn handle(self, context: &Context<'_>) -> Result<Later, GrpcFailure> {
+        let registration =
+            RegistrationType::parse(self.registration.as_str())?.unwrap_or(RegistrationType::Service);
+        let mut new = check_card(self.namespace.as_str(), self.card, registration)?;
+        new.as_latest = self.as_latest.0;
+        let (app, sender) = (context.app.clone(), context.sender.clone());
+        Ok(Box::pin(async move {
+            release(&app, &sender, new, ReleaseMode::Add).await?;
+            Ok([OK_HEAD, OK_TAIL].concat().into())
+        }))
+    }
+}

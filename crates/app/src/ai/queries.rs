@@ -1,0 +1,134 @@
+//! Finds MCP servers and agents for a caller.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use rollcall_ai::agent::CardReader;
+use rollcall_ai::{AiKind, layout};
+use rollcall_core::{Instance, Selection, ServiceKey};
+use rollcall_node::Subject;
+use rollcall_wire::document::Document;
+use smol_str::SmolStr;
+
+use super::error::AiError;
+use super::index::{IndexEntry, Prepared};
+use crate::application::Application;
+use crate::sender::Sender;
+
+/// What a request names.
+#[derive(Clone, Debug)]
+pub struct AiSelector {
+    /// MCP server or agent.
+    pub kind: AiKind,
+    /// The namespace.
+    pub namespace: SmolStr,
+    /// The name.
+    pub name: SmolStr,
+    /// Counts in place of the name, unless it is empty.
+    pub id: SmolStr,
+    /// A version, or empty.
+    pub version: SmolStr,
+}
+
+impl AiSelector {
+    /// Checks the namespace, and that there is a name or an id.
+    pub fn new(
+        kind: AiKind,
+        namespace: &str,
+        (name, id): (&str, &str),
+        version: &str,
+    ) -> Result<Self, AiError> {
+        if name.is_empty() && id.is_empty() {
+            let field = if kind == AiKind::Mcp {
+                "mcpName"
+            } else {
+                "agentName"
+            };
+            return Err(rollcall_ai::SpecError::Missing(field.into()).into());
+        }
+        Ok(AiSelector {
+            kind,
+            namespace: layout::namespace(namespace)?.into(),
+            name: name.into(),
+            id: id.into(),
+            version: version.into(),
+        })
+    }
+}
+
+pub(super) fn subject(entry: &IndexEntry) -> Subject<'_> {
+    Subject::AiResource {
+        namespace: &entry.location.namespace,
+        name: &entry.name,
+    }
+}
+
+/// The manifest in this member's copy of the store, if the sender has the right for its name.
+pub(super) async fn entry(
+    app: &Application,
+    sender: &Sender,
+    wanted: &AiSelector,
+) -> Result<Arc<IndexEntry>, AiError> {
+    let catalog = app.ai().catalog(wanted.kind, &wanted.namespace).await?;
+    let (found, named) = match wanted.id.is_empty() {
+        true => (catalog.named(&wanted.name), &wanted.name),
+        false => (catalog.with_id(&wanted.id), &wanted.id),
+    };
+    let found = found.ok_or_else(|| AiError::NotFound(wanted.kind, named.to_string()))?;
+    sender.check(subject(found))?;
+    Ok(found.clone())
+}
+
+/// Finds a version. Clients release anew what is not found, so that is said only after catching up with the leader.
+pub async fn find(
+    app: &Application,
+    sender: &Sender,
+    wanted: &AiSelector,
+) -> Result<(Arc<IndexEntry>, Arc<Prepared>), AiError> {
+    let look = || async {
+        let entry = entry(app, sender, wanted).await?;
+        let prepared = app.ai().version(&entry, &wanted.version).await?;
+        Ok((entry, prepared))
+    };
+    match look().await {
+        Err(AiError::NotFound(..) | AiError::NoVersion(..) | AiError::Unreadable(..)) => {
+            Box::pin(app.configurations().catch_up()).await?;
+            look().await
+        }
+        found => found,
+    }
+}
+
+/// Appends a version with its endpoints, in the form of Nacos.
+pub fn write_detail(app: &Application, prepared: &Prepared, reader: CardReader, out: &mut Document) {
+    out.append_shared(Bytes::from_owner(prepared.definition.head.clone()));
+    prepared
+        .definition
+        .write_tail(&|service| callable(app, service), reader, out);
+}
+
+/// The instances that a client of the service would call.
+pub(super) fn callable(app: &Application, service: &ServiceKey) -> Vec<Arc<Instance>> {
+    let view = app
+        .executor()
+        .node()
+        .registry()
+        .service(service)
+        .map(|found| found.shown());
+    view.iter()
+        .flat_map(|view| view.called(Selection::default()))
+        .cloned()
+        .collect()
+}
+
+/// The manifests that the sender may read and whose names match, by name.
+pub async fn list(
+    app: &Application,
+    sender: &Sender,
+    (kind, namespace): (AiKind, &str),
+    matches: impl Fn(&str) -> bool,
+) -> Result<Vec<Arc<IndexEntry>>, AiError> {
+    let catalog = app.ai().catalog(kind, layout::namespace(namespace)?).await?;
+    let is_shown = |entry: &&Arc<IndexEntry>| matches(&entry.name) && sender.scope.shows(subject(entry));
+    Ok(catalog.entries.iter().filter(is_shown).cloned().collect())
+}

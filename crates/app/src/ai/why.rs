@@ -1,0 +1,47 @@
+//! Lets `why` take the name of an MCP server or an agent.
+
+use rollcall_ai::AiKind;
+use rollcall_api_types::ApiError;
+use rollcall_api_types::events::{Explanation, SubjectFilter, WhyQuery};
+use rollcall_core::ServiceKey;
+
+use super::queries::{self, AiSelector};
+use crate::application::Application;
+use crate::events::why;
+use crate::sender::Sender;
+
+/// As [`why::explain`], and also for the endpoints of the latest version of a server or agent with that name.
+pub async fn explain(app: &Application, sender: &Sender, query: WhyQuery) -> Result<Explanation, ApiError> {
+    let mut all = why::explain(app, sender, query.clone()).await?;
+    for service in services(app, sender, &query.subject).await {
+        let mut query = query.clone();
+        query.subject.namespace = Some(service.namespace().into());
+        query.subject.group = Some(service.group().into());
+        query.subject.name = Some(service.name().into());
+        let more = why::explain(app, sender, query).await?;
+        all.total += more.total;
+        all.items.extend(more.items);
+        all.services.extend(more.services);
+        all.refusals.extend(more.refusals);
+        all.similar.clear();
+    }
+    all.items.truncate(query.limit.get());
+    Ok(all)
+}
+
+async fn services(app: &Application, sender: &Sender, subject: &SubjectFilter) -> Vec<ServiceKey> {
+    let mut services = Vec::new();
+    let (Some(namespace), None, Some(name)) = (&subject.namespace, &subject.group, &subject.name) else {
+        return services;
+    };
+    for kind in [AiKind::Mcp, AiKind::Agent] {
+        if let Ok(wanted) = AiSelector::new(kind, namespace, (name, ""), "")
+            && let Ok(entry) = queries::entry(app, sender, &wanted).await
+            && let Ok(latest) = app.ai().version(&entry, "").await
+        {
+            services.extend(latest.definition.services());
+        }
+    }
+    services.retain(|service| (service.namespace(), service.name()) != (namespace.as_str(), name.as_str()));
+    services
+}
