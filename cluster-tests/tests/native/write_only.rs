@@ -95,6 +95,7 @@ async fn no_write_returns_what_its_caller_may_not_read() -> Result<()> {
     write(&format!("DELETE instance?{at}"), Value::Null, 204).await?;
     write("DELETE service?name=s", Value::Null, 409).await?;
     write("DELETE overview/problem?name=s", Value::Null, 404).await?;
+    write("DELETE ai/resource?name=s", Value::Null, 404).await?;
 
     let content = |base: &Value| json!({"content": "x", "baseVersion": base});
     write("PUT configuration?name=c", content(&json!("0")), 409).await?;
