@@ -36,6 +36,36 @@ needs() {
     die "$1 is not installed and cannot be installed"
 }
 
+# unpacked_programs NAME "PACKAGE..." PROGRAM...: unpacks Debian packages once, with the libraries that the machine lacks, and
+# prints a directory with these programs of /usr. Unlike an installation, this starts no daemon.
+unpacked_programs() (
+  local dir=$cache/$1 packages download package program libraries
+  read -ra packages <<<"$2"
+  mkdir -p "$cache"
+  exec 9>"$dir.lock"
+  flock 9
+  if [ "$(cat "$dir/unpacked.txt" 2>/dev/null)" != "$2" ]; then
+    rm -rf "$dir"
+    mkdir -p "$dir/archives/partial" "$dir/bin"
+    download=(apt-get install --download-only --reinstall --no-install-recommends -y -o Debug::NoLocking=true
+      -o Dir::Cache::archives="$dir/archives" "${packages[@]}")
+    "${download[@]}" || { as_root apt-get update && "${download[@]}"; } || die "cannot download $2"
+    for package in "$dir"/archives/*.deb; do dpkg-deb --extract "$package" "$dir/root"; done
+    rm -rf "$dir/archives"
+    libraries=$(uname -m)-linux-gnu
+    for program in "${@:3}"; do
+      cat >"$dir/bin/${program#*/}" <<END
+#!/bin/sh
+root=\${0%/*}/../root
+LD_LIBRARY_PATH=\$root/usr/lib/$libraries:\$root/lib/$libraries exec "\$root/usr/$program" "\$@"
+END
+      chmod +x "$dir/bin/${program#*/}"
+    done
+    echo "$2" >"$dir/unpacked.txt"
+  fi >&2
+  printf '%s\n' "$dir/bin"
+)
+
 # cargo_suite COMMAND ARGUMENT...: runs cargo in the profile of the tests. It always selects the whole workspace: a part
 # would have other features, and compile its dependencies again.
 cargo_suite() {
