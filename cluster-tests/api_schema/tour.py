@@ -15,6 +15,8 @@ CHECKS = [checks.status_code_conformance, checks.content_type_conformance, check
 LEFT_OUT = {"StreamEvents", "DrainNode"}
 # These need a Nacos; tests/native/bridge calls them.
 LEFT_OUT |= {"StartBridge", "GetBridgeStatus", "PruneBridge", "FinishBridge"}
+# These need a provider; tests/native/logins calls them.
+LEFT_OUT |= {"BeginOidcLogin", "BeginDeviceLogin", "PollDeviceLogin"}
 PASSWORD = "a password"
 
 
@@ -101,6 +103,8 @@ def users(call):
     call("UpdateUser", {"roles": ["team"]})
     call("AddPermission", role="team", resource="public:*:*", action="r")
     call("CreateToken", {"roles": ["team"], "life": "1h"}, name="ci")
+    call("AddGroupRole", provider="oidc", group="shop", role="team")
+    call("CheckLogin", {})
     call("WhoCan", action="r")
     call("IssueToken", login)
     call("SignIn", login)

@@ -12,7 +12,8 @@ use crate::common_flags::{self, GlobalFlags, json};
 use crate::journal::{events, why};
 use crate::naming::{changes, clients, dns, instances, overrides, services};
 use crate::{
-    backup, completion, config, login, migrate, register, restore, settings, store, users, verify, webhooks,
+    backup, completion, config, groups, login, migrate, register, restore, settings, store, users, verify,
+    webhooks,
 };
 
 /// The help of the program itself. The list that clap makes would fill three screens.
@@ -28,7 +29,7 @@ Steer traffic           disable, enable, quarantine, weight
 Register a program      register, deregister
 Configurations          config, namespaces
 The cluster             members, health, drain, switches, store, verify, backup, restore, settings
-Users                   users, roles, rights, tokens, who-can, audit
+Users                   users, groups, roles, rights, tokens, who-can, audit
 Move from Nacos         migrate, bridge
 This machine            login, logout, whoami, completion, demo
 
@@ -96,6 +97,7 @@ pub(crate) enum Action {
     /// Prints each setting with which a node would run, and where it comes from
     #[command(after_help = settings::AFTER_HELP)]
     Settings,
+    Groups(groups::Groups),
     Login(login::Login),
     /// Removes the profile, with its tokens
     Logout,

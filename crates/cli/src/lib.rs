@@ -24,6 +24,7 @@ mod connection;
 mod demo;
 mod error;
 mod exit_code;
+mod groups;
 mod health;
 mod invocation;
 mod journal;

@@ -22,8 +22,8 @@ use crate::journal::{events, why};
 use crate::naming::{changes, clients, dns, instances, overrides, services};
 use crate::output::complain;
 use crate::{
-    ai, backup, completion, config, demo, health, login, migrate, register, restore, settings, store, users,
-    verify, webhooks,
+    ai, backup, completion, config, demo, groups, health, login, migrate, register, restore, settings, store,
+    users, verify, webhooks,
 };
 
 /// Runs a command line, whose first argument is the name of the program.
@@ -167,6 +167,7 @@ async fn execute(action: Action, mut flags: GlobalFlags) -> Result<Outcome, Comm
             Ok(restore::run(&call.connection, it, spare).await?.into())
         }
         Action::Settings => settings::run(&flags).await,
+        Action::Groups(it) => groups::run(&call()?, it).await,
         Action::Login(it) => login::log_in(flags, it).await,
         Action::Logout => login::log_out(&flags),
         Action::Whoami => login::who_am_i(&call()?).await,

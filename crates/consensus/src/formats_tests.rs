@@ -293,16 +293,7 @@ fn forms_of_users() -> Vec<(&'static str, Vec<u8>)> {
         Remove(users::Key::User("u".into())),
         Remove(users::Key::User("v".into())),
     ];
-    let (mut rows, mut forms) = (MemoryRows::new(), Vec::new());
-    for (version, command) in (1..).zip(commands.map(Command::Users)) {
-        forms.push(("command", postcard::to_stdvec(&command).unwrap()));
-        let outcome = command.apply(&mut Tables::new(&mut rows, version));
-        forms.push(("outcome", postcard::to_stdvec(&outcome).unwrap()));
-    }
-    forms.extend(
-        rows.into_iter()
-            .map(|(key, value)| ("row", [key, value].concat())),
-    );
+    let mut forms = applied_to_users(commands);
     forms.push((
         "question",
         encode(&Question::Users { known: 1, skip: 2 }).unwrap().into(),
@@ -314,6 +305,46 @@ fn forms_of_users() -> Vec<(&'static str, Vec<u8>)> {
             .into(),
     ));
     forms
+}
+
+/// These commands with their outcomes, and the rows that they leave.
+fn applied_to_users<const N: usize>(commands: [users::Command; N]) -> Vec<(&'static str, Vec<u8>)> {
+    let (mut rows, mut forms) = (MemoryRows::new(), Vec::new());
+    for (version, command) in (1..).zip(commands.map(Command::Users)) {
+        forms.push(("command", postcard::to_stdvec(&command).unwrap()));
+        let outcome = command.apply(&mut Tables::new(&mut rows, version));
+        forms.push(("outcome", postcard::to_stdvec(&outcome).unwrap()));
+    }
+    forms.extend(
+        rows.into_iter()
+            .map(|(key, value)| ("row", [key, value].concat())),
+    );
+    forms
+}
+
+/// The commands about users and groups of LDAP and OIDC.
+fn forms_of_providers() -> Vec<(&'static str, Vec<u8>)> {
+    let user = users::ExternalUser {
+        name: "u".into(),
+        provider: users::Provider::Oidc,
+        subject: "s".into(),
+        groups: ["g".into()].into(),
+        issued: 1,
+    };
+    let mapping = users::GroupRole {
+        provider: users::Provider::Ldap,
+        group: "g".into(),
+        role: "r".into(),
+    };
+    let commands = [
+        users::Command::Link(user, 2),
+        users::Command::Add(users::Row::GroupRole(mapping)),
+    ];
+    assert_eq!(
+        commands.clone().map(|command| Command::Users(command).level()),
+        [5, 5]
+    );
+    applied_to_users(commands)
 }
 
 /// The commands of level 2, the entry of the history with a note, and the introduction that names this level.
@@ -502,6 +533,7 @@ fn forms() -> String {
         .chain(forms_of_level_4())
         .chain(crate::parts::rollouts::tests::forms())
         .chain(crate::parts::proposals::tests::forms())
+        .chain(forms_of_providers())
     {
         add(name, &bytes);
     }

@@ -6,6 +6,7 @@ pub mod compare_members;
 mod error;
 pub mod http_client;
 pub mod nacos;
+pub mod trusted_authorities;
 pub mod webhook_client;
 
 pub use error::RequestError;

@@ -1,11 +1,10 @@
-//! Sends the requests of webhooks: to allowed addresses only, directly or through a proxy.
+//! Sends the requests of webhooks and OIDC: to allowed addresses only, directly or through a proxy.
 //!
 //! Each request has a connection of its own, to the very address that was checked. No error has a part of the URL but its
 //! host.
 
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, ToSocketAddrs};
-use std::sync::Arc;
 use std::time::Duration;
 
 use base64::Engine;
@@ -18,24 +17,20 @@ use hyper::client::conn::http1;
 use hyper_util::rt::TokioIo;
 use percent_encoding::percent_decode_str;
 use rollcall_net::tls::files::TlsError;
-use rollcall_net::tls::trust::command_config;
-use rollcall_platform::blocking_work::on_another_thread;
 use rollcall_platform::destinations::Destinations;
 use rollcall_platform::root_cause::root_cause;
 use rollcall_platform::work_limit::WorkLimit;
-use rollcall_settings::tls::{CommandTls, Files};
 use rollcall_settings::values::duration;
 use rollcall_settings::webhooks::{Proxy, WebhookSettings};
-use rustls::ClientConfig;
 use rustls::pki_types::ServerName;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
-use tokio::sync::Mutex;
-use tokio::time::{Instant, timeout};
+use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
 use url::{Host, Position, Url};
 
 use crate::http_client::UNTRUSTED;
+use crate::trusted_authorities::TrustedAuthorities;
 
 /// Largest part of the body of a response that is read, in bytes.
 const MAX_BODY: usize = 16 << 10;
@@ -43,8 +38,6 @@ const MAX_BODY: usize = 16 << 10;
 const MAX_HEAD: usize = 64 << 10;
 /// Largest number of names that are looked up at a time. Each takes a thread until its name server answers.
 const LOOKUPS: u32 = 128;
-/// Time after which the CA certificates are read again.
-const TRUST_LIFE: Duration = Duration::from_secs(60);
 
 /// Why a request has no response.
 #[derive(Debug, thiserror::Error)]
@@ -92,8 +85,8 @@ pub struct Reply {
 /// Sends the requests of webhooks. Follows no redirect.
 pub struct WebhookClient {
     settings: WebhookSettings,
-    /// The CA certificates, and when they were read.
-    trust: Mutex<Option<(Instant, Arc<ClientConfig>)>>,
+    trust: TrustedAuthorities,
+    max_body: usize,
     lookups: WorkLimit,
 }
 
@@ -101,10 +94,17 @@ impl WebhookClient {
     /// Reads no file yet.
     pub fn new(settings: WebhookSettings) -> Self {
         WebhookClient {
+            trust: TrustedAuthorities::new(settings.authority.clone()),
             settings,
-            trust: Mutex::default(),
+            max_body: MAX_BODY,
             lookups: WorkLimit::new(LOOKUPS),
         }
+    }
+
+    /// The same client, which reads this many bytes of a response.
+    #[must_use]
+    pub fn reading_up_to(self, max_body: usize) -> Self {
+        WebhookClient { max_body, ..self }
     }
 
     /// Checks the file in `webhook_authority`. Blocks.
@@ -112,10 +112,7 @@ impl WebhookClient {
     /// # Errors
     /// What is wrong with it.
     pub fn check_files(settings: &WebhookSettings) -> Result<(), TlsError> {
-        match settings.authority {
-            Some(_) => command_config(&trusted(settings)).map(drop),
-            None => Ok(()),
-        }
+        TrustedAuthorities::new(settings.authority.clone()).check()
     }
 
     /// Checks the host of a URL as far as that needs no name server.
@@ -143,14 +140,25 @@ impl WebhookClient {
         headers: &[(&str, String)],
         body: String,
     ) -> Result<Reply, DeliveryError> {
-        let mut request = Request::post(&url[Position::BeforePath..Position::AfterQuery])
-            .header(HOST, &url[Position::BeforeHost..Position::AfterPort])
-            .header(USER_AGENT, "Rollcall")
+        let mut request = Request::builder()
+            .method("POST")
             .header(CONTENT_TYPE, "application/json; charset=utf-8");
         for (name, value) in headers {
             request = request.header(*name, value);
         }
-        let request = with_credentials(request, AUTHORIZATION, url);
+        self.request(url, with_credentials(request, AUTHORIZATION, url), body)
+            .await
+    }
+
+    /// Sends a request with the method and the headers of `request`.
+    ///
+    /// # Errors
+    /// As [`WebhookClient::post`].
+    pub async fn request(&self, url: &Url, request: Builder, body: String) -> Result<Reply, DeliveryError> {
+        let request = request
+            .uri(&url[Position::BeforePath..Position::AfterQuery])
+            .header(HOST, &url[Position::BeforeHost..Position::AfterPort])
+            .header(USER_AGENT, "Rollcall");
         let limit = duration(self.settings.timeout);
         let sent = timeout(limit, Box::pin(self.send(url, request, body))).await;
         sent.unwrap_or(Err(DeliveryError::Timeout(limit)))
@@ -162,7 +170,7 @@ impl WebhookClient {
             let stream = self.connect(&addresses, url).await?;
             return match url.scheme() {
                 "https" => self.exchange_with_tls(stream, url, request, body).await,
-                _ => exchange(stream, request, body).await,
+                _ => exchange(stream, request, body, self.max_body).await,
             };
         };
         let of_proxy = |error| DeliveryError::Proxy(Box::new(error));
@@ -180,6 +188,7 @@ impl WebhookClient {
             stream,
             with_credentials(request, PROXY_AUTHORIZATION, proxy),
             body,
+            self.max_body,
         )
         .await
     }
@@ -259,7 +268,7 @@ impl WebhookClient {
         body: String,
     ) -> Result<Reply, DeliveryError> {
         let name = ServerName::try_from(host(url).replace(['[', ']'], "")).map_err(broken)?;
-        let stream = TlsConnector::from(self.trust().await?)
+        let stream = TlsConnector::from(self.trust.config().await?)
             .connect(name, stream)
             .await;
         let stream =
@@ -269,18 +278,7 @@ impl WebhookClient {
                     false => DeliveryError::Tls(error),
                 },
             )?;
-        exchange(stream, request, body).await
-    }
-
-    async fn trust(&self) -> Result<Arc<ClientConfig>, TlsError> {
-        let mut trust = self.trust.lock().await;
-        if let Some((_, config)) = trust.as_ref().filter(|(read, _)| read.elapsed() < TRUST_LIFE) {
-            return Ok(config.clone());
-        }
-        let files = trusted(&self.settings);
-        let config = Arc::new(on_another_thread(move || command_config(&files)).await?);
-        *trust = Some((Instant::now(), config.clone()));
-        Ok(config)
+        exchange(stream, request, body, self.max_body).await
     }
 }
 
@@ -299,16 +297,6 @@ fn choose(
         // The proxy could take any of the addresses.
         Some(ip) => Err(DeliveryError::NotAllowed(ip.to_string())),
         None => Ok((direct, settings.proxy.as_ref())),
-    }
-}
-
-fn trusted(settings: &WebhookSettings) -> CommandTls {
-    CommandTls {
-        files: Files {
-            authority: settings.authority.clone(),
-            ..Files::default()
-        },
-        trusts_any_server: false,
     }
 }
 
@@ -367,6 +355,7 @@ async fn exchange(
     stream: impl AsyncRead + AsyncWrite + Unpin,
     request: Builder,
     body: String,
+    max_body: usize,
 ) -> Result<Reply, DeliveryError> {
     let (mut sender, connection) = options().handshake(TokioIo::new(stream)).await.map_err(broken)?;
     let reading = async {
@@ -374,7 +363,7 @@ async fn exchange(
         let (head, mut incoming) = response.map_err(broken)?.into_parts();
         let mut body = Vec::new();
         // The status counts also when the body breaks off.
-        while body.len() < MAX_BODY
+        while body.len() < max_body
             && let Some(Ok(frame)) = incoming.frame().await
         {
             body.extend(frame.into_data().unwrap_or_default());
@@ -410,6 +399,8 @@ async fn drive<T>(connection: impl Future, work: impl Future<Output = T>) -> T {
 
 #[cfg(test)]
 mod tests {
+    use std::sync::Arc;
+
     use rollcall_platform::ip_network::Network;
 
     use super::*;

@@ -78,6 +78,7 @@ pub async fn run(mut config: Config, log: Log) -> Result<(), StartError> {
     };
     config.node.operators = operator_token::access(&config.operator_token)?;
     WebhookClient::check_files(&config.webhooks)?;
+    rollcall_logins::start_check::check(&config.users)?;
     raise_file_limit();
     let list = MemberList::start(&config, &sockets.network).await?;
 

@@ -45,6 +45,9 @@ pub enum StartError {
     /// A certificate, a key or an authority cannot be used.
     #[error(transparent)]
     Tls(#[from] TlsError),
+    /// A setting of LDAP or OIDC cannot be used.
+    #[error(transparent)]
+    Provider(#[from] rollcall_logins::start_check::SettingError),
     /// The connections to other members cannot start.
     #[error("cannot start the peer side")]
     Peers(#[source] PeerError),

@@ -14,6 +14,8 @@ use crate::data_dir_names::FileNames;
 use crate::draft::Draft;
 use crate::error::{ConfigError, ValueError};
 use crate::features::{AuditPlace, UserSettings};
+use crate::providers::{self, LdapSettings, OidcSettings};
+use crate::tls::File;
 use crate::{cluster_secret, values};
 
 /// Name of the file in `data_dir` with the token of operators.
@@ -100,6 +102,8 @@ pub(super) fn users(
         ("auth_console_api", draft.auth_console_api == Some(true)),
         ("admin_password", draft.admin_password.is_some()),
         ("admin_password_file", draft.admin_password_file.is_some()),
+        ("ldap_urls", draft.ldap_urls.is_some()),
+        ("oidc_issuer", draft.oidc_issuer.is_some()),
     ];
     if let (None, Some((key, _))) = (data_dir, need_users.into_iter().find(|(_, is_set)| *is_set)) {
         return Err(draft.error(key, "needs a directory for the users, and data_dir is none"));
@@ -113,7 +117,101 @@ pub(super) fn users(
         setup_path: (!is_open).then(|| format!("{context_path}/v3/auth/user/admin")),
         closed_paths: closed_paths(draft),
         dns_roles: draft.dns_roles.iter().flatten().cloned().collect(),
+        ldap: ldap(draft)?,
+        oidc: oidc(draft)?,
     })
+}
+
+/// Refuses the settings of a provider that lacks its `main` one.
+fn unused<T>(draft: &Draft, start: &str, main: &str) -> Result<Option<T>, ConfigError> {
+    match draft.given.iter().find(|given| given.key.starts_with(start)) {
+        Some(given) => Err(draft.error(&given.key, format_args!("needs {main}"))),
+        None => Ok(None),
+    }
+}
+
+fn ldap(draft: &Draft) -> Result<Option<LdapSettings>, ConfigError> {
+    let Some(urls) = draft.ldap_urls.clone() else {
+        return unused(draft, "ldap_", "ldap_urls");
+    };
+    let base_dn = draft
+        .ldap_base_dn
+        .clone()
+        .ok_or_else(|| draft.error("ldap_urls", "needs ldap_base_dn"))?;
+    let password = or_file(
+        draft,
+        "ldap_bind_password",
+        &draft.ldap_bind_password,
+        providers::secret,
+    )?;
+    let bind = match (draft.ldap_bind_dn.clone(), password) {
+        (Some(_), None) => return Err(draft.error("ldap_bind_dn", "needs ldap_bind_password")),
+        (None, Some(_)) => return unused(draft, "ldap_bind_", "ldap_bind_dn"),
+        (dn, password) => dn.zip(password),
+    };
+    let group_filter = draft
+        .ldap_group_filter
+        .as_deref()
+        .unwrap_or("(|(member={dn})(uniqueMember={dn}))");
+    let key = "ldap_authority";
+    Ok(Some(LdapSettings {
+        urls,
+        start_tls: draft.ldap_start_tls.unwrap_or_default(),
+        authority: draft.ldap_authority.clone().map(|path| File { key, path }),
+        bind,
+        user_attribute: draft.ldap_user_attribute.as_deref().unwrap_or("uid").into(),
+        user_filter: draft.ldap_user_filter.clone().filter(|filter| filter != "none"),
+        group_base_dn: draft.ldap_group_base_dn.as_ref().unwrap_or(&base_dn).clone(),
+        base_dn,
+        group_filter: (group_filter != "none").then(|| group_filter.into()),
+        lower_case: draft.ldap_lower_case.unwrap_or_default(),
+        timeout: values::duration(draft.ldap_timeout.unwrap_or(Millis::secs(3))),
+    }))
+}
+
+fn oidc(draft: &Draft) -> Result<Option<OidcSettings>, ConfigError> {
+    let Some(issuer) = draft.oidc_issuer.clone() else {
+        return unused(draft, "oidc_", "oidc_issuer");
+    };
+    let client_id = draft
+        .oidc_client_id
+        .clone()
+        .ok_or_else(|| draft.error("oidc_issuer", "needs oidc_client_id"))?;
+    let scope = draft.oidc_scope.as_deref().unwrap_or("profile email");
+    let further = scope
+        .split([' ', ','])
+        .filter(|scope| !["", "openid"].contains(scope));
+    let key = "oidc_authority";
+    Ok(Some(OidcSettings {
+        issuer,
+        client_secret: or_file(
+            draft,
+            "oidc_client_secret",
+            &draft.oidc_client_secret,
+            providers::secret,
+        )?,
+        redirect_url: draft.oidc_redirect_url.clone(),
+        scope: further.fold("openid".into(), |all, scope| all + " " + scope),
+        audiences: draft
+            .oidc_audiences
+            .clone()
+            .unwrap_or_else(|| vec![client_id.clone()]),
+        client_id,
+        username_claim: draft
+            .oidc_username_claim
+            .as_deref()
+            .unwrap_or("preferred_username")
+            .into(),
+        groups_claims: draft
+            .oidc_groups_claims
+            .clone()
+            .unwrap_or_else(|| vec!["groups".into()]),
+        admin_group: draft.oidc_admin_group.clone().filter(|group| group != "none"),
+        keys_life: values::duration(draft.oidc_keys_life.unwrap_or(Millis::secs(3_600))),
+        authority: draft.oidc_authority.clone().map(|path| File { key, path }),
+        proxy: draft.oidc_proxy.clone(),
+        timeout: draft.oidc_timeout.unwrap_or(Millis::secs(5)),
+    }))
 }
 
 /// The value of `key`, or the value in the file that `<key>_file` names.

@@ -14,6 +14,7 @@ use rollcall_node::Login;
 use rollcall_platform::ip_network::Network;
 use rollcall_platform::memory_use::MemoryLimit;
 use smol_str::SmolStr;
+use url::Url;
 
 use crate::error::ConfigError;
 use crate::log_format::LogFormat;
@@ -92,6 +93,33 @@ draft! {
     auth_console_api: bool,
     admin_password: Secret,
     admin_password_file: String,
+    ldap_urls: Vec<Url>,
+    ldap_start_tls: bool,
+    ldap_authority: String,
+    ldap_bind_dn: String,
+    ldap_bind_password: Secret,
+    ldap_bind_password_file: String,
+    ldap_base_dn: String,
+    ldap_user_attribute: String,
+    ldap_user_filter: String,
+    ldap_group_base_dn: String,
+    ldap_group_filter: String,
+    ldap_lower_case: bool,
+    ldap_timeout: Millis,
+    oidc_issuer: String,
+    oidc_client_id: String,
+    oidc_client_secret: Secret,
+    oidc_client_secret_file: String,
+    oidc_redirect_url: String,
+    oidc_scope: String,
+    oidc_audiences: Vec<String>,
+    oidc_username_claim: String,
+    oidc_groups_claims: Vec<String>,
+    oidc_admin_group: String,
+    oidc_keys_life: Millis,
+    oidc_authority: String,
+    oidc_proxy: Proxy,
+    oidc_timeout: Millis,
     token_keys: Vec<TokenKey>,
     token_keys_file: String,
     token_life: Millis,

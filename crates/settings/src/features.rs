@@ -10,6 +10,8 @@ use rollcall_domain::configs::syntax::Modes;
 use rollcall_domain::users::jwt::TokenKey;
 use smol_str::SmolStr;
 
+use crate::providers::{LdapSettings, OidcSettings};
+
 /// Where the audit log goes.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub enum AuditPlace {
@@ -85,6 +87,10 @@ pub struct UserSettings {
     pub closed_paths: Vec<&'static str>,
     /// The roles of DNS queries.
     pub dns_roles: BTreeSet<SmolStr>,
+    /// The directory, if there is one.
+    pub ldap: Option<LdapSettings>,
+    /// The provider of OpenID Connect, if there is one.
+    pub oidc: Option<OidcSettings>,
 }
 
 /// Longest time for a forwarded write, including the time to connect.

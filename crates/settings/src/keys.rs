@@ -13,10 +13,10 @@ use crate::error::{ConfigError, ValueError};
 use crate::features::FORWARD_TIMEOUT;
 use crate::log_format::LogFormat;
 use crate::values::{
-    duration, events_size, is_one_machine, list, log_filter, memory, number, positive_time, retention, size,
-    time,
+    any_list, any_text, duration, events_size, filled, is_one_machine, list, log_filter, memory, number,
+    port, positive_time, retention, size, time, truth,
 };
-use crate::{auth, dns, secret_slips, tls, webhooks};
+use crate::{auth, dns, providers, secret_slips, tls, webhooks};
 
 pub use crate::setting::{Setting, is_secret};
 
@@ -75,33 +75,6 @@ impl Draft {
         self.given.push(setting.clone());
         Ok(())
     }
-}
-
-fn any_text(text: &str) -> Result<String, ValueError> {
-    Ok(text.to_owned())
-}
-
-fn any_list(text: &str) -> Result<Vec<String>, ValueError> {
-    Ok(list(text))
-}
-
-fn truth(text: &str) -> Result<bool, ValueError> {
-    match text {
-        "true" => Ok(true),
-        "false" => Ok(false),
-        _ => Err(ValueError::Neither(text.into(), "true", "false")),
-    }
-}
-
-fn filled(text: &str) -> Result<String, ValueError> {
-    match text {
-        "" => Err(ValueError::Empty),
-        _ => Ok(text.to_owned()),
-    }
-}
-
-fn port(text: &str) -> Result<u16, ValueError> {
-    number(text, 1, 65_535).map(|port| port as u16)
 }
 
 fn own_address(text: &str) -> Result<IpAddr, ValueError> {
@@ -254,6 +227,34 @@ keys! {
     admin_password_file, "path", "none",
         "file with `admin_password`",
         filled;
+    ldap_urls, "list of URLs", "none", "LDAP servers with the same data, such as `ldaps://host`", providers::ldap_urls;
+    ldap_start_tls, "true or false", "false", "require StartTLS at `ldap://` servers", truth;
+    ldap_authority, "path", "none", "PEM file with further CA certificates for LDAP", tls::path;
+    ldap_bind_dn, "DN", "none", "account that searches for users and groups; else anonymous", filled;
+    ldap_bind_password, "text", "none", "password of `ldap_bind_dn`", providers::secret;
+    ldap_bind_password_file, "path", "none", "file with `ldap_bind_password`", filled;
+    ldap_base_dn, "DN", "none", "entry below which the users are", filled;
+    ldap_user_attribute, "text", "uid", "attribute with the name of a user", providers::attribute;
+    ldap_user_filter, "filter", "none", "further condition for users, such as `(objectClass=person)`", filled;
+    ldap_group_base_dn, "DN", "as ldap_base_dn", "entry below which groups are searched", filled;
+    ldap_group_filter, "filter", "{dn} in member or uniqueMember",
+        "finds the groups of `{dn}` or `{name}`. With `none`, only `memberOf` counts", providers::group_filter;
+    ldap_lower_case, "true or false", "false", "turn the names of LDAP users into lower case", truth;
+    ldap_timeout, "time", "3s", "longest time for one login at one LDAP server", providers::timeout;
+    oidc_issuer, "URL", "none", "issuer of the OpenID Connect provider", providers::web_url;
+    oidc_client_id, "text", "none", "client id of this cluster at the provider", filled;
+    oidc_client_secret, "text", "none", "secret of that client, unless it is a public one", providers::secret;
+    oidc_client_secret_file, "path", "none", "file with `oidc_client_secret`", filled;
+    oidc_redirect_url, "URL", "none", "URL of the console, to which the provider sends browsers back", providers::web_url;
+    oidc_scope, "text", "openid profile email", "scopes that a login asks for", filled;
+    oidc_audiences, "list", "as oidc_client_id", "a bearer token must have one of these in `aud`", any_list;
+    oidc_username_claim, "text", "preferred_username", "claim with the name of a user; else `sub` counts", filled;
+    oidc_groups_claims, "list", "groups", "claims such as `realm_access.roles`; the first with any groups counts", any_list;
+    oidc_admin_group, "text", "none", "group of the provider whose members have `ROLE_ADMIN`", filled;
+    oidc_keys_life, "time", "1h", "time after which the keys of the provider are fetched again", positive_time;
+    oidc_authority, "path", "none", "PEM file with further CA certificates for the provider", tls::path;
+    oidc_proxy, "URL", "none", "HTTP proxy for the provider, in the form of `webhook_proxy`", webhooks::proxy;
+    oidc_timeout, "time", "5s", "longest time for one request to the provider", providers::timeout;
     token_keys, "list of keys", "made by the cluster",
         "one or two keys for tokens of users, in Base64. The first one signs, and both are accepted",
         auth::token_keys;

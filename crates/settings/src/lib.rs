@@ -27,6 +27,7 @@ pub mod member_rules;
 mod nacos;
 pub mod operator_token;
 mod precedence;
+pub mod providers;
 pub mod secret_slips;
 mod setting;
 pub mod tls;

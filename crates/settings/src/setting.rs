@@ -23,10 +23,13 @@ impl Setting {
 }
 
 /// The keys whose values must never be shown.
-pub(super) const SECRETS: [&str; 5] = [
+pub(super) const SECRETS: &[&str] = &[
     "cluster_secret",
     "second_cluster_secret",
     "admin_password",
+    "ldap_bind_password",
+    "oidc_client_secret",
+    "oidc_proxy",
     "token_keys",
     "webhook_proxy",
 ];

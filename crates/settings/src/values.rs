@@ -184,6 +184,33 @@ pub fn log_filter(text: &str) -> Result<String, ValueError> {
     ))
 }
 
+pub(crate) fn any_text(text: &str) -> Result<String, ValueError> {
+    Ok(text.to_owned())
+}
+
+pub(crate) fn any_list(text: &str) -> Result<Vec<String>, ValueError> {
+    Ok(list(text))
+}
+
+pub(crate) fn truth(text: &str) -> Result<bool, ValueError> {
+    match text {
+        "true" => Ok(true),
+        "false" => Ok(false),
+        _ => Err(ValueError::Neither(text.into(), "true", "false")),
+    }
+}
+
+pub(crate) fn filled(text: &str) -> Result<String, ValueError> {
+    match text {
+        "" => Err(ValueError::Empty),
+        _ => Ok(text.to_owned()),
+    }
+}
+
+pub(crate) fn port(text: &str) -> Result<u16, ValueError> {
+    number(text, 1, 65_535).map(|port| port as u16)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

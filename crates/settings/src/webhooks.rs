@@ -91,7 +91,7 @@ pub(crate) fn timeout(text: &str) -> Result<Millis, ValueError> {
     within(text, Millis::secs(20), "from 100ms to 20s")
 }
 
-fn within(text: &str, most: Millis, bounds: &'static str) -> Result<Millis, ValueError> {
+pub(crate) fn within(text: &str, most: Millis, bounds: &'static str) -> Result<Millis, ValueError> {
     let time = Some(time(text)?).filter(|time| (Millis(100)..=most).contains(time));
     time.ok_or(ValueError::OutOfBounds(bounds))
 }

@@ -6,6 +6,10 @@ use super::cluster::{
     Repair, StoreMemberId, StoreStatus, Switch, SwitchName, SwitchValue,
 };
 use super::namespaces::{Namespace, NamespaceId, NamespaceTexts, NewNamespaceId};
+use super::providers::{
+    DeviceCode, DeviceLogin, DeviceProgress, GroupRole, ListedGroupRole, LoginCheck, LoginCheckRequest,
+    OidcRedirect,
+};
 use super::session::{FirstPassword, IssuedTokens, PasswordChange, Session, SignInRequest, TokenRequest};
 use super::users::{
     Account, AccountName, CreatedToken, MachineToken, NewMachineToken, NewUser, Permission, Role, User,
@@ -25,6 +29,14 @@ crate::endpoints! {
     SignOut: DELETE "session" (NoQuery, Nothing) -> Nothing;
     /// Issues a token for a password or for a refresh token, as `rollcall login` uses them.
     IssueToken: POST "session/token" (NoQuery, Json<TokenRequest>) -> Json<IssuedTokens>;
+    /// Begins a login of a browser at the OIDC provider, and sets a cookie for ten minutes.
+    ///
+    /// When the browser is back, send `code` and `state` to `POST session` of any node.
+    BeginOidcLogin: POST "session/oidc" (NoQuery, Nothing) -> Json<OidcRedirect>;
+    /// Begins a login at the OIDC provider for a program without a browser (RFC 8628).
+    BeginDeviceLogin: POST "session/device" (NoQuery, Nothing) -> Json<DeviceLogin>;
+    /// Issues a token once the user has confirmed a device login.
+    PollDeviceLogin: POST "session/device/token" (NoQuery, Json<DeviceCode>) -> Json<DeviceProgress>;
     /// Changes the caller's own password, and ends the other sessions and tokens of the user.
     ChangePassword: PUT "session/password" (AccountName, Json<PasswordChange>) -> Nothing;
     /// Creates the first administrator.
@@ -90,6 +102,14 @@ crate::endpoints! {
     RemovePermission: DELETE "permission" (Permission, Nothing) -> Nothing;
     /// Lists the users and machine tokens that may read or write something.
     WhoCan: GET "who-can" (WhoCanQuery, Nothing) -> Json<Page<Account>>;
+    /// Lists the roles that groups of LDAP and OIDC give.
+    ListGroupRoles: GET "group-roles" (Paging, Nothing) -> Json<Page<ListedGroupRole>>;
+    /// Gives a role to the members of a group, also to those who have logged in already.
+    AddGroupRole: POST "group-role" (GroupRole, Nothing) -> Json<Warnings>;
+    /// Takes a role from a group.
+    RemoveGroupRole: DELETE "group-role" (GroupRole, Nothing) -> Nothing;
+    /// Tries the settings of this node for LDAP and OIDC step by step. Creates no user.
+    CheckLogin: POST "login-check" (NoQuery, Json<LoginCheckRequest>) -> Json<LoginCheck>;
     /// Lists the machine tokens.
     ListTokens: GET "tokens" (Paging, Nothing) -> Json<Page<MachineToken>>;
     /// Creates a machine token.

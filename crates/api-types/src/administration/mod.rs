@@ -4,6 +4,7 @@ mod audit;
 mod cluster;
 mod endpoints;
 mod namespaces;
+mod providers;
 mod session;
 mod users;
 
@@ -11,5 +12,6 @@ pub use self::audit::*;
 pub use self::cluster::*;
 pub use self::endpoints::*;
 pub use self::namespaces::*;
+pub use self::providers::*;
 pub use self::session::*;
 pub use self::users::*;

@@ -3,6 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::providers::{IdentityProvider, OidcCallback};
 use super::users::Permission;
 use crate::may::May;
 use crate::scalars::Span;
@@ -31,6 +32,9 @@ pub struct Session {
     pub context_path: String,
     /// The hash in the paths of the console's files; null when this node serves no console.
     pub console_build: Option<String>,
+    /// The providers at which a browser can sign in.
+    #[serde(default)]
+    pub providers: Vec<IdentityProvider>,
 }
 
 /// Somebody who has shown valid credentials.
@@ -41,10 +45,13 @@ pub struct Caller {
     pub kind: CallerKind,
     /// The name of the user or of the machine token, or `operator.token`.
     pub name: String,
-    /// The roles.
+    /// The roles, also those from groups.
     pub roles: Vec<String>,
     /// The permissions of all these roles.
     pub permissions: Vec<Permission>,
+    /// Where the user comes from; null for a local one.
+    #[serde(default)]
+    pub provider: Option<IdentityProvider>,
 }
 
 /// A kind of credentials.
@@ -71,7 +78,7 @@ pub enum AuthMode {
     On,
 }
 
-/// A name with its password, or else a token.
+/// A name with its password, a token, or the result of a login at the OIDC provider.
 #[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct SignInRequest {
@@ -84,6 +91,9 @@ pub struct SignInRequest {
     /// A machine token, the token of a login, or the operator token of the node that gets the request.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub token: Option<String>,
+    /// Ends the login that `POST session/oidc` has begun in this browser.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub oidc: Option<OidcCallback>,
 }
 
 /// A name with its password, or else a refresh token.
@@ -110,7 +120,7 @@ pub struct IssuedTokens {
     /// For how long it is valid.
     pub expires_in: Span,
     /// Gets new tokens for 30 days from the login, until the password changes or the user's tokens are revoked. Null for
-    /// a machine token that was sent as a password.
+    /// a user of LDAP, and for a machine token that was sent as a password.
     pub refresh_token: Option<String>,
 }
 

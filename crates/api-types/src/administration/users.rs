@@ -3,6 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::providers::{GroupRole, IdentityProvider};
 use crate::page::Paging;
 use crate::scalars::{Span, Time};
 
@@ -20,14 +21,23 @@ pub struct AccountName {
 pub struct User {
     /// The name.
     pub name: String,
-    /// The roles.
+    /// The roles that were given to this very user.
     pub roles: Vec<String>,
     /// True while the user cannot sign in.
     pub locked: bool,
-    /// False for a user who needs a client certificate.
+    /// False for a user who needs a client certificate or a provider.
     pub has_password: bool,
     /// When the user was created.
     pub created_at: Time,
+    /// Where the user comes from; null for a local one.
+    #[serde(default)]
+    pub provider: Option<IdentityProvider>,
+    /// The groups at the last login.
+    #[serde(default)]
+    pub groups: Vec<String>,
+    /// The further roles that these groups give.
+    #[serde(default)]
+    pub group_roles: Vec<GroupRole>,
 }
 
 /// A new user.
@@ -76,7 +86,7 @@ pub struct Role {
     pub name: String,
     /// True for `ROLE_ADMIN`, `ROLE_OPERATOR` and `ROLE_VIEWER`, which need no permissions.
     pub built_in: bool,
-    /// The users who have it.
+    /// The users who have it, also through a group.
     pub users: Vec<String>,
     /// The machine tokens that have it.
     pub tokens: Vec<String>,
@@ -130,6 +140,15 @@ pub struct Account {
     pub kind: AccountKind,
     /// Its name.
     pub name: String,
+    /// Where the user comes from. This and the roles are left out for local accounts.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub provider: Option<IdentityProvider>,
+    /// The roles that were given to this very user.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub roles: Vec<String>,
+    /// The roles that the user has through groups.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub group_roles: Vec<GroupRole>,
 }
 
 /// A kind of account.

@@ -120,6 +120,10 @@ impl From<Denial> for Failure {
     fn from(denial: Denial) -> Self {
         let (code, message) = match denial {
             Denial::NoRight => (ErrorCode::Forbidden, "the caller has no right for this call"),
+            Denial::Unavailable => (
+                ErrorCode::Unavailable,
+                "the login cannot be checked now; the log of the node says why",
+            ),
             Denial::Delayed => (
                 ErrorCode::TooManyLogins,
                 "too many wrong passwords; try again later",

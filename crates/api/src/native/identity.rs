@@ -15,14 +15,14 @@ use rollcall_wire::credentials::Credentials;
 
 use crate::http::app::HttpApp;
 use crate::http::request::headers;
-use crate::native::cookie;
+use crate::native::cookie::{self, Cookie};
 use crate::native::failure::Failure;
 
 /// Who has sent a request: by its token, else by its session, else by its client certificate.
 pub(super) async fn identify(app: &HttpApp, parts: &Parts, from: IpAddr) -> Identity {
     let authorization = headers::compared(&parts.headers, AUTHORIZATION);
     let token = Credentials::read([authorization.as_deref(), None, None, None]);
-    let session = cookie::read(&parts.headers, &app.settings().cluster_name);
+    let session = cookie::read(&parts.headers, Cookie::Session(&app.settings().cluster_name));
     match (token, session.filter(|_| is_marked(parts))) {
         (None, Some(session)) => app.users().by_session(session, from),
         (token, _) => {

@@ -423,7 +423,9 @@ impl From<&NodeError> for GrpcFailure {
             NodeError::Unlisted => Self::error(500, 300, "Server is isolated,please try another one."),
             NodeError::Overloaded => Self::error(500, 300, "Server is busy,please try another one."),
             NodeError::Full | NodeError::Uninformed => Self::error(500, 300, text),
-            NodeError::OverLimit(_) | NodeError::Outdated { .. } => Self::error(503, 503, text),
+            NodeError::OverLimit(_) | NodeError::Outdated { .. } | NodeError::Denied(Denial::Unavailable) => {
+                Self::error(503, 503, text)
+            }
             NodeError::Denied(denial) => GrpcFailure {
                 denial: Some(*denial),
                 ..Self::error(500, 403, text).typed()

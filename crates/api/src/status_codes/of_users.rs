@@ -13,6 +13,7 @@ pub const NO_USER_IN_V3: &str = "User not found! Please check user exist or pass
 pub fn status_of(denial: Denial) -> StatusCode {
     match denial {
         Denial::Delayed => StatusCode::TOO_MANY_REQUESTS,
+        Denial::Unavailable => StatusCode::SERVICE_UNAVAILABLE,
         _ => StatusCode::FORBIDDEN,
     }
 }
@@ -22,6 +23,7 @@ pub fn text_in_v3(denial: Denial) -> String {
     match denial {
         Denial::NoUser => format!("Code: 401, Message: {NO_USER_IN_V3}."),
         Denial::NoAccount | Denial::NoRight => format!("Code: 403, Message: {denial}."),
+        Denial::Unavailable => denial.to_string(),
         _ => format!("Code: 401, Message: {denial}."),
     }
 }

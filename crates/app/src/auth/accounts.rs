@@ -5,15 +5,16 @@ use std::collections::BTreeMap;
 use rollcall_api_types::Time;
 use rollcall_api_types::administration as shown;
 use rollcall_api_types::administration::{
-    Account, AccountKind, MachineToken, Permission, PermissionAction, Role,
+    Account, AccountKind, IdentityProvider, MachineToken, Permission, PermissionAction, Role,
 };
-use rollcall_consensus::parts::users::{Grant, User};
+use rollcall_consensus::parts::users::{Grant, GroupRole, Provider, User};
 use rollcall_domain::users::rules::{self, RANKS};
 use rollcall_node::Subject;
 use rollcall_node::rights::{Access, Rank, subject_of};
 use smol_str::SmolStr;
 
 use crate::auth::Users;
+use crate::auth::directory::Directory;
 
 /// What [`Users::who_can`] takes as a resource.
 pub const ONE_RESOURCE: &str =
@@ -49,14 +50,55 @@ pub fn grant(permission: &Permission) -> Grant {
     }
 }
 
+pub(super) fn shown_provider(provider: Provider) -> IdentityProvider {
+    match provider {
+        Provider::Ldap => IdentityProvider::Ldap,
+        Provider::Oidc => IdentityProvider::Oidc,
+    }
+}
+
+pub(super) fn shown_mapping(mapping: &GroupRole) -> shown::GroupRole {
+    shown::GroupRole {
+        provider: shown_provider(mapping.provider),
+        group: mapping.group.to_string(),
+        role: mapping.role.to_string(),
+    }
+}
+
+/// An account, with the origin of its roles if it is a user of a provider.
+fn shown_account(directory: &Directory, kind: AccountKind, name: &str) -> Account {
+    let user = directory
+        .user(name)
+        .filter(|_| kind == AccountKind::User && directory.external(name).is_some());
+    let user = user.map(|user| shown_user(directory, user));
+    let (provider, roles, group_roles) = user
+        .map(|user| (user.provider, user.roles, user.group_roles))
+        .unwrap_or_default();
+    Account {
+        kind,
+        name: name.to_owned(),
+        provider,
+        roles,
+        group_roles,
+    }
+}
+
 /// A user without secrets.
-pub fn shown_user(user: &User) -> shown::User {
+pub fn shown_user(directory: &Directory, user: &User) -> shown::User {
+    let external = directory.external(&user.name);
     shown::User {
         name: user.name.to_string(),
         roles: texts(&user.roles),
         locked: user.is_locked,
         has_password: user.hash.is_some(),
         created_at: Time(user.created),
+        provider: external.map(|user| shown_provider(user.provider)),
+        groups: texts(external.iter().flat_map(|user| &user.groups)),
+        group_roles: external
+            .iter()
+            .flat_map(|user| directory.mappings(user))
+            .map(shown_mapping)
+            .collect(),
     }
 }
 
@@ -89,8 +131,11 @@ impl Users {
         for (name, _) in RANKS {
             role(&mut all, name);
         }
+        for mapping in &directory.group_roles {
+            role(&mut all, &mapping.role);
+        }
         for user in directory.users() {
-            for name in &user.roles {
+            for name in &directory.roles_of(user) {
                 role(&mut all, name).users.push(user.name.to_string());
             }
         }
@@ -112,7 +157,8 @@ impl Users {
             "users" => Subject::Users,
             _ => subject_of(resource).filter(|_| !resource.contains('*'))?,
         };
-        let (accounts, now) = (self.directory().accounts.clone(), self.exec.now().earliest());
+        let directory = self.directory();
+        let (accounts, now) = (&directory.accounts, self.exec.now().earliest());
         let mut found = Vec::new();
         for (kind, all) in [
             (AccountKind::User, &accounts.users),
@@ -121,10 +167,7 @@ impl Users {
             let able = all.iter().filter(|(_, account)| {
                 account.lasts(now) && accesses.iter().all(|access| account.may(*access, subject))
             });
-            found.extend(able.map(|(name, _)| Account {
-                kind,
-                name: name.to_string(),
-            }));
+            found.extend(able.map(|(name, _)| shown_account(&directory, kind, name)));
         }
         Some(found)
     }

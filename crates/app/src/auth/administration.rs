@@ -4,8 +4,9 @@
 
 use std::collections::BTreeSet;
 
-use rollcall_consensus::parts::users::{Command, Edit, Grant, Key, Row, Secret, User};
+use rollcall_consensus::parts::users::{Command, Edit, Grant, Key, Provider, Row, Secret, User};
 use rollcall_domain::configs::table::Table;
+use rollcall_domain::users::external::prefix;
 use rollcall_domain::users::rules::{self, UserError};
 use rollcall_domain::users::warning::Warning;
 use smol_str::SmolStr;
@@ -50,12 +51,9 @@ impl Users {
         roles: BTreeSet<SmolStr>,
     ) -> Result<WarnedChange, UserError> {
         let user = self.new_user(name, hash);
+        let is_of_ldap = self.settings.ldap.is_some() && name.starts_with(prefix(Provider::Ldap));
         let mut warnings = warnings::about_roles(&self.directory(), &roles);
-        warnings.extend(
-            user.hash
-                .is_none()
-                .then(|| Warning::NoPassword(user.name.clone())),
-        );
+        warnings.extend((user.hash.is_none() && !is_of_ldap).then(|| Warning::NoPassword(user.name.clone())));
         let changed = self
             .write(Command::Add(Row::User(User { roles, ..user })))
             .await?;
@@ -147,12 +145,13 @@ impl Users {
         self.write(Command::Edit(name.into(), vec![edit])).await
     }
 
-    /// True when a user or a machine token has this role.
+    /// True when a user, a group or a machine token has this role.
     pub async fn is_role_held(&self, role: &str) -> Result<bool, UserError> {
         let directory = self.latest_directory().await?;
         let of_users = directory.users().map(|user| &user.roles);
         let mut all = of_users.chain(directory.machines().map(|machine| &machine.roles));
-        Ok(all.any(|roles| roles.contains(role)))
+        Ok(all.any(|roles| roles.contains(role))
+            || directory.group_roles.iter().any(|mapping| mapping.role == role))
     }
 
     /// Gives a permission to a role. Nobody needs to have the role yet. Warns of a namespace that has neither services nor

@@ -23,6 +23,13 @@ impl Users {
         let (limits, directory) = (self.exec.node().limits(), self.directory());
         if let Some(user) = gets_password(&command) {
             rules::may_have_password(user)?;
+            // Else a user could outlast the removal at the provider.
+            if directory.external(user).is_some() {
+                return Err(UserError::Illegal(
+                    "password",
+                    "left out for a user of LDAP or OIDC",
+                ));
+            }
         }
         match &command {
             Command::Add(row) | Command::Restore(row) => {
@@ -38,6 +45,12 @@ impl Users {
                     .count();
                 if let Some(user) = directory.user(name).filter(|_| n_new > 0) {
                     limits.check(Limit::Roles, user.roles.len() + n_new)?;
+                }
+            }
+            Command::Link(user, _) => {
+                rules::row(&Row::External(user.clone()), limits)?;
+                if directory.external(&user.name).is_none() {
+                    limits.check(Limit::Accounts, directory.rows.len() + 2)?;
                 }
             }
             Command::RotateKey(_) if !self.settings.token_keys.is_empty() => {

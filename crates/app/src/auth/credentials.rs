@@ -1,17 +1,18 @@
 //! Finds out who a caller is, from a token, a password or a certificate.
 //!
-//! All protocols end here. Another source of users, such as LDAP or OIDC, is one more case in [`Users::identify`]: it names a user,
-//! and the roles of that user stay in the store. Such a user has no local password.
+//! All protocols end here.
 
 use std::net::IpAddr;
 
 use rollcall_domain::users::rules;
+use rollcall_logins::oidc::is_token;
 use rollcall_net::client_connection::Transport;
 use rollcall_node::rights::{Denial, Identity, Session};
 use rollcall_wire::credentials::Credentials;
 
 use crate::auth::Users;
 use crate::auth::directory::MACHINE_PREFIX;
+use crate::auth::machine_tokens::has_form_of_machine_token;
 
 /// The user in the certificate of a connection. Counts only for requests without other credentials.
 pub fn of_connection(transport: &Transport) -> Option<Credentials<'_>> {
@@ -25,7 +26,12 @@ impl Users {
     pub async fn identify(&self, credentials: Option<Credentials<'_>>, from: IpAddr) -> Identity {
         let found = match credentials {
             None => Err(Denial::NoUser),
-            Some(Credentials::Token(token)) => self.by_token(token, from),
+            Some(Credentials::Token(token)) => match (self.by_token(token, from), &self.providers.oidc) {
+                (Err(Denial::Invalid), Some(oidc)) if is_token(token) => {
+                    Box::pin(self.by_bearer(oidc, token)).await
+                }
+                (found, _) => found,
+            },
             // Few requests have a password, so the others need no room for this future.
             Some(Credentials::Password(user, password)) => {
                 Box::pin(self.by_password(user, password, from)).await
@@ -58,7 +64,15 @@ impl Users {
             Err(Denial::Invalid) => {}
             found => return found,
         }
-        let user = directory.user(name).filter(|user| !user.is_locked);
+        if let Some(ldap) = &self.providers.ldap
+            && directory.user(name).is_none()
+            && !has_form_of_machine_token(password)
+        {
+            return self.by_ldap(ldap, (name, password), from).await;
+        }
+        let user = directory
+            .user(name)
+            .filter(|user| !user.is_locked && directory.external(name).is_none());
         let hash = user.and_then(|user| user.hash.clone());
         let hash = hash.filter(|_| !rules::is_well_known(name, password));
         self.passwords.check((name, password), hash, from).await?;

@@ -6,7 +6,9 @@ use std::sync::Arc;
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use rollcall_consensus::parts::users::{Grant, Key, Machine, Row, Secret, User};
+use rollcall_consensus::parts::users::{
+    ADMINISTRATOR, ExternalUser, Grant, GroupRole, Key, Machine, Provider, Row, Secret, User,
+};
 use rollcall_core::Millis;
 use rollcall_domain::users::jwt::{TokenKey, Tokens};
 use rollcall_domain::users::rules::rank_of;
@@ -45,6 +47,12 @@ pub struct Directory {
     pub tokens: Tokens,
     /// Machine tokens by their hashes.
     by_hash: BTreeMap<String, (Machine, Vec<Network>)>,
+    /// The roles of groups, with `admin_group`.
+    pub(super) group_roles: BTreeSet<GroupRole>,
+    /// What the setting `oidc_admin_group` gives.
+    pub(super) admin_group: Option<GroupRole>,
+    /// The names of the users of OIDC.
+    by_subject: BTreeMap<SmolStr, SmolStr>,
 }
 
 impl Directory {
@@ -58,7 +66,29 @@ impl Directory {
                 .collect(),
             _ => set_keys.to_vec(),
         };
+        let admin_group = settings
+            .oidc
+            .as_ref()
+            .and_then(|oidc| oidc.admin_group.as_deref());
+        let admin_group = admin_group.map(|group| GroupRole {
+            provider: Provider::Oidc,
+            group: group.into(),
+            role: ADMINISTRATOR.into(),
+        });
+        let (mut group_roles, mut by_subject) = (BTreeSet::from_iter(admin_group.clone()), BTreeMap::new());
+        for row in rows.values() {
+            match row {
+                Row::GroupRole(mapping) => group_roles.extend([mapping.clone()]),
+                Row::External(user) if !user.subject.is_empty() => {
+                    by_subject.extend([(user.subject.clone(), user.name.clone())])
+                }
+                _ => {}
+            }
+        }
         let mut directory = Directory {
+            group_roles,
+            admin_group,
+            by_subject,
             rows,
             accounts: Arc::default(),
             tokens: Tokens::new(keys),
@@ -108,7 +138,7 @@ impl Directory {
             let account = Account {
                 not_before: user.not_before,
                 spared: user.spared,
-                ..account(&user.roles, user.created)
+                ..account(&self.roles_of(user), user.created)
             };
             accounts.users.insert(user.name.clone(), Arc::new(account));
         }
@@ -128,6 +158,56 @@ impl Directory {
             Some(Row::User(user)) => Some(user),
             _ => None,
         }
+    }
+
+    /// What LDAP or OIDC has last said about the user with this name.
+    pub fn external(&self, name: &str) -> Option<&ExternalUser> {
+        match self.rows.get(&Key::External(name.into())) {
+            Some(Row::External(user)) => Some(user),
+            _ => None,
+        }
+    }
+
+    pub(super) fn user_of_subject(&self, subject: &str) -> Option<&User> {
+        self.user(self.by_subject.get(subject)?)
+    }
+
+    /// All roles of a user: the own ones, and those of the groups.
+    pub fn roles_of(&self, user: &User) -> BTreeSet<SmolStr> {
+        let mappings = self
+            .external(&user.name)
+            .into_iter()
+            .flat_map(|user| self.mappings(user));
+        mappings
+            .map(|mapping| &mapping.role)
+            .chain(&user.roles)
+            .cloned()
+            .collect()
+    }
+
+    /// The roles that the groups of a user give.
+    pub(super) fn mappings<'a>(&'a self, user: &'a ExternalUser) -> impl Iterator<Item = &'a GroupRole> {
+        user.groups.iter().flat_map(move |group| {
+            let first = GroupRole {
+                provider: user.provider,
+                group: group.clone(),
+                role: SmolStr::default(),
+            };
+            self.group_roles
+                .range(first..)
+                .take_while(move |mapping| mapping.provider == user.provider && mapping.group == *group)
+        })
+    }
+
+    /// Each role of a user with its origin, in words.
+    pub(super) fn role_origins(&self, user: &ExternalUser) -> Vec<String> {
+        let own = self.user(&user.name).into_iter().flat_map(|user| &user.roles);
+        let of_groups = self
+            .mappings(user)
+            .map(|mapping| format!("{} (group {})", mapping.role, mapping.group));
+        own.map(|role| format!("{role} (local)"))
+            .chain(of_groups)
+            .collect()
     }
 
     /// All users, by name.

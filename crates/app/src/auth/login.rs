@@ -2,15 +2,19 @@
 
 use std::net::IpAddr;
 
+use rollcall_consensus::parts::users::Provider;
+use rollcall_domain::users::external::user_name;
 use rollcall_domain::users::jwt::Claims;
 use rollcall_domain::users::rules::UserError;
+use rollcall_logins::ProviderError;
 use rollcall_node::rights::{Access, Denial, Identity, Scope, Session};
 use rollcall_node::{Login, Subject};
 use rollcall_wire::credentials::Credentials;
 use smol_str::SmolStr;
 
-use crate::audit::{Audit, Entry, Verdict};
+use crate::audit::{Audit, Entry, Verdict, short};
 use crate::auth::Users;
+use crate::auth::accounts::shown_provider;
 
 /// The result of a login.
 pub struct IssuedToken {
@@ -34,6 +38,12 @@ pub enum LoginError {
     /// The key for tokens cannot be made.
     #[error(transparent)]
     Key(#[from] UserError),
+    /// A flow of OIDC has ended without a user.
+    #[error(transparent)]
+    Provider(ProviderError),
+    /// This kind of login needs a setting.
+    #[error("this login needs the setting {0}, which the node lacks")]
+    NotSetUp(&'static str),
 }
 
 impl Users {
@@ -45,7 +55,7 @@ impl Users {
         from: IpAddr,
         audit: &Audit,
     ) -> Result<(Identity, Scope, Entry), LoginError> {
-        let (exec, rights) = (&self.exec, self.exec.node().rights());
+        let rights = self.exec.node().rights();
         let is_operator = matches!(credentials, Credentials::Token(token) if rights.is_token_file(token));
         let may_have_users = rights.login() == Login::On || !self.directory().rows.is_empty();
         if !rights.has_accounts() && may_have_users && !is_operator {
@@ -53,13 +63,49 @@ impl Users {
         }
         let identity = self.identify(Some(credentials), from).await;
         // An unknown name may be a password in the wrong field.
-        let subject = match credentials {
-            Credentials::Password(name, _) => self.directory().user(name).map(|_| Subject::Password(name)),
+        let directory = self.directory();
+        let user = match credentials {
+            Credentials::Password(name, _) => directory
+                .user(name)
+                .or_else(|| directory.user(&user_name(Provider::Ldap, &short(name)))),
             Credentials::Token(_) | Credentials::Certificate(_) => None,
         };
-        let entry = Entry::new(&identity, from, "login".into(), subject);
-        match rights.scope_with_login(&identity, exec.now()) {
-            Ok(scope) => Ok((identity, scope, entry)),
+        let (scope, entry) = self.admit_login(
+            &identity,
+            user.map(|user| Subject::Password(&user.name)),
+            from,
+            audit,
+        )?;
+        Ok((identity, scope, entry))
+    }
+
+    /// The part of [`Users::check_login`] after the caller is known.
+    pub(super) fn admit_login(
+        &self,
+        identity: &Identity,
+        subject: Option<Subject<'_>>,
+        from: IpAddr,
+        audit: &Audit,
+    ) -> Result<(Scope, Entry), LoginError> {
+        let (mut entry, directory) = (
+            Entry::new(identity, from, "login".into(), subject),
+            self.directory(),
+        );
+        if let Identity::User(name, _) = identity
+            && let Some(user) = directory.external(name)
+        {
+            entry.parameters.extend([
+                ("provider".into(), shown_provider(user.provider).name().into()),
+                ("roles".into(), short(&directory.role_origins(user).join("; "))),
+            ]);
+        }
+        match self
+            .exec
+            .node()
+            .rights()
+            .scope_with_login(identity, self.exec.now())
+        {
+            Ok(scope) => Ok((scope, entry)),
             Err(denial) => {
                 audit.note(entry.because(denial), Verdict::Refused);
                 Err(LoginError::Denied(denial))

@@ -15,6 +15,12 @@ use crate::auth::{Users, random_text, warnings};
 /// Number of random digits in a machine token. With its beginning, the token still fits where a password does.
 const DIGITS: usize = 48;
 
+/// True for a text that may be a machine token, also a revoked one.
+pub(super) fn has_form_of_machine_token(text: &str) -> bool {
+    text.strip_prefix(MACHINE_PREFIX)
+        .is_some_and(|digits| digits.len() == DIGITS)
+}
+
 /// A machine token that has just been created.
 pub struct NewMachineToken {
     /// The token. The store keeps only its hash.

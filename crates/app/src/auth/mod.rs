@@ -7,6 +7,9 @@
 //! | [`sessions`] | signed sessions for browsers |
 //! | `refresh.rs` | refresh tokens, for the command line |
 //! | `passwords.rs`, `login_delays.rs` | bcrypt, and delays after wrong passwords |
+//! | `external_users.rs`, `oidc_flows.rs` | from a login by LDAP or OIDC to a user of the store |
+//! | `providers.rs`, `ldap_passwords.rs`, `provider_health.rs` | their clients, caches, limits and metrics |
+//! | `group_roles.rs` | the roles that their groups give |
 //! | [`directory`], `copies.rs`, `follow.rs` | the copy of all rows in memory, and from when on the node may use it |
 //! | [`accounts`] | lists of users, roles and machine tokens |
 //! | [`administration`] | changes of users, roles and permissions |
@@ -20,12 +23,18 @@ pub mod changes;
 mod copies;
 pub mod credentials;
 pub mod directory;
+mod external_users;
 pub mod first_administrator;
 mod follow;
+mod group_roles;
+mod ldap_passwords;
 pub mod login;
 mod login_delays;
 pub mod machine_tokens;
+mod oidc_flows;
 mod passwords;
+mod provider_health;
+mod providers;
 mod refresh;
 pub mod sessions;
 mod warnings;
@@ -46,6 +55,7 @@ use rollcall_settings::features::UserSettings;
 use self::copies::Copies;
 use self::directory::{Directory, Rows};
 use self::passwords::Passwords;
+use self::providers::Providers;
 
 /// The users of the cluster, as this node knows them.
 pub struct Users {
@@ -56,6 +66,7 @@ pub struct Users {
     copies: Mutex<Copies>,
     directory: ArcSwap<Directory>,
     passwords: Arc<Passwords>,
+    providers: Providers,
     /// The secret for the first administrator, and its end.
     setup_secret: OnceLock<(OperatorToken, Millis)>,
     /// Signs sessions for this process alone, while the cluster has no key.
@@ -68,6 +79,9 @@ impl Users {
         let passwords = Passwords::new(exec.clock().clone());
         let counted = passwords.clone();
         exec.sources().add(move |_, out| counted.metrics(out));
+        let providers = Providers::new(&settings, &passwords);
+        let health = providers.health.clone();
+        exec.sources().add(move |_, out| health.metrics(out));
         Users {
             directory: ArcSwap::from_pointee(Directory::new(Rows::new(), &settings)),
             settings,
@@ -75,6 +89,7 @@ impl Users {
             store,
             copies: Mutex::default(),
             passwords,
+            providers,
             setup_secret: OnceLock::new(),
             own_tokens: OnceLock::new(),
         }

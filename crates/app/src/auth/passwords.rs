@@ -29,7 +29,7 @@ const WAIT: Duration = Duration::from_millis(2_500);
 
 /// Checks passwords.
 pub(super) struct Passwords {
-    clock: Clock,
+    pub(super) clock: Clock,
     threads: WorkLimit,
     /// One login of each queue waits for a thread.
     queues: AddressQueues,
@@ -39,7 +39,7 @@ pub(super) struct Passwords {
     /// Results by a salted hash of user, stored hash and password. A thousand clients of one user cost one check. A client
     /// that repeats an old password costs one too, and causes no delay.
     results: Cache<[u8; 32], bool>,
-    delays: LoginDelays,
+    pub(super) delays: LoginDelays,
     wrong: Count,
     delayed: Count,
 }
@@ -79,13 +79,21 @@ impl Passwords {
             Ok(password) => self.is_right(user, password, hash, network_of(from)).await,
             Err(_) => Some(false),
         };
-        let (count, denial) = match is_right {
-            Some(true) => return Ok(()),
-            Some(false) => (&self.wrong, Denial::NoUser),
-            None => (&self.delayed, Denial::Delayed),
-        };
-        count.add();
-        Err(denial)
+        match is_right {
+            Some(true) => Ok(()),
+            Some(false) => Err(self.counted(Denial::NoUser)),
+            None => Err(self.counted(Denial::Delayed)),
+        }
+    }
+
+    /// Counts the refusal of a password.
+    pub(super) fn counted(&self, denial: Denial) -> Denial {
+        match denial {
+            Denial::NoUser => self.wrong.add(),
+            Denial::Delayed => self.delayed.add(),
+            _ => {}
+        }
+        denial
     }
 
     /// `None` when the password is not checked now.

@@ -23,7 +23,7 @@ const OF_USER: &str = "refresh token of ";
 const LIFE: u64 = 30 * 86_400;
 
 impl Users {
-    /// As [`Users::log_in`], with a refresh token for a user.
+    /// As [`Users::log_in`], with a refresh token for a local user. Others must show their provider that they still exist.
     ///
     /// # Errors
     /// [`LoginError`].
@@ -45,7 +45,10 @@ impl Users {
                     since: Some(since),
                     id: self.password_mark(&name),
                 };
-                (token, self.directory().tokens.sign(&claims))
+                (
+                    token,
+                    claims.id.and_then(|_| self.directory().tokens.sign(&claims)),
+                )
             }
             _ => (password.to_owned(), None), // A machine token keeps its networks and its end.
         };
@@ -97,7 +100,11 @@ impl Users {
 
     /// A number that changes with the password. The hash has a secret salt, so the number says nothing about the password.
     fn password_mark(&self, name: &str) -> Option<u64> {
-        let digest = Sha256::digest(self.directory().user(name)?.hash.as_ref()?.0.as_bytes());
+        let directory = self.directory();
+        let user = directory
+            .user(name)
+            .filter(|_| directory.external(name).is_none())?;
+        let digest = Sha256::digest(user.hash.as_ref()?.0.as_bytes());
         Some(u64::from_le_bytes(*digest.first_chunk()?) >> 11)
     }
 

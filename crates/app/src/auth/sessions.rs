@@ -36,7 +36,7 @@ pub struct BegunSession {
 /// The last second of a token whose signature is checked.
 fn end_of(token: &str) -> Option<u64> {
     let claims = URL_SAFE_NO_PAD.decode(token.split('.').nth(1)?).ok()?;
-    Some(serde_json::from_slice::<Claims>(&claims).ok()?.exp)
+    serde_json::from_slice::<serde_json::Value>(&claims).ok()?["exp"].as_u64()
 }
 
 impl Users {
@@ -51,13 +51,24 @@ impl Users {
         audit: &Audit,
     ) -> Result<BegunSession, LoginError> {
         let (identity, _, entry) = self.check_login(credentials, from, audit).await?;
+        let session = self.begin_session(identity, Some(credentials)).await?;
+        audit.note(entry, Verdict::Done);
+        Ok(session)
+    }
+
+    /// Signs a session for a caller whose login has passed.
+    pub(super) async fn begin_session(
+        &self,
+        identity: Identity,
+        credentials: Option<Credentials<'_>>,
+    ) -> Result<BegunSession, LoginError> {
         let directory = self.directory();
         let mut life = self.settings.token_life.0 / 1_000;
         let now = self.issue_time().0 / 1_000;
         let (sub, since) = match &identity {
             Identity::User(name, _) => {
                 // Else a token could be exchanged for a session that outlives it.
-                if let Credentials::Token(token) = credentials {
+                if let Some(Credentials::Token(token)) = credentials {
                     life = life.min(end_of(token).unwrap_or(now).saturating_sub(now));
                 }
                 let since = match identity {
@@ -88,7 +99,6 @@ impl Users {
             Err(error) => return Err(error.into()),
         };
         let text = text.ok_or(LoginError::NotReady)?;
-        audit.note(entry, Verdict::Done);
         Ok(BegunSession { text, life, identity })
     }
 
@@ -127,7 +137,11 @@ impl Users {
             .ok()?;
         let (directory, none) = (self.directory(), BTreeSet::new());
         let (kind, name, roles) = match identity {
-            Identity::User(name, _) => (CallerKind::User, name.to_string(), &directory.user(name)?.roles),
+            Identity::User(name, _) => (
+                CallerKind::User,
+                name.to_string(),
+                &directory.roles_of(directory.user(name)?),
+            ),
             Identity::Machine(name, _) => {
                 let machine = directory.machines().find(|machine| machine.name == *name)?;
                 (CallerKind::Token, name.to_string(), &machine.roles)
@@ -135,7 +149,9 @@ impl Users {
             _ => (CallerKind::OperatorToken, identity.to_string(), &none),
         };
         let grants = directory.grants().filter(|grant| roles.contains(&grant.role));
+        let external = directory.external(&name).filter(|_| kind == CallerKind::User);
         Some(Caller {
+            provider: external.map(|user| accounts::shown_provider(user.provider)),
             kind,
             name,
             roles: accounts::texts(roles),

@@ -149,6 +149,17 @@ impl Connection {
         })
     }
 
+    /// Calls an endpoint of a login once, without credentials. A refusal keeps the words of the node.
+    pub(crate) async fn call_for_login<E: Endpoint<Body: Document, Response: Document>>(
+        &self,
+        query: &E::Query,
+        body: &<E::Body as Document>::Value,
+    ) -> Result<<E::Response as Document>::Value, Refusal> {
+        let sent = Box::pin(self.nodes.send(endpoints::request::<E>(&self.nodes, query, body))).await;
+        let response = sent.map_err(|refusal| endpoints::explained(&self.nodes, refusal))?;
+        endpoints::decode::<E::Response>(&self.nodes, response).await
+    }
+
     async fn send_native(&self, request: impl Fn() -> RequestBuilder) -> Result<Response, Refusal> {
         let sent = Box::pin(RETRY.run(async || self.send(request()).await)).await;
         sent.map_err(|refusal| endpoints::explained(&self.nodes, refusal))

@@ -33,6 +33,7 @@ pub(super) fn check(config: &Config) -> Result<(), Fault> {
     if let MemberSource::AddressServer { url, .. } = &config.member_source {
         AddressServer::new(url).map_err(|rule| ("address_server", rule.to_string()))?;
     }
+    rollcall_logins::start_check::check(&config.users).map_err(|error| (error.key, error.rule))?;
     let tls = Tls::check(&config.tls).and_then(|()| WebhookClient::check_files(&config.webhooks));
     tls.map_err(|error| match error {
         TlsError::File { file, flaw } => (file.key, format!("the file {} {flaw}", file.path)),

@@ -170,6 +170,11 @@ fn audit_lines(found: Found, since: Option<Time>) -> Output {
 /// Scripts read these tables, so only a terminal gets the headings and times of the other tables.
 fn table(columns: &str, items: &[Value]) -> Output {
     let is_terminal = stdout().is_terminal();
+    // Only users of LDAP and OIDC have these fields.
+    let is_further =
+        |name: &&str| !columns.contains(name) && items.iter().any(|item| item.get(name).is_some());
+    let further = ["provider", "roles", "groupRoles"].into_iter().filter(is_further);
+    let columns = &further.fold(columns.to_owned(), |all, name| all + " " + name);
     let row = |item: &Value| {
         columns
             .split(' ')
@@ -200,6 +205,10 @@ fn in_words(value: &Value, is_terminal: bool) -> String {
             .map(|item| in_words(item, is_terminal))
             .collect::<Vec<_>>()
             .join(", "),
+        Value::Object(_) => {
+            let [role, group] = ["role", "group"].map(|name| in_words(&value[name], is_terminal));
+            format!("{role} (group {group})")
+        }
         _ => String::new(),
     }
 }

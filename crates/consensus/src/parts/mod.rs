@@ -91,6 +91,7 @@ impl Command {
                 | configurations::Command::SetRule(_)
                 | configurations::Command::RemoveRule(_),
             ) => 5,
+            Command::Users(command) if command.is_about_providers() => 5,
             Command::Configurations(configurations::Command::Edit(_)) => 2,
             Command::Instances(_) | Command::Configurations(_) | Command::Users(_) => 1,
         }

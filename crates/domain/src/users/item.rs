@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use rollcall_consensus::parts::users::{Grant, Machine, Row, Secret, User};
+use rollcall_consensus::parts::users::{ExternalUser, Grant, GroupRole, Machine, Row, Secret, User};
 use rollcall_core::Millis;
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
@@ -31,6 +31,8 @@ pub enum UserItem {
         #[serde(skip_serializing_if = "Option::is_none")]
         token_hash: Option<Secret>,
     },
+    External(ExternalUser),
+    GroupRole(GroupRole),
 }
 
 impl UserItem {
@@ -53,6 +55,8 @@ impl UserItem {
                 expires_at: machine.expires,
                 token_hash: Some(machine.hash),
             }),
+            Row::External(user) => Some(UserItem::External(user)),
+            Row::GroupRole(mapping) => Some(UserItem::GroupRole(mapping)),
             Row::Version(_) | Row::TokenKeys(_) => None,
         }
     }
@@ -90,6 +94,8 @@ impl UserItem {
                 spared: None,
             }),
             UserItem::Permission(grant) => Row::Grant(grant, 0),
+            UserItem::External(user) => Row::External(user),
+            UserItem::GroupRole(mapping) => Row::GroupRole(mapping),
             UserItem::Machine {
                 token_name,
                 roles,

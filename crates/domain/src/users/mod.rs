@@ -1,5 +1,6 @@
 //! What users, roles and tokens may be.
 
+pub mod external;
 pub mod item;
 pub mod jwt;
 pub mod rules;

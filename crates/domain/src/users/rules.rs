@@ -1,11 +1,13 @@
 //! The rules for names, passwords, hashes and permissions, and the reasons why a change of users is refused.
 
 use rollcall_consensus::StoreError;
-use rollcall_consensus::parts::users::{ADMINISTRATOR, Key, Row, Secret};
+use rollcall_consensus::parts::users::{ADMINISTRATOR, Key, Provider, Row, Secret};
 use rollcall_core::{AboveLimit, Limit, Limits};
 use rollcall_node::rights::{Permission, PermissionError, Rank};
 use rollcall_platform::ip_network::Network;
 use smol_str::SmolStr;
+
+use crate::users::external::{self, MAX_GROUPS};
 
 /// The roles that need no permissions.
 pub const RANKS: [(&str, Rank); 3] = [
@@ -15,7 +17,7 @@ pub const RANKS: [(&str, Rank); 3] = [
 ];
 
 /// Nacos keeps a local user with this prefix for each user of LDAP.
-const LDAP_PREFIX: &str = "LDAP_";
+const LDAP_PREFIX: &str = external::prefix(Provider::Ldap);
 /// The password that Nacos gives to all these users.
 const LDAP_PASSWORD: &str = "nacos";
 
@@ -53,12 +55,13 @@ pub enum UserError {
 
 fn describe(key: &Key) -> String {
     match key {
-        Key::User(name) => format!("user {name}"),
+        Key::User(name) | Key::External(name) => format!("user {name}"),
         Key::Machine(name) => format!("token {name}"),
         Key::Grant(grant) => format!(
             "the permission {} {} of role {}",
             grant.resource, grant.action, grant.role
         ),
+        Key::GroupRole(mapping) => format!("the role {} of group {}", mapping.role, mapping.group),
         Key::TokenKeys | Key::Version => "the key of tokens".to_owned(),
     }
 }
@@ -82,6 +85,28 @@ pub fn name(param: &'static str, text: &str) -> Result<SmolStr, UserError> {
         false => Err(UserError::Illegal(
             param,
             "1 to 128 bytes without blanks, commas and control characters",
+        )),
+    }
+}
+
+/// The form of a group in the store.
+///
+/// # Errors
+/// The rule.
+pub fn group(provider: Provider, text: &str) -> Result<SmolStr, UserError> {
+    let rule = match provider {
+        Provider::Ldap => "a whole DN of at most 512 bytes, such as cn=shop,ou=groups,dc=example,dc=org",
+        Provider::Oidc => "1 to 512 bytes without control characters",
+    };
+    external::group_name(provider, text).ok_or(UserError::Illegal("group", rule))
+}
+
+fn stored_group(provider: Provider, text: &str) -> Result<(), UserError> {
+    match group(provider, text)? == text {
+        true => Ok(()),
+        false => Err(UserError::Illegal(
+            "group",
+            "in lower case, without blanks beside , and =",
         )),
     }
 }
@@ -163,6 +188,28 @@ pub fn row(row: &Row, limits: &Limits) -> Result<(), UserError> {
         Row::Grant(grant, _) => {
             Permission::read(&grant.resource, &grant.action)?;
             return name("role", &grant.role).map(drop);
+        }
+        Row::External(user) => {
+            if !name("username", &user.name)?.starts_with(external::prefix(user.provider)) {
+                return Err(UserError::Illegal(
+                    "username",
+                    "a name that begins with LDAP_ or OIDC_, as its provider",
+                ));
+            }
+            if user.subject.len() > 1_024 || user.groups.len() > MAX_GROUPS {
+                return Err(UserError::Illegal(
+                    "subject",
+                    "at most 1024 bytes, with at most 1024 groups",
+                ));
+            }
+            return user
+                .groups
+                .iter()
+                .try_for_each(|text| stored_group(user.provider, text));
+        }
+        Row::GroupRole(mapping) => {
+            name("role", &mapping.role)?;
+            return stored_group(mapping.provider, &mapping.group);
         }
         Row::Version(_) | Row::TokenKeys(_) => return Ok(()),
     };

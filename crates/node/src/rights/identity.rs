@@ -103,6 +103,9 @@ pub enum Denial {
     /// No permission covers the call.
     #[error("authorization failed!")]
     NoRight,
+    /// The credentials were not checked, because LDAP, the OIDC provider or the store does not respond.
+    #[error("the login cannot be checked now, please try again later!")]
+    Unavailable,
 }
 
 impl Denial {
@@ -118,6 +121,7 @@ impl Denial {
             Denial::Delayed => "too many logins",
             Denial::NoAccount => "locked or removed",
             Denial::NoRight => "no right",
+            Denial::Unavailable => "provider unavailable",
         }
     }
 }

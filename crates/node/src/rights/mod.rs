@@ -142,7 +142,7 @@ impl Rights {
             Err(denial) => {
                 self.refused.add();
                 self.not_operators.add_many(operates.into());
-                match needs_login {
+                match needs_login || denial == Denial::Unavailable {
                     true => Err(NodeError::Denied(denial)),
                     false => Err(NodeError::NoOperator(denial)),
                 }

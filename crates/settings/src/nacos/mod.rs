@@ -10,7 +10,7 @@
 //! | `properties.rs` | the form of `application.properties` |
 //! | `precedence.rs` | selects one value for each setting |
 //! | `taken_over.rs` | the result: settings of Rollcall, and notes |
-//! | `tls.rs`, `dns.rs` | the settings of TLS; those of DNS |
+//! | `tls.rs`, `dns.rs`, `providers.rs` | the settings of TLS, of DNS, and of LDAP and OIDC |
 //! | `members.rs`, `own_address.rs` | the source of the member list; finds this node in the list |
 
 mod dns;
@@ -18,6 +18,7 @@ mod members;
 pub(crate) mod own_address;
 mod precedence;
 mod properties;
+mod providers;
 mod sources;
 mod table;
 mod taken_over;
@@ -88,6 +89,7 @@ pub(crate) fn read(
     taken_over.take_members(home, &given, machine)?;
     tls::take(&mut taken_over, home, &given)?;
     dns::take(&mut taken_over, &given)?;
+    providers::take(&mut taken_over, &given)?;
     taken_over.notes.extend(without_effect(&given));
     taken_over.take_old_data(&home.join("data"))?;
     Ok(taken_over)
@@ -217,14 +219,10 @@ fn check_readable(given: &Given) -> Result<(), ConfigError> {
         // Any bytes make a secret, and all members read their files alike.
         Effect::Secret if given.rank == Rank::File => Ok(()),
         _ if given.text.contains(char::REPLACEMENT_CHARACTER) => Err(given.error("is not UTF-8")),
-        // Which settings of TLS and DNS count depends on the others. The rules of those that count refuse a placeholder.
-        Effect::Tls | Effect::Dns(_) => Ok(()),
-        _ => match given.unresolved.as_ref().filter(|_| !is_key) {
-            Some(name) => Err(given.error(format!(
-                "needs {name}, which has no value. Set it, or give a default"
-            ))),
-            None => Ok(()),
-        },
+        // Which settings of TLS, DNS and providers count depends on the others. The rules of those that count refuse a placeholder.
+        Effect::Tls | Effect::Dns(_) | Effect::Provider => Ok(()),
+        _ if is_key => Ok(()),
+        _ => given.check_resolved(),
     }
 }
 

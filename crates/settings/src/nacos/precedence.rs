@@ -34,6 +34,16 @@ impl Given {
         }
     }
 
+    /// Refuses a value with a placeholder that nothing fills.
+    pub(super) fn check_resolved(&self) -> Result<(), ConfigError> {
+        match &self.unresolved {
+            Some(name) => Err(self.error(format!(
+                "needs {name}, which has no value. Set it, or give a default"
+            ))),
+            None => Ok(()),
+        }
+    }
+
     /// False also for what cannot be read.
     pub(super) fn is_off(&self) -> bool {
         self.truth() == Ok(false)
@@ -106,7 +116,7 @@ pub(super) fn select(
         };
         let is_one_thing = !matches!(
             row.effect,
-            Effect::Nothing(_) | Effect::DatabaseAddress | Effect::Tls
+            Effect::Nothing(_) | Effect::DatabaseAddress | Effect::Tls | Effect::Provider
         );
         let is_same = |others: &&mut Vec<Given>| {
             is_one_thing && others.iter().any(|other| std::ptr::eq(other.row, row))

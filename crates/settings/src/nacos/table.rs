@@ -35,6 +35,12 @@ pub(crate) enum Effect {
     Tls,
     /// Is about DNS. `dns.rs` reads these settings together.
     Dns(DnsPart),
+    /// Selects local users, LDAP or OIDC.
+    AuthType,
+    /// The same under its old key.
+    FormerAuthType,
+    /// Is about LDAP or OIDC. `providers.rs` reads these settings together.
+    Provider,
     /// Time zone of the log.
     TimeZone,
     /// Has no effect, for this reason.
@@ -99,7 +105,6 @@ pub(crate) struct Row {
 
 pub(super) const NO_DATABASE: &str = "no database is needed, all data are in the data directory";
 const NO_JAVA: &str = "this is no Java program";
-const OWN_USERS: &str = "there is no other source of users yet, want nacos";
 const OWN_WAY: &str = "this server has its own way for this";
 
 const fn row(properties: &'static [&'static str], variables: &'static [&'static str], effect: Effect) -> Row {
@@ -154,12 +159,11 @@ pub(crate) static ROWS: &[Row] = &[
     row(&["nacos.core.auth.console.enabled"], &["NACOS_AUTH_CONSOLE_ENABLE"], Effect::Login("auth_console_api")),
     row(&["nacos.core.auth.enable.userAgentAuthWhite"], &["NACOS_AUTH_USER_AGENT_AUTH_WHITE_ENABLE"],
         Effect::RefusesTrue("anybody can send any User-Agent, so this header gives no rights (CVE-2021-29441)")),
-    row(&["nacos.core.auth.system.type"], &["NACOS_AUTH_SYSTEM_TYPE"],
-        Effect::OneOf(&["nacos"], OWN_USERS)),
-    row(&["nacos.plugin.auth.type"], &[], Effect::OneOf(&["nacos"], OWN_USERS)),
+    row(&["nacos.core.auth.system.type"], &["NACOS_AUTH_SYSTEM_TYPE"], Effect::FormerAuthType),
+    row(&["nacos.plugin.auth.type"], &[], Effect::AuthType),
     row(&["nacos.core.auth.ldap.*", "nacos.core.auth.plugin.oidc.*", "nacos.plugin.auth.ldap.*", "nacos.plugin.auth.oidc.*"],
         &["NACOS_CORE_AUTH_LDAP_*", "NACOS_CORE_AUTH_PLUGIN_OIDC_*", "NACOS_PLUGIN_AUTH_LDAP_*", "NACOS_PLUGIN_AUTH_OIDC_*"],
-        Effect::Nothing("this server has neither LDAP nor OIDC")),
+        Effect::Provider),
     row(&["nacos.core.auth.plugin.nacos.token.secret.key", "nacos.core.auth.default.token.secret.key"],
         &["NACOS_AUTH_TOKEN"], Effect::TokenKey),
     row(&["nacos.core.auth.plugin.nacos.token.expire.seconds", "nacos.core.auth.default.token.expire.seconds"],

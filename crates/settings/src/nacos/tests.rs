@@ -447,7 +447,7 @@ fn a_missing_function_is_refused_with_its_replacement() {
     for (key, on, off, instead) in [
         ("nacos.istio.mcp.server.enabled", "true", "false", "ServiceEntry"),
         ("nacos.k8s.sync.enabled", "on", "false", "pods register"),
-        ("nacos.plugin.auth.type", "ldap", "nacos", "want nacos"),
+        ("nacos.plugin.auth.type", "custom", "nacos", "want nacos"),
     ] {
         let variable = key.replace('.', "_").to_ascii_uppercase();
         let in_file = |text| Home::new(&[(PROPERTIES, &format!("{key}={text}"))]).read(&[]);
@@ -464,7 +464,7 @@ fn a_setting_of_a_missing_function_gets_its_true_reason() {
     for (key, reason) in [
         ("nacos.istio.server.full", "no bridge"),
         ("nacos.k8s.sync.kubeConfig", "no bridge"),
-        ("nacos.core.auth.ldap.url", "neither LDAP nor OIDC"),
+        ("nacos.core.auth.ldap.url", "type of authentication"),
         ("nacos.ai.mcp.registry.enabled", "no AI registry"),
         ("nacos.core.config.plugin.webhook.enabled", "no plug-ins"),
         ("server.tomcat.accesslog.enabled", "no access log"),

@@ -23,7 +23,7 @@ handlers! {
 ///
 /// # Errors
 /// 403 for a wrong name or password, with the same answer for both. 429 after many of them. 503 while the node does not
-/// know the users.
+/// know the users, or LDAP does not respond.
 async fn log_in(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (name, password) = (required(params, "username")?, required(params, "password")?);
     let issued = app
@@ -36,6 +36,9 @@ async fn log_in(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     } = match issued.await {
         Ok(issued) => issued,
         Err(LoginError::Denied(denial)) => return refuse(denial, params.api()),
+        Err(LoginError::Provider(_) | LoginError::NotSetUp(_)) => {
+            return refuse(Denial::NoUser, params.api());
+        }
         Err(LoginError::NotReady) => return Err(NodeError::NotReady.into()),
         Err(LoginError::Key(error)) => return Err(error.into()),
     };

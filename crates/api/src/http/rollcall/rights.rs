@@ -74,7 +74,12 @@ async fn give_role(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure>
 async fn take_role(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (role, name) = (params.required("role")?, params.required("username")?);
     // A typing mistake must not look like a revocation.
-    let lacks = || HttpFailure::not_found(format!("user {name} does not have the role {role}"));
+    let hint = app
+        .users()
+        .directory()
+        .external(name)
+        .map_or("", |_| ", unless through a group");
+    let lacks = || HttpFailure::not_found(format!("user {name} does not have the role {role}{hint}"));
     let changed = app.users().take_role(name, role).await?.ok_or_else(lacks)?;
     Ok(done(params, changed))
 }

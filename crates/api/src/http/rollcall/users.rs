@@ -1,12 +1,15 @@
 //! `/rollcall/users`: users with their roles, locks and revocations.
 
+use rollcall_api_types::administration::{GroupRole, IdentityProvider, User};
 use rollcall_app::audit::Changed;
+use rollcall_app::auth::accounts::shown_user;
 use rollcall_app::auth::administration::UserChange;
 use rollcall_consensus::parts::users::{Row, Secret};
 use rollcall_domain::users::item::UserItem;
 use rollcall_domain::users::rules;
 use rollcall_domain::users::warning::Warning;
 use rollcall_settings::values;
+use serde::Serialize;
 use smol_str::SmolStr;
 
 use crate::http::app::HttpApp;
@@ -63,9 +66,33 @@ async fn hash(app: &HttpApp, params: &Params) -> Result<Option<Secret>, HttpFail
     }
 }
 
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct ListedUser {
+    #[serde(flatten)]
+    item: Option<UserItem>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    provider: Option<IdentityProvider>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    group_roles: Vec<GroupRole>,
+}
+
 /// GET: all users.
 fn list(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
-    Ok(shown(app.users().directory().users().cloned().map(Row::User)))
+    let directory = app.users().directory();
+    let all = directory.users().map(|user| {
+        let User {
+            provider,
+            group_roles,
+            ..
+        } = shown_user(&directory, user);
+        ListedUser {
+            item: UserItem::without_secrets(Row::User(user.clone())),
+            provider,
+            group_roles,
+        }
+    });
+    Ok(Reply::bare(&all.collect::<Vec<_>>()))
 }
 
 /// POST: creates a user with `roles`. Without a password, the user needs a client certificate.

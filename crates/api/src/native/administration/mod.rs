@@ -4,6 +4,7 @@ mod audit;
 mod backup;
 mod cluster;
 mod namespaces;
+mod providers;
 mod session;
 mod switches;
 mod users;
@@ -19,6 +20,7 @@ pub(super) fn rows() -> Vec<Row> {
         audit::rows(),
         namespaces::rows(),
         users::rows(),
+        providers::rows(),
         backup::rows(),
     ];
     tables.into_iter().flatten().collect()

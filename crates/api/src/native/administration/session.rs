@@ -6,7 +6,7 @@ use http::HeaderMap;
 use http::header::SET_COOKIE;
 use rollcall_api_types::administration::{
     AuthMode, ChangePassword, CreateFirstAdministrator, GetOpenApi, GetSession, IssueToken, IssuedTokens,
-    Session, SignIn, SignInRequest, SignOut, User,
+    Session, SignIn, SignOut, User,
 };
 use rollcall_api_types::{ApiError, ErrorCode, May, openapi};
 use rollcall_app::auth::accounts::shown_user;
@@ -19,6 +19,7 @@ use rollcall_wire::credentials::Credentials;
 use serde_json::Value;
 
 use crate::http::app::HttpApp;
+use crate::native::cookie::Cookie;
 use crate::native::request::Notes;
 use crate::native::{Failure, Request, Row, cookie, row};
 
@@ -48,6 +49,8 @@ impl From<LoginError> for Failure {
                 failure
             }
             LoginError::Denied(denial) => denial.into(),
+            LoginError::Provider(_) => ApiError::new(ErrorCode::Unauthenticated, error).into(),
+            LoginError::NotSetUp(_) => ApiError::conflict(error).into(),
             LoginError::NotReady => ApiError::unavailable(error).into(),
             LoginError::Key(error) => error.into(),
         }
@@ -80,11 +83,12 @@ fn session(app: &HttpApp, identity: &Identity) -> Session {
         version: env!("CARGO_PKG_VERSION").to_owned(),
         context_path: app.settings().context_path.clone(),
         console_build: app.console_build().map(str::to_owned),
+        providers: app.users().browser_providers(),
     }
 }
 
-fn set_cookie(app: &HttpApp, session: (&str, u64), (headers, has_tls): (&HeaderMap, bool), notes: &Notes) {
-    if let Some(cookie) = cookie::set(&app.settings().cluster_name, session, headers, has_tls) {
+fn set_cookie(cookie: Cookie<'_>, value: (&str, u64), (headers, has_tls): (&HeaderMap, bool), notes: &Notes) {
+    if let Some(cookie) = cookie::set(cookie, value, headers, has_tls) {
         notes.header(SET_COOKIE, cookie);
     }
 }
@@ -103,31 +107,42 @@ async fn sign_in(request: Request<SignIn>) -> Result<Session, Failure> {
         notes,
         ..
     } = request;
-    let SignInRequest {
-        username,
-        password,
-        token,
-    } = &body;
-    let credentials = match (username, password, token) {
-        (Some(name), Some(password), None) => Credentials::Password(name, password),
-        (None, None, Some(token)) => Credentials::Token(token.trim()),
+    let (users, audit, cluster) = (
+        app.users(),
+        app.application().audit(),
+        &app.settings().cluster_name,
+    );
+    let with = |credentials| users.sign_in(credentials, sender.from, audit);
+    let begun = match (&body.username, &body.password, &body.token, &body.oidc) {
+        (Some(name), Some(password), None, None) => with(Credentials::Password(name, password)).await?,
+        (None, None, Some(token), None) => with(Credentials::Token(token.trim())).await?,
+        (None, None, None, Some(callback)) => {
+            let secret = cookie::read(&headers, Cookie::OidcLogin(cluster));
+            set_cookie(Cookie::OidcLogin(cluster), ("", 0), (&headers, has_tls), &notes);
+            users
+                .end_browser_login((callback, secret), sender.from, audit)
+                .await?
+        }
         _ => {
-            return Err(
-                ApiError::new(ErrorCode::Invalid, "send username and password, or else token").into(),
-            );
+            return Err(ApiError::new(
+                ErrorCode::Invalid,
+                "send username and password, or else token or oidc",
+            )
+            .into());
         }
     };
-    let begun = app
-        .users()
-        .sign_in(credentials, sender.from, app.application().audit())
-        .await?;
-    set_cookie(&app, (&begun.text, begun.life), (&headers, has_tls), &notes);
+    set_cookie(
+        Cookie::Session(cluster),
+        (&begun.text, begun.life),
+        (&headers, has_tls),
+        &notes,
+    );
     Ok(session(&app, &begun.identity))
 }
 
 async fn sign_out(request: Request<SignOut>) -> Result<(), Failure> {
     set_cookie(
-        &request.app,
+        Cookie::Session(&request.app.settings().cluster_name),
         ("", 0),
         (&request.headers, request.has_tls),
         &request.notes,
@@ -194,7 +209,10 @@ async fn create_first(request: Request<CreateFirstAdministrator>) -> Result<User
         created => created?,
     };
     request.notes.changed([changed]);
-    let user = users.directory().user(FIRST_ADMINISTRATOR).map(shown_user);
+    let directory = users.directory();
+    let user = directory
+        .user(FIRST_ADMINISTRATOR)
+        .map(|user| shown_user(&directory, user));
     Ok(user.ok_or_else(|| ApiError::conflict("somebody has removed the new administrator"))?)
 }
 

@@ -50,7 +50,7 @@ fn in_words(warnings: &[Warning]) -> Vec<String> {
 }
 
 /// Notes a change for the audit log, and returns its warnings.
-fn warned(notes: &Notes, (changed, warnings): WarnedChange) -> Warnings {
+pub(super) fn warned(notes: &Notes, (changed, warnings): WarnedChange) -> Warnings {
     notes.changed([changed]);
     Warnings {
         warnings: in_words(&warnings),
@@ -58,12 +58,10 @@ fn warned(notes: &Notes, (changed, warnings): WarnedChange) -> Warnings {
 }
 
 async fn list(request: Request<ListUsers>) -> Result<Page<User>, Failure> {
-    let all = request
-        .app
+    let directory = request.app.users().directory();
+    let all = directory
         .users()
-        .directory()
-        .users()
-        .map(accounts::shown_user)
+        .map(|user| accounts::shown_user(&directory, user))
         .collect();
     Ok(Page::of(all, &request.query, |user: &User| user.name.clone())?)
 }

@@ -9,7 +9,9 @@ use std::ops::ControlFlow;
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
-pub use self::rows::{ADMINISTRATOR, Grant, Key, Machine, Row, Secret, User};
+pub use self::rows::{
+    ADMINISTRATOR, ExternalUser, Grant, GroupRole, Key, Machine, Provider, Row, Secret, User,
+};
 use crate::parts::table_numbers::USERS;
 use crate::tables::{ReadRows, RowChange, RowsError, Tables, full_key};
 
@@ -28,6 +30,9 @@ pub enum Command {
     RotateKey(Secret),
     /// Writes a row of a backup. A user without a hash keeps the present password.
     Restore(Row),
+    /// Notes what a provider says about a user. A new user is created with this time, in milliseconds since 1970. The outcome
+    /// is [`Outcome::Exists`] when the name is somebody else's.
+    Link(ExternalUser, u64),
 }
 
 /// A change of a user.
@@ -92,7 +97,13 @@ impl Command {
                 Key::User(name.clone())
             }
             Command::RotateKey(_) => Key::TokenKeys,
+            Command::Link(user, _) => Key::External(user.name.clone()),
         }
+    }
+
+    /// True for a command about users or groups of LDAP and OIDC.
+    pub(super) fn is_about_providers(&self) -> bool {
+        matches!(self.key(), Key::External(_) | Key::GroupRole(_))
     }
 
     /// Does what the command says.
@@ -102,6 +113,10 @@ impl Command {
         let mut after = match (self, before.clone()) {
             (Command::Add(_), Some(_)) => return Outcome::Exists,
             (Command::FirstAdministrator(_), _) if n_administrators(tables) > 0 => return Outcome::Exists,
+            (Command::Link(user, time), known) => match claim_name(tables, &user, known, time) {
+                true => Some(Row::External(user)),
+                false => return Outcome::Exists,
+            },
             (Command::Remove(_), Some(_)) => None,
             (Command::Edit(_, edits), Some(Row::User(user))) => {
                 Some(Row::User(edits.into_iter().fold(user, edited)))
@@ -127,9 +142,38 @@ impl Command {
             Some(row) => write(tables, row),
             None => tables.remove(USERS, &key.bytes()),
         }
+        if let (Key::User(name), None) = (key, &after) {
+            let external = Key::External(name).bytes();
+            if tables.get(USERS, &external).is_some() {
+                tables.remove(USERS, &external);
+            }
+        }
         write(tables, &Row::Version(tables.version()));
         Outcome::Done(Box::new([before, after]))
     }
+}
+
+/// Creates the user of `external` if there is none. False when the name is somebody else's.
+fn claim_name(tables: &mut Tables<'_>, external: &ExternalUser, known: Option<Row>, time: u64) -> bool {
+    let name = external.name.clone();
+    let exists = tables.get(USERS, &Key::User(name.clone()).bytes()).is_some();
+    let is_own = match known {
+        Some(Row::External(known)) => known.subject == external.subject,
+        // A name of LDAP identifies its user, so roles from Nacos fit. With OIDC, users may choose their names.
+        _ => !exists || external.provider == Provider::Ldap,
+    };
+    if is_own && !exists {
+        write(
+            tables,
+            &Row::User(User {
+                name,
+                created: time,
+                not_before: time,
+                ..User::default()
+            }),
+        );
+    }
+    is_own
 }
 
 fn edited(mut user: User, edit: Edit) -> User {

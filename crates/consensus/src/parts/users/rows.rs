@@ -24,7 +24,7 @@ impl fmt::Debug for Secret {
 pub struct User {
     /// The name.
     pub name: SmolStr,
-    /// The bcrypt hash of the password. `None` for a user who logs in only with a certificate.
+    /// The bcrypt hash of the password. `None` for a user who logs in only with a certificate, or at a provider.
     pub hash: Option<Secret>,
     /// The roles.
     pub roles: BTreeSet<SmolStr>,
@@ -73,6 +73,42 @@ pub struct Machine {
     pub expires: Option<u64>,
 }
 
+/// A source of users outside the cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Provider {
+    /// A directory.
+    Ldap,
+    /// A provider of OpenID Connect.
+    Oidc,
+}
+
+/// What a provider has last said about a [`User`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ExternalUser {
+    /// The name of the user here.
+    pub name: SmolStr,
+    /// The provider.
+    pub provider: Provider,
+    /// For OIDC, the issuer and the subject to which the name is bound. Empty for LDAP.
+    pub subject: SmolStr,
+    /// The groups.
+    pub groups: BTreeSet<SmolStr>,
+    /// For OIDC, when the token with these groups was issued, in seconds since 1970.
+    pub issued: u64,
+}
+
+/// Gives a role to the members of a group.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct GroupRole {
+    /// Where the group is.
+    pub provider: Provider,
+    /// The group.
+    pub group: SmolStr,
+    /// The role.
+    pub role: SmolStr,
+}
+
 /// One row.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Row {
@@ -86,6 +122,10 @@ pub enum Row {
     Machine(Machine),
     /// The keys of tokens in Base64: the one that signs, then the one before.
     TokenKeys(Vec<Secret>),
+    /// The origin and the groups of a user.
+    External(ExternalUser),
+    /// A role of a group.
+    GroupRole(GroupRole),
 }
 
 /// Names a row.
@@ -101,6 +141,10 @@ pub enum Key {
     Machine(SmolStr),
     /// Of [`Row::TokenKeys`].
     TokenKeys,
+    /// Of [`Row::External`].
+    External(SmolStr),
+    /// Of [`Row::GroupRole`].
+    GroupRole(GroupRole),
 }
 
 impl Row {
@@ -112,6 +156,8 @@ impl Row {
             Row::Grant(grant, _) => Key::Grant(grant.clone()),
             Row::Machine(machine) => Key::Machine(machine.name.clone()),
             Row::TokenKeys(_) => Key::TokenKeys,
+            Row::External(user) => Key::External(user.name.clone()),
+            Row::GroupRole(mapping) => Key::GroupRole(mapping.clone()),
         }
     }
 }

@@ -1,8 +1,11 @@
 //! `rollcall login`, `logout` and `whoami`: the profile with which commands reach a cluster from another machine.
 
+mod check;
+mod device;
+
 use std::io::{self, IsTerminal, Write};
 
-use clap::Args;
+use clap::{Args, Subcommand};
 use rollcall_api_types::NoQuery;
 use rollcall_api_types::administration::{AuthMode, GetSession, Session};
 use rollcall_settings::tls::File;
@@ -17,7 +20,7 @@ use crate::invocation::{Invocation, Outcome};
 use crate::output::Output;
 use crate::password;
 
-const AFTER_HELP: &str = "Commands renew the token for 30 days. The profile has no password.
+const AFTER_HELP: &str = "Commands renew the token of a local user for 30 days. The profile has no password.
 
 Examples:
   rollcall login --node https://n1:8848,https://n2:8848 --tls-authority ca.pem --user ann
@@ -33,12 +36,25 @@ pub(crate) struct Login {
     /// namespace of commands that name none
     #[arg(short, long, value_name = "id")]
     namespace: Option<String>,
+    /// confirm the login in a browser, at the OIDC provider
+    #[arg(long, conflicts_with = "password_file")]
+    oidc: bool,
+    #[command(subcommand)]
+    action: Option<LoginAction>,
+}
+
+#[derive(Subcommand)]
+enum LoginAction {
+    Check(check::Check),
 }
 
 /// `rollcall login`. What the arguments leave out stays as the profile has it, for the same nodes.
 pub(crate) async fn log_in(mut flags: GlobalFlags, arguments: Login) -> Result<Outcome, CommandError> {
     flags.password_file = arguments.password_file;
     let flags = &flags;
+    if let Some(LoginAction::Check(check)) = arguments.action {
+        return check::run(&Invocation::new(flags)?, check).await;
+    }
     let file = profile_file(flags).map_err(ClientError::Profile)?;
     // A login replaces a damaged profile.
     let former = file.read().ok().flatten().map(|profile| (file.clone(), profile));
@@ -48,7 +64,12 @@ pub(crate) async fn log_in(mut flags: GlobalFlags, arguments: Login) -> Result<O
         .clone()
         .map(|(_, profile)| profile)
         .unwrap_or_default();
-    let credentials = match target.given_credentials(flags)? {
+    let given = match (arguments.oidc, &flags.user) {
+        (true, Some(_)) => return Err(CommandError::Usage("give only one of --oidc and --user".into())),
+        (true, None) => Some(device::log_in(&target).await?),
+        (false, _) => target.given_credentials(flags)?,
+    };
+    let credentials = match given {
         Some(Credentials::None(why)) => return Err(CommandError::Failed(why)),
         Some(given) => given,
         None => asked_credentials(flags, &target, former.login.map(|login| login.user)).await?,
@@ -105,8 +126,11 @@ async fn asked_credentials(
             if file.is_none() && (session.mode != AuthMode::On || session.caller.is_some()) {
                 return Ok(anonymous.credentials);
             }
-            let missing =
-                || CommandError::Usage("name the user in --user, or a token in --operator-token-file".into());
+            let missing = || {
+                CommandError::Usage(
+                    "name the user in --user, or a token in --operator-token-file, or use --oidc".into(),
+                )
+            };
             typed_user().ok_or_else(missing)?
         }
     };

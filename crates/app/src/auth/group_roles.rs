@@ -1,0 +1,120 @@
+//! The table that gives roles to groups, and the check that shows which roles a login would get.
+
+use rollcall_api_types::administration as shown;
+use rollcall_api_types::administration::{IdentityProvider, ListedGroupRole, LoginCheck, LoginCheckRequest};
+use rollcall_consensus::parts::users::{Command, GroupRole, Key, Provider, Row};
+use rollcall_domain::users::rules::{self, UserError};
+use rollcall_logins::{Profile, Trace};
+
+use crate::audit::Changed;
+use crate::auth::accounts::shown_mapping;
+use crate::auth::administration::WarnedChange;
+use crate::auth::{Users, warnings};
+
+fn stored(mapping: &shown::GroupRole) -> Result<GroupRole, UserError> {
+    let provider = match mapping.provider {
+        IdentityProvider::Ldap => Provider::Ldap,
+        IdentityProvider::Oidc => Provider::Oidc,
+    };
+    Ok(GroupRole {
+        provider,
+        group: rules::group(provider, &mapping.group)?,
+        role: rules::name("role", &mapping.role)?,
+    })
+}
+
+impl Users {
+    /// The table, with the known members of each group.
+    pub fn group_roles(&self) -> Vec<ListedGroupRole> {
+        let directory = self.directory();
+        let users: Vec<_> = directory
+            .users()
+            .filter_map(|user| directory.external(&user.name))
+            .collect();
+        let all = directory.group_roles.iter().map(|mapping| {
+            let members = users
+                .iter()
+                .filter(|user| user.provider == mapping.provider && user.groups.contains(&mapping.group));
+            ListedGroupRole {
+                mapping: shown_mapping(mapping),
+                from_settings: directory.admin_group.as_ref() == Some(mapping),
+                users: members.map(|user| user.name.to_string()).collect(),
+            }
+        });
+        all.collect()
+    }
+
+    /// Gives a role to a group.
+    ///
+    /// # Errors
+    /// As [`Users::write`].
+    pub async fn add_group_role(&self, mapping: &shown::GroupRole) -> Result<WarnedChange, UserError> {
+        let mapping = stored(mapping)?;
+        let warnings = warnings::about_roles(&self.directory(), &[mapping.role.clone()].into());
+        Ok((self.write(Command::Add(Row::GroupRole(mapping))).await?, warnings))
+    }
+
+    /// Takes a role from a group.
+    ///
+    /// # Errors
+    /// As [`Users::write`].
+    pub async fn remove_group_role(&self, mapping: &shown::GroupRole) -> Result<Changed, UserError> {
+        let mapping = stored(mapping)?;
+        if self.directory().admin_group.as_ref() == Some(&mapping) {
+            return Err(UserError::Illegal(
+                "group",
+                "taken out of the setting oidc_admin_group instead",
+            ));
+        }
+        self.write(Command::Remove(Key::GroupRole(mapping))).await
+    }
+
+    /// Tries each provider step by step. Stores nothing.
+    pub async fn check_providers(&self, request: &LoginCheckRequest) -> LoginCheck {
+        let (name, mut steps) = (request.username.as_deref(), Vec::new());
+        if let Some(ldap) = &self.providers.ldap {
+            let local = name.filter(|name| self.directory().user(name).is_some());
+            let asked = name.filter(|_| local.is_none());
+            for (mut trace, profile) in Box::pin(ldap.client.check(asked, request.password.as_deref())).await
+            {
+                if let Some(name) = local {
+                    trace.begin("user");
+                    trace.fail(format_args!(
+                        "{name} is a user of this cluster, so this name is never tried at LDAP"
+                    ));
+                }
+                self.trace_roles(Provider::Ldap, profile, &mut trace);
+                steps.extend(trace.steps);
+            }
+        }
+        if let Some(oidc) = &self.providers.oidc {
+            let (mut trace, profile) =
+                Box::pin(oidc.check(request.token.as_deref(), self.token_time())).await;
+            self.trace_roles(Provider::Oidc, profile, &mut trace);
+            steps.extend(trace.steps);
+        }
+        LoginCheck { steps }
+    }
+
+    fn trace_roles(&self, provider: Provider, profile: Option<Profile>, trace: &mut Trace) {
+        let (Some(profile), directory) = (profile, self.directory()) else {
+            return;
+        };
+        trace.begin("user");
+        let row = match self.row_for(provider, &profile) {
+            Ok(row) if directory.accounts.locked.contains(&row.name) => {
+                return trace.fail(format_args!("{} is locked", row.name));
+            }
+            Ok(row) => row,
+            Err(error) => return trace.fail(error),
+        };
+        trace.pass(&row.name);
+        trace.begin("roles");
+        match directory.role_origins(&row) {
+            roles if roles.is_empty() => {
+                trace.fail("none, so this user may do nothing. `rollcall groups add` gives a role to a group")
+            }
+            roles => trace.pass_with(roles),
+        }
+    }
+}

@@ -1,0 +1,198 @@
+//! Checks passwords at the directory: few at a time, each one once, and with the delays of local passwords.
+
+use std::hash::{BuildHasher, Hash, RandomState};
+use std::net::IpAddr;
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+use std::time::Duration;
+
+use quick_cache::sync::Cache;
+use rollcall_core::Millis;
+use rollcall_logins::ldap::{LdapClient, folded};
+use rollcall_logins::{Profile, ProviderError};
+use rollcall_node::rights::Denial;
+use rollcall_platform::address_queues::network_of;
+use rollcall_settings::providers::LdapSettings;
+use sha2::{Digest, Sha256};
+use tokio::sync::{Mutex, OwnedMutexGuard, Semaphore};
+use tokio::time::{Instant, sleep, timeout_at};
+
+use crate::auth::passwords::Passwords;
+use crate::auth::provider_health::ProviderHealth;
+
+/// Largest number of logins that the directory sees at a time.
+const AT_ONCE: usize = 16;
+/// Number of results that a node remembers.
+const REMEMBERED: usize = 4_096;
+/// For how long a right password is not checked again, and a wrong one.
+const LIFE: (Millis, Millis) = (Millis::secs(60), Millis::secs(10));
+/// Longest name and password, in bytes.
+const LONGEST: (usize, usize) = (256, 1_024);
+/// Guesses during an outage are not counted, but could hit a remembered password. So the next one waits this long.
+const AFTER_FAILURE: Duration = Duration::from_millis(100);
+
+/// A right password.
+pub(super) struct Accepted {
+    pub(super) profile: Profile,
+    /// True once the store has had this profile. From then on the store may have a newer one.
+    pub(super) is_stored: AtomicBool,
+}
+
+/// Lets callers with equal keys take turns. Others seldom share a queue.
+struct Turns(RandomState, Vec<Arc<Mutex<()>>>);
+
+impl Turns {
+    fn new() -> Self {
+        Turns(RandomState::new(), (0..4_096).map(|_| Arc::default()).collect())
+    }
+
+    fn wait<K: Hash>(&self, key: K) -> impl Future<Output = OwnedMutexGuard<()>> + use<K> {
+        self.1[self.0.hash_one(key) as usize % self.1.len()]
+            .clone()
+            .lock_owned()
+    }
+}
+
+/// One login.
+struct Attempt {
+    name: String,
+    password: String,
+    from: IpAddr,
+    /// The name under which wrong passwords count. No local user has a blank.
+    counted_as: String,
+    /// The end of all waiting.
+    until: Instant,
+}
+
+/// Checks the passwords of LDAP users.
+pub(super) struct LdapPasswords {
+    pub(super) client: LdapClient,
+    local: Arc<Passwords>,
+    health: Arc<ProviderHealth>,
+    wait: Duration,
+    of_caller: Turns,
+    of_password: Turns,
+    places: Semaphore,
+    random: RandomState,
+    /// Results with their end, by a salted hash of name and password.
+    results: Cache<[u8; 32], (Millis, Option<Arc<Accepted>>)>,
+}
+
+impl LdapPasswords {
+    pub(super) fn new(
+        settings: LdapSettings,
+        local: Arc<Passwords>,
+        health: Arc<ProviderHealth>,
+    ) -> Arc<Self> {
+        Arc::new(LdapPasswords {
+            // Long enough for the login ahead to pass one silent server.
+            wait: settings.timeout * settings.urls.len().min(2) as u32,
+            client: LdapClient::new(settings),
+            local,
+            health,
+            of_caller: Turns::new(),
+            of_password: Turns::new(),
+            places: Semaphore::new(AT_ONCE),
+            random: RandomState::new(),
+            results: Cache::new(REMEMBERED),
+        })
+    }
+
+    /// Checks a password. That of a user for whom `is_locked` holds counts as wrong.
+    pub(super) async fn check(
+        self: &Arc<Self>,
+        (name, password): (&str, &str),
+        from: IpAddr,
+        is_locked: impl Fn(&Profile) -> bool + Send + 'static,
+    ) -> Result<Arc<Accepted>, Denial> {
+        if !(1..=LONGEST.0).contains(&name.trim().len()) || !(1..=LONGEST.1).contains(&password.len()) {
+            return Err(self.local.counted(Denial::NoUser));
+        }
+        let attempt = Attempt {
+            name: name.trim().to_owned(),
+            password: password.to_owned(),
+            from: network_of(from),
+            counted_as: format!("LDAP {}", folded(name)),
+            until: Instant::now() + self.wait,
+        };
+        let turn = self
+            .in_time(&attempt, self.of_caller.wait((attempt.from, &attempt.counted_as)))
+            .await?;
+        let this = self.clone();
+        // In a task of its own, a guess is counted also when its caller leaves.
+        let check = tokio::spawn(async move {
+            let result = this.decide(&attempt, is_locked).await;
+            if matches!(result, Err(Denial::Unavailable)) {
+                sleep(AFTER_FAILURE).await;
+            }
+            drop(turn);
+            result.map_err(|denial| this.local.counted(denial))
+        });
+        check.await.unwrap_or(Err(Denial::Unavailable))
+    }
+
+    async fn decide(
+        &self,
+        attempt: &Attempt,
+        is_locked: impl Fn(&Profile) -> bool,
+    ) -> Result<Arc<Accepted>, Denial> {
+        let Attempt {
+            counted_as: name,
+            from,
+            ..
+        } = attempt;
+        let (delays, now) = (&self.local.delays, || self.local.clock.now().mono);
+        let check_delay = || {
+            (!delays.is_delayed(name, *from, now()))
+                .then_some(())
+                .ok_or(Denial::Delayed)
+        };
+        check_delay()?;
+        let key: [u8; 32] = Sha256::digest(format!(
+            "{} {name}\n{}",
+            self.random.hash_one(name),
+            attempt.password
+        ))
+        .into();
+        let _turn = self.in_time(attempt, self.of_password.wait(key)).await?;
+        let known = self.results.get(&key);
+        // An application that repeats one old password delays nobody.
+        let is_new = known.is_none();
+        let accepted = match known {
+            Some((end, accepted)) if now() < end => accepted,
+            _ => {
+                let _place = self.in_time(attempt, self.places.acquire()).await?;
+                check_delay()?; // Guesses for other names may have been counted meanwhile.
+                let accepted = self.ask(attempt).await?;
+                let life = if accepted.is_some() { LIFE.0 } else { LIFE.1 };
+                self.results.insert(key, (now() + life, accepted.clone()));
+                accepted
+            }
+        };
+        let accepted = accepted.filter(|accepted| !is_locked(&accepted.profile));
+        match accepted {
+            Some(_) => delays.right(name, *from),
+            None if is_new => delays.wrong(name, *from, now()),
+            None => {}
+        }
+        accepted.ok_or(Denial::NoUser)
+    }
+
+    async fn ask(&self, attempt: &Attempt) -> Result<Option<Arc<Accepted>>, Denial> {
+        self.health.ldap_checks.add();
+        match Box::pin(self.client.log_in(&attempt.name, &attempt.password)).await {
+            Ok(profile) => Ok(Some(Arc::new(Accepted {
+                profile,
+                is_stored: false.into(),
+            }))),
+            Err(ProviderError::Unavailable(reason)) => Err(self.health.failed(&reason)),
+            Err(_) => Ok(None),
+        }
+    }
+
+    async fn in_time<T>(&self, attempt: &Attempt, wait: impl Future<Output = T>) -> Result<T, Denial> {
+        timeout_at(attempt.until, wait)
+            .await
+            .map_err(|_| self.health.failed("too many logins wait for LDAP"))
+    }
+}
