@@ -207,6 +207,8 @@ run_tools() {
   scripts/console types
   chromium_program >/dev/null
   scripts/dns-clients.sh >/dev/null
+  scripts/identity-providers.sh slapd >/dev/null
+  scripts/identity-providers.sh oidc >/dev/null
   helm_program >/dev/null
   [ -n "$(lack_of_root)" ] || debian_system >/dev/null
 }
@@ -259,7 +261,7 @@ run_soak() {
   run_tests 'cluster-tests/(timed|cluster)' --ignored --nocapture --test-threads 1 many_clients:: overload:: memory:: tls::
   # Optimise the clients too. Otherwise these tests measure the clients instead of the nodes.
   cargo test --locked --profile soak -p cluster-tests --test timed -- --ignored --nocapture --test-threads 1 _load::
-  run_tests 'cluster-tests/native' --ignored --nocapture --test-threads 1 configurations::scale events::cost rollouts::cost ai::cost
+  run_tests 'cluster-tests/native' --ignored --nocapture --test-threads 1 configurations::scale events::cost rollouts::cost ai::cost logins::cost
   run_tests 'crates/journal/lib' --ignored --nocapture
   # Twenty rounds of all crashes instead of two, and ten times the power cuts.
   STORE_ROUNDS=20 STORE_CUTS=400 run_tests 'crates/consensus/(processes|disk_faults)'
@@ -291,6 +293,8 @@ run_other-clients() {
 run_ecosystem() {
   scripts/ecosystem.sh >/dev/null
   with_binary run_tests 'cluster-tests/long' --ignored --nocapture --test-threads 1 ecosystem:: --skip migration::
+  scripts/identity-providers.sh keycloak >/dev/null
+  run_tests 'cluster-tests/native' --ignored logins::keycloak::
 }
 
 run_migration() {

@@ -52,6 +52,7 @@ pub mod connection;
 pub mod faulty_disk;
 pub mod http;
 pub mod http2_frames;
+pub mod identity_providers;
 pub mod latency_probe;
 pub mod link_proxy;
 pub mod list_watch;

@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
 use cluster_tests::cluster::SOON;
+use cluster_tests::identity_providers::{Slapd, group_dn};
 use cluster_tests::short_tokens::{self, Probe, USER};
 use cluster_tests::users::password_of;
 use cluster_tests::{Cluster, Http, Instance, Service, eventually};
@@ -75,6 +76,44 @@ async fn the_java_sdk_2_logs_in() -> Result<()> {
 #[ignore = "run by scripts/test.sh --clients"]
 async fn the_java_sdk_3_logs_in() -> Result<()> {
     run("java-3", 90).await
+}
+
+#[tokio::test]
+async fn the_python_sdk_logs_in_by_ldap() -> Result<()> {
+    run_with_ldap("python-grpc").await
+}
+
+#[tokio::test]
+#[ignore = "run by scripts/test.sh --clients"]
+async fn the_java_sdk_logs_in_by_ldap() -> Result<()> {
+    run_with_ldap("java-2").await
+}
+
+/// A user of OpenLDAP has the rights of her group, and one without a group has none.
+async fn run_with_ldap(client: &str) -> Result<()> {
+    let (command, slapd) = (command_of(&format!("{client}-login"))?, Slapd::start("").await?);
+    let cluster = Cluster::builder(1).with_ldap(&slapd.url("ldap")).start().await;
+    cluster.all_vote().await;
+    let operator = cluster.node(0).operator();
+    for request in [
+        format!("POST /rollcall/rights?role=shop&resource={OWN}:*:*&action=rw"),
+        format!(
+            "POST /rollcall/v1/group-role?provider=ldap&role=shop&group={}",
+            group_dn("shop")
+        ),
+    ] {
+        operator.call(&request).await?.with_status(200)?;
+    }
+    let mut test = Test {
+        program: Program::start(&command, &cluster)?,
+        operator,
+        cluster,
+        n_changes: 0,
+    };
+    test.begin("ann", &format!("ann {}", password_of("ann"))).await?;
+    test.begins_to_hear("ann").await?;
+    test.is_refused("bob", OWN, &format!("bob {}", password_of("bob")))
+        .await
 }
 
 /// Runs all checks. `token_life` is in seconds. `clients/README.md` says how short it may be for each client.

@@ -12,6 +12,7 @@ mod demo;
 mod dns;
 mod events;
 mod full_disk;
+mod logins;
 mod naming;
 mod nodes;
 mod review;

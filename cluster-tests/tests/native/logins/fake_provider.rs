@@ -1,0 +1,163 @@
+//! A provider that signs any claims, and responds with what a test sets.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use anyhow::{Result, anyhow};
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use parking_lot::Mutex;
+use ring::rand::SystemRandom;
+use ring::signature::{ECDSA_P256_SHA256_FIXED_SIGNING as ES256, EcdsaKeyPair, KeyPair};
+use serde_json::{Value, json};
+use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
+use tokio::net::{TcpListener, TcpStream};
+
+pub(super) const DISCOVERY: &str = "/.well-known/openid-configuration";
+
+pub(super) fn now() -> i64 {
+    jiff::Timestamp::now().as_second()
+}
+
+pub(super) fn encoded(bytes: impl AsRef<[u8]>) -> String {
+    URL_SAFE_NO_PAD.encode(bytes)
+}
+
+/// The part of a token that is signed.
+pub(super) fn unsigned(header: &Value, claims: &Value) -> String {
+    [header, claims].map(|part| encoded(part.to_string())).join(".")
+}
+
+pub(super) struct Key(&'static str, EcdsaKeyPair);
+
+impl Key {
+    pub(super) fn new(id: &'static str) -> Result<Self> {
+        let pkcs8 = rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?.serialize_der();
+        let pair = EcdsaKeyPair::from_pkcs8(&ES256, &pkcs8, &SystemRandom::new());
+        Ok(Key(id, pair.map_err(|error| anyhow!("{error}"))?))
+    }
+
+    pub(super) fn public(&self) -> &[u8] {
+        self.1.public_key().as_ref()
+    }
+
+    pub(super) fn jwk(&self) -> Value {
+        let (x, y) = self.public()[1..].split_at(32);
+        json!({"kty": "EC", "crv": "P-256", "kid": self.0, "x": encoded(x), "y": encoded(y)})
+    }
+
+    pub(super) fn sign(&self, mut header: Value, claims: &Value) -> Result<String> {
+        (header["alg"], header["kid"]) = ("ES256".into(), self.0.into());
+        let text = unsigned(&header, claims);
+        let signature = self.1.sign(&SystemRandom::new(), text.as_bytes());
+        Ok(format!(
+            "{text}.{}",
+            encoded(signature.map_err(|error| anyhow!("{error}"))?)
+        ))
+    }
+}
+
+#[derive(Default)]
+struct State {
+    responses: BTreeMap<String, (u16, String)>,
+    asked: Vec<String>,
+}
+
+pub(super) struct FakeProvider {
+    pub(super) issuer: String,
+    pub(super) key: Key,
+    state: Arc<Mutex<State>>,
+}
+
+impl FakeProvider {
+    pub(super) async fn start() -> Result<Self> {
+        let (listener, state) = (
+            TcpListener::bind("127.0.0.1:0").await?,
+            Arc::<Mutex<State>>::default(),
+        );
+        let issuer = format!("http://{}", listener.local_addr()?);
+        let mut document = json!({"issuer": issuer, "jwks_uri": format!("{issuer}/keys")});
+        for name in ["authorization", "token", "userinfo"] {
+            document[format!("{name}_endpoint")] = format!("{issuer}/{name}").into();
+        }
+        let provider = FakeProvider {
+            issuer,
+            key: Key::new("first")?,
+            state: state.clone(),
+        };
+        provider.respond(DISCOVERY, 200, &document);
+        provider.publish_key();
+        provider.respond("/token", 400, &json!({"error": "invalid_grant"}));
+        tokio::spawn(async move {
+            while let Ok((stream, _)) = listener.accept().await {
+                tokio::spawn(serve(stream, state.clone()));
+            }
+        });
+        Ok(provider)
+    }
+
+    pub(super) fn publish_key(&self) {
+        self.respond(
+            "/keys",
+            200,
+            &json!({"keys": [{"kty": "unknown"}, self.key.jwk()]}),
+        );
+    }
+
+    pub(super) fn respond(&self, path: &str, status: u16, body: &Value) {
+        self.state
+            .lock()
+            .responses
+            .insert(path.into(), (status, body.to_string()));
+    }
+
+    pub(super) fn n_requests(&self, path: &str) -> usize {
+        self.state
+            .lock()
+            .asked
+            .iter()
+            .filter(|asked| *asked == path)
+            .count()
+    }
+
+    /// Good claims of the administrator `ann`, with these changes. Null removes a claim.
+    pub(super) fn claims(&self, changes: &Value) -> Value {
+        let good = json!({
+            "iss": self.issuer, "sub": "1", "aud": ["other", "rollcall"], "iat": now(), "exp": now() + 900,
+            "preferred_username": "ann", "groups": ["platform"],
+        });
+        let all: BTreeMap<_, _> = [&good, changes]
+            .into_iter()
+            .filter_map(Value::as_object)
+            .flatten()
+            .collect();
+        all.into_iter()
+            .filter(|(_, value)| !value.is_null())
+            .map(|(name, value)| (name, value.clone()))
+            .collect()
+    }
+
+    pub(super) fn token(&self, changes: &Value) -> Result<String> {
+        self.key.sign(json!({}), &self.claims(changes))
+    }
+}
+
+async fn serve(stream: TcpStream, state: Arc<Mutex<State>>) -> Result<()> {
+    let (mut stream, mut line) = (BufReader::new(stream), String::new());
+    stream.read_line(&mut line).await?;
+    let path = line.split(' ').nth(1).unwrap_or_default();
+    state.lock().asked.push(path.into());
+    let (status, body) = state
+        .lock()
+        .responses
+        .get(path)
+        .cloned()
+        .unwrap_or((404, String::new()));
+    let response = format!(
+        "HTTP/1.1 {status} X\r\nlocation: /moved\r\ncontent-length: {}\r\n\r\n{body}",
+        body.len()
+    );
+    stream.write_all(response.as_bytes()).await?;
+    tokio::io::copy(&mut stream, &mut tokio::io::sink()).await?;
+    Ok(())
+}

@@ -1,0 +1,247 @@
+//! Users and groups of OpenLDAP.
+
+use anyhow::{Context, Result, ensure};
+use cluster_tests::identity_providers::{BASE_DN, BIND_PASSWORD, Slapd, group, group_dn, user, user_dn};
+use cluster_tests::users::password_of;
+use cluster_tests::{Cluster, Instance, Service};
+use serde_json::json;
+
+use super::steps::{check_fails, documented, shell_at, stands_for, start};
+use crate::api::Api;
+
+#[tokio::test]
+async fn groups_give_roles_with_the_documented_settings() -> Result<()> {
+    let slapd = Slapd::start("").await?;
+    let password = format!("{}/password", slapd.authority.dir().display());
+    std::fs::write(&password, format!("\u{feff}{BIND_PASSWORD}\r\n"))?;
+    let (url, authority) = (slapd.url("ldaps"), slapd.authority.file());
+    let own = [
+        ("ldap_urls", url.as_str()),
+        ("ldap_authority", &authority),
+        ("ldap_bind_password_file", &password),
+    ];
+    let (cluster, admin) = start(documented(2, "ou=people", &own)?).await?;
+    let (first, second, shop) = (cluster.node(0), cluster.node(1), group_dn("shop"));
+
+    let token = first.http().token_of("ann").await?;
+    let register = async || {
+        first
+            .http()
+            .with_token(&token)
+            .register(&Service::new("orders"), &Instance::at("127.0.0.1", 1))
+            .await
+    };
+    register().await?.with_status(403)?;
+    check_fails(&admin, "ann", "roles", "rollcall groups add").await?;
+    admin.ok("rollcall rights add shop 'public:*:*' rw").await?;
+    admin
+        .fails("rollcall groups add ldap shop shop", 1, "a whole DN")
+        .await?;
+    admin
+        .ok(&format!("rollcall groups add oidc {shop} ROLE_ADMIN"))
+        .await?;
+    admin
+        .ok("rollcall groups add ldap 'CN=Shop, OU=Groups, DC=example, DC=org' shop")
+        .await?;
+    register().await?.ok()?;
+    admin.ok("rollcall roles add LDAP_ann ROLE_VIEWER").await?;
+    stands_for(second, &token, "LDAP_ann ROLE_VIEWER shop").await?;
+
+    let ann = shell_at(first)?;
+    ann.ok("echo password-of-ann | rollcall login --user ann --password-file -")
+        .await?;
+    ann.shows("rollcall whoami", &["LDAP_ann (ROLE_VIEWER, shop)"])
+        .await?;
+    let issued = Api::anonymous(first)
+        .post(
+            "session/token",
+            json!({"username": "ann", "password": password_of("ann")}),
+        )
+        .await?;
+    ensure!(issued["token"].is_string() && issued["refreshToken"].is_null());
+    for command in [
+        "users",
+        "who-can write public:G:naming/orders",
+        "audit",
+        "login check ann --password-file <(echo password-of-ann)",
+    ] {
+        admin
+            .shows(
+                &format!("rollcall {command}"),
+                &["LDAP_ann", "ldap", "ROLE_VIEWER", &format!("shop (group {shop})")],
+            )
+            .await?;
+    }
+    let shown = admin.ok("rollcall audit").await?
+        + &first.log()
+        + &Api::of(first).get("node/settings").await?.to_string();
+    ensure!(!shown.contains(BIND_PASSWORD) && !shown.contains("password-of-ann"));
+
+    slapd.change(&format!("dn: {shop}\nchangetype: delete\n")).await?;
+    second.http().token_of("ann").await?;
+    stands_for(first, &token, "LDAP_ann ROLE_VIEWER").await?;
+    // The first node still remembers the password, with the former groups.
+    stands_for(
+        first,
+        &first.http().token_of("ann").await?,
+        "LDAP_ann ROLE_VIEWER",
+    )
+    .await?;
+
+    second.kill();
+    first.restart();
+    first.ready().await;
+    first
+        .http()
+        .token_of("ann")
+        .await
+        .context("a known user needs no quorum")?;
+    first
+        .http()
+        .log_in("bob", &password_of("bob"))
+        .await?
+        .with_status(503)
+        .map(drop)
+}
+
+#[tokio::test]
+async fn all_bad_logins_look_the_same() -> Result<()> {
+    let entries = [
+        user("left", "pwdAccountLockedTime: 000001010000Z"),
+        user("twin", ""),
+        user("twin2", "uid: twin"),
+        user("nacos", "").replace("password-of-nacos", "other"),
+        user("carl", "uid: charles"),
+    ];
+    let slapd = Slapd::start(&entries.concat()).await?;
+    ensure!(
+        slapd
+            .run("ldapwhoami", &["-D", &user_dn("ann"), "-w", ""])
+            .await?
+            .contains("anonymous")
+    );
+    let (cluster, admin) = start(Cluster::builder(1).with_ldap(&slapd.url("ldap"))).await?;
+    let http = cluster.node(0).http();
+    http.token_of("ann").await?;
+    http.token_of("carl").await?;
+    admin.ok("rollcall users lock LDAP_carl").await?;
+    for (name, password) in [
+        ("ann", "wrong"),
+        ("ann", ""),
+        ("ann", "\0"),
+        ("nobody", "wrong"),
+        ("left", "password-of-left"),
+        ("carl", "password-of-carl"),
+        ("charles", "password-of-carl"),
+        ("twin", "password-of-twin"),
+        ("an*", "password-of-ann"),
+        ("ann)(uid=*", "password-of-ann"),
+        ("\\61nn", "password-of-ann"),
+        ("ａnn", "password-of-ann"),
+        ("LDAP_ann", "nacos"),
+        ("nacos", "other"),
+    ] {
+        let reply = http.log_in(name, password).await?;
+        ensure!(
+            (reply.status, reply.text.as_str()) == (403, "user not found!"),
+            "{name}, {password:?}: {reply:?}"
+        );
+    }
+    let log = slapd.process.log();
+    ensure!(
+        log.contains(r"(uid=an\2A)") && !log.contains("(uid=nacos)"),
+        "{log}"
+    );
+    check_fails(&admin, "twin", "search", "have this name").await?;
+    check_fails(&admin, "nobody", "search", "no entry below").await?;
+    check_fails(
+        &admin,
+        "ann --password-file <(echo wrong)",
+        "password",
+        "invalidCredentials",
+    )
+    .await?;
+    check_fails(&admin, "carl", "user", "is locked").await?;
+    check_fails(&admin, "nacos", "user", "never tried").await
+}
+
+#[tokio::test]
+async fn spellings_of_a_name_are_one_user_with_one_count_of_wrong_passwords() -> Result<()> {
+    let slapd = Slapd::start(&user("Christopher", "")).await?;
+    let (cluster, admin) = start(Cluster::builder(1).with_ldap(&slapd.url("ldap"))).await?;
+    admin
+        .ok("rollcall users add LDAP_Christopher --roles ROLE_VIEWER")
+        .await?;
+    let http = cluster.node(0).http();
+    let issued = http
+        .log_in(" cHRISTOPHER ", &password_of("Christopher"))
+        .await?
+        .json()?;
+    stands_for(
+        cluster.node(0),
+        issued["accessToken"].as_str().context("no token")?,
+        "LDAP_Christopher ROLE_VIEWER",
+    )
+    .await?;
+    for _ in 0..10 {
+        http.log_in("christopher", "an old one").await?.with_status(403)?;
+    }
+    for n in 0..11 {
+        let name = "CHRISTOPHER"[..n].to_owned() + &"christopher"[n..];
+        if http.log_in(&name, &name).await?.status == 429 {
+            return Ok(());
+        }
+    }
+    anyhow::bail!("no guess was delayed")
+}
+
+#[tokio::test]
+async fn nested_groups_count_to_a_depth_and_referrals_are_not_followed() -> Result<()> {
+    let elsewhere = std::net::TcpListener::bind("127.0.0.1:0")?;
+    elsewhere.set_nonblocking(true)?;
+    let (name, address) = ("李 (a*)", elsewhere.local_addr()?);
+    let mut entries = user(name, "") + &group("g1", &[user_dn(name), group_dn("g3")]);
+    entries.extend((2..=9).map(|n| group(&format!("g{n}"), &[group_dn(&format!("g{}", n - 1))])));
+    entries += &format!(
+        "dn: ou=far,{BASE_DN}\nobjectClass: referral\nobjectClass: extensibleObject\nref: ldap://{address}/ou=far\n\n"
+    );
+    let slapd = Slapd::start(&entries).await?;
+    for (filter, n_levels) in [("(member={dn})", 8), ("none", 1)] {
+        let nodes = Cluster::builder(1)
+            .with_ldap(&slapd.url("ldap"))
+            .flag("--ldap-group-filter", filter);
+        let (cluster, _) = start(nodes).await?;
+        cluster.node(0).http().token_of(name).await?;
+        let users = Api::of(cluster.node(0)).all("users").await?;
+        let groups: Vec<_> = (1..=n_levels).map(|n| group_dn(&format!("g{n}"))).collect();
+        ensure!(
+            users[0]["name"] == "LDAP_李%20(a*)" && users[0]["groups"] == json!(groups),
+            "{users:?}"
+        );
+    }
+    ensure!(elsewhere.accept().is_err());
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_backup_has_the_groups_and_their_roles() -> Result<()> {
+    let slapd = Slapd::start("").await?;
+    let (cluster, admin) = start(Cluster::builder(1).with_ldap(&slapd.url("ldap"))).await?;
+    let (node, mapping) = (cluster.node(0), format!("ldap {} ROLE_VIEWER", group_dn("shop")));
+    admin.ok(&format!("rollcall groups add {mapping}")).await?;
+    let token = node.http().token_of("ann").await?;
+    admin.shows("rollcall backup saved", &[]).await?;
+    admin.ok(&format!("rollcall groups remove {mapping}")).await?;
+    stands_for(node, &token, "LDAP_ann").await?;
+    admin.ok("rollcall users remove LDAP_ann").await?;
+    stands_for(node, &token, "").await?;
+
+    let (_other, other_admin) = start(Cluster::builder(1).with_login()).await?;
+    let restore = format!(
+        "rollcall restore {}/saved && rollcall groups",
+        admin.home().display()
+    );
+    other_admin
+        .shows(&restore, &[&format!("{mapping} LDAP_ann")])
+        .await
+}
