@@ -161,6 +161,17 @@ def prepares_a_bridge() -> None:
     outcome([], {"bridge": {"user": "nacos"}}, "give both user and passwordSecret")
 
 
+def mounts_the_secrets_of_ldap_and_oidc() -> None:
+    for use, key in [("ldap", "ldap_bind_password"), ("oidc", "oidc_client_secret")]:
+        values: Values = {"existingSecret": "own", "secretSettings": [key], "tls": {f"{use}AuthoritySecret": "ca"}}
+        pod = one(objects(values), "StatefulSet")["spec"]["template"]["spec"]
+        secrets = [source["secret"] for source in pod["volumes"][0]["projected"]["sources"] if "secret" in source]
+        files = {f"/etc/rollcall/{item['path']}": (secret["name"], item["key"]) for secret in secrets for item in secret["items"]}
+        named = settings(values)
+        assert (files[named[f"{key}_file"]], files[named[f"{use}_authority"]]) == (("own", key), ("ca", "ca.crt"))
+        assert key not in str(pod["containers"][0]["env"])
+
+
 def names_nodes_by_their_pods() -> None:
     (endpoint,) = one(objects({"serviceMonitor": {"enabled": True}}), "ServiceMonitor")["spec"]["endpoints"]
     (rule,) = endpoint["relabelings"]
@@ -181,6 +192,7 @@ def main() -> int:
         keeps_the_volume_claims_of_earlier_releases,
         passes_secret_settings_variables_and_volumes,
         prepares_a_bridge,
+        mounts_the_secrets_of_ldap_and_oidc,
         names_nodes_by_their_pods,
     ]
     failed = 0

@@ -30,8 +30,8 @@ existingSecret: ""
 # Keys of `existingSecret`. To change the cluster secret, add the new one under another key, and upgrade three times: with
 # [old, new], [new, old] and [new].
 clusterSecretKeys: [cluster-secret]
-# Settings that `existingSecret` has under their own names, such as `admin_password`, `token_keys` and `webhook_proxy`. The
-# chart refuses the first two in `settings`, because a ConfigMap would show them.
+# Settings that `existingSecret` has under their own names, such as `webhook_proxy`. The chart refuses `admin_password`,
+# `token_keys`, `ldap_bind_password` and `oidc_client_secret` in `settings`, because a ConfigMap would show them.
 secretSettings: []
 
 # Further variables of the nodes, as `env` and `envFrom` of a container. Variables take precedence over `settings`.
@@ -51,6 +51,9 @@ tls:
   peerSecret: ""
   # `ca.crt` with a private CA of receivers of webhooks. The image has the public ones.
   webhookAuthoritySecret: ""
+  # The same for LDAP servers, and for the OIDC provider. Their other values go into `settings` (docs/logins.md).
+  ldapAuthoritySecret: ""
+  oidcAuthoritySecret: ""
 
 # Prepares a move from a running Nacos (docs/bridge.md). The notes of the release have the command that starts the bridge.
 # Until its first copy, the nodes tell no client that a configuration does not exist.

@@ -22,6 +22,9 @@
 {{- end }}
 {{- end }}
 
+{{/* The secret settings that nodes read from files. */}}
+{{- define "rollcall.secretFiles" }}admin_password token_keys ldap_bind_password oidc_client_secret{{ end }}
+
 {{/* The settings file of the nodes. */}}
 {{- define "rollcall.settings" -}}
 {{- include "rollcall.normaliseSettings" . -}}
@@ -53,8 +56,10 @@
 {{- if .Values.tls.peerSecret }}
 {{- $_ := merge $own (dict "peer_certificate" "/etc/rollcall/peer.crt" "peer_key" "/etc/rollcall/peer.key" "peer_authority" "/etc/rollcall/peer-ca.crt") }}
 {{- end }}
-{{- if .Values.tls.webhookAuthoritySecret }}
-{{- $_ := set $own "webhook_authority" "/etc/rollcall/webhook-ca.crt" }}
+{{- range list "webhook" "ldap" "oidc" }}
+{{- if get $.Values.tls (print . "AuthoritySecret") }}
+{{- $_ := set $own (print . "_authority") (printf "/etc/rollcall/%s-ca.crt" .) }}
+{{- end }}
 {{- end }}
 {{- with .Values.bridge }}
 {{- if ne (empty .user) (empty .passwordSecret) }}{{ fail "bridge: give both user and passwordSecret, or neither" }}{{ end }}
@@ -62,11 +67,11 @@
 {{- end }}
 {{- range $key := .Values.secretSettings }}
 {{- if not $.Values.existingSecret }}{{ fail "secretSettings: needs existingSecret" }}{{ end }}
-{{- if has $key (list "admin_password" "token_keys") }}
+{{- if has $key (include "rollcall.secretFiles" $ | splitList " ") }}
 {{- $_ := set $own (print $key "_file") (print "/etc/rollcall/" $key) }}
 {{- end }}
 {{- end }}
-{{- range list "admin_password" "token_keys" }}
+{{- range include "rollcall.secretFiles" . | splitList " " }}
 {{- if hasKey $.Values.settings . }}{{ fail (printf "settings.%s: a ConfigMap would show this secret, use secretSettings" .) }}{{ end }}
 {{- end }}
 {{- $variables := list }}

@@ -66,9 +66,11 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: ROLLCALL_ADVERTISE
               value: $(POD_NAME).{{ include "rollcall.members" . }}.{{ .Release.Namespace }}.svc:8848
-            {{- range without (.Values.secretSettings | default list) "admin_password" "token_keys" }}
+            {{- range .Values.secretSettings }}
+            {{- if not (has . (include "rollcall.secretFiles" $ | splitList " ")) }}
             - name: ROLLCALL_{{ upper . }}
               valueFrom: { secretKeyRef: { name: {{ $.Values.existingSecret }}, key: {{ . }} } }
+            {{- end }}
             {{- end }}
             {{- with .Values.extraEnv }}
             {{- toYaml . | nindent 12 }}
@@ -158,11 +160,13 @@ spec:
                   items:
                     - { key: password, path: nacos-password }
               {{- end }}
-              {{- with .Values.tls.webhookAuthoritySecret }}
+              {{- range $use := list "webhook" "ldap" "oidc" }}
+              {{- with get $.Values.tls (print $use "AuthoritySecret") }}
               - secret:
                   name: {{ . }}
                   items:
-                    - { key: ca.crt, path: webhook-ca.crt }
+                    - { key: ca.crt, path: {{ $use }}-ca.crt }
+              {{- end }}
               {{- end }}
         {{- with .Values.extraVolumes }}
         {{- toYaml . | nindent 8 }}
