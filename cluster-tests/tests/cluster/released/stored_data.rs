@@ -238,6 +238,20 @@ async fn has_notes_of_overrides(node: &Node) {
     .await;
 }
 
+/// A release that has the command has stored a role of a group.
+async fn has_group_role(node: &Node, release: &str) -> Result<()> {
+    if fs::read_to_string(recorded(release, "surface.txt"))?.contains("\ncommand groups") {
+        let wanted = json!({"provider": "ldap", "group": "cn=shop", "role": "ROLE_VIEWER"});
+        expect(
+            &node.operator(),
+            "/rollcall/v1/group-roles",
+            json!({"items": [wanted]}),
+        )
+        .await;
+    }
+    Ok(())
+}
+
 /// A release that has the command has stored a webhook. `state` is what it has beside its definition.
 async fn has_webhook(node: &Node, release: &str, state: Value) -> Result<()> {
     if fs::read_to_string(recorded(release, "surface.txt"))?.contains("\ncommand webhooks") {
@@ -350,6 +364,7 @@ async fn opens_whole(release: &str) -> Result<()> {
         takes_the_profile(node, release).await?;
     }
     has_rule_and_proposal(node, release).await?;
+    has_group_role(node, release).await?;
     has_webhook(
         node,
         release,
@@ -406,6 +421,7 @@ async fn is_restored_whole(release: &str) -> Result<()> {
         has_notes_of_overrides(node).await;
     }
     has_rule_and_proposal(node, release).await?;
+    has_group_role(node, release).await?;
     has_webhook(node, release, json!({"queued": 0})).await?;
     has_operator_data(node).await?;
     has_replicated_data(node, release).await

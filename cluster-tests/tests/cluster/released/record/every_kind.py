@@ -24,6 +24,8 @@ def fill(node: Node, backup: Path) -> None:
     if node.has_command("backup"):
         replicated_data(node)
         users(node, backup.with_name("machine.token"))
+        if node.has_command("groups"):
+            node.command("groups", "add", "ldap", "cn=shop", "ROLE_VIEWER")
         if is_native:
             with webhook(node) if node.has_command("webhooks") else nullcontext():
                 native_data(node, backup.with_name("profile.toml"))
