@@ -1,7 +1,7 @@
 //! No write passes a rule. The routes come from the OpenAPI documents of the node, and the gRPC request types from their table,
 //! so a new one fails here until it has a case, or is known to change no configuration.
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, anyhow, ensure};
 use cluster_tests::{Cluster, Node};
 use reqwest::{Method, RequestBuilder};
 use serde_json::{Value, json};
@@ -211,7 +211,9 @@ async fn native_routes(writer: &Api, planted: &Planted) -> Result<Vec<Result<()>
             }
             _ => {
                 let text = with(&required_parameters(operation)).send().await?.text().await?;
-                ensure!(text.contains("this call needs"), "{call} needs a case: {text}");
+                if !text.contains("this call needs") {
+                    results.push(Err(anyhow!("{call} needs a case: {text}")));
+                }
                 continue;
             }
         };
@@ -222,11 +224,18 @@ async fn native_routes(writer: &Api, planted: &Planted) -> Result<Vec<Result<()>
 
 fn required_parameters(operation: &Value) -> String {
     let all = operation["parameters"].as_array().into_iter().flatten();
-    let names = all
-        .filter(|parameter| parameter["required"] == true)
-        .filter_map(|parameter| parameter["name"].as_str());
-    names
-        .map(|name| format!("{name}={}&", if name == "kind" { "metadata" } else { "1" }))
+    let pair = |parameter: &Value| {
+        let schema = &parameter["schema"];
+        let listed = [
+            &schema["enum"][0],
+            &schema["oneOf"][0]["const"],
+            &schema["oneOf"][0]["enum"][0],
+        ];
+        let value = listed.into_iter().find_map(Value::as_str).unwrap_or("1");
+        Some(format!("{}={value}&", parameter["name"].as_str()?))
+    };
+    all.filter(|parameter| parameter["required"] == true)
+        .filter_map(pair)
         .collect()
 }
 

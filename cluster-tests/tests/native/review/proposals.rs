@@ -235,6 +235,7 @@ async fn proposals_are_bounded_in_size_number_and_age() -> Result<()> {
     })
     .await;
     assert_eq!(admin.all("proposals").await?[0]["digest"], younger["digest"]);
+    assert_eq!(admin.get("rule/preview?pattern=*").await?["writers"], json!([]));
     lists(&admin, "events", &["expired"]).await;
     responds(&admin, &format!("PUT {CONFIGURATION}"), good, 403, "the rule").await
 }

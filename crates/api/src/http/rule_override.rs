@@ -5,11 +5,12 @@ use percent_encoding::percent_decode;
 use rollcall_api_types::review::OVERRIDE_RULE;
 use rollcall_app::audit::Verdict;
 use rollcall_app::sender::Sender;
+use rollcall_domain::configs::refusal::RULE_PREFIX;
 use rollcall_node::Subject;
 use rollcall_node::rights::{Access, Denial};
 
 use crate::http::app::HttpApp;
-use crate::status_codes::HttpFailure;
+use crate::status_codes::{Code, HttpFailure};
 
 /// Longest reason, in characters. The audit log has room for all of it.
 const REASON: usize = 190;
@@ -42,10 +43,8 @@ pub(crate) fn admit(
     if !app.is_open_to_operators() && !proven.is_ok_and(|scope| scope.may(Access::Write, Subject::Users)) {
         let entry = sender.entry(call(), None).because(Denial::NoRight);
         app.application().audit().note(entry, Verdict::Refused);
-        return Err(HttpFailure::text(
-            StatusCode::FORBIDDEN,
-            "overriding a rule needs the role ROLE_ADMIN",
-        ));
+        let text = format!("{RULE_PREFIX}can be overridden only with the role ROLE_ADMIN");
+        return Err(HttpFailure::text(StatusCode::FORBIDDEN, text).with(Code::DENIED));
     }
     app.configurations().count_override();
     Ok(())

@@ -130,7 +130,7 @@ impl OpenProposals {
             for (id, _) in self
                 .all()
                 .into_iter()
-                .filter(|(_, open)| open.created < now.cutoff(LIFE).0)
+                .filter(|(_, open)| open.created < (now.earliest() - LIFE).0)
             {
                 let closing = Closing {
                     id,

@@ -24,7 +24,7 @@ const SHOWN: usize = 100;
 /// # Errors
 /// A wrong pattern, or an error of the store.
 pub async fn preview(app: &Application, pattern: &str) -> Result<RulePreview, RequestError> {
-    let (pattern, since) = (pattern_of(pattern)?, app.executor().now().cutoff(PERIOD).0);
+    let (pattern, since) = (pattern_of(pattern)?, (app.executor().now().earliest() - PERIOD).0);
     let (table, place) = (
         app.configurations().table().clone(),
         app.configurations().may_search().await,
