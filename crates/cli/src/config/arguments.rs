@@ -12,9 +12,12 @@ use crate::common_flags::{FirstOnes, InGroup, InNamespace, Scope, Sorted, json, 
 use crate::library::Protocol;
 use crate::naming::selection::choice;
 
+/// Keeps the many subcommands on one screen.
+const COMPACT_HELP: &str = "{about}\n{usage-heading} {usage}\nCommands:\n{subcommands}\n\n{options}";
+
 /// Reads and changes the configurations of applications
 #[derive(Subcommand)]
-#[command(disable_help_subcommand = true)]
+#[command(disable_help_subcommand = true, help_template = COMPACT_HELP)]
 pub(crate) enum ConfigAction {
     List(List),
     Get(Get),
@@ -194,7 +197,7 @@ pub(crate) enum GrayAction {
 pub(crate) struct OneGrayRelease {
     #[command(flatten)]
     pub configuration: OneConfiguration,
-    /// the release for clients with this tag [default: the one by IP addresses]
+    /// the release for this tag [default: the one by IP addresses]
     #[arg(long)]
     pub tag: Option<String>,
 }
