@@ -11,6 +11,7 @@ use super::proposals::{Proposals, not_open};
 use crate::configs::api_values::author_of;
 use crate::configs::request_error::RequestError;
 use crate::configs::write::exemption;
+use crate::rollouts::start;
 
 impl Proposals<'_> {
     /// Approves a proposal. The door has checked the right to write.
@@ -81,17 +82,11 @@ impl Proposals<'_> {
             details,
             ..
         } = whole.proposal.clone();
-        let prepared = match whole.content.clone() {
-            Some(_) if in_steps => Err(ApiError::conflict("this node cannot start a rollout").into()),
-            content => self
-                .edit(&name, base_version, content, details)
-                .await
-                .map(|mut edit| {
-                    edit.origin.author = author.clone();
-                    Effect::Edit(Box::new(edit))
-                }),
-        };
-        prepared.map_err(|error| match error {
+        let plan = details.plan.clone().unwrap_or_default();
+        let prepared = self
+            .edit(&name, base_version, whole.content.clone(), details)
+            .await;
+        let mut edit = prepared.map_err(|error| match error {
             RequestError::Api(error) if error.current_version.is_some() => {
                 let message = format!(
                     "{name} has changed since proposal {id} was made. Merge both into a new proposal"
@@ -99,6 +94,11 @@ impl Proposals<'_> {
                 ApiError { message, ..error }.into()
             }
             other => other,
+        })?;
+        edit.origin.author = author.clone();
+        Ok(match in_steps {
+            true => Effect::Rollout(Box::new(start::prepare(self.app, edit, &plan).await?)),
+            false => Effect::Edit(Box::new(edit)),
         })
     }
 }
