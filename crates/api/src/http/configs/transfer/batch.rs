@@ -1,7 +1,9 @@
 //! `/rollcall/configurations/import`: one batch of `rollcall config import`.
 
+use http::StatusCode;
 use rollcall_app::configs::import::{Import, ImportError};
 use rollcall_core::{Limit, limits};
+use rollcall_domain::configs::refusal::RULE_PREFIX;
 use rollcall_domain::import::protocol::{Batch, Imported};
 
 use crate::http::app::HttpApp;
@@ -9,7 +11,7 @@ use crate::http::configs::ip;
 use crate::http::handler::handlers;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
-use crate::status_codes::HttpFailure;
+use crate::status_codes::{Code, HttpFailure};
 
 handlers! {
     POST: waits post -> Data, "Imports the configurations in the JSON body, and returns the outcome of each";
@@ -66,10 +68,20 @@ impl From<ImportError> for HttpFailure {
             ImportError::Configuration(refusal) => refusal.into(),
             ImportError::Node(error) => error.into(),
             ImportError::NoId(id) => Self::no_number(&id),
+            ImportError::AllRefused(ref entries) if entries.iter().all(|entry| is_of_rule(entry)) => {
+                Self::text(StatusCode::FORBIDDEN, error.to_string()).with(Code::DENIED)
+            }
             ImportError::NoNamespace
             | ImportError::Empty
             | ImportError::Archive(_)
             | ImportError::AllRefused(_) => Self::invalid(error.to_string()),
         }
     }
+}
+
+/// True when a rule is the reason in an entry such as `group/name: reason`.
+fn is_of_rule(entry: &str) -> bool {
+    entry
+        .split_once(": ")
+        .is_some_and(|(_, reason)| reason.starts_with(RULE_PREFIX))
 }
