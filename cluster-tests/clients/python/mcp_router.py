@@ -33,7 +33,9 @@ async def router():
     with socket.create_server((IP, 0)) as probe:
         port = probe.getsockname()[1]
     settings = NacosSettings(SERVER_ADDR=SERVERS[0], USERNAME=USER, PASSWORD=PASSWORD, SERVICE_IP=IP)
-    server = NacosMCP("calculator", "1.0.0", settings, instructions="arithmetic", host=IP, port=port, log_level="ERROR")
+    # The router opens no MCP session.
+    server = NacosMCP(
+        "calculator", "1.0.0", settings, instructions="arithmetic", host=IP, port=port, log_level="CRITICAL", stateless_http=True)
     server.add_tool(add)
     serving = asyncio.create_task(server.run_streamable_http_async())
 
@@ -57,7 +59,7 @@ async def router():
         await until_async("the router finds it", RECONNECTED, search)
         added = await call("add_mcp_server", mcp_server_name="calculator")
         result = await call("use_tool", mcp_server_name="calculator", mcp_tool_name="add", params='{"a": 1200, "b": 34}')
-    check("1234" in result, f"{added} {result}")
+    check("failed" not in added and "1234" in result, f"{added} {result}")
     check(await registered() == ["add"], "the update by the router has lost the tool")
     serving.cancel()
 

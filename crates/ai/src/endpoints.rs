@@ -194,11 +194,8 @@ impl McpEndpoints {
         urls.into_iter().collect()
     }
 
-    /// Appends the fields of a response, each after a comma.
+    /// Appends the fields of a response, each after a comma. The MCP router needs them also for `stdio`.
     pub(crate) fn write(&self, lookup: Lookup<'_>, out: &mut Vec<u8>) {
-        if self.backend.is_none() && self.fronts.is_empty() {
-            return;
-        }
         for (start, sources) in [
             (",\"backendEndpoints\":[", self.backend.as_slice()),
             (",\"frontendEndpoints\":[", &self.fronts),

@@ -8,7 +8,8 @@ mod rights;
 use anyhow::Result;
 use cluster_tests::client::merged;
 use cluster_tests::cluster::SOON;
-use cluster_tests::{Answer, Client, Cluster, Http, Reply, eventually, unique};
+use cluster_tests::users::TOKEN_FILE;
+use cluster_tests::{Answer, Client, Cluster, Http, Node, Reply, eventually, unique};
 use reqwest::Method;
 use serde_json::{Value, json};
 
@@ -18,7 +19,7 @@ const RELEASE: &str = "ReleaseMcpServerRequest";
 const QUERY: &str = "QueryMcpServerRequest";
 const ENDPOINT: &str = "McpServerEndpointRequest";
 
-/// A user with a namespace of the same name, at the first of three nodes.
+/// An operator with a namespace of its own, at the first of three nodes.
 struct Caller {
     cluster: &'static Cluster,
     namespace: String,
@@ -30,29 +31,9 @@ struct Caller {
 
 impl Caller {
     async fn new() -> Result<Self> {
-        Self::with_rights(&[("*:*", "rw")]).await
-    }
-
-    async fn with_rights(rights: &[(&str, &str)]) -> Result<Self> {
         let (cluster, namespace) = (with_logins().await, unique("ai"));
-        let resources: Vec<_> = rights
-            .iter()
-            .map(|(rest, _)| format!("{namespace}:{rest}"))
-            .collect();
-        let rights: Vec<_> = resources
-            .iter()
-            .zip(rights)
-            .map(|(all, right)| (all.as_str(), right.1))
-            .collect();
         let node = cluster.node(0);
-        let token = node.operator().add_user(&namespace, &rights).await?;
-        for other in cluster.nodes() {
-            let (api, path) = (
-                Api::anonymous(other).with_token(&token),
-                format!("ai/resources?kind=mcp&namespace={namespace}"),
-            );
-            eventually("each node knows the user", SOON, || api.get(&path)).await;
-        }
+        let token = operator_token(node)?;
         let (client, http) = (node.client().await?, node.http().with_token(&token));
         Ok(Caller {
             cluster,
@@ -65,11 +46,11 @@ impl Caller {
     }
 
     async fn send(&self, kind: &str, body: Value) -> Result<Answer> {
-        self.send_on(&self.client, kind, body).await
+        self.send_on(&self.client, &self.token, kind, body).await
     }
 
-    async fn send_on(&self, client: &Client, kind: &str, body: Value) -> Result<Answer> {
-        let common = json!({"namespaceId": self.namespace, "headers": {"accessToken": self.token}});
+    async fn send_on(&self, client: &Client, token: &str, kind: &str, body: Value) -> Result<Answer> {
+        let common = json!({"namespaceId": self.namespace, "headers": {"accessToken": token}});
         client.send(kind, &merged(body, common)).await
     }
 
@@ -108,10 +89,16 @@ impl Caller {
 
     async fn command(&self, words: &[&str]) -> Result<String> {
         let words = [words, &["-n", &self.namespace]].concat();
-        cluster_tests::command_line::rollcall(self.cluster.node(0), &words)
+        cluster_tests::command_line::rollcall_with(self.cluster.node(0), TOKEN_FILE, &words)
             .await?
             .ok()
     }
+}
+
+fn operator_token(node: &Node) -> Result<String> {
+    Ok(std::fs::read_to_string(node.dir().join(TOKEN_FILE))?
+        .trim()
+        .to_owned())
 }
 
 fn server(name: &str, version: &str) -> Value {

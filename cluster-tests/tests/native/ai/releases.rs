@@ -1,5 +1,6 @@
 //! What releases and removals store.
 
+use cluster_tests::wait::try_eventually;
 use futures_util::future::try_join_all;
 
 use super::*;
@@ -9,16 +10,23 @@ async fn ten_replicas_that_release_one_name_at_once_get_one_id() -> Result<()> {
     let caller = Caller::new().await?;
     let clients = try_join_all((0..10).map(|n| caller.cluster.node(n % 3).client())).await?;
     for (name, n_versions) in [("same-version", 1), ("own-versions", 10), ("own-ids", 10)] {
-        let releases = clients.iter().enumerate().map(|(n, client)| {
+        let releases = clients.iter().enumerate().map(async |(n, client)| {
             let mut body = server(name, &(n % n_versions).to_string());
             if name == "own-ids" {
                 body["serverSpecification"]["id"] = format!("00000000-0000-4000-8000-{n:012}").into();
             }
-            caller.send_on(client, RELEASE, body)
+            let token = operator_token(caller.cluster.node(n % 3))?;
+            // As SDKs do, try again when the store is too slow. The first attempt may have counted, so the next may get 409.
+            try_eventually(6 * SOON, || async {
+                let answer = caller.send_on(client, &token, RELEASE, body.clone()).await?;
+                anyhow::ensure!(answer.error_code() != 503, "{answer:?}");
+                Ok(answer)
+            })
+            .await
         });
         let mut answers = try_join_all(releases).await?;
         answers.retain(|answer| answer.error_code() != 409);
-        assert_eq!(answers.len(), n_versions, "{name}: {answers:?}");
+        assert!(answers.len() <= n_versions, "{name}: {answers:?}");
         for version in 0..n_versions {
             let id = &caller.detail(name, &version.to_string()).await?["id"];
             assert!(
@@ -202,7 +210,8 @@ async fn a_rename_frees_the_name_and_takes_none_from_another_server() -> Result<
             .with_status(status)?;
     }
     assert_ne!(release("first").await?, id);
-    assert_eq!(caller.detail("second", "").await?["id"], id);
+    let renamed = caller.detail("second", "").await?;
+    assert_eq!((&renamed["id"], &renamed["backendEndpoints"]), (&id, &json!([])));
     Ok(())
 }
 

@@ -6,14 +6,19 @@ use super::*;
 
 #[tokio::test]
 async fn rights_follow_the_true_name_and_cover_no_other_service() -> Result<()> {
-    let mut caller = Caller::with_rights(&[("DEFAULT_GROUP:ai/mine*", "rw"), ("G:naming/seen", "r")]).await?;
-    let own = std::mem::replace(&mut caller.http, caller.cluster.node(0).operator());
+    let mut caller = Caller::new().await?;
     let id = caller
         .admin(Method::POST, "ai/mcp", direct(server("theirs", "1"), 80))
         .await?
         .json()?["data"]
         .take();
-    caller.http = own;
+    let [mine, seen] =
+        ["DEFAULT_GROUP:ai/mine*", "G:naming/seen"].map(|rest| format!("{}:{rest}", caller.namespace));
+    caller.token = caller
+        .http
+        .add_user(&caller.namespace, &[(&mine, "rw"), (&seen, "r")])
+        .await?;
+    caller.http = caller.http.with_token(&caller.token);
     caller
         .send(RELEASE, referring(server("mine", "1"), "G", "seen"))
         .await?
