@@ -39,13 +39,18 @@ async def router():
     server.add_tool(add)
     serving = asyncio.create_task(server.run_streamable_http_async())
 
+    url = f"http://{SERVERS[1]}/nacos/v3/admin/ai/mcp"
+    http = httpx.AsyncClient(headers={"userName": USER, "password": PASSWORD}, trust_env=False, timeout=RECONNECTED)
+
     async def registered():
-        async with httpx.AsyncClient(headers={"userName": USER, "password": PASSWORD}, trust_env=False) as http:
-            found = (await http.get(f"http://{SERVERS[1]}/nacos/v3/admin/ai/mcp?mcpName=calculator")).json()["data"]
+        found = (await http.get(url, params={"mcpName": "calculator"})).json()["data"]
         check([one["port"] for one in found["backendEndpoints"]] == [port], found)
         return [tool["name"] for tool in found["toolSpec"]["tools"]]
 
     await until_async("the server registers", RECONNECTED, registered)
+    # A server with few fields must not break the router's list.
+    (await http.post(url, data={"serverSpecification": '{"name": "bare", "version": "1", "protocol": "stdio"}',
+                                "toolSpecification": '{"tools": [{"name": "t"}]}'})).raise_for_status()
     variables = {"NACOS_ADDR": SERVERS[1], "NACOS_USERNAME": USER, "NACOS_PASSWORD": PASSWORD, "HOME": os.environ["HOME"]}
     process = StdioServerParameters(command=sys.executable, args=["-c", ROUTER], env=variables)
     async with stdio_client(process) as streams, ClientSession(*streams) as session:

@@ -71,7 +71,9 @@ impl Definition {
                 detail["namespaceId"] = location.namespace.as_str().into();
                 detail["versionDetail"] = manifest.detail(version);
                 detail["allVersions"] = manifest.details().into();
-                Endpoints::Mcp(McpEndpoints::of(&location.namespace, &detail)?)
+                let endpoints = McpEndpoints::of(&location.namespace, &detail)?;
+                add_nulls(&mut detail);
+                Endpoints::Mcp(endpoints)
             }
             AiKind::Agent => {
                 detail["latestVersion"] = (manifest.latest() == version).into();
@@ -137,6 +139,24 @@ impl Definition {
             Endpoints::Mcp(_) => None,
             Endpoints::Agent(endpoints) => Some(endpoints.registration),
         }
+    }
+}
+
+/// Over HTTP, Nacos sends unset fields as null. The MCP router lists no server at all if one lacks any of these.
+fn add_nulls(detail: &mut Value) {
+    let add = |object: &mut Value, fields: &[&str]| {
+        if let Some(object) = object.as_object_mut() {
+            for field in fields {
+                object.entry(*field).or_insert(Value::Null);
+            }
+        }
+    };
+    add(detail, &["protocol", "description", "remoteServerConfig"]);
+    add(&mut detail["remoteServerConfig"], &["serviceRef", "exportPath"]);
+    if let Some(Value::Array(tools)) = detail.pointer_mut("/toolSpec/tools") {
+        tools
+            .iter_mut()
+            .for_each(|tool| add(tool, &["name", "description", "inputSchema"]));
     }
 }
 

@@ -202,6 +202,7 @@ impl Manifest {
             listed["version"] = self.latest().into();
             listed["versionDetail"] = self.detail(&self.latest);
             fill(&mut listed["enabled"], true);
+            fill(&mut listed["protocol"], Value::Null); // The MCP router needs the field.
         }
         listed
     }
