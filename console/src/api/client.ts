@@ -28,6 +28,8 @@ export interface ApiCall<Result = unknown> {
   body?: unknown;
   /** A secret that counts in place of the session. */
   bearer?: string;
+  /** The reason for which an administrator overrides the rules for changes. */
+  overrideRule?: string;
   /** Never set: it carries the type of the answer. */
   result?: Result;
 }
@@ -76,13 +78,19 @@ export function urlOf({ path, query }: ApiCall): string {
   return `${BASE_URL}${path}${search && `?${search}`}`;
 }
 
+/** Those that are no credentials. */
+export function headersOf({ overrideRule }: ApiCall): Record<string, string> {
+  return overrideRule ? { 'Rollcall-Override-Rule': encodeURIComponent(overrideRule) } : {};
+}
+
 /** The successful response, with its body still unread: for files and streams. Throws `ApiError`. */
-export async function open({ method, path, query, body, bearer }: ApiCall, signal?: AbortSignal): Promise<Response> {
+export async function open(request: ApiCall, signal?: AbortSignal): Promise<Response> {
+  const { method, path, query, body, bearer } = request;
   const file = body instanceof Blob && {
     bodySerializer: () => body,
     headers: { 'Content-Type': 'application/octet-stream' },
   };
-  const headers = { Authorization: bearer && `Bearer ${bearer}` };
+  const headers = { ...headersOf(request), Authorization: bearer && `Bearer ${bearer}` };
   const options = { params: { query }, headers, body, signal, parseAs: 'stream', ...file };
   const { response, error } = await client
     .request(method.toLowerCase() as 'get', `/${path}` as never, options as never)

@@ -10,7 +10,7 @@ import { theme } from '@/shell/theme';
 import { ToastRegion } from '@/ui/toast';
 import { router } from './router';
 
-export function App() {
+export function App({ oidcFailure }: { oidcFailure?: Error }) {
   const locale = LOCALES[language.use()];
   const chosenTheme = theme.use();
   useLayoutEffect(() => {
@@ -20,7 +20,7 @@ export function App() {
   return (
     <I18nProvider locale={locale}>
       <QueryClientProvider client={queryClient}>
-        <SessionGate>
+        <SessionGate oidcFailure={oidcFailure}>
           <RouterProvider router={router} />
         </SessionGate>
         <ToastRegion />

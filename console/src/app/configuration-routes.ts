@@ -15,7 +15,19 @@ export const configurationRoutes = [
   createRoute({
     getParentRoute,
     path: '/configuration',
-    validateSearch: params('group', 'name', 'gray', 'create', 'tab', 'line', 'version', 'against', 'state', 'release'),
+    validateSearch: params(
+      'group',
+      'name',
+      'gray',
+      'create',
+      'tab',
+      'line',
+      'version',
+      'against',
+      'state',
+      'release',
+      'proposal',
+    ),
     component: lazyRouteComponent(() => import('@/features/configuration/ConfigurationPage'), 'ConfigurationPage'),
   }),
   createRoute({

@@ -74,4 +74,22 @@ export const serviceRoutes = [
     validateSearch: params('tab', 'node', 'show', 'text'),
     component: lazyRouteComponent(() => import('@/features/cluster/ClusterPage'), 'ClusterPage'),
   }),
+  createRoute({
+    getParentRoute,
+    path: '/bridge',
+    validateSearch: params('tab', 'text'),
+    component: lazyRouteComponent(() => import('@/features/bridge/BridgePage'), 'BridgePage'),
+  }),
+  createRoute({
+    getParentRoute,
+    path: '/mcp-servers',
+    validateSearch: params('text', 'name', 'version'),
+    component: lazyRouteComponent(() => import('@/features/ai/ResourcesPage'), 'McpServersPage'),
+  }),
+  createRoute({
+    getParentRoute,
+    path: '/agents',
+    validateSearch: params('text', 'name', 'version'),
+    component: lazyRouteComponent(() => import('@/features/ai/ResourcesPage'), 'AgentsPage'),
+  }),
 ] as const;

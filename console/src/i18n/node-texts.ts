@@ -32,6 +32,13 @@ const CHINESE: [RegExp, string][] = [
   [/^(\S+) has been published meanwhile: .*$/, '$1 已被他人发布了新版本'],
   [/^the store did not find the Leader node.*$/, '存储暂时没有 Leader 或未及时响应，请重试'],
 
+  [/^cannot roll out (\S+): (.*)$/, '无法分批发布 $1：$2'],
+  [/^it has a rollout already;.*$/, '已有进行中的分批发布，请先中止或全量发布'],
+  [/^it has a gray release;.*$/, '已有灰度版本，请先停止灰度或全量发布'],
+  [/^(?:\S+: )?they must rise, .* but (\S+) follows (\S+)$/, '批次须递增，且数量在比例之前，但 $1 排在 $2 之后'],
+  [/^(?:\S+: )?(\S+) is above 100%$/, '$1 超过了 100%'],
+  [/^(?:\S+: )?want a time from 1s to 1d$/, '观察时长应在 1s 到 1d 之间'],
+
   [/^(\w+): (want .*|it .*)$/, '$1：$2'],
   [/^want at most (\d+) characters$/, '最多 $1 个字符'],
   [/^want a number from (\S+) to (\S+)$/, '应为 $1 到 $2 之间的数字'],

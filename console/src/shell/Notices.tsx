@@ -43,6 +43,7 @@ export function Notices() {
           {t.newVersion}
         </Banner>
       )}
+      {session.caller?.provider && session.caller.roles.length === 0 && <Banner tone="warning">{t.noRole}</Banner>}
       {own?.minority && <Banner tone="bad">{t.minority}</Banner>}
       {lacksLeader && <Banner tone="warning">{t.noLeader}</Banner>}
       {warnsOfLogins && (

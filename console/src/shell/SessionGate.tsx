@@ -1,4 +1,5 @@
 // Shows the console to who may see it, and the sign-in to others. When a session ends, the page stays below the sign-in.
+
 import { type ReactNode, useEffect, useEffectEvent, useState } from 'react';
 import { flushSync } from 'react-dom';
 import { call, type Schema, send } from '@/api/client';
@@ -6,6 +7,7 @@ import { queryClient, refreshAll, useApi } from '@/api/query';
 import { signInMessages } from '@/features/sign-in/messages';
 import { SignInForm } from '@/features/sign-in/SignInForm';
 import { useMessages } from '@/i18n/messages';
+import { forgetUser, identityOf } from '@/session/identity';
 import { SessionContext } from '@/session/session';
 import { onSignInRequest, type SignInReason } from '@/session/sign-in-request';
 import { Dialog } from '@/ui/Dialog';
@@ -15,25 +17,25 @@ import { Brand } from './Brand';
 
 type ApiSession = Schema['Session'];
 
-const DRAFT_PREFIX = 'rollcall.draft.';
 const SESSION = call('GET', 'session');
 
-const identityOf = (session?: ApiSession) => session?.caller && `${session.caller.kind} ${session.caller.name}`;
-
-export function SessionGate({ children }: { children: ReactNode }) {
+export function SessionGate({ children, ...start }: { children: ReactNode; oidcFailure: Error | undefined }) {
   const t = useMessages(signInMessages);
   const query = useApi(SESSION, { live: false, pollMs: 30_000 });
   const current = query.data;
   /** The session for which the page was drawn. */
   const [owner, setOwner] = useState<ApiSession>();
   const [isAsked, setIsAsked] = useState(false);
+  const [oidcFailure, setOidcFailure] = useState(start.oidcFailure);
   const [isLeaving, setIsLeaving] = useState(false);
   const hasEnded = Boolean(owner?.caller && current && !current.caller);
   // Another user, perhaps signed in at another tab, gets nothing that the one before has seen or written.
   const isOtherUser = Boolean(owner?.caller && current?.caller && identityOf(owner) !== identityOf(current));
+  // The back button can lead through the provider again, while the session is well.
+  if (oidcFailure && current?.caller) setOidcFailure(undefined);
   if (current && current !== owner && !hasEnded && !isOtherUser) setOwner(current);
 
-  useEffect(() => setIsAsked(hasEnded), [hasEnded]);
+  useEffect(() => setIsAsked(hasEnded || oidcFailure !== undefined), [hasEnded, oidcFailure]);
   const adoptOtherUser = useEffectEvent(() => {
     forgetUser();
     setOwner(current);
@@ -64,7 +66,7 @@ export function SessionGate({ children }: { children: ReactNode }) {
     forgetUser();
     location.reload();
   };
-  const form = <SignInForm session={owner} onSignedIn={signedIn} />;
+  const form = <SignInForm session={owner} oidcFailure={oidcFailure} onSignedIn={signedIn} />;
   if (owner.mode === 'on' && !owner.caller) return <Entrance title={t.title}>{form}</Entrance>;
   return (
     <SessionContext value={{ ...owner, signedIn: Boolean(owner.caller), hasEnded, signOut }}>
@@ -77,13 +79,6 @@ export function SessionGate({ children }: { children: ReactNode }) {
       )}
     </SessionContext>
   );
-}
-
-function forgetUser(): void {
-  for (const key of Object.keys(sessionStorage)) {
-    if (key.startsWith(DRAFT_PREFIX)) sessionStorage.removeItem(key);
-  }
-  void queryClient.resetQueries({ predicate: ({ queryKey }) => queryKey[0] !== SESSION.path });
 }
 
 function Entrance({ title, children }: { title?: string; children: ReactNode }) {

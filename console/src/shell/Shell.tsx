@@ -17,7 +17,7 @@ import { Help } from './Help';
 import { shellMessages } from './messages';
 import { NamespacePicker } from './NamespacePicker';
 import { Notices } from './Notices';
-import { PAGES, SideBar } from './SideBar';
+import { SideBar, usePages } from './SideBar';
 import { UserMenu } from './UserMenu';
 import './shell.css';
 
@@ -29,6 +29,7 @@ export function Shell() {
   const isProduction = useProductionName(namespace) !== undefined;
   const isChosen = useSearch({ strict: false, select: (search) => search.namespace !== undefined });
   const knowsNamespace = !useNamespaces().isPending || isChosen;
+  const pages = usePages();
   const live = useLiveUpdates(!session.hasEnded);
   const [showsLinks, setShowsLinks] = useState(false);
   const main = useRef<HTMLElement>(null);
@@ -40,7 +41,7 @@ export function Shell() {
       </button>
       <aside className="side-bar">
         <Brand />
-        <SideBar />
+        <SideBar pages={pages} />
         <p className="side-footer" title={session.version}>
           <span className="mono">{session.node}</span>
           <span>
@@ -54,7 +55,7 @@ export function Shell() {
         </span>
         <NamespacePicker />
         {isProduction && <strong className="production-word only-wide">{common.production}</strong>}
-        <SearchBox pages={PAGES.map((page) => ({ ...page, label: t.pages[page.to] }))} />
+        <SearchBox pages={pages.map((page) => ({ ...page, label: t.pages[page.to] }))} />
         <span className="grow" />
         <span className={`live live-${live}`} role="status" title={t.liveHints[live]}>
           {t.live[live]}
@@ -72,7 +73,7 @@ export function Shell() {
       </main>
       {showsLinks && (
         <Drawer title={<Brand />} onClose={() => setShowsLinks(false)} footer={<Appearance />}>
-          <SideBar onNavigate={() => setShowsLinks(false)} />
+          <SideBar pages={pages} onNavigate={() => setShowsLinks(false)} />
         </Drawer>
       )}
     </div>

@@ -1,6 +1,9 @@
 // The links to all pages.
+
 import { Link, useLocation } from '@tanstack/react-router';
 import {
+  ArrowLeftRight,
+  Bot,
   Boxes,
   FileCode,
   GitCompareArrows,
@@ -11,11 +14,14 @@ import {
   Server,
   Users,
   Waypoints,
+  Wrench,
 } from 'lucide-react';
+import { useHasAny } from '@/features/ai/presence';
 import { useMessages } from '@/i18n/messages';
+import { useSession } from '@/session/session';
 import { shellMessages } from './messages';
 
-export const PAGES = [
+const PAGES = [
   { to: '/', icon: LayoutDashboard, group: undefined },
   { to: '/services', icon: Boxes, group: 'discovery' },
   { to: '/clients', icon: Plug, group: 'discovery' },
@@ -24,7 +30,10 @@ export const PAGES = [
   { to: '/overrides', icon: Hand, group: 'discovery' },
   { to: '/configurations', icon: FileCode, group: 'configuration' },
   { to: '/compare', icon: GitCompareArrows, group: 'configuration' },
+  { to: '/mcp-servers', icon: Wrench, group: 'ai' },
+  { to: '/agents', icon: Bot, group: 'ai' },
   { to: '/cluster', icon: Server, group: 'system' },
+  { to: '/bridge', icon: ArrowLeftRight, group: 'system' },
   { to: '/administration', icon: Users, group: 'system' },
 ] as const;
 
@@ -36,14 +45,25 @@ const PARENTS: Record<string, string> = {
   '/configuration': '/configurations',
 };
 
-export function SideBar({ onNavigate }: { onNavigate?: () => void }) {
+/** Those that have something for this user. */
+export function usePages() {
+  const session = useSession();
+  const offered: Record<string, boolean> = {
+    '/mcp-servers': useHasAny('mcp'),
+    '/agents': useHasAny('agent'),
+    '/bridge': session.mayAdminister || !session.signedIn,
+  };
+  return PAGES.filter(({ to }) => offered[to] ?? true);
+}
+
+export function SideBar({ pages, onNavigate }: { pages: ReturnType<typeof usePages>; onNavigate?: () => void }) {
   const t = useMessages(shellMessages);
   const path = useLocation({ select: ({ pathname }) => PARENTS[pathname] ?? pathname });
   return (
     <nav className="side-links" aria-label={t.navigation}>
-      {PAGES.map(({ to, icon: Icon, group }, index) => (
+      {pages.map(({ to, icon: Icon, group }, index) => (
         <div key={to}>
-          {group && group !== PAGES[index - 1]?.group && <p>{t.groups[group]}</p>}
+          {group && group !== pages[index - 1]?.group && <p>{t.groups[group]}</p>}
           <Link
             to={to}
             data-current={to === path || undefined}

@@ -32,11 +32,12 @@ export function UserMenu() {
         icon={CircleUser}
         variant="quiet"
         entries={[
-          caller.kind === 'user' && {
-            label: password.change,
-            icon: KeyRound,
-            onAction: () => setChangesPassword(true),
-          },
+          caller.kind === 'user' &&
+            !caller.provider && {
+              label: password.change,
+              icon: KeyRound,
+              onAction: () => setChangesPassword(true),
+            },
           { label: t.signOut, icon: LogOut, onAction: leave },
         ]}
       >

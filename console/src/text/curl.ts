@@ -17,9 +17,13 @@ function printableJson(body: unknown): string {
   );
 }
 
-export function curlCommand(request: { method: string; url: string; body?: unknown }, needsToken: boolean): string {
+export function curlCommand(
+  request: { method: string; url: string; headers?: Record<string, string>; body?: unknown },
+  needsToken: boolean,
+): string {
   const words = ['curl', '-X', request.method, shellQuoted(request.url)];
   if (needsToken) words.push('-H', '"Authorization: Bearer $ROLLCALL_TOKEN"');
+  for (const [name, value] of Object.entries(request.headers ?? {})) words.push('-H', shellQuoted(`${name}: ${value}`));
   if (request.body instanceof Blob) {
     words.push('--data-binary', shellQuoted('@FILE'));
   } else if (request.body !== undefined) {

@@ -1,6 +1,6 @@
 // Copying: of any text, of a snippet, and of an action as curl.
 import { Copy, Terminal } from 'lucide-react';
-import { type ApiCall, urlOf } from '@/api/client';
+import { type ApiCall, headersOf, urlOf } from '@/api/client';
 import { useMessages } from '@/i18n/messages';
 import { useSession } from '@/session/session';
 import { curlCommand } from '@/text/curl';
@@ -42,7 +42,8 @@ export function CopyAsCurl({ calls }: { calls: ApiCall[] }) {
   const t = useMessages(commonMessages);
   const copy = useCopy();
   const { signedIn } = useSession();
-  const commands = () => calls.map((call) => curlCommand({ ...call, url: urlOf(call) }, signedIn)).join('\n');
+  const commands = () =>
+    calls.map((call) => curlCommand({ ...call, url: urlOf(call), headers: headersOf(call) }, signedIn)).join('\n');
   return (
     <Button icon={Terminal} variant="quiet" disabled={calls.length === 0} onPress={() => copy(commands())}>
       {t.copyAsCurl}

@@ -1,12 +1,15 @@
-// The page for namespaces, accounts, webhooks, the audit log and backups.
+// The page for namespaces, accounts, rules, webhooks, the audit log and backups.
+
 import { useNavigate } from '@tanstack/react-router';
 import { oneOf } from '@/app/url-state';
+import { RulesTab } from '@/features/rules/RulesTab';
 import { WebhooksTab } from '@/features/webhooks/WebhooksTab';
 import { useMessages } from '@/i18n/messages';
 import { Page } from '@/ui/Page';
 import { Tabs } from '@/ui/Tabs';
 import { AuditTab } from './AuditTab';
 import { BackupTab } from './BackupTab';
+import { GroupsTab } from './GroupsTab';
 import { messages } from './messages';
 import { NamespacesTab } from './NamespacesTab';
 import { RolesTab } from './RolesTab';
@@ -20,8 +23,10 @@ const TABS = {
   namespaces: NamespacesTab,
   users: UsersTab,
   roles: RolesTab,
+  groups: GroupsTab,
   tokens: TokensTab,
   'who-can': WhoCanTab,
+  rules: RulesTab,
   webhooks: WebhooksTab,
   audit: AuditTab,
   backup: BackupTab,

@@ -14,9 +14,9 @@ import { Button } from '@/ui/Button';
 import { Checkbox, TextField } from '@/ui/fields';
 import { Menu } from '@/ui/Menu';
 import { commonMessages } from '@/ui/messages';
+import { NameList } from '@/ui/NameList';
 import { SafeText } from '@/ui/SafeText';
 import { messages } from './messages';
-import { NameList } from './NameList';
 
 type Namespace = Schema['Namespace'];
 

@@ -1,4 +1,5 @@
 // The roles, with their permissions and their holders.
+
 import { Link } from '@tanstack/react-router';
 import { Plus, Trash2 } from 'lucide-react';
 import { useState } from 'react';
@@ -8,14 +9,15 @@ import { Tag } from '@/ui/Badge';
 import { Button } from '@/ui/Button';
 import { Drawer } from '@/ui/Dialog';
 import { commonMessages } from '@/ui/messages';
+import { NameList } from '@/ui/NameList';
 import { Facts, Section } from '@/ui/Page';
 import { SafeText } from '@/ui/SafeText';
 import { Empty } from '@/ui/states';
 import { Table } from '@/ui/Table';
 import { useNeedsAdministrator, useRoles } from './accounts';
 import { messages } from './messages';
-import { NameList } from './NameList';
 import { AddPermissionDialog, RemovePermissionDialog } from './PermissionDialogs';
+import { Names } from './RoleTags';
 import { useAdministrationParams } from './url';
 
 type Role = Schema['Role'];
@@ -76,11 +78,6 @@ export function RolesTab() {
       {opened && <RoleDrawer role={opened} onClose={() => setParams({ role: undefined }, 'push')} />}
     </>
   );
-}
-
-function Names({ names }: { names: string[] }) {
-  const t = useMessages(messages);
-  return names.length > 0 ? <SafeText>{names.join(', ')}</SafeText> : <span className="muted">{t.nobody}</span>;
 }
 
 function RoleDrawer({ role, onClose }: { role: Role; onClose: () => void }) {

@@ -8,13 +8,13 @@ import { ActionDialog } from '@/ui/ActionDialog';
 import { StateBadge } from '@/ui/Badge';
 import { Button } from '@/ui/Button';
 import { commonMessages } from '@/ui/messages';
+import { NameList } from '@/ui/NameList';
 import { SafeText } from '@/ui/SafeText';
 import { Empty } from '@/ui/states';
 import { Time } from '@/ui/Time';
 import { fetchTokens, useNeedsAdministrator, useTokens } from './accounts';
 import { CreateTokenDialog } from './CreateTokenDialog';
 import { messages } from './messages';
-import { NameList } from './NameList';
 import { RoleTags } from './RoleTags';
 
 export function TokensTab() {

@@ -1,4 +1,5 @@
 // The dialogs that create and change a user.
+
 import { useState } from 'react';
 import { call, type Schema } from '@/api/client';
 import { useMessages } from '@/i18n/messages';
@@ -6,9 +7,12 @@ import { visible } from '@/text/visible';
 import { ActionDialog } from '@/ui/ActionDialog';
 import { Checkbox, TextField } from '@/ui/fields';
 import { commonMessages } from '@/ui/messages';
+import { Facts } from '@/ui/Page';
+import { SafeText } from '@/ui/SafeText';
 import { announce, fetchUsers } from './accounts';
 import { GrantFields, useGrant } from './GrantFields';
 import { messages } from './messages';
+import { RoleTags } from './RoleTags';
 
 export type UserAction = 'roles' | 'password' | 'revoke' | 'lock' | 'unlock' | 'remove';
 
@@ -93,6 +97,7 @@ export function UserDialog({ action, ...props }: Props & { action: UserAction })
       onClose={props.onClose}
     >
       <p>{text}</p>
+      {action === 'remove' && props.user.provider && <p>{t.returns}</p>}
     </ActionDialog>
   );
 }
@@ -115,6 +120,19 @@ function RolesDialog({ user, onClose }: Props) {
       onClose={onClose}
     >
       <GrantFields {...grant} />
+      {user.provider && (
+        <Facts
+          facts={[
+            [t.groupRoles, <RoleTags key="roles" roles={[]} groupRoles={user.groupRoles} />],
+            [
+              t.lastGroups,
+              <SafeText key="groups" multiline limit={5_000}>
+                {user.groups?.join('\n') || t.none}
+              </SafeText>,
+            ],
+          ]}
+        />
+      )}
     </ActionDialog>
   );
 }

@@ -9,12 +9,12 @@ import { StateBadge } from '@/ui/Badge';
 import { Button } from '@/ui/Button';
 import { Menu } from '@/ui/Menu';
 import { commonMessages } from '@/ui/messages';
+import { NameList } from '@/ui/NameList';
 import { SafeText } from '@/ui/SafeText';
 import { Empty } from '@/ui/states';
 import { Time } from '@/ui/Time';
-import { useNeedsAdministrator, useUsers } from './accounts';
+import { PROVIDERS, useNeedsAdministrator, useUsers } from './accounts';
 import { messages } from './messages';
-import { NameList } from './NameList';
 import { RoleTags } from './RoleTags';
 import { CreateUserDialog, type UserAction, UserDialog } from './UserDialogs';
 
@@ -37,7 +37,7 @@ export function UsersTab() {
         small
         entries={[
           { label: t.editRoles, icon: Shield, onAction: choose('roles') },
-          { label: t.setPassword, icon: KeyRound, onAction: choose('password') },
+          !user.provider && { label: t.setPassword, icon: KeyRound, onAction: choose('password') },
           { label: t.revoke, icon: LogOut, onAction: choose('revoke') },
           user.locked
             ? { label: t.unlock, icon: LockOpen, onAction: choose('unlock') }
@@ -55,21 +55,17 @@ export function UsersTab() {
       {caller?.kind === 'user' && caller.name === user.name && <span className="muted"> · {t.you}</span>}
     </>
   );
-  const state = (user: User) =>
-    user.locked ? (
-      <StateBadge tone="bad" icon={Lock}>
-        {t.locked}
-      </StateBadge>
-    ) : (
-      <StateBadge tone={user.hasPassword ? 'good' : 'neutral'}>{user.hasPassword ? t.active : t.noPassword}</StateBadge>
-    );
   return (
     <>
       <NameList
         label={t.tabs.users}
         query={useUsers()}
         rowKey={(user) => user.name}
-        textsOf={(user) => [user.name, ...user.roles]}
+        textsOf={(user) => [
+          user.name,
+          ...user.roles,
+          ...(user.groupRoles ?? []).flatMap(({ role, group }) => [role, group]),
+        ]}
         actions={
           <Button variant="primary" icon={Plus} needs={needs} onPress={() => setCreating(true)}>
             {t.createUser}
@@ -81,9 +77,16 @@ export function UsersTab() {
           </Empty>
         }
         columns={[
-          { header: common.name, sortBy: (user) => user.name, cell: name },
-          { header: t.roles, secondary: true, cell: (user) => <RoleTags roles={user.roles} /> },
-          { header: common.state, width: 120, cell: state },
+          { header: common.name, width: 220, sortBy: (user) => user.name, cell: name },
+          {
+            header: t.origin,
+            width: 90,
+            secondary: true,
+            sortBy: (user) => user.provider,
+            cell: ({ provider }) => (provider ? PROVIDERS[provider] : t.local),
+          },
+          { header: t.roles, wrap: true, secondary: true, cell: (user) => <RoleTags {...user} /> },
+          { header: common.state, width: 120, cell: (user) => <UserState user={user} /> },
           {
             header: t.createdAt,
             width: 120,
@@ -98,4 +101,17 @@ export function UsersTab() {
       {chosen && <UserDialog {...chosen} onClose={() => setChosen(undefined)} />}
     </>
   );
+}
+
+function UserState({ user }: { user: User }) {
+  const t = useMessages(messages);
+  if (user.locked) {
+    return (
+      <StateBadge tone="bad" icon={Lock}>
+        {t.locked}
+      </StateBadge>
+    );
+  }
+  const canSignIn = user.hasPassword || user.provider;
+  return <StateBadge tone={canSignIn ? 'good' : 'neutral'}>{canSignIn ? t.active : t.noPassword}</StateBadge>;
 }

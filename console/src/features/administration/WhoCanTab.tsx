@@ -13,7 +13,7 @@ import { commonMessages } from '@/ui/messages';
 import { NamespaceTag } from '@/ui/NamespaceTag';
 import { SafeText } from '@/ui/SafeText';
 import { Banner, Empty } from '@/ui/states';
-import { useTokens, useUsers } from './accounts';
+import { PROVIDERS, useTokens, useUsers } from './accounts';
 import { messages } from './messages';
 import { RoleTags } from './RoleTags';
 import { useAdministrationParams } from './url';
@@ -26,7 +26,7 @@ export function WhoCanTab() {
   const { mode } = useSession();
   const kind = keyIn(params.kind, t.subjects) ?? 'config';
   const action = keyIn(params.action, t.verbs) ?? 'w';
-  const isNamed = kind === 'config' || kind === 'naming';
+  const isNamed = kind === 'config' || kind === 'naming' || kind === 'ai';
   const name = params.name?.trim();
   const resource = isNamed ? `${namespace}:${params.group?.trim() || 'DEFAULT_GROUP'}:${kind}/${name}` : kind;
   const enabled = !isNamed || Boolean(name);
@@ -78,13 +78,18 @@ export function WhoCanTab() {
                 </span>
               ),
             },
-            { header: t.kind, width: 140, cell: (row) => t.accountKinds[row.kind] },
+            {
+              header: t.kind,
+              width: 140,
+              cell: (row) => t.accountKinds[row.kind] + (row.provider ? ` · ${PROVIDERS[row.provider]}` : ''),
+            },
             {
               header: t.roles,
+              wrap: true,
               secondary: true,
               cell: (row) => {
                 const account = accounts[row.kind]?.find((each) => each.name === row.name);
-                return account && <RoleTags roles={account.roles} />;
+                return account && <RoleTags {...account} />;
               },
             },
           ]}

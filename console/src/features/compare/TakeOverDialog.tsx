@@ -1,4 +1,5 @@
 // Takes changes of one configuration over into another one, through the review.
+
 import { useState } from 'react';
 import { call } from '@/api/client';
 import {
@@ -14,6 +15,7 @@ import {
 import { attributesOf } from '@/features/configuration/draft/attributes';
 import { AttributeChanges } from '@/features/configuration/review/AttributeChanges';
 import { ReviewDialog, usePublishedLabel, useSeen } from '@/features/configuration/review/ReviewDialog';
+import { useProcedure } from '@/features/configuration/review/use-procedure';
 import { useMessages } from '@/i18n/messages';
 import { useNamespaceName } from '@/session/namespace';
 import { Dialog } from '@/ui/Dialog';
@@ -77,6 +79,7 @@ function Review({ name, current, onClose, ...props }: Props) {
     note: note.trim() || undefined,
     ...(isNew && { type, description, application, tags }),
   };
+  const procedure = useProcedure(name, body);
   return (
     <ReviewDialog
       title={t.takeOverTitle(name.name)}
@@ -89,6 +92,7 @@ function Review({ name, current, onClose, ...props }: Props) {
       verify={() => isPublished(name, content, seen.version)}
       confirm={t.publish}
       outdated={outdated}
+      procedure={procedure}
       notices={
         isNew ? (
           <AttributeChanges before={undefined} after={attributesOf(source, type)} />

@@ -1,4 +1,5 @@
 // What stands above the tabs of a configuration.
+
 import { useNavigate } from '@tanstack/react-router';
 import {
   Copy,
@@ -7,10 +8,13 @@ import {
   FileDiff,
   FlaskConical,
   GitCompareArrows,
+  GitPullRequest,
   Pencil,
   ShieldQuestion,
   Trash2,
 } from 'lucide-react';
+import { proposalMessages } from '@/features/proposals/messages';
+import { isGray, RolloutState } from '@/features/rollouts/rollout';
 import { useMessages } from '@/i18n/messages';
 import { useSession } from '@/session/session';
 import { StateBadge, Tag } from '@/ui/Badge';
@@ -30,11 +34,12 @@ interface Props {
   bench: Workbench;
 }
 
-export function Badges({ bench: { configuration, editing } }: Props) {
+export function Badges({ bench: { configuration, editing, rollout } }: Props) {
   const t = useMessages(messages);
   return (
     <>
-      {Boolean(configuration?.gray.length) && (
+      {rollout && isGray(rollout) && <RolloutState rollout={rollout} />}
+      {!isGray(rollout) && Boolean(configuration?.gray.length) && (
         <StateBadge tone="warning" icon={FlaskConical}>
           {t.gray}
         </StateBadge>
@@ -56,8 +61,8 @@ export function Summary({ bench: { name, configuration, listeners, publication }
       {configuration && configuration.version !== NO_VERSION && (
         <>
           <span>
-            {t.version(configuration.version)} · <SafeText limit={60}>{configuration.author ?? t.anonymous}</SafeText> ·{' '}
-            <Time value={configuration.time} />
+            {t.version(configuration.version)} · <SafeText limit={120}>{configuration.author ?? t.anonymous}</SafeText>{' '}
+            · <Time value={configuration.time} />
           </span>
           {!publication && <DeliveryBadge listeners={listeners} />}
         </>
@@ -93,6 +98,7 @@ export function AttributeLine({ bench: { configuration } }: Props) {
 export function Actions({ bench }: Props) {
   const t = useMessages(messages);
   const common = useMessages(commonMessages);
+  const proposals = useMessages(proposalMessages);
   const navigate = useNavigate();
   const [params] = useConfigurationParams();
   const { mayAdminister } = useSession();
@@ -129,6 +135,11 @@ export function Actions({ bench }: Props) {
           { label: common.remove, icon: Trash2, danger: true, needs, onAction: () => bench.setDialog('remove') },
         ]}
       />
+      {needs && bench.canEdit && (
+        <Button icon={GitPullRequest} onPress={() => bench.begin()}>
+          {proposals.begin}
+        </Button>
+      )}
       <Button
         variant={params.tab ? undefined : 'primary'}
         icon={Pencil}

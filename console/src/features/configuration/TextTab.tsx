@@ -58,7 +58,7 @@ export function TextTab({ bench }: Props) {
         {t.missingText}
         <div className="row">
           <Button onPress={() => setParams({ tab: 'versions' }, 'push')}>{t.showVersions}</Button>
-          <Button variant="primary" icon={Plus} needs={bench.needs} onPress={() => bench.begin()}>
+          <Button variant="primary" icon={Plus} needs={!bench.canEdit && bench.needs} onPress={() => bench.begin()}>
             {common.create}
           </Button>
         </div>

@@ -41,7 +41,7 @@ export function VersionsTab({ bench }: { bench: Workbench }) {
       </div>
       {row.note && <SafeText limit={200}>{row.note}</SafeText>}
       <small className="muted">
-        <SafeText limit={60}>{row.author ?? t.anonymous}</SafeText>
+        <SafeText limit={120}>{row.author ?? t.anonymous}</SafeText>
         {row.authorIp && (
           <>
             {' '}
@@ -125,6 +125,7 @@ function VersionDiff({ bench, versions, chosen }: { bench: Workbench; versions: 
           format={format}
           current={current}
           former={former}
+          isPrevious={former.version === versions[1]?.version}
           onDone={(publication) => {
             setFormer(undefined);
             bench.setPublication(publication);

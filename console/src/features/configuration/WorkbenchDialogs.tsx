@@ -29,19 +29,7 @@ export function WorkbenchDialogs({ bench }: { bench: Workbench }) {
   };
   if (bench.merge.dialog) return bench.merge.dialog;
   if (dialog === 'review' && editing.draft) {
-    return (
-      <DraftReview
-        name={name}
-        draft={editing.draft}
-        isOfGray={Boolean(bench.gray)}
-        attributes={bench.attributes}
-        grayReleases={configuration?.gray ?? []}
-        merge={bench.merge}
-        onChange={editing.change}
-        onDone={published}
-        onClose={closeDialog}
-      />
-    );
+    return <DraftReview bench={bench} draft={editing.draft} onPublished={published} onHandedOver={discard} />;
   }
   if (dialog === 'discard') {
     const footer = (

@@ -1,5 +1,5 @@
 // Reading one configuration, its gray releases and its versions.
-import { type UseQueryResult, useQuery } from '@tanstack/react-query';
+import { skipToken, type UseQueryResult, useQuery } from '@tanstack/react-query';
 import { type ApiCall, call, hasStatus, type Schema, send } from '@/api/client';
 import { cacheOptions, type ReadOptions } from '@/api/query';
 import { keyIn } from '@/app/url-state';
@@ -72,6 +72,16 @@ const grayCall = (name: Name, gray: string) =>
 
 export function useConfiguration(name: Name, enabled = true) {
   return useOptional(call('GET', 'configuration', { query: name }), { live: eventsOf(name), enabled });
+}
+
+/** What the rules ask of the user. Each review reads it anew, since a new rule makes no event. */
+export function useRequirements(name: Name | undefined) {
+  return useQuery({
+    queryKey: ['configuration/requirements', name],
+    queryFn: name
+      ? ({ signal }) => send(call('GET', 'configuration/requirements', { query: name }), signal)
+      : skipToken,
+  });
 }
 
 export function useGrayRelease(name: Name, gray: string | undefined) {

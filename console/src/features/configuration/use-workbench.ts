@@ -1,6 +1,10 @@
 // The state that the header, the tabs and the dialogs of a configuration share.
+
 import { useEffect, useEffectEvent, useState } from 'react';
 import { keyIn } from '@/app/url-state';
+import { useProposals } from '@/features/proposals/proposal';
+import { useRollouts } from '@/features/rollouts/rollout';
+import { nameKey } from '@/ui/links';
 import { type Publication, useListenerCounts } from './Delivery';
 import {
   FORMATS,
@@ -13,6 +17,7 @@ import {
   useConfiguration,
   useGrayRelease,
   useNeedsWrite,
+  useRequirements,
 } from './data';
 import { attributesOf } from './draft/attributes';
 import type { DraftFields } from './draft/storage';
@@ -41,7 +46,10 @@ export function useWorkbench(name: Name, gray: string | undefined) {
   const needs = useNeedsWrite(name.namespace, configuration?.may);
   const newFormat = keyIn(params.create, FORMATS);
   const attributes = attributesOf(configuration, newFormat ?? formatOf(name.name) ?? 'text');
-  const canEdit = Boolean(release && !needs && !configuration?.encrypted && !editing.waiting && !(gray && !shown));
+  const requirements = useRequirements(name).data;
+  const rollouts = useRollouts(name.namespace);
+  const mayDraft = !needs || (requirements?.mayPropose && !gray);
+  const canEdit = Boolean(release && mayDraft && !configuration?.encrypted && !editing.waiting && !(gray && !shown));
 
   const begin = (fields?: Partial<DraftFields>) => {
     if (!release || !canEdit) return;
@@ -71,6 +79,10 @@ export function useWorkbench(name: Name, gray: string | undefined) {
     format: editing.draft?.attributes.type ?? attributes.type,
     needs,
     canEdit,
+    requirements,
+    proposals: useProposals(name),
+    rollouts,
+    rollout: rollouts.data?.find((each) => nameKey(each) === nameKey(name)),
     editing,
     merge,
     listeners: useListenerCounts(name, publication),

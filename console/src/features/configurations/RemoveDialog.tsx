@@ -1,11 +1,13 @@
 // Removes configurations, and brings removed ones back.
+
 import { useState } from 'react';
 import { call } from '@/api/client';
-import { fetchRelease, type Name, NO_VERSION } from '@/features/configuration/data';
+import { fetchRelease, type Name, NO_VERSION, useRequirements } from '@/features/configuration/data';
 import { Reach } from '@/features/configuration/review/Reach';
+import { proposalMessages } from '@/features/proposals/messages';
 import { useMessages } from '@/i18n/messages';
 import { ActionDialog } from '@/ui/ActionDialog';
-import { TextField } from '@/ui/fields';
+import { Checkbox, TextField } from '@/ui/fields';
 import { nameOf } from '@/ui/links';
 import { commonMessages } from '@/ui/messages';
 import { messages } from './messages';
@@ -31,24 +33,34 @@ export function RemoveDialog({ targets: given, ...dialog }: Props) {
   const t = useMessages(messages);
   const common = useMessages(commonMessages);
   const [targets] = useState(given);
+  const proposals = useMessages(proposalMessages);
+  const requirements = useRequirements(targets[0] && nameOf(targets[0])).data;
+  const [wish, setWish] = useState<boolean>();
+  const asProposal = wish ?? Boolean(requirements?.mayPropose && requirements.patterns.length > 0);
   const [typedNote, setNote] = useState('');
   const note = typedNote.trim() || undefined;
   return (
-    <ActionDialog
+    <ActionDialog<unknown>
       {...dialog}
       title={t.removeTitle(targets.length)}
       calls={targets.map((target) =>
-        call('DELETE', 'configuration', { query: { ...nameOf(target), baseVersion: target.version, note } }),
+        asProposal
+          ? call('POST', 'proposal', {
+              query: nameOf(target),
+              body: { remove: true, baseVersion: target.version, note },
+            })
+          : call('DELETE', 'configuration', { query: { ...nameOf(target), baseVersion: target.version, note } }),
       )}
-      verify={async () => !(await lastExists(targets))}
+      verify={asProposal ? undefined : async () => !(await lastExists(targets))}
       typedCount={targets.length}
-      confirm={common.remove}
+      confirm={asProposal ? proposals.propose : common.remove}
       danger
-      done={t.removed(targets.length)}
+      done={asProposal ? proposals.opened : t.removed(targets.length)}
     >
       <NamedList names={targets} detail={reach} />
       <p>{t.removeText}</p>
       <TextField label={t.note} maxLength={1_000} value={typedNote} onChange={setNote} autoFocus />
+      {requirements?.mayPropose && <Checkbox label={proposals.asProposal} value={asProposal} onChange={setWish} />}
     </ActionDialog>
   );
 }

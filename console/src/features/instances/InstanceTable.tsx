@@ -61,7 +61,11 @@ export function InstanceTable({ service, clusters = [], filters, options, childr
   const [keys, setKeys] = useState<ReadonlySet<string>>(new Set());
   const selected = keys.size > 0 ? (list.data?.filter((row) => keys.has(rowKeyOf(row))) ?? []) : [];
   const [dialog, openDialog] = useInstanceDialog(() => setKeys(new Set()));
-  const columns = useColumns(service.name !== undefined, filters.text);
+  const columns = useColumns(
+    service.name !== undefined,
+    filters.text,
+    list.data?.some((row) => row.mirrored),
+  );
   const isFiltered = filters.text || state || filters.cluster;
   const reset = () => setParams({ text: undefined, state: undefined, cluster: undefined });
   const clusterChoices = [{ value: '', label: common.all }, ...clusters.map((name) => ({ value: name, label: name }))];
@@ -112,7 +116,11 @@ export function InstanceTable({ service, clusters = [], filters, options, childr
   );
 }
 
-function useColumns(ofOneService: boolean, sought: string | undefined): (Column<Instance> | false)[] {
+function useColumns(
+  ofOneService: boolean,
+  sought: string | undefined,
+  hasMirrored = false,
+): (Column<Instance> | false)[] {
   const t = useMessages(instanceMessages);
   const common = useMessages(commonMessages);
   const weight = ({ effective, registered }: Instance) => (
@@ -128,7 +136,7 @@ function useColumns(ofOneService: boolean, sought: string | undefined): (Column<
   return [
     {
       header: common.address,
-      width: 180,
+      width: hasMirrored ? 260 : 180,
       wrap: true,
       sortBy: hostAndPort,
       cell: (row) => <InstanceLink instance={row} here={ofOneService} />,

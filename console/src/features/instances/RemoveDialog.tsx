@@ -28,6 +28,8 @@ export function RemoveDialog({ instances, onDone, onClose }: Props) {
   const isConnected = instances.some(({ publishers }) =>
     publishers.some(({ kind, orphan }) => kind === 'connection' && !orphan),
   );
+  const isMirrored = instances.some(({ mirrored, persistent }) => mirrored && !persistent);
+  const obstacle = isConnected ? t.connected : isMirrored && t.keptByNacos;
   return (
     <ActionDialog
       danger
@@ -38,7 +40,7 @@ export function RemoveDialog({ instances, onDone, onClose }: Props) {
       }
       namespace={namespaceOf(instances)}
       confirm={common.remove}
-      calls={isConnected ? [] : instances.map((instance) => call('DELETE', 'instance', { query: keyOf(instance) }))}
+      calls={obstacle ? [] : instances.map((instance) => call('DELETE', 'instance', { query: keyOf(instance) }))}
       typedCount={instances.length}
       verify={async () => (await readAgain(instances)).length === 0}
       done={t.removed(instances.length)}
@@ -49,7 +51,7 @@ export function RemoveDialog({ instances, onDone, onClose }: Props) {
       onClose={onClose}
     >
       <Targets instances={instances} />
-      {isConnected ? <Banner tone="warning">{t.connected}</Banner> : <p className="muted">{t.removeHint}</p>}
+      {obstacle ? <Banner tone="warning">{obstacle}</Banner> : <p className="muted">{t.removeHint}</p>}
       {servicesOf(instances)
         .slice(0, MOST_SERVICES_SHOWN)
         .map((service) => (

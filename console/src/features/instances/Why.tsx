@@ -1,9 +1,11 @@
 // Why an instance is in its state, and since when.
+
 import type { ReactNode } from 'react';
 import type { Schema } from '@/api/client';
 import { authorOf } from '@/features/timeline/EventSentence';
 import { timelineMessages } from '@/features/timeline/messages';
 import { useMessages } from '@/i18n/messages';
+import { ConfigurationLink, nameKey } from '@/ui/links';
 import { SafeText } from '@/ui/SafeText';
 import { Time } from '@/ui/Time';
 import { InstanceState, toneOf } from './instance';
@@ -15,7 +17,7 @@ export function Why({ explanation, children }: { explanation: Schema['InstanceEx
   const t = useMessages(instanceMessages);
   const timeline = useMessages(timelineMessages);
   const why = useMessages(whyMessages);
-  const { state, cause, advice, called, since, until, reason, by } = explanation;
+  const { state, cause, advice, called, since, until, reason, by, fetched = [] } = explanation;
   const author = cause !== 'registered' && authorOf(by);
   return (
     <div className={`why tone-${toneOf(state)}`}>
@@ -28,6 +30,12 @@ export function Why({ explanation, children }: { explanation: Schema['InstanceEx
         {reason && <SafeText>{`“${reason}”`}</SafeText>}{' '}
         {called && state !== 'up' && state !== 'orphaned' && why.calledAnyway}
       </p>
+      {fetched.map((change) => (
+        <p key={`${nameKey(change)} ${change.version} ${change.time}`}>
+          <strong>{why.fetched}</strong> <ConfigurationLink name={change} tab={change.gray ? undefined : 'versions'} />{' '}
+          · {change.gray ? why.grayRelease : why.version(change.version)} · <Time value={change.time} exact />
+        </p>
+      ))}
       {advice && (
         <p>
           <strong>{why.whatToDo}</strong> {why.advice[advice]}

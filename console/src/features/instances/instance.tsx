@@ -4,7 +4,7 @@ import { Ban, CirclePause } from 'lucide-react';
 import type { QueryOf, Schema } from '@/api/client';
 import { useMessages } from '@/i18n/messages';
 import { hostAndPort, ipIn } from '@/text/address';
-import { StateBadge } from '@/ui/Badge';
+import { StateBadge, Tag } from '@/ui/Badge';
 import { nameKey, nameOf } from '@/ui/links';
 import { SafeText } from '@/ui/SafeText';
 import { instanceMessages } from './messages';
@@ -55,13 +55,17 @@ export function InstanceState({ state }: { state: Schema['InstanceStatus'] | Sch
 }
 
 /** Opens the drawer of the instance on the page of its service. With `here`, the filters of that page stay. */
-export function InstanceLink({ instance, here }: { instance: InstanceKey; here?: boolean }) {
+export function InstanceLink({ instance, here }: { instance: InstanceKey & { mirrored?: boolean }; here?: boolean }) {
+  const t = useMessages(instanceMessages);
   const search = { ...nameOf(instance), instance: addressParam(instance) };
   return (
-    <Link to="/service" search={(current) => (here ? { ...current, ...search } : search)} resetScroll={!here}>
-      <SafeText mono limit={200}>
-        {hostAndPort(instance)}
-      </SafeText>
-    </Link>
+    <>
+      <Link to="/service" search={(current) => (here ? { ...current, ...search } : search)} resetScroll={!here}>
+        <SafeText mono limit={200}>
+          {hostAndPort(instance)}
+        </SafeText>
+      </Link>
+      {instance.mirrored && <Tag>{t.mirrored}</Tag>}
+    </>
   );
 }

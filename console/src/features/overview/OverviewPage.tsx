@@ -1,4 +1,5 @@
 // The first page: problems, then counts, charts and the latest events.
+
 import { Link, useSearch } from '@tanstack/react-router';
 import { lazy, Suspense } from 'react';
 import { call, type Schema } from '@/api/client';
@@ -12,6 +13,7 @@ import { inNamespace } from '@/live/relevance';
 import { useNamespace } from '@/session/namespace';
 import { Page, Section } from '@/ui/Page';
 import { Loaded, Skeleton } from '@/ui/states';
+import { Changes } from './Changes';
 import { Counts } from './Counts';
 import { overviewMessages } from './messages';
 import { Problems } from './Problems';
@@ -37,6 +39,7 @@ export function OverviewPage() {
   return (
     <Page title={t.title} namespace={namespace}>
       <Loaded query={everywhere}>{(overview) => <Problems overview={overview} />}</Loaded>
+      <Changes />
       <Loaded query={{ ...here, error: everywhere.error ? null : here.error }}>
         {({ counts, series, missing }) => (
           <>

@@ -1,8 +1,10 @@
 // What needs attention, each as a link to the page that says more.
+
 import { Link, type LinkOptions } from '@tanstack/react-router';
 import { ChevronRight } from 'lucide-react';
 import { useState } from 'react';
 import { call, type Schema } from '@/api/client';
+import { toneOf, useRollouts } from '@/features/rollouts/rollout';
 import { useMessages } from '@/i18n/messages';
 import { ActionDialog } from '@/ui/ActionDialog';
 import { TONE_ICONS } from '@/ui/Badge';
@@ -32,6 +34,9 @@ export function Problems({ overview: { problems, problemsTotal, missing } }: { o
   const [showsAll, setShowsAll] = useState(false);
   const [dismissing, setDismissing] = useState<Schema['Name'] | null>();
   const shown = showsAll ? problems : problems.slice(0, SHOWN_AT_FIRST);
+  // Such a rollout is listed below, and no banner may say that all is well.
+  const hasStoppedRollout = useRollouts().data?.some((rollout) => ['bad', 'warning'].includes(toneOf(rollout)));
+  if (problems.length === 0 && hasStoppedRollout) return <MissingNodes missing={missing} />;
   if (problems.length === 0) {
     return (
       <>

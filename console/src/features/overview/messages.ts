@@ -5,6 +5,8 @@ export const overviewMessages = defineMessages({
   en: {
     title: 'Overview',
     problems: 'Needs attention',
+    rollouts: 'Rollouts',
+    proposals: 'Open proposals',
     inAllNamespaces: 'in all namespaces',
     noProblem: 'Nothing needs attention, in any namespace that you may read.',
     noKnownProblem: 'The nodes that answer know no problem.',
@@ -74,6 +76,8 @@ export const overviewMessages = defineMessages({
   zh: {
     title: '概览',
     problems: '需要关注',
+    rollouts: '分批发布',
+    proposals: '待审批的申请',
     inAllNamespaces: '所有命名空间',
     noProblem: '你有权查看的所有命名空间均无异常。',
     noKnownProblem: '有响应的节点未发现异常。',

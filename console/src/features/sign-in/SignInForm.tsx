@@ -1,5 +1,7 @@
-// Signing in by password or token, and making the first administrator.
+// Signing in by password, token or single sign-on, and making the first administrator.
+
 import { useMutation } from '@tanstack/react-query';
+import { Building2 } from 'lucide-react';
 import { type ReactNode, useState } from 'react';
 import { call, type Schema, send } from '@/api/client';
 import { useMessages } from '@/i18n/messages';
@@ -8,25 +10,23 @@ import { Segmented, TextField } from '@/ui/fields';
 import { commonMessages } from '@/ui/messages';
 import { ErrorNotice } from '@/ui/states';
 import { signInMessages } from './messages';
+import { beginOidcLogin } from './oidc';
+import { signIn } from './sign-in';
 
 interface Props {
   session: Schema['Session'];
+  /** Why the login at the OIDC provider has just failed. */
+  oidcFailure: Error | undefined;
   onSignedIn: (session: Schema['Session']) => void;
-}
-
-async function signIn(body: Schema['SignInRequest'], noCookie: string): Promise<Schema['Session']> {
-  await send(call('POST', 'session', { body }));
-  const session = await send(call('GET', 'session'));
-  if (!session.caller) throw new Error(noCookie);
-  return session;
 }
 
 export function SignInForm(props: Props) {
   const t = useMessages(signInMessages);
-  const { needsAdministrator, mode } = props.session;
-  const [isFirst, setIsFirst] = useState(needsAdministrator && mode === 'on');
+  const { needsAdministrator, mode, providers = [] } = props.session;
+  const [isFirst, setIsFirst] = useState(needsAdministrator && mode === 'on' && providers.length === 0);
   return (
     <>
+      {providers.includes('oidc') && !isFirst && <SingleSignOn {...props} />}
       {isFirst ? <FirstAdministrator {...props} /> : <Credentials {...props} />}
       {needsAdministrator && (
         <Button variant="quiet" onPress={() => setIsFirst(!isFirst)}>
@@ -37,11 +37,29 @@ export function SignInForm(props: Props) {
   );
 }
 
+function SingleSignOn({ session, oidcFailure }: Props) {
+  const t = useMessages(signInMessages);
+  const attempt = useMutation({ mutationFn: () => beginOidcLogin(session), networkMode: 'always' });
+  return (
+    <div className="sign-in-form">
+      <Button variant="primary" icon={Building2} pending={attempt.isPending} onPress={() => attempt.mutate()}>
+        {t.singleSignOn}
+      </Button>
+      <ErrorNotice error={attempt.isIdle ? oidcFailure : attempt.error} offersSignIn={false} />
+      <p className="sign-in-divider">{t.or}</p>
+    </div>
+  );
+}
+
 function Credentials({ session, onSignedIn }: Props) {
   const t = useMessages(signInMessages);
   const common = useMessages(commonMessages);
-  const [method, setMethod] = useState<'password' | 'token'>(session.needsAdministrator ? 'token' : 'password');
-  const [username, setUsername] = useState(session.caller?.kind === 'user' ? session.caller.name : '');
+  const { caller, needsAdministrator, providers } = session;
+  const hasDirectory = providers?.includes('ldap');
+  const [method, setMethod] = useState<'password' | 'token'>(
+    needsAdministrator && !hasDirectory ? 'token' : 'password',
+  );
+  const [username, setUsername] = useState(caller?.kind === 'user' && !caller.provider ? caller.name : '');
   const [password, setPassword] = useState('');
   const [token, setToken] = useState('');
   const submit = () => signIn(method === 'token' ? { token: token.trim() } : { username, password }, t.noCookie);
@@ -66,6 +84,7 @@ function Credentials({ session, onSignedIn }: Props) {
         <>
           <TextField
             label={t.username}
+            hint={hasDirectory && t.directoryHint}
             autoComplete="username"
             autoCapitalize="none"
             value={username}

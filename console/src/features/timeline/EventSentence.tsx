@@ -2,9 +2,12 @@
 import {
   CircleCheck,
   CircleMinus,
+  CirclePause,
   CirclePlus,
   CircleX,
   FileCode,
+  Footprints,
+  GitPullRequest,
   Hand,
   Pencil,
   Server,
@@ -36,6 +39,13 @@ const MARKS = {
   serviceRecovered: ['good', CircleCheck],
   override: ['info', Hand],
   configuration: ['info', FileCode],
+  proposalOpened: ['info', GitPullRequest],
+  proposalClosed: ['neutral', GitPullRequest],
+  rolloutAdvanced: ['info', Footprints],
+  rolloutPaused: ['warning', CirclePause],
+  rolloutPromoted: ['good', CircleCheck],
+  rolloutStopped: ['bad', CircleX],
+  rolloutAlarm: ['bad', TriangleAlert],
   memberUp: ['good', Server],
   memberDown: ['bad', Server],
   memberJoined: ['neutral', Server],
@@ -51,6 +61,12 @@ function EventIcon({ event }: { event: Event }) {
       className={`event-icon tone-${event.cause === 'deregistered' && event.kind === 'down' ? 'neutral' : tone}`}
     />
   );
+}
+
+/** The tab of a configuration that says more about a proposal or a rollout. */
+function tabOf(kind: Event['kind']): string | undefined {
+  if (kind.startsWith('rollout')) return 'rollout';
+  return kind.startsWith('proposal') ? 'proposals' : undefined;
 }
 
 function sentenceOf({ kind, subject, before, after }: Event): Sentence {
@@ -89,7 +105,8 @@ export function authorOf(by: Schema['EventAuthor'] | null | undefined): string |
 /** The cause, the author, the reason and the changed values. */
 function detailsOf(event: Event, t: Words): string {
   const author = authorOf(event.by);
-  const isObvious = event.cause === 'registered' || event.subject.type === 'member' || event.cause === 'operator';
+  const isObvious =
+    event.cause === 'registered' || event.subject.type === 'member' || event.cause === 'operator' || tabOf(event.kind);
   const details = [
     !isObvious && (t.causes[event.cause] ?? event.cause),
     event.cause !== 'registered' && author && t.by(author),
@@ -100,11 +117,11 @@ function detailsOf(event: Event, t: Words): string {
   return details.filter(Boolean).join(' · ');
 }
 
-function Subject({ subject }: { subject: Event['subject'] }) {
+function Subject({ event: { kind, subject } }: { event: Event }) {
   const namespaceName = useNamespaceName();
   if (subject.type === 'member') return <SafeText mono>{subject.address}</SafeText>;
   if (subject.type === 'namespace') return <SafeText>{namespaceName(subject.namespace)}</SafeText>;
-  if (subject.type === 'configuration') return <ConfigurationLink name={subject} bare />;
+  if (subject.type === 'configuration') return <ConfigurationLink name={subject} tab={tabOf(kind)} bare />;
   return 'name' in subject && <ServiceLink name={subject} bare />;
 }
 
@@ -146,7 +163,7 @@ export function EventSentence({ event, fold, opener = (words) => words, bare }: 
       fold?.of === 'instances'
         ? opener(t.instances(fold.count))
         : subject.type === 'instance' && <AddressLink ip={subject.ip} port={subject.port} />,
-    '{service}': many || <Subject subject={subject} />,
+    '{service}': many || <Subject event={event} />,
     '{times}':
       fold && opener(t.times(fold.count, formatDuration(Math.max(1, Math.round(fold.seconds)), language.get()))),
   };

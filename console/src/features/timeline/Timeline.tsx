@@ -21,7 +21,16 @@ const KINDS = {
   instances: ['up', 'down', 'healthy', 'unhealthy', 'changed', 'serviceEmpty', 'serviceRecovered'],
   losses: ['down', 'unhealthy', 'serviceEmpty'],
   overrides: ['override'],
-  configurations: ['configuration'],
+  configurations: [
+    'configuration',
+    'proposalOpened',
+    'proposalClosed',
+    'rolloutAdvanced',
+    'rolloutPaused',
+    'rolloutPromoted',
+    'rolloutStopped',
+    'rolloutAlarm',
+  ],
   nodes: ['memberUp', 'memberDown', 'memberJoined', 'memberLeft'],
 } satisfies Record<string, Schema['EventKind'][]>;
 

@@ -93,6 +93,7 @@ const RULES: Rule[] = [
   {
     of: 'configurations',
     likeness: (event) =>
+      event.kind === 'configuration' &&
       event.subject.type === 'configuration' &&
       !event.subject.gray && [event.subject.namespace, event.reason, event.by?.ip, ...whatHappened(event)],
     pauseMs: BURST_PAUSE_MS,

@@ -1,4 +1,5 @@
 // One webhook with its last attempts.
+
 import { call, type Schema } from '@/api/client';
 import { useApi } from '@/api/query';
 import { formatNumber, useMessages } from '@/i18n/messages';
@@ -9,9 +10,10 @@ import { Facts, Section } from '@/ui/Page';
 import { SafeText } from '@/ui/SafeText';
 import { Loaded } from '@/ui/states';
 import { Time } from '@/ui/Time';
+import { effectiveTypes } from './event-types';
 import { messages } from './messages';
 import { WebhookWarnings } from './warnings';
-import { POLLED, TestButton, TYPES, type Webhook, WebhookState } from './webhook';
+import { POLLED, TestButton, type Webhook, WebhookState } from './webhook';
 
 function Attempt({ attempt }: { attempt: Schema['WebhookAttempt'] }) {
   const t = useMessages(messages);
@@ -51,7 +53,7 @@ export function WebhookDrawer({ webhook, onClose }: { webhook: Webhook; onClose:
           [t.format, t.formats[webhook.format]],
           webhook.prefix !== '' && [t.prefix, lines([webhook.prefix])],
           webhook.format !== 'standard' && [t.language, t.languages[webhook.language ?? 'en']],
-          [t.events, lines(TYPES.filter((type) => filter.types.includes(type)).map((type) => t.types[type]))],
+          [t.events, lines(effectiveTypes(filter.types).map((type) => t.types[type]))],
           [t.namespaces, lines(filter.namespaces)],
           [t.groups, lines(filter.groups)],
           [t.names, lines(filter.names)],

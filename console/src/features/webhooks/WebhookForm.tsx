@@ -1,4 +1,5 @@
 // The dialog that adds a webhook, or changes one.
+
 import { useState } from 'react';
 import { call, type Schema } from '@/api/client';
 import { useMessages } from '@/i18n/messages';
@@ -6,9 +7,10 @@ import { splitList } from '@/text/list';
 import { ActionDialog } from '@/ui/ActionDialog';
 import { Checkbox, choicesOf, SelectField, TextField } from '@/ui/fields';
 import { commonMessages } from '@/ui/messages';
+import { type EventType, effectiveTypes, namedTypes, TYPES } from './event-types';
 import { messages } from './messages';
 import { useWarningToast } from './warnings';
-import { type EventType, hasBotSecret, TYPES, type Webhook } from './webhook';
+import { hasBotSecret, type Webhook } from './webhook';
 
 interface Props {
   /** Without it, the dialog adds one. */
@@ -28,7 +30,7 @@ function useDraft(webhook: Webhook | undefined) {
     prefix: webhook?.prefix ?? '',
     language: webhook?.language ?? ('en' as Schema['WebhookLanguage']),
     // Until the user chooses, the types follow the format.
-    types: webhook?.filter.types as EventType[] | undefined,
+    types: webhook && effectiveTypes(webhook.filter.types),
     namespaces: webhook?.filter.namespaces.join(', ') ?? '',
     groups: webhook?.filter.groups.join(', ') ?? '',
     names: webhook?.filter.names.join(', ') ?? '',
@@ -38,8 +40,9 @@ function useDraft(webhook: Webhook | undefined) {
     onChange: (value: (typeof draft)[K]) => setDraft({ ...draft, [key]: value }),
   });
   const isChat = draft.format !== 'standard';
+  const types = draft.types ?? TYPES.filter((type) => !isChat || type !== 'service.changed');
   const filter = {
-    types: draft.types ?? TYPES.filter((type) => !isChat || type !== 'service.changed'),
+    types: namedTypes(types),
     namespaces: splitList(draft.namespaces),
     groups: splitList(draft.groups),
     names: splitList(draft.names),
@@ -52,7 +55,7 @@ function useDraft(webhook: Webhook | undefined) {
     ? call('PUT', 'webhook', { query, body: { url: url || undefined, filter, prefix, language } })
     : call('POST', 'webhook', { query, body: { url, format: draft.format, secret, filter, prefix, language } });
   const isComplete = query.name !== '' && filter.types.length > 0 && Boolean(webhook || url);
-  return { bind, isChat, name: query.name, types: filter.types, calls: isComplete ? [request] : [] };
+  return { bind, isChat, name: query.name, types, calls: isComplete ? [request] : [] };
 }
 
 export function WebhookForm({ webhook, onSaved, onClose }: Props) {
@@ -108,6 +111,7 @@ export function WebhookForm({ webhook, onSaved, onClose }: Props) {
             />
           ))}
         </div>
+        {effectiveTypes(types).length > types.length && <p className="field-hint">{t.impliedTypes}</p>}
       </fieldset>
       <div className="patterns">
         {LISTS.map((list) => (

@@ -1,25 +1,27 @@
 // The list of webhooks, as a tab of the administration.
+
 import { useQuery } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
 import { Ellipsis, Plus, Webhook as WebhookIcon } from 'lucide-react';
 import { useState } from 'react';
 import { cacheOptions } from '@/api/query';
 import { useNeedsAdministrator } from '@/features/administration/accounts';
-import { NameList } from '@/features/administration/NameList';
 import { useAdministrationParams } from '@/features/administration/url';
 import { formatNumber, useMessages } from '@/i18n/messages';
 import { Button } from '@/ui/Button';
 import { Menu } from '@/ui/Menu';
 import { commonMessages } from '@/ui/messages';
+import { NameList } from '@/ui/NameList';
 import { SafeText } from '@/ui/SafeText';
 import { Empty } from '@/ui/states';
 import type { Column } from '@/ui/Table';
 import { Time } from '@/ui/Time';
 import { RemoveDialog, RotateDialog, SecretDialog, SkipDialog, SwitchDialog } from './dialogs';
+import { effectiveTypes, TYPES } from './event-types';
 import { messages } from './messages';
 import { WebhookDrawer } from './WebhookDrawer';
 import { WebhookForm } from './WebhookForm';
-import { fetchWebhooks, hasBotSecret, POLLED, patternsOf, TYPES, type Webhook, WebhookState } from './webhook';
+import { fetchWebhooks, hasBotSecret, POLLED, patternsOf, type Webhook, WebhookState } from './webhook';
 import './webhooks.css';
 
 const DIALOGS = {
@@ -42,7 +44,7 @@ function useColumns(setOpen: (open: Open) => void): Column<Webhook>[] {
     </Link>
   );
   const events = (webhook: Webhook) => {
-    const count = webhook.filter.types.length;
+    const count = effectiveTypes(webhook.filter.types).length;
     const parts = [count === TYPES.length ? t.allEvents : t.someEvents(count), patternsOf(webhook)];
     return <SafeText>{parts.filter(Boolean).join(' · ')}</SafeText>;
   };

@@ -11,12 +11,9 @@ import { toast } from '@/ui/toast';
 import { messages } from './messages';
 
 export type Webhook = Schema['Webhook'];
-export type EventType = Schema['WebhookEventType'];
 
 /** Deliveries make no events. */
 export const POLLED = { live: false, pollMs: 3_000 };
-
-export const TYPES = Object.keys(messages.en.types) as EventType[];
 
 export const fetchWebhooks = () => fetchAll(call('GET', 'webhooks'));
 

@@ -1,4 +1,5 @@
 // Drafts in `sessionStorage`. Signing out deletes all keys with their prefix.
+import type { TypedPlan } from '@/features/rollouts/plan';
 import type { Format, Name } from '../data';
 import { applyPatch, patchOf, type Splice } from '../text/patch';
 
@@ -24,9 +25,14 @@ export interface DraftFields {
   /** Only those that the author has touched. */
   attributes: Partial<Attributes>;
   note: string;
-  audience: 'all' | 'ips' | 'tag';
+  audience: 'all' | 'steps' | 'ips' | 'tag';
   ips: string;
   tag: string;
+  /** Until the author touches it, that of the rule. */
+  plan?: TypedPlan;
+  asProposal?: boolean;
+  /** The id of the proposal from which the draft was made. */
+  replaces?: string;
 }
 
 export interface Draft extends DraftFields {

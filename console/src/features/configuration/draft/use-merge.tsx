@@ -32,12 +32,12 @@ export function useMerge(
   };
   const start = () => {
     const mine = editing.flush();
-    if (!mine || !newer) return;
+    if (!mine || !current || mine.baseVersion === current.version) return;
     // A removal is no edit of lines: the draft stays whole.
-    if (newer.version === NO_VERSION) return editing.rebase(newer, mine.content);
-    const parts = merge(mine.base, mine.content, newer.content);
-    if (conflictsOf(parts).length > 0) setOpen({ parts, theirs: newer });
-    else finish(parts, newer, () => 'mine');
+    if (current.version === NO_VERSION) return editing.rebase(current, mine.content);
+    const parts = merge(mine.base, mine.content, current.content);
+    if (conflictsOf(parts).length > 0) setOpen({ parts, theirs: current });
+    else finish(parts, current, () => 'mine');
   };
   const cancel = () => {
     setOpen(undefined);

@@ -1,113 +1,133 @@
-// The review of a draft, which goes to everybody or becomes a gray release.
-import { call, type Schema } from '@/api/client';
+// The review of a draft, which goes to everybody, at once or in steps, or becomes a gray release or a proposal.
+
+import { call } from '@/api/client';
+import { proposalMessages } from '@/features/proposals/messages';
+import { rolloutMessages } from '@/features/rollouts/messages';
+import { isGray } from '@/features/rollouts/rollout';
 import { useMessages } from '@/i18n/messages';
 import { splitList } from '@/text/list';
-import { choicesOf, Segmented, TextField } from '@/ui/fields';
+import { Checkbox, choicesOf, Segmented, TextField } from '@/ui/fields';
 import { Facts } from '@/ui/Page';
 import { SafeText } from '@/ui/SafeText';
 import { Banner } from '@/ui/states';
 import type { Publication } from '../Delivery';
-import { grayId, isPublished, type Name, NO_VERSION } from '../data';
+import { grayId, isPublished, NO_VERSION } from '../data';
 import { attributesBody } from '../draft/attributes';
 import { useNewerText } from '../draft/DraftNotices';
-import type { Attributes, Draft, DraftFields } from '../draft/storage';
+import type { Draft } from '../draft/storage';
 import { hasChanges } from '../draft/use-draft';
-import type { Merge } from '../draft/use-merge';
 import { messages } from '../messages';
+import type { Workbench } from '../use-workbench';
 import { AttributeChanges } from './AttributeChanges';
 import { ReviewDialog, usePublishedLabel, useSeen } from './ReviewDialog';
+import { type Procedure, useProcedure } from './use-procedure';
 
 interface Props {
-  name: Name;
+  /** With `gray`, the draft is an edit of a gray release, and stays one. */
+  bench: Workbench;
   draft: Draft;
-  /** The draft is an edit of a gray release, and stays one. */
-  isOfGray: boolean;
-  /** As they are published. */
-  attributes: Attributes;
-  grayReleases: Schema['GrayRelease'][];
-  merge: Merge;
-  onChange: (fields: Partial<DraftFields>) => void;
-  onDone: (publication: Publication) => void;
-  onClose: () => void;
+  onPublished: (publication: Publication) => void;
+  /** The draft has become a proposal or a rollout. */
+  onHandedOver: () => void;
+}
+
+/** The change that a draft makes, and whom it goes to. Proposals and rollouts are never for chosen listeners. */
+function useDraftChange({ bench, draft }: Props) {
+  const change = {
+    ...attributesBody(draft.attributes),
+    ...(draft.baseVersion === NO_VERSION && { type: bench.format }),
+    content: draft.content,
+    baseVersion: draft.baseVersion,
+    note: draft.note.trim() || undefined,
+  };
+  const replaces = bench.proposals.data?.find(({ id }) => id === draft.replaces)?.id;
+  const procedure = useProcedure(bench.name, change, {
+    inSteps: draft.audience === 'steps',
+    asProposal: !bench.gray && (draft.asProposal || Boolean(bench.needs)),
+    replaces,
+    isDirect: Boolean(bench.gray),
+    plan: [draft.plan, (plan) => bench.editing.change({ plan })],
+  });
+  const isForAll = procedure.asProposal || draft.audience === 'steps';
+  const audience: Draft['audience'] = procedure.inSteps ? 'steps' : isForAll ? 'all' : draft.audience;
+  return { change, procedure, audience, replaces: procedure.asProposal && replaces };
 }
 
 export function DraftReview(props: Props) {
-  const { name, draft, isOfGray, attributes, merge, onChange } = props;
-  const t = useMessages(messages);
+  const { bench, draft } = props;
+  const { name, merge } = bench;
+  const [t, proposals, rollouts] = [useMessages(messages), useMessages(proposalMessages), useMessages(rolloutMessages)];
   const publishedLabel = usePublishedLabel();
   const newerText = useNewerText();
-  const [grayReleases, grayOutdated] = useSeen(props.grayReleases, (all) => all.map((each) => each.version).join());
-  const { content, audience } = draft;
-  const format = draft.attributes.type ?? attributes.type;
-  const note = draft.note.trim() || undefined;
+  const [grayReleases, grayOutdated] = useSeen(bench.configuration?.gray ?? [], (all) =>
+    all.map((each) => each.version).join(),
+  );
+  const { change, procedure, audience, replaces } = useDraftChange(props);
+  const { content, note } = change;
   const tag = audience === 'tag' ? draft.tag.trim() : undefined;
   const ips = audience === 'ips' ? splitList(draft.ips) : [];
-  const gray = audience === 'all' ? undefined : grayId(tag);
-  const replaced = isOfGray || tag === '' ? undefined : grayReleases.find((each) => grayId(each.tag) === gray);
-  const baseVersion = gray && !isOfGray ? (replaced?.version ?? NO_VERSION) : draft.baseVersion;
+  const gray = audience === 'ips' || audience === 'tag' ? grayId(tag) : undefined;
+  // Addresses that a gray release loses get the content for everybody.
+  const former = gray && tag !== '' ? grayReleases.find((each) => grayId(each.tag) === gray) : undefined;
+  const baseVersion = gray && !bench.gray ? (former?.version ?? NO_VERSION) : draft.baseVersion;
   const request = gray
     ? call('PUT', 'configuration/gray', { query: { ...name, tag }, body: { content, baseVersion, ips, note } })
-    : call('PUT', 'configuration', {
-        query: name,
-        body: {
-          ...attributesBody(draft.attributes),
-          ...(baseVersion === NO_VERSION && { type: format }),
-          content,
-          baseVersion,
-          note,
-        },
-      });
+    : call('PUT', 'configuration', { query: name, body: change });
   const ready = content.trim() !== '' && (gray ? Boolean(tag) || ips.length > 0 : hasChanges(draft));
   const mergeFirst = merge.newer && {
     text: newerText(merge.newer),
     action: merge.newer.version === NO_VERSION ? t.reviewAgain : t.merge,
     onAction: merge.start,
   };
-  // Addresses that a gray release loses get the content for everybody.
-  const former = gray && tag !== '' ? grayReleases.find((each) => grayId(each.tag) === gray) : undefined;
   const [formerIps, newIps] = [former?.ips.join(', '), ips.join(', ')];
-  const hasAttributes = Object.keys(draft.attributes).length > 0;
   return (
     <ReviewDialog
       title={t.reviewTitle(name.name)}
       name={name}
-      format={format}
+      format={bench.format}
       concerned={gray ? { gray: [{ tag, ips }, ...(former ? [former] : [])] } : undefined}
       before={{ label: publishedLabel(draft.baseVersion), content: draft.base }}
       after={{ label: t.yourDraft, content }}
-      note={[draft.note, (next) => onChange({ note: next })]}
+      note={[draft.note, (next) => bench.editing.change({ note: next })]}
       request={ready ? request : undefined}
       verify={() => isPublished(name, content, baseVersion, gray)}
       confirm={gray ? t.publishGray : t.publish}
       cancel={t.backToEditor}
-      outdated={mergeFirst ?? (gray && !isOfGray ? grayOutdated : undefined)}
+      outdated={mergeFirst ?? (gray && !bench.gray ? grayOutdated : undefined)}
+      procedure={procedure}
       notices={
         <>
           {merge.mergedWith && <Banner tone="info">{t.merged(merge.mergedWith)}</Banner>}
-          {replaced && <Banner tone="warning">{t.replacesGray}</Banner>}
+          {replaces && <Banner tone="info">{proposals.replaces(replaces)}</Banner>}
+          {former && !bench.gray && <Banner tone="warning">{t.replacesGray}</Banner>}
           {formerIps && formerIps !== newIps && (
             <Facts facts={[[t.ips, <SafeText key="ips">{`${formerIps} → ${newIps || t.empty}`}</SafeText>]]} />
           )}
-          {!gray && grayReleases.length > 0 && <Banner tone="info">{t.grayStays}</Banner>}
+          {!gray && grayReleases.length > 0 && (
+            <Banner tone="info">{isGray(bench.rollout) ? rollouts.endedByPublication : t.grayStays}</Banner>
+          )}
           {content.trim() === '' && <Banner tone="warning">{t.blank}</Banner>}
-          {hasAttributes &&
-            (gray ? (
-              <Banner tone="warning">{t.grayHasNoAttributes}</Banner>
-            ) : (
-              <AttributeChanges before={attributes} after={draft.attributes} />
-            ))}
+          {gray && Object.keys(draft.attributes).length > 0 && <Banner tone="warning">{t.grayHasNoAttributes}</Banner>}
+          {!gray && <AttributeChanges before={bench.attributes} after={draft.attributes} />}
         </>
       }
-      fields={<AudienceFields {...props} />}
-      onDone={(answer) => props.onDone({ version: answer?.version, isGray: Boolean(gray) })}
-      onClose={props.onClose}
+      fields={<AudienceFields bench={bench} draft={{ ...draft, audience }} procedure={procedure} />}
+      onDone={(answer) => props.onPublished({ version: answer?.version, isGray: Boolean(gray) })}
+      onHandedOver={props.onHandedOver}
+      onClose={bench.closeDialog}
     />
   );
 }
 
-function AudienceFields({ draft: { audience, ips, tag }, isOfGray, onChange }: Props) {
+function AudienceFields({ bench, draft, procedure }: Pick<Props, 'bench' | 'draft'> & { procedure: Procedure }) {
   const t = useMessages(messages);
-  const choices = choicesOf(t.audiences);
+  const proposals = useMessages(proposalMessages);
+  const { audience, ips, tag } = draft;
+  const [isOfGray, onChange] = [Boolean(bench.gray), bench.editing.change];
+  const { must, asProposal } = procedure;
+  const offersGray = !must.rollout && !asProposal;
+  const offered = { all: !must.rollout, steps: draft.baseVersion !== NO_VERSION, ips: offersGray, tag: offersGray };
+  const choices = choicesOf(t.audiences).filter(({ value }) => offered[value]);
   return (
     <>
       <Segmented
@@ -134,6 +154,14 @@ function AudienceFields({ draft: { audience, ips, tag }, isOfGray, onChange }: P
           disabled={isOfGray}
           value={tag}
           onChange={(next) => onChange({ tag: next })}
+        />
+      )}
+      {bench.requirements?.mayPropose && !isOfGray && (
+        <Checkbox
+          label={proposals.asProposal}
+          value={asProposal}
+          disabled={must.review || Boolean(bench.needs)}
+          onChange={(next) => onChange({ asProposal: next })}
         />
       )}
     </>

@@ -1,4 +1,5 @@
 // The last look before a content reaches clients: namespace, diff, syntax, listeners and a note.
+
 import { type ReactNode, useState } from 'react';
 import { useAction } from '@/api/action';
 import { type ApiCall, hasStatus } from '@/api/client';
@@ -17,7 +18,9 @@ import { type DiffSide, DiffView } from '../editor/DiffView';
 import { SyntaxState, useSyntaxCheck } from '../editor/syntax';
 import { messages } from '../messages';
 import type { Concerned } from './audience';
+import { ProcedureFields } from './ProcedureFields';
 import { Reach } from './Reach';
+import type { Procedure } from './use-procedure';
 import '../configuration.css';
 
 interface Props<T> {
@@ -42,10 +45,19 @@ interface Props<T> {
   fields?: ReactNode;
   /** Gets no answer if only `verify` has found the change. */
   onDone: (answer: T | undefined) => void;
+  /** May send a proposal or a rollout in place of `request`. */
+  procedure?: Procedure;
+  /** After that, in place of `onDone`. By default the dialog closes. */
+  onHandedOver?: () => void;
   onClose: () => void;
 }
 
 export function ReviewDialog<T>(props: Props<T>) {
+  const submission = props.procedure?.submission(props, props.onHandedOver ?? props.onClose);
+  return submission ? <Review {...props} {...submission} /> : <Review {...props} />;
+}
+
+function Review<T>(props: Props<T>) {
   const { name, format, before, after, request, onClose } = props;
   const t = useMessages(messages);
   const common = useMessages(commonMessages);
@@ -66,7 +78,7 @@ export function ReviewDialog<T>(props: Props<T>) {
     }
   };
   const production = useProductionName(name.namespace);
-  const verb = mistake && !isRefused ? t.publishAnyway : props.confirm;
+  const verb = mistake && !isRefused && !props.procedure?.asProposal ? t.publishAnyway : props.confirm;
   const placed = [t.publish, t.publishGray].includes(verb) ? t.toProduction : common.inProduction;
   const confirm = production ? placed(verb, visible(shorten(production, 40))) : verb;
   const footer = (
@@ -120,6 +132,7 @@ export function ReviewDialog<T>(props: Props<T>) {
           autoFocus
         />
       </div>
+      {props.procedure && <ProcedureFields procedure={props.procedure} />}
       <ErrorNotice error={outdated && hasStatus(action.error, 409) ? null : action.error} />
     </Dialog>
   );

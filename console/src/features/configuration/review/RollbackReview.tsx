@@ -1,4 +1,5 @@
 // The review of a former version that is published anew: a rollback, or the return of a removed configuration.
+
 import { useState } from 'react';
 import { call } from '@/api/client';
 import { useMessages } from '@/i18n/messages';
@@ -8,23 +9,29 @@ import { attributesOf } from '../draft/attributes';
 import { messages } from '../messages';
 import { AttributeChanges } from './AttributeChanges';
 import { ReviewDialog, usePublishedLabel, useSeen } from './ReviewDialog';
+import { useProcedure } from './use-procedure';
 
 interface Props {
   name: Name;
   format: Format;
   current: Release;
   former: Release;
+  /** It is the version before the last change, for which no rule holds. */
+  isPrevious: boolean;
   onDone: (publication: Publication) => void;
   onClose: () => void;
 }
 
-export function RollbackReview({ name, format, current, former, onDone, onClose }: Props) {
+export function RollbackReview({ name, format, current, former, isPrevious, onDone, onClose }: Props) {
   const t = useMessages(messages);
   const publishedLabel = usePublishedLabel();
   const [seen, outdated] = useSeen(current, (release) => release.version);
   const [note, setNote] = useState('');
   const isRemoved = seen.version === NO_VERSION;
   const body = { version: former.version, baseVersion: seen.version, note: note.trim() || undefined };
+  const { content, type, description, application, tags } = former;
+  const change = { content, type, description, application, tags, baseVersion: seen.version, note: body.note };
+  const procedure = useProcedure(name, change, { isExempt: isPrevious });
   return (
     <ReviewDialog
       title={(isRemoved ? t.restoreTitle : t.rollBackTitle)(name.name, former.version)}
@@ -37,6 +44,7 @@ export function RollbackReview({ name, format, current, former, onDone, onClose 
       verify={() => isPublished(name, former.content, seen.version)}
       confirm={isRemoved ? t.restore : t.rollBack}
       outdated={outdated}
+      procedure={procedure}
       notices={
         <AttributeChanges
           before={isRemoved ? undefined : attributesOf(seen, format)}

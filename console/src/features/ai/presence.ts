@@ -1,0 +1,18 @@
+// Whether a namespace has MCP servers or agents. Without any, the console does not offer their pages.
+import { call, type QueryOf } from '@/api/client';
+import { useApi } from '@/api/query';
+import { useNamespace, useNamespaces } from '@/session/namespace';
+
+export type Kind = NonNullable<QueryOf<'ai/resources'>['kind']>;
+
+const GROUPS: Record<Kind, string> = { mcp: 'mcp-server-versions', agent: 'agent' };
+
+export function useHasAny(kind: Kind): boolean {
+  const namespace = useNamespace();
+  const { data } = useApi(call('GET', 'ai/resources', { query: { kind, namespace, limit: 1 } }), {
+    enabled: !useNamespaces().isPending,
+    // Their manifests are configurations.
+    live: ({ subject }) => subject.type === 'configuration' && subject.group === GROUPS[kind],
+  });
+  return Boolean(data?.items.length);
+}

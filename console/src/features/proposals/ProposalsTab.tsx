@@ -1,0 +1,189 @@
+// The open proposals for a configuration, each with its differences from the version that its author saw.
+import { Check, GitMerge, GitPullRequest, Pencil, X } from 'lucide-react';
+import { useState } from 'react';
+import { hasStatus } from '@/api/client';
+import { NO_RELEASE, NO_VERSION, type Release, useVersion } from '@/features/configuration/data';
+import { hasChanges } from '@/features/configuration/draft/use-draft';
+import { DiffView } from '@/features/configuration/editor/DiffView';
+import { messages } from '@/features/configuration/messages';
+import { usePublishedLabel } from '@/features/configuration/review/ReviewDialog';
+import { useConfigurationParams } from '@/features/configuration/url';
+import type { Workbench } from '@/features/configuration/use-workbench';
+import { typedPlan } from '@/features/rollouts/plan';
+import { useMessages } from '@/i18n/messages';
+import { shorten } from '@/text/visible';
+import { Button } from '@/ui/Button';
+import { SelectField } from '@/ui/fields';
+import { SafeText } from '@/ui/SafeText';
+import { Banner, Empty, Loaded } from '@/ui/states';
+import { Time } from '@/ui/Time';
+import { ApprovalReview, Effects, EndingDialog } from './dialogs';
+import { proposalMessages } from './messages';
+import { type FullProposal, type Proposal, proposedAttributes, useProposalContent } from './proposal';
+
+/** A dialog keeps the proposal as it was when it opened. */
+interface Decision {
+  action: 'approve' | 'reject' | 'withdraw';
+  proposal: FullProposal;
+  base: Release;
+}
+
+export function ProposalsTab({ bench }: { bench: Workbench }) {
+  const t = useMessages(proposalMessages);
+  const [params, setParams] = useConfigurationParams();
+  const [decision, setDecision] = useState<Decision>();
+  const all = bench.proposals.data ?? [];
+  const shown = all.find(({ id }) => id === params.proposal) ?? all[0];
+  const choices = all.map(({ id, author, note }) => ({
+    value: id,
+    label: shorten([id, author, note].filter(Boolean).join(' · '), 80),
+  }));
+  const close = () => setDecision(undefined);
+  /** Makes it the draft. An outdated one is merged, as any draft that another author has overtaken. */
+  const revise = (proposal: FullProposal, base: Release) => {
+    close();
+    if (proposal.remove || hasChanges(bench.editing.draft)) return;
+    bench.editing.begin(base, {
+      attributes: proposedAttributes(proposal),
+      note: proposal.note ?? '',
+      asProposal: true,
+      replaces: proposal.mayWithdraw || proposal.mayReject ? proposal.id : undefined,
+      ...(proposal.plan && {
+        audience: 'steps',
+        plan: typedPlan({ ...bench.requirements?.rollout, ...proposal.plan }),
+      }),
+    });
+    bench.editing.rebase(base, proposal.content ?? '');
+    setParams({ tab: undefined, proposal: undefined }, 'push');
+    bench.merge.start();
+    if (base.version !== bench.release?.version) bench.setDialog('review');
+  };
+  return (
+    <>
+      {shown && all.length > 1 && (
+        <SelectField
+          inline
+          label={t.proposal}
+          choices={choices}
+          value={shown.id}
+          onChange={(proposal) => setParams({ proposal })}
+        />
+      )}
+      <Loaded query={bench.proposals}>
+        {() =>
+          shown ? (
+            <Details bench={bench} listed={shown} onDecide={setDecision} onRevise={revise} />
+          ) : (
+            <Empty icon={GitPullRequest} title={t.none}>
+              {t.noneText}
+            </Empty>
+          )
+        }
+      </Loaded>
+      {decision &&
+        (decision.action === 'approve' ? (
+          <ApprovalReview
+            bench={bench}
+            proposal={decision.proposal}
+            base={decision.base}
+            onMerge={() => revise(decision.proposal, decision.base)}
+            onClose={close}
+          />
+        ) : (
+          <EndingDialog action={decision.action} proposal={decision.proposal} onClose={close} />
+        ))}
+    </>
+  );
+}
+
+interface DetailsProps {
+  bench: Workbench;
+  listed: Proposal;
+  onDecide: (decision: Decision) => void;
+  onRevise: (proposal: FullProposal, base: Release) => void;
+}
+
+function Details({ bench, listed, onDecide, onRevise }: DetailsProps) {
+  const t = useMessages(proposalMessages);
+  const words = useMessages(messages);
+  const publishedLabel = usePublishedLabel();
+  const query = useProposalContent(listed);
+  const current = bench.configuration ?? NO_RELEASE;
+  const { baseVersion, outdated, mayApprove, mayReject, mayWithdraw } = listed;
+  const former = useVersion(bench.name, baseVersion === current.version ? NO_VERSION : baseVersion);
+  const isGone = hasStatus(former.error, 404);
+  // Without its base, a merge asks about all lines that differ.
+  const known = baseVersion === current.version ? current : isGone && { version: baseVersion, content: '' };
+  const offersDraft = (outdated || mayWithdraw) && !listed.remove && bench.canEdit;
+  const hasDraft = hasChanges(bench.editing.draft);
+  const ending = mayWithdraw ? 'withdraw' : 'reject';
+  const baseLabel = outdated && baseVersion !== NO_VERSION ? words.version(baseVersion) : publishedLabel(baseVersion);
+  const view = (proposal: FullProposal, base: Release) => (
+    <>
+      <div className="page-header">
+        <Heading proposal={proposal} />
+        <div className="row">
+          <Button
+            icon={X}
+            needs={!mayWithdraw && !mayReject && (bench.needs || t.secondUser)}
+            onPress={() => onDecide({ action: ending, proposal, base })}
+          >
+            {t.endings[ending]}
+          </Button>
+          {offersDraft && (
+            <Button
+              icon={outdated ? GitMerge : Pencil}
+              variant={outdated ? 'primary' : undefined}
+              disabled={hasDraft}
+              onPress={() => onRevise(proposal, base)}
+            >
+              {outdated ? words.merge : t.revise}
+            </Button>
+          )}
+          {!outdated && (
+            <Button
+              icon={Check}
+              variant="primary"
+              needs={!mayApprove && (bench.needs || t.secondUser)}
+              onPress={() => onDecide({ action: 'approve', proposal, base })}
+            >
+              {t.approve}
+            </Button>
+          )}
+        </div>
+      </div>
+      {outdated && <Banner tone="warning">{t.outdatedText}</Banner>}
+      {offersDraft && hasDraft && <Banner tone="info">{t.hasDraft}</Banner>}
+      <Effects bench={bench} proposal={proposal} />
+      <DiffView
+        format={proposal.type ?? bench.format}
+        before={{ label: isGone ? t.baseIsGone : baseLabel, content: base.content }}
+        after={{ label: t.numbered(proposal.id), content: proposal.content ?? '' }}
+      />
+    </>
+  );
+  return (
+    <Loaded query={query}>
+      {(proposal) => (known ? view(proposal, known) : <Loaded query={former}>{(base) => view(proposal, base)}</Loaded>)}
+    </Loaded>
+  );
+}
+
+function Heading({ proposal: { id, note, author, created, expires } }: { proposal: Proposal }) {
+  const t = useMessages(proposalMessages);
+  return (
+    <div className="page-heading">
+      <h2>
+        <SafeText>{note ?? t.numbered(id)}</SafeText>
+      </h2>
+      <div className="summary muted">
+        <span>
+          <SafeText limit={60}>{author}</SafeText> · <Time value={created} />
+        </span>
+        <span>
+          {t.expires} <Time value={expires} />
+        </span>
+      </div>
+    </div>
+  );
+}

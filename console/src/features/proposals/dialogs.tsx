@@ -1,0 +1,118 @@
+// The dialogs that end a proposal: by its approval, its rejection, or its withdrawal.
+
+import { useState } from 'react';
+import { call } from '@/api/client';
+import { isPublished, NO_VERSION, type Release } from '@/features/configuration/data';
+import { messages } from '@/features/configuration/messages';
+import { AttributeChanges } from '@/features/configuration/review/AttributeChanges';
+import { ReviewDialog, usePublishedLabel } from '@/features/configuration/review/ReviewDialog';
+import { isRollingOut } from '@/features/configuration/review/use-procedure';
+import { useConfigurationParams } from '@/features/configuration/url';
+import type { Workbench } from '@/features/configuration/use-workbench';
+import { rolloutMessages } from '@/features/rollouts/messages';
+import { PlanSummary } from '@/features/rollouts/PlanFields';
+import { useMessages } from '@/i18n/messages';
+import { ActionDialog } from '@/ui/ActionDialog';
+import { TextField } from '@/ui/fields';
+import { nameOf } from '@/ui/links';
+import { Facts } from '@/ui/Page';
+import { Banner } from '@/ui/states';
+import { toast } from '@/ui/toast';
+import { proposalMessages } from './messages';
+import { type FullProposal, fetchProposals, proposedAttributes, queryOf } from './proposal';
+
+interface Props {
+  bench: Workbench;
+  proposal: FullProposal;
+}
+
+function rolloutPlan({ bench, proposal }: Props) {
+  return proposal.remove || proposal.baseVersion === NO_VERSION
+    ? undefined
+    : (proposal.plan ?? bench.requirements?.rollout);
+}
+
+/** What an approval does beside changing the content. */
+export function Effects({ bench, proposal }: Props) {
+  const t = useMessages(proposalMessages);
+  const { rollout } = useMessages(rolloutMessages);
+  const plan = rolloutPlan({ bench, proposal });
+  return (
+    <>
+      {proposal.remove && <Banner tone="warning">{t.removal}</Banner>}
+      {plan && <Facts facts={[[rollout, <PlanSummary key="plan" plan={plan} />]]} />}
+      <AttributeChanges
+        before={bench.configuration ? bench.attributes : undefined}
+        after={proposedAttributes(proposal)}
+      />
+    </>
+  );
+}
+
+export function ApprovalReview(props: Props & { base: Release; onMerge: () => void; onClose: () => void }) {
+  const { bench, proposal, base, onMerge, onClose } = props;
+  const t = useMessages(proposalMessages);
+  const words = useMessages(messages);
+  const publishedLabel = usePublishedLabel();
+  const [, setParams] = useConfigurationParams();
+  const [remark, setRemark] = useState('');
+  const { name } = bench;
+  const content = proposal.content ?? '';
+  const effect = proposal.remove ? 'remove' : rolloutPlan(props) ? 'roll' : 'publish';
+  const isOutdated = (bench.configuration?.version ?? NO_VERSION) !== base.version;
+  return (
+    <ReviewDialog
+      title={t.approveTitle(name.name, proposal.author)}
+      name={name}
+      format={proposal.remove ? 'text' : (proposal.type ?? bench.attributes.type)}
+      before={{ label: publishedLabel(base.version), content: base.content }}
+      after={{ label: t.numbered(proposal.id), content }}
+      note={[remark, setRemark]}
+      request={call('POST', 'proposal/approve', {
+        query: queryOf(proposal),
+        body: { digest: proposal.digest, remark: remark.trim() || undefined },
+      })}
+      verify={async () => (await isPublished(name, content, base.version)) || isRollingOut(name, content)}
+      confirm={t.approveAnd[effect]}
+      outdated={
+        isOutdated
+          ? { text: t.outdatedText, action: proposal.remove ? words.reviewAgain : words.merge, onAction: onMerge }
+          : undefined
+      }
+      notices={<Effects bench={bench} proposal={proposal} />}
+      onDone={(answer) => {
+        if (answer?.version) bench.setPublication({ version: answer.version, isGray: false });
+        else toast(t.approved);
+        setParams({ tab: answer?.rollout ? 'rollout' : undefined, proposal: undefined });
+        onClose();
+      }}
+      onClose={onClose}
+    />
+  );
+}
+
+export function EndingDialog(props: { action: 'reject' | 'withdraw'; proposal: FullProposal; onClose: () => void }) {
+  const { action, proposal, onClose } = props;
+  const t = useMessages(proposalMessages);
+  const [remark, setRemark] = useState('');
+  const [query, body] = [queryOf(proposal), { remark: remark.trim() || undefined }];
+  return (
+    <ActionDialog
+      danger
+      title={`${t.endings[action]} · ${t.numbered(proposal.id)}`}
+      namespace={proposal.namespace}
+      calls={[
+        action === 'reject' ? call('POST', 'proposal/reject', { query, body }) : call('DELETE', 'proposal', { query }),
+      ]}
+      verify={async () => (await fetchProposals(nameOf(proposal))).every(({ id }) => id !== proposal.id)}
+      confirm={t.endings[action]}
+      done={t.ended[action]}
+      onClose={onClose}
+    >
+      <p>{t.endingText}</p>
+      {action === 'reject' && (
+        <TextField label={t.remark} maxLength={1_000} value={remark} onChange={setRemark} autoFocus />
+      )}
+    </ActionDialog>
+  );
+}

@@ -1,0 +1,67 @@
+// The plan of a rollout: its fields, its summary, and what it would do now.
+import { HeartPulse } from 'lucide-react';
+import { hasStatus, type Schema } from '@/api/client';
+import type { Preview } from '@/api/preview';
+import { formatNumber, useMessages } from '@/i18n/messages';
+import { StateBadge } from '@/ui/Badge';
+import { Checkbox, TextField } from '@/ui/fields';
+import { SafeText } from '@/ui/SafeText';
+import { ErrorNotice, MissingNodes } from '@/ui/states';
+import { rolloutMessages } from './messages';
+import { type Plan, planOf, type TypedPlan } from './plan';
+import './rollouts.css';
+
+export function PlanFields({ value, onChange }: { value: TypedPlan; onChange: (plan: TypedPlan) => void }) {
+  const t = useMessages(rolloutMessages);
+  const field = (key: keyof typeof t.plan) => ({
+    label: t.plan[key],
+    value: value[key],
+    onChange: (text: string) => onChange({ ...value, [key]: text }),
+  });
+  return (
+    <div className="plan-fields">
+      <TextField {...field('steps')} placeholder="1, 10%, 50%" />
+      <TextField {...field('wait')} placeholder="2m" />
+      <TextField {...field('healthPath')} placeholder={t.optional} />
+      <TextField {...field('healthPort')} placeholder={t.ownPort} error={!planOf(value) && t.badPort} />
+      <TextField {...field('checkUrl')} placeholder={t.checkUrlHint} />
+      <div className="row">
+        <Checkbox label={t.timed} value={value.timed} onChange={(timed) => onChange({ ...value, timed })} />
+        <p className="field-hint">{t.pathHint}</p>
+      </div>
+    </div>
+  );
+}
+
+export function PlanSummary({ plan }: { plan: Plan }) {
+  const t = useMessages(rolloutMessages);
+  const parts = [
+    plan.steps?.length ? [...plan.steps, t.everybody].join(' → ') : t.defaults,
+    ...(['wait', 'healthPath', 'healthPort', 'checkUrl'] as const).map(
+      (key) => plan[key] && t.at(t.plan[key], String(plan[key])),
+    ),
+    plan.timed && t.timed,
+  ];
+  return <SafeText>{parts.filter(Boolean).join(' · ')}</SafeText>;
+}
+
+export function PlanPreview({ preview: { data, error, retry } }: { preview: Preview<Schema['RolloutPreview']> }) {
+  const t = useMessages(rolloutMessages);
+  if (!data) return <ErrorNotice error={error} onRetry={hasStatus(error, 400) ? undefined : retry} />;
+  const isManual = data.withSignal === 0 && !data.plan.timed && !data.plan.checkUrl;
+  const parts = [
+    t.preview(data.listeners, data.withSignal),
+    [...new Set(data.steps.map(formatNumber)), t.everybody].join(' → '),
+    isManual && t.waitsForPerson,
+  ];
+  return (
+    <>
+      <MissingNodes missing={data.missing} />
+      <p role="status">
+        <StateBadge tone={data.withSignal === 0 ? 'warning' : 'info'} icon={HeartPulse}>
+          {parts.filter(Boolean).join(' · ')}
+        </StateBadge>
+      </p>
+    </>
+  );
+}

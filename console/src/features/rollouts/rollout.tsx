@@ -1,0 +1,59 @@
+// Reading rollouts, and their states in words.
+
+import { useQuery } from '@tanstack/react-query';
+import { CirclePause, Footprints } from 'lucide-react';
+import { call, type Schema } from '@/api/client';
+import { fetchAll } from '@/api/paged-list';
+import { useMessages } from '@/i18n/messages';
+import { StateBadge, type Tone } from '@/ui/Badge';
+import { SafeText } from '@/ui/SafeText';
+import { rolloutMessages } from './messages';
+
+export type Rollout = Schema['Rollout'];
+
+const BADGES = {
+  running: { tone: 'info', icon: Footprints },
+  paused: { tone: 'warning', icon: CirclePause },
+  watching: { tone: 'info' },
+  promoted: { tone: 'good' },
+  withdrawn: { tone: 'bad' },
+  aborted: { tone: 'neutral' },
+  superseded: { tone: 'neutral' },
+} as const;
+
+export const fetchRollouts = (namespace?: string) => fetchAll(call('GET', 'rollouts', { query: { namespace } }));
+
+/** Only chosen listeners have its content. */
+export const isGray = (rollout: Rollout | undefined) => rollout?.state === 'running' || rollout?.state === 'paused';
+
+export const isActive = (rollout: Rollout) => isGray(rollout) || rollout.state === 'watching';
+
+export function useRollouts(namespace?: string) {
+  return useQuery({
+    queryKey: ['rollouts', namespace],
+    queryFn: () => fetchRollouts(namespace),
+    meta: { live: ({ kind }) => kind.startsWith('rollout') },
+    // The end of the last wait makes no event.
+    refetchInterval: ({ state }) => (state.data?.some(isActive) ? 3_000 : false),
+  });
+}
+
+export function toneOf({ state, finding }: Rollout): Tone {
+  const hasAlarm = state === 'promoted' && finding && finding.cause !== 'operator';
+  return hasAlarm ? 'bad' : BADGES[state].tone;
+}
+
+export function RolloutState({ rollout }: { rollout: Rollout }) {
+  const t = useMessages(rolloutMessages);
+  return (
+    <StateBadge {...BADGES[rollout.state]} tone={toneOf(rollout)}>
+      {t.states[rollout.state]}
+    </StateBadge>
+  );
+}
+
+export function Cause({ finding: { cause, subject, message } }: { finding: Schema['RolloutFinding'] }) {
+  const t = useMessages(rolloutMessages);
+  const words = t.causes[cause] ?? message;
+  return <SafeText limit={300}>{subject ? t.at(words, subject) : words}</SafeText>;
+}

@@ -1,0 +1,111 @@
+// The rules that ask for a review or a rollout.
+
+import { useQuery } from '@tanstack/react-query';
+import { Pencil, Plus, ShieldCheck, Trash2 } from 'lucide-react';
+import { useState } from 'react';
+import { call, type Schema } from '@/api/client';
+import { fetchAll } from '@/api/paged-list';
+import { cacheOptions } from '@/api/query';
+import { useNeedsAdministrator } from '@/features/administration/accounts';
+import { messages } from '@/features/administration/messages';
+import { RoleTags } from '@/features/administration/RoleTags';
+import { PlanSummary } from '@/features/rollouts/PlanFields';
+import { useMessages } from '@/i18n/messages';
+import { visible } from '@/text/visible';
+import { ActionDialog } from '@/ui/ActionDialog';
+import { Button } from '@/ui/Button';
+import { commonMessages } from '@/ui/messages';
+import { NameList } from '@/ui/NameList';
+import { SafeText } from '@/ui/SafeText';
+import { Empty } from '@/ui/states';
+import { ruleMessages } from './messages';
+import { RuleForm } from './RuleForm';
+
+type Rule = Schema['ChangeRule'];
+
+const fetchRules = () => fetchAll(call('GET', 'rules'));
+
+export function RulesTab() {
+  const t = useMessages(ruleMessages);
+  const words = useMessages(messages);
+  const common = useMessages(commonMessages);
+  const needs = useNeedsAdministrator();
+  const rules = useQuery({
+    queryKey: ['rules'],
+    queryFn: fetchRules,
+    ...cacheOptions({ live: false, pollMs: 10_000 }),
+  });
+  const [editing, setEditing] = useState<{ rule?: Rule }>();
+  const [removing, setRemoving] = useState<string>();
+  const actions = (rule: Rule) => (
+    <>
+      <Button
+        small
+        variant="quiet"
+        icon={Pencil}
+        needs={needs}
+        label={visible(words.editNamed(rule.pattern))}
+        onPress={() => setEditing({ rule })}
+      />
+      <Button
+        small
+        variant="quiet"
+        icon={Trash2}
+        needs={needs}
+        label={visible(words.removeNamed(rule.pattern))}
+        onPress={() => setRemoving(rule.pattern)}
+      />
+    </>
+  );
+  return (
+    <>
+      <NameList
+        label={t.title}
+        query={rules}
+        rowKey={(rule) => rule.pattern}
+        textsOf={(rule) => [rule.pattern, ...rule.exemptRoles]}
+        actions={
+          <Button variant="primary" icon={Plus} needs={needs} onPress={() => setEditing({})}>
+            {t.add}
+          </Button>
+        }
+        empty={
+          <Empty icon={ShieldCheck} title={t.none}>
+            {t.noneText}
+          </Empty>
+        }
+        columns={[
+          { header: t.pattern, wrap: true, cell: (rule) => <SafeText mono>{rule.pattern}</SafeText> },
+          { header: t.review, width: 90, cell: (rule) => (rule.review ? common.yes : common.no) },
+          {
+            header: t.rollout,
+            wrap: true,
+            cell: (rule) => (rule.rollout ? <PlanSummary plan={rule.rollout} /> : common.no),
+          },
+          {
+            header: t.exempt,
+            width: 180,
+            wrap: true,
+            secondary: true,
+            cell: (rule) => <RoleTags roles={rule.exemptRoles} />,
+          },
+          { header: common.actions, width: 90, align: 'end', cell: actions },
+        ]}
+      />
+      {editing && <RuleForm rule={editing.rule} present={rules.data ?? []} onClose={() => setEditing(undefined)} />}
+      {removing && (
+        <ActionDialog
+          danger
+          title={<SafeText>{words.removeNamed(removing)}</SafeText>}
+          calls={[call('DELETE', 'rule', { query: { pattern: removing } })]}
+          verify={async () => (await fetchRules()).every(({ pattern }) => pattern !== removing)}
+          confirm={common.remove}
+          done={words.removed(removing)}
+          onClose={() => setRemoving(undefined)}
+        >
+          <p>{t.removeText}</p>
+        </ActionDialog>
+      )}
+    </>
+  );
+}
