@@ -46,7 +46,7 @@ test('a webhook is added, tested and removed; its URL stays hidden, and what its
   await expect(attempts).toContainText(['Delivered', 'Failed']);
   await user.checkAccessibility();
   await user.click(button(dialog(page), 'Close'));
-  await expect(page.getByRole('row').filter({ hasText: chat })).toContainText(`WorkingWeCom${origin}6 types`);
+  await expect(page.getByRole('row').filter({ hasText: chat })).toContainText(`WorkingWeCom${origin}13 types`);
   await expect(page.locator('body')).not.toContainText(/open-sesame|whsec_/);
   expect(paths).toEqual(['/send?key=open-sesame', '/send?key=open-sesame']);
 

@@ -93,6 +93,11 @@ export class User {
     this.expected.push(new RegExp(`^Failed to load resource: .* status of (${statuses.join('|')}) `));
   }
 
+  /** This test sends the browser to another server of its own. */
+  expectOrigin(url: string): void {
+    this.origins.add(new URL(url).origin);
+  }
+
   /** This test stops a node that the page talks to. */
   expectLostConnections(): void {
     this.expected.push(/^Failed to load resource: net::ERR_(CONNECTION_|INCOMPLETE_CHUNKED|EMPTY_RESPONSE)/);
