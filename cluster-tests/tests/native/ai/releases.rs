@@ -190,7 +190,7 @@ async fn imported_configurations_count_and_a_broken_manifest_hides_no_other() ->
         table.contains("old") && table.contains("it is no JSON"),
         "{table}"
     );
-    assert_eq!(caller.command(&["agents"]).await?, "");
+    assert_eq!(caller.command(&["agents", "--json"]).await?.trim(), "[]");
     Ok(())
 }
 

@@ -12,21 +12,27 @@ use crate::sender::Sender;
 
 /// As [`why::explain`], and also for the endpoints of the latest version of a server or agent with that name.
 pub async fn explain(app: &Application, sender: &Sender, query: WhyQuery) -> Result<Explanation, ApiError> {
-    let mut all = why::explain(app, sender, query.clone()).await?;
+    let limit = query.limit.get();
+    let mut found = why::explain(app, sender, query.clone()).await;
     for service in services(app, sender, &query.subject).await {
         let mut query = query.clone();
         query.subject.namespace = Some(service.namespace().into());
         query.subject.group = Some(service.group().into());
         query.subject.name = Some(service.name().into());
         let more = why::explain(app, sender, query).await?;
+        // The name of an agent may have blanks, which no service may.
+        let Ok(all) = &mut found else {
+            found = Ok(more);
+            continue;
+        };
         all.total += more.total;
         all.items.extend(more.items);
         all.services.extend(more.services);
         all.refusals.extend(more.refusals);
         all.similar.clear();
+        all.items.truncate(limit);
     }
-    all.items.truncate(query.limit.get());
-    Ok(all)
+    found
 }
 
 async fn services(app: &Application, sender: &Sender, subject: &SubjectFilter) -> Vec<ServiceKey> {

@@ -22,7 +22,7 @@ public final class AiClient {
         Driver.keepIn(Path.of(args[1]));
         var provider = AiFactory.createAiService(Samples.login(args[0].split(",")[0]));
         var consumer = AiFactory.createAiService(Samples.login(args[0].split(",")[1]));
-        Driver.run(Map.of("mcp", () -> mcp(provider, consumer), "agent", () -> agent(provider)), () -> {});
+        Driver.run(Map.of("mcp", () -> mcp(provider, consumer), "agent", () -> agent(consumer)), () -> {});
     }
 
     private static void mcp(AiService provider, AiService consumer) throws Exception {
@@ -38,6 +38,10 @@ public final class AiClient {
         equal(found.getToolSpec().getTools().get(0).getName(), "forecast", "the tool");
         provider.registerMcpServerEndpoint("weather", IP, 81, "1");
         equal(port.get(Driver.RECONNECTED, TimeUnit.SECONDS), 81, "the port in the event");
+        Driver.ask("kill node 0");
+        Driver.ask("start it again");
+        // Longer than a dead node's instances stay, so the provider must have registered again.
+        Driver.throughout(35, () -> equal(consumer.getMcpServer("weather").getBackendEndpoints().size(), 1, "the endpoints"));
         provider.deregisterMcpServerEndpoint("weather", IP, 81);
         equal(provider.getMcpServer("weather").getBackendEndpoints(), List.of(), "the endpoints");
     }
