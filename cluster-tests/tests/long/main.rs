@@ -1,4 +1,5 @@
 //! Tests of several minutes. Only flags of `scripts/test.sh` run them.
 
 mod ecosystem;
+mod mirror;
 mod soak;

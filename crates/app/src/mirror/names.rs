@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use rollcall_core::ServiceKey;
 use rollcall_core::model::service_key::DEFAULT_NAMESPACE;
-use rollcall_outbound::nacos::{AdminClient, NacosError};
+use rollcall_outbound::nacos::{AdminClient, ErrorKind, NacosError};
 
 use crate::application::Application;
 use crate::mirror::state::Running;
@@ -55,6 +55,7 @@ async fn read(
     for namespace in namespaces {
         let names = match admin.services(&namespace).await {
             Ok(names) => names,
+            Err(error) if matches!(error.kind, ErrorKind::Unreachable(_)) => return Err(error),
             Err(error) => {
                 result = Err(error);
                 continue;
