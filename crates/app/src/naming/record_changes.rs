@@ -126,7 +126,11 @@ pub fn set_health(
 ) -> Result<(), RecordError> {
     let node = exec.node();
     let is_persistent = node.registry().kind_of(service) == Some(Kind::Persistent);
-    if !is_persistent || has_checks(node.records.cluster_settings(service, cluster).as_deref()) {
+    // Nacos decides about the health of a mirrored instance.
+    let is_mirrored = node.persistent.row(service, ip, port).is_none()
+        && node.lists.instance(service, ip, port, cluster).is_ok();
+    if !is_persistent || is_mirrored || has_checks(node.records.cluster_settings(service, cluster).as_deref())
+    {
         return Err(RecordError::HealthIsChecked(service.clone(), cluster.into()));
     }
     if let Some(row) = node.persistent.row(service, ip, port) {
