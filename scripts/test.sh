@@ -305,7 +305,7 @@ run_migration() {
     skipped=(--skip a_nacos_node_restarts)
   fi
   scripts/ecosystem.sh >/dev/null
-  with_binary run_tests 'cluster-tests/long' --ignored --nocapture --test-threads 1 ecosystem::migration:: "${skipped[@]}"
+  with_binary run_tests 'cluster-tests/long' --ignored --nocapture --test-threads 1 ecosystem::migration:: mirror:: "${skipped[@]}"
 }
 
 # Runs two quick scenarios. Then checks that the checker finds nodes that serve too early.
