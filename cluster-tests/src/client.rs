@@ -211,12 +211,17 @@ impl Client {
             .as_str()
             .context("a server check without connectionId")?
             .to_owned();
-        let (up, down) = connection.stream().await?;
         let mut setup = payload("ConnectionSetupRequest", &options.setup);
         if let Some((metadata, ip)) = setup.metadata.as_mut().zip(ip) {
             metadata.client_ip = ip.into();
         }
-        up.send(setup)?;
+        let (up, down) = connection
+            .stream_with(options.awaits_setup.then(|| setup.clone()))
+            .await?;
+        if !options.awaits_setup {
+            // So its first request races with the setup.
+            up.send(setup)?;
+        }
         let (into_pushes, pushes) = mpsc::unbounded_channel();
         let (into_ready, mut ready) = watch::channel(false);
         let (into_closed, closed) = watch::channel(false);

@@ -234,9 +234,20 @@ impl Connection {
     /// # Errors
     /// The gRPC status is not OK.
     pub async fn stream(&self) -> Result<(mpsc::UnboundedSender<Payload>, Streaming<Payload>)> {
+        self.stream_with(None).await
+    }
+
+    /// The same with a first message. Nacos sends no head before it has one.
+    pub(crate) async fn stream_with(
+        &self,
+        first: Option<Payload>,
+    ) -> Result<(mpsc::UnboundedSender<Payload>, Streaming<Payload>)> {
         let client = BiRequestStreamClient::with_origin(self.wire.clone(), self.origin.clone());
         let mut client = client.max_decoding_message_size(MAX_ANSWER);
         let (up, outgoing) = mpsc::unbounded_channel();
+        if let Some(first) = first {
+            up.send(first)?;
+        }
         let down = client
             .request_bi_stream(UnboundedReceiverStream::new(outgoing))
             .await?;

@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use anyhow::{Result, ensure};
 use cluster_tests::command_line::rollcall;
-use cluster_tests::ports::Block;
 use cluster_tests::{Service, always, eventually};
 use reqwest::Method;
 
@@ -79,8 +78,14 @@ async fn persistent_instances_are_at_home_in_nacos_until_the_end() -> Result<()>
     let (sides, service) = (Sides::start().await?, Service::unique("database"));
     let (there, here) = (sides.at_nacos().await?, sides.at_rollcall(0).await?);
     // Both sides check the health of these ports.
-    let block = Block::claim(3);
-    let [imported, kept, removed] = [0, 1, 2].map(|n| block.place(n).http().port());
+    let (mut listeners, mut ports) = (Vec::new(), [0; 3]);
+    for port in &mut ports {
+        let listener = std::net::TcpListener::bind("127.0.0.1:0")?;
+        *port = listener.local_addr()?.port();
+        listeners.push(listener);
+    }
+    ports.sort_unstable();
+    let [imported, kept, removed] = ports;
     for side in [&there, &here] {
         eventually("a leader", PATIENCE, || async {
             side.write_persistent("registerInstance", &service, &provider(imported))
