@@ -80,7 +80,7 @@ fn nacos() -> State {
         ("/v1/ns/service/names", json!({"META-INF/services": {}})),
         (
             "/v1/ns/service/subscribers",
-            json!({"count": 1, "subscribers": [{"ip": "10.0.0.2", "app": "old", "agent": "Java:v1.4.1"}]}),
+            json!({"count": 1, "subscribers": [{"ip": "127.0.0.1", "app": "unknown", "agent": "Java:v1.4.1"}]}),
         ),
         ("/v1/ns/catalog/services", json!({"count": 0, "serviceList": []})),
         (SERVICES, json!({"count": 2, "serviceList": names})),
@@ -162,7 +162,7 @@ async fn a_check_counts_all_and_names_what_cannot_come() -> Result<()> {
         "gray releases 2",
         "persistent instances 2",
         "users 2",
-        "Java:v2.4.3 1 old Java:v1.4.1 1",
+        "Java:v2.4.3 1 web Java:v1.4.1 1",
         "configuration public G 订单: the data id",
         "dev G gray: beta dev G gray: tag_new",
         "public G web 127.0.0.1:2",
@@ -173,7 +173,7 @@ async fn a_check_counts_all_and_names_what_cannot_come() -> Result<()> {
     says(&migrate(node, &mock, &["check"]).await?, 1, &expected)?;
     let survey: Value = serde_json::from_str(&migrate(node, &mock, &["check", "--json"]).await?.output)?;
     ensure!(
-        survey["clients"][1]["addresses"] == json!(["10.0.0.2"]),
+        survey["clients"][1]["addresses"] == json!(["127.0.0.1"]),
         "{survey}"
     );
     ensure!(content(node, ["", "G", "a"]).await? == "404");

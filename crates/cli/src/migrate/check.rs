@@ -119,10 +119,20 @@ async fn add_clients(
     services: &[ListedService],
     clients: &mut Clients,
 ) -> Result<(), NacosError> {
-    let mut connected = BTreeSet::new();
+    let (mut connected, provided) = (BTreeSet::new(), provided_services(services));
+    let mut add = |app: String, version, ip: String| {
+        // Java clients name no application unless they have `-Dproject.name`.
+        let service = provided
+            .get(ip.as_str())
+            .filter(|names| app == "unknown" && names.len() == 1);
+        let app = service
+            .and_then(BTreeSet::first)
+            .map_or(app, |name| (*name).into());
+        clients.entry((app, version)).or_default().insert(ip);
+    };
     for it in node.connections().await? {
         connected.insert((it.ip.clone(), it.version.clone()));
-        clients.entry((it.app, it.version)).or_default().insert(it.ip);
+        add(it.app, it.version, it.ip);
     }
     let subscribers = async |service: &ListedService| node.subscribers(&service.name).await;
     for it in for_all("Subscribers read", services.iter(), subscribers)
@@ -131,10 +141,24 @@ async fn add_clients(
         .flatten()
     {
         if !connected.contains(&(it.ip.clone(), it.agent.clone())) {
-            clients.entry((it.app, it.agent)).or_default().insert(it.ip);
+            add(it.app, it.agent, it.ip);
         }
     }
     Ok(())
+}
+
+/// The services with an ephemeral instance at each address, without the interfaces of Dubbo.
+fn provided_services(services: &[ListedService]) -> BTreeMap<&str, BTreeSet<&str>> {
+    let mut provided = BTreeMap::<&str, BTreeSet<&str>>::new();
+    for service in services.iter().filter(|it| !it.name.name.contains(':')) {
+        for instance in service.instances.iter().filter(|it| it.ephemeral) {
+            provided
+                .entry(&instance.ip)
+                .or_default()
+                .insert(&service.name.name);
+        }
+    }
+    provided
 }
 
 fn counts(inventory: &Inventory) -> BTreeMap<&'static str, usize> {
