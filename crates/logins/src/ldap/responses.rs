@@ -170,3 +170,27 @@ fn text(tag: &StructureTag) -> Option<String> {
         PL::C(_) => None,
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const ENTRY: &[u8] = b"\x30\x16\x02\x01\x02\x64\x11\x04\x03a=b\x30\x0a\x30\x08\x04\x01a\x31\x03\x04\x01b";
+
+    #[tokio::test]
+    async fn all_responses_share_one_budget() {
+        let mut budget = 2 * ENTRY.len() - 1;
+        assert!(read(&mut { ENTRY }, &mut budget).await.is_ok());
+        assert!(read(&mut { ENTRY }, &mut budget).await.is_err());
+    }
+
+    #[tokio::test]
+    async fn no_damaged_byte_causes_a_panic_or_looks_like_a_success() {
+        for (at, byte) in (0..ENTRY.len()).flat_map(|at| (0..=255).map(move |byte| (at, byte))) {
+            let mut damaged = ENTRY.to_vec();
+            damaged[at] = byte;
+            let response = read(&mut damaged.as_slice(), &mut { MAX_BYTES }).await;
+            assert!(!response.is_ok_and(|response| response.is_success), "{damaged:?}");
+        }
+    }
+}

@@ -112,3 +112,59 @@ fn check_claims(claims: Value, issuer: &str, now: u64) -> Result<Value, Provider
         Ok(claims)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Tokens of the issuer `i` for the audience `a`, valid from 1000 to 2000. npm's `jose` has signed one with each algorithm.
+    fn samples() -> (KeySet, Vec<String>) {
+        let document: Value = serde_json::from_str(include_str!("sample_tokens.json")).unwrap();
+        (
+            KeySet::read(&document).unwrap(),
+            Vec::deserialize(&document["tokens"]).unwrap(),
+        )
+    }
+
+    fn passes(issuer: &str, audience: &str, now: u64) -> bool {
+        let (keys, tokens) = samples();
+        matches!(
+            keys.verify(&tokens[0], issuer, Some(&[audience.into()]), now),
+            Ok(Some(_))
+        )
+    }
+
+    #[test]
+    fn each_algorithm_takes_only_its_own_signature() {
+        let (keys, tokens) = samples();
+        assert_eq!(tokens.len(), 9);
+        for (token, other) in tokens
+            .iter()
+            .flat_map(|token| tokens.iter().map(move |other| (token, other)))
+        {
+            let mixed = [
+                token.rsplit_once('.').unwrap().0,
+                other.rsplit_once('.').unwrap().1,
+            ]
+            .join(".");
+            assert_eq!(
+                keys.verify(&mixed, "i", None, 1_000).unwrap().is_some(),
+                token == other,
+                "{mixed}"
+            );
+        }
+    }
+
+    #[test]
+    fn clocks_may_differ_by_a_minute() {
+        assert_eq!(
+            [939, 940, 2_060, 2_061].map(|now| passes("i", "a", now)),
+            [false, true, true, false]
+        );
+    }
+
+    #[test]
+    fn issuer_and_audience_are_exact() {
+        assert!(!passes("I", "a", 1_000) && !passes("i", "A", 1_000));
+    }
+}
