@@ -96,6 +96,10 @@ async fn no_write_returns_what_its_caller_may_not_read() -> Result<()> {
     write("DELETE service?name=s", Value::Null, 409).await?;
     write("DELETE overview/problem?name=s", Value::Null, 404).await?;
     write("DELETE ai/resource?name=s", Value::Null, 404).await?;
+    for method in ["POST", "DELETE"] {
+        let call = format!("{method} group-role?provider=oidc&group=g&role=r");
+        write(&call, Value::Null, 403).await?;
+    }
 
     let content = |base: &Value| json!({"content": "x", "baseVersion": base});
     write("PUT configuration?name=c", content(&json!("0")), 409).await?;
