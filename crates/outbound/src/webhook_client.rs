@@ -196,14 +196,9 @@ impl WebhookClient {
     /// True when a GET of the URL gives 200.
     pub async fn responds_with_ok(&self, url: &str) -> bool {
         let Ok(url) = Url::parse(url) else { return false };
-        let request = Request::get(&url[Position::BeforePath..Position::AfterQuery])
-            .header(HOST, &url[Position::BeforeHost..Position::AfterPort]);
-        let sent = timeout(
-            duration(self.settings.timeout),
-            Box::pin(self.send(&url, request, String::new())),
-        )
-        .await;
-        matches!(sent, Ok(Ok(Reply { status: 200, .. })))
+        self.request(&url, Request::builder(), String::new())
+            .await
+            .is_ok_and(|reply| reply.status == 200)
     }
 
     /// The allowed addresses of the receiver, or the proxy that leads to it.

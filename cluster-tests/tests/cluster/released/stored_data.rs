@@ -167,6 +167,14 @@ async fn has_replicated_data(node: &Node, release: &str) -> Result<()> {
         encrypted,
     )
     .await;
+    if fs::read_to_string(recorded(release, "surface.txt"))?.contains("\ncommand config rollout") {
+        expect(
+            &http,
+            "/rollcall/v1/rollout?name=stepwise",
+            json!({"state": "paused", "chosen": 1, "note": "分批"}),
+        )
+        .await;
+    }
 
     let orders = node.http().with_token(&node.http().token_of("orders").await?);
     orders

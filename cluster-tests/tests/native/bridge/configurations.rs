@@ -105,6 +105,10 @@ async fn writes_pass_through_and_a_failing_nacos_never_reads_as_empty() -> Resul
         .publication(GROUP, "a", "gray")
         .header("betaIps", "127.0.0.1");
     node.http().send(gray).await?.refused(409, "during a bridge")?;
+    std::fs::write(node.dir().join("new"), "in steps")?;
+    rollcall(node, &["config", "rollout", "start", "a", "new"])
+        .await?
+        .refused("during a bridge")?;
     rollcall(node, &["config", "undo", "a"])
         .await?
         .refused("during a bridge")?;

@@ -43,6 +43,10 @@ async fn a_withdrawal_is_named_by_the_command_an_event_a_webhook_and_why() -> Re
     assert_has(&printed.output, &line);
     assert_eq!(applications[0].gets("old").await?, ["old", "secret value", "old"]);
 
+    command(node, "config undo orders.txt")
+        .await?
+        .refused("taken back already")?;
+
     let data = receiver.takes("rollout.stopped orders.txt").await["data"].take();
     assert_eq!(
         json!([data["subject"], data["cause"], data["step"]]),

@@ -343,7 +343,7 @@ impl From<&Refusal> for HttpFailure {
                 Self::new(HttpForm::Caused, StatusCode::INTERNAL_SERVER_ERROR, text).with(Code::CONFLICT)
             }
             Refusal::Rule(_) => Self::new(HttpForm::Caused, StatusCode::FORBIDDEN, text).with(Code::DENIED),
-            Refusal::Bridged(_) | Refusal::RollingOut => {
+            Refusal::Bridged(_) | Refusal::RollingOut | Refusal::WithdrawnRollout => {
                 Self::new(HttpForm::Caused, StatusCode::CONFLICT, text).with(Code::CONFLICT)
             }
             // Never 404: clients would delete their copies.
@@ -376,7 +376,9 @@ impl From<Refusal> for GrpcFailure {
             | Refusal::Address(_)
             | Refusal::Conflict => Self::error(500, 500, text).typed(),
             Refusal::Rule(_) => Self::error(500, 403, text).typed(),
-            Refusal::Bridged(_) | Refusal::RollingOut => Self::error(500, 409, text).typed(),
+            Refusal::Bridged(_) | Refusal::RollingOut | Refusal::WithdrawnRollout => {
+                Self::error(500, 409, text).typed()
+            }
             // Never 300: clients would delete their copies.
             Refusal::NotImported | Refusal::Upstream(_) | Refusal::Store(_) => {
                 Self::error(500, 503, text).typed()

@@ -255,11 +255,11 @@ impl Backup {
         let text = text.ok_or_else(|| BackupError::Content(key.clone()))?;
         if release.audience.is_some() {
             let of = key.clone();
-            let found = self
-                .contents
-                .read(move |rows| rollouts::with_gray_release(rows, &of))
-                .await;
-            if let Some(rollout) = found.map_err(BackupError::Store)? {
+            let found = self.contents.read(move |rows| rollouts::last(rows, &of)).await;
+            if let Some(rollout) = found
+                .map_err(BackupError::Store)?
+                .filter(|rollout| rollout.is_gray)
+            {
                 return Ok(Some(saved_rollout(key, *release, text, rollout)));
             }
         }

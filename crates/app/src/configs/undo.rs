@@ -1,6 +1,7 @@
 //! Undoes the last change of a configuration.
 
 use rollcall_consensus::parts::configurations::{Audience, Condition, Entry, What, Which};
+use rollcall_consensus::parts::rollouts;
 use rollcall_core::ConfigurationKey;
 use rollcall_domain::configs::draft::Draft;
 use rollcall_domain::configs::table::Releases;
@@ -34,6 +35,13 @@ impl Configurations {
         if last.what == What::Created {
             self.remove(key, last.which, author, exec).await?;
             return Ok(true);
+        }
+        if (&last.which, last.what) == (&Which::Beta, What::Removed) {
+            let key = last.key.clone();
+            let rollout = self.history.read(move |rows| rollouts::last(rows, &key)).await?;
+            if rollout.is_some_and(|rollout| rollout.id == last.release.id) {
+                return Err(Refusal::WithdrawnRollout);
+            }
         }
         let text = self.text(last.release.version).await?;
         let (addresses, tag) = match last.release.audience {

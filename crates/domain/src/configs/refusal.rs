@@ -79,6 +79,9 @@ pub enum Refusal {
         "the configuration has a rollout, and so no other gray release; use `rollcall config rollout promote` or `abort`"
     )]
     RollingOut,
+    /// An undo would bring back what a rollout has withdrawn, with nothing to watch it.
+    #[error("nothing is undone: the last change was a rollout, which is taken back already")]
+    WithdrawnRollout,
     /// The server that is the home of configurations does not answer, or does not take the change.
     #[error("{0}")]
     Upstream(String),

@@ -31,6 +31,8 @@ def fill(node: Node, backup: Path) -> None:
                 native_data(node, backup.with_name("profile.toml"))
         if "\n  proposal " in node.help("config"):
             rule_and_proposal(node)
+        if "\n  rollout " in node.help("config"):
+            paused_rollout(node)
         node.command("backup", str(backup), "--with-hashes")
     threading.Thread(target=lambda: asyncio.run(stay_connected(node.home)), daemon=True).start()
     wait_for("the gRPC client", lambda: "10.0.0.4" in node.call("GET /nacos/v1/ns/instance/list", None, **ORDERS))
@@ -64,6 +66,14 @@ def rule_and_proposal(node: Node) -> None:
     node.native("PUT", "rule?pattern=ruled:*", rollout={"steps": ["2"]}, exemptRoles=["dubbo"])
     (node.home / "proposed.yaml").write_text("a: 3")
     node.output("config", "proposal", "open", "proposed.yaml", "proposed.yaml", "--note", "提议")
+
+
+def paused_rollout(node: Node) -> None:
+    """Its listener is a long poll, which counts for some seconds after its response."""
+    version = node.native("PUT", "configuration?name=stepwise", content="1", baseVersion="0")["version"]
+    node.call("POST /nacos/v1/cs/configs/listener", None, **{"Listening-Configs": "stepwise\2DEFAULT_GROUP\2\1"})
+    started = node.native("POST", "rollout?name=stepwise", content="2", baseVersion=version, note="分批")
+    node.native("PUT", "rollout?name=stepwise", id=started["id"], action="pause")
 
 
 @contextmanager

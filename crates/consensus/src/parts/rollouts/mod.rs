@@ -144,12 +144,10 @@ impl Change {
     }
 }
 
-/// The rollout that has the gray release of a configuration.
+/// The last rollout of a configuration.
 ///
 /// # Errors
 /// The disk does not answer, or its answer is damaged.
-pub fn with_gray_release(rows: &dyn ReadRows, key: &Key) -> Result<Option<Rollout>, RowsError> {
-    Tables::read_only(rows, |tables| {
-        apply::find(tables, key).filter(|found| found.is_gray)
-    })
+pub fn last(rows: &dyn ReadRows, key: &Key) -> Result<Option<Rollout>, RowsError> {
+    Tables::read_only(rows, |tables| apply::find(tables, key))
 }
