@@ -30,7 +30,7 @@ async fn connect(node: &Node, numbers: std::ops::Range<usize>) -> Result<Vec<App
 fn report(what: &str, mut times: Vec<Duration>) -> Duration {
     times.sort();
     println!(
-        "{what}: median {:.0?}, longest {:.0?}",
+        "{what}: median {:.2?}, longest {:.2?}",
         times[ROUNDS / 2],
         times[ROUNDS - 1]
     );
