@@ -23,7 +23,8 @@ Service discovery and configuration for clients of Nacos
 Usage: rollcall [SETTINGS]   runs a node. --config FILE has settings, --port 0 takes free ports
        rollcall COMMAND      asks the node on this machine, or --node URL, or that of a login
 
-What is registered      status, services, instances, subscribers, clients, overrides, dns, mcp, agents
+What is registered      status, services, instances, subscribers, clients, overrides, dns
+AI registry             mcp, agents
 What has happened       why, events, watch, webhooks, dismiss
 Steer traffic           disable, enable, quarantine, weight
 Register a program      register, deregister

@@ -98,6 +98,7 @@ impl World {
                         format!("{:?}/{:x}", member(client.origin), client.number)
                     }
                     Publisher::Beats => format!("beats by {:?}", member(p.stamp.member)),
+                    Publisher::Mirror => format!("mirrored by {:?}", member(p.stamp.member)),
                     Publisher::Store => "the store".to_owned(),
                 };
                 format!(
