@@ -1,5 +1,7 @@
 package ecosystem.dubbo;
 
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -26,8 +28,11 @@ public class Consumer {
         references.values().forEach(bootstrap::reference);
         bootstrap.start();
 
+        var names = new ArrayList<>(references.keySet());
         while (true) {
-            references.forEach((name, reference) -> call(name, reference.get()));
+            // References to one service share the turns of round robin. In a fixed order, each would keep its provider.
+            Collections.shuffle(names);
+            names.forEach(name -> call(name, references.get(name).get()));
             Thread.sleep(PAUSE_MS);
         }
     }
