@@ -3,7 +3,7 @@
 # logins, and with r-nacos. The servers take turns, and each load gets a fresh one. Rates depend on the machine, so compare
 # only ratios, and let no other program run. Prints tables in Markdown, and fails if a request has failed.
 #
-#   scripts/bench.sh                 everything but `scale` and `restart`: about half an hour after the builds
+#   scripts/bench.sh                 the steps up to `hold`: about half an hour after the builds
 #   scripts/bench.sh STEP...         only these steps
 #
 #   query, register          gRPC queries; registrations and deregistrations
@@ -11,7 +11,10 @@
 #   push, push1000           pushes to 100 and to 1,000 subscribers
 #   hold                     memory of an instance and of a connection
 #   scale                    one node with up to a million instances and 14,000 connections
-#   restart                  a killed node among five, with up to 300,000 instances
+#   restart                  a killed node among three or five, with up to a million instances
+#   idle                     CPU time of empty members, and of a node with a million instances and few changes
+#   storm                    14,000 clients return at once to three nodes
+#   publish                  publications on three nodes, beside etcd, which comes from conda-forge
 #
 #   --quick                  one round of a tenth of the loads, to see whether everything works
 #   --rounds N               rounds (5)
@@ -21,10 +24,11 @@
 #   --program NAME=PATH      also measures another build of Rollcall (repeatable)
 #   --server NAME=COMMAND    also measures any server (repeatable). The shell runs the command in an empty directory. The
 #                            server must listen on 127.0.0.1, for HTTP on $PORT and for gRPC 1000 above
+#   --warm                   keeps the servers of --server running, and gives them a round that does not count: for a JVM
 #   --docs                   writes the tables and the chart into docs/performance.md
 #
-# It measures the program of build-release.sh, on ports from 23848 on. ROLLCALL_BIN, RNACOS_BIN and REGLOAD_BIN name
-# programs that need no build. .cache/bench.jsonl has the raw results, one JSON object a line, and .cache/bench.svg the chart.
+# It measures the program of build-release.sh, on ports from 23848 on. ROLLCALL_BIN, RNACOS_BIN, ETCD_BIN and REGLOAD_BIN
+# name programs that need no build. .cache/bench.jsonl has the raw results, one JSON object a line, and .cache/bench.svg the chart.
 # shellcheck source=scripts/lib.sh
 source "$(dirname "$0")/lib.sh"
 
@@ -41,6 +45,9 @@ programs=(--rollcall "$rollcall" --regload "$regload")
 if [[ " $* " != *" --without-rnacos "* ]]; then
   RNACOS_BIN=${RNACOS_BIN:-$(rnacos_program release)}
   programs+=(--rnacos "$RNACOS_BIN")
+fi
+if [[ " $* " == *" publish "* ]]; then
+  programs+=(--etcd "${ETCD_BIN:-$(conda_programs etcd etcd)/etcd}")
 fi
 
 ulimit -n "$(ulimit -H -n)"

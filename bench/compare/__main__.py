@@ -1,6 +1,7 @@
 """Runs each load against each server in turn, for several rounds, and reports."""
 
 import argparse
+import contextlib
 import json
 import os
 import platform
@@ -13,13 +14,15 @@ from pathlib import Path
 from typing import Any, TextIO
 
 from . import plot, restart, servers, tables
-from .loads import DEFAULT_STEPS, STEPS, Load, loads
+from .loads import DEFAULT_STEPS, STEPS, Kind, Load, loads
 from .results import Results
 from .servers import Server, ServerError
 
 PAGE = Path("docs/performance.md")
 PAGE_CHART = Path("docs/images/performance.svg")
 LOAD_SECONDS = 900
+# Number of the port of the first server that stays. Clusters take the ports before it.
+FIRST_WARM = 10
 
 
 def named(text: str) -> tuple[str, str]:
@@ -46,20 +49,21 @@ def parse() -> argparse.Namespace:
         prog="scripts/bench.sh", add_help=False, allow_abbrev=False, usage="see scripts/bench.sh --help"
     )
     parser.add_argument("steps", nargs="*")
-    for path in ("--rollcall", "--regload", "--rnacos", "--scratch"):
+    for path in ("--rollcall", "--regload", "--rnacos", "--etcd", "--scratch"):
         parser.add_argument(path, type=lambda text: Path(text).absolute())
     parser.add_argument("--program", type=named, action="append", default=[])
     parser.add_argument("--server", type=named, action="append", default=[])
     parser.add_argument("--rounds", type=round_count)
     parser.add_argument("--seconds", type=positive)
     parser.add_argument("--warmup", type=positive)
-    for flag in ("--quick", "--docs", "--without-logins", "--without-rnacos", "--check"):
+    for flag in ("--quick", "--docs", "--without-logins", "--without-rnacos", "--warm", "--check"):
         parser.add_argument(flag, action="store_true")
+    parser.set_defaults(staying={})
     options = parser.parse_intermixed_args()
     for step in options.steps:
         if step not in STEPS:
             parser.error(f"unknown step {step}, there are: {' '.join(STEPS)}")
-    names = [servers.ROLLCALL, servers.BASELINE, servers.WITH_LOGINS, "r-nacos"]
+    names = [servers.ROLLCALL, servers.BASELINE, servers.WITH_LOGINS, servers.ETCD, "r-nacos"]
     for name, _ in options.program + options.server:
         if name in names:
             parser.error(f"two servers have the name {name}")
@@ -73,20 +77,39 @@ def contenders(options: argparse.Namespace) -> list[Server]:
         *([] if options.without_logins else [servers.rollcall_with_logins(options.rollcall)]),
         servers.baseline(options.regload),
         *([servers.rnacos(options.rnacos)] if options.rnacos else []),
+        *([servers.etcd(options.etcd)] if options.etcd else []),
         *(servers.rollcall(name, Path(program).absolute()) for name, program in options.program),
-        *(Server(name, command) for name, command in options.server),
+        *(given(name, command, options.warm) for name, command in options.server),
     ]
 
 
+def given(name: str, command: str, is_warm: bool) -> Server:
+    """A server of `--server`. The memory of one that stays says nothing about a single load."""
+    return Server(name, command, frozenset({Kind.RATE, Kind.PUSH})) if is_warm else Server(name, command)
+
+
+def warm_up(options: argparse.Namespace, chosen: list[Load], stack: contextlib.ExitStack) -> None:
+    """Starts each server of `--server` for the whole run, and gives it each load once."""
+    for number, (name, command) in enumerate(options.server, FIRST_WARM):
+        server = given(name, command, is_warm=True)
+        options.staying[name] = stack.enter_context(servers.running(server, options.scratch, first=number))
+        for load in filter(server.takes, chosen):
+            print(f"warm-up: {load.name}: {name}", file=sys.stderr)
+            with contextlib.suppress(subprocess.SubprocessError):
+                run_load(options, load, server)
+
+
 def run_load(options: argparse.Namespace, load: Load, server: Server) -> dict[str, Any]:
-    """The result of one load against a fresh server, in the form of `regload`."""
+    """The result of one load against a fresh or a warm server, in the form of `regload`."""
     if load.step == "restart":
         row = restart.measure(server, options.regload, load, options.scratch)
         return {"cmd": load.step, "label": server.name, "params": load.name, "rows": [row]}
     # The baseline keeps nothing that could be verified.
-    unverified = ["--verify", "0"] if server.name == servers.BASELINE and load.step == "register" else []
-    with servers.running(server, options.scratch) as target:
-        command = [options.regload, "--json", f"--label={server.name}", *target, *load.arguments.split(), *unverified]
+    extra = ["--verify", "0"] if server.name == servers.BASELINE and load.step == "register" else []
+    extra += ["--etcd"] if server.name == servers.ETCD else []
+    staying = options.staying.get(server.name)
+    with contextlib.nullcontext(staying) if staying else servers.running(server, options.scratch, load.nodes) as target:
+        command = [options.regload, "--json", f"--label={server.name}", *target, *load.arguments.split(), *extra]
         run = subprocess.run(command, capture_output=True, text=True, timeout=LOAD_SECONDS, check=True)
     return dict(json.loads(run.stdout))
 
@@ -135,7 +158,9 @@ def main() -> int:
     chosen = [load for load in loads(seconds, options.warmup or seconds / 4, options.quick) if load.step in steps]
     compared = contenders(options)
     results = Results([server.name for server in compared])
-    with (options.scratch / "bench.jsonl").open("w") as raw:
+    with (options.scratch / "bench.jsonl").open("w") as raw, contextlib.ExitStack() as stack:
+        if options.warm:
+            warm_up(options, chosen, stack)
         for number in range(1, rounds + 1):
             # Another server goes first in each round.
             first = (number - 1) % len(compared)

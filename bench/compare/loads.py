@@ -12,6 +12,9 @@ class Kind(Enum):
     INSTANCE = "bytes_per_instance"
     CONNECTION = "bytes_per_conn"
     RESTART = "restart_s"
+    IDLE = "cpu_pct"
+    STORM = "storm_s"
+    WRITES = "writes_per_s"
 
 
 @dataclass(frozen=True)
@@ -24,11 +27,12 @@ class Figure:
 
 @dataclass(frozen=True)
 class Load:
-    """One run of `regload` against a fresh server."""
+    """One run of `regload` against a fresh server, or a fresh cluster."""
 
     step: str
     arguments: str
     figures: tuple[Figure, ...]
+    nodes: int = 1
 
     @property
     def name(self) -> str:
@@ -40,7 +44,7 @@ class Load:
 
 
 DEFAULT_STEPS = ("query", "register", "query-http", "http", "push", "push1000", "hold")
-STEPS = (*DEFAULT_STEPS, "scale", "restart")
+STEPS = (*DEFAULT_STEPS, "scale", "restart", "idle", "storm", "publish")
 
 
 def loads(seconds: float, warmup: float, quick: bool) -> list[Load]:
@@ -82,9 +86,15 @@ def loads(seconds: float, warmup: float, quick: bool) -> list[Load]:
             ),
         )
 
-    def restart(instances: int) -> Load:
+    def restart(instances: int, nodes: int) -> Load:
         arguments = f"--conns 100 --services {instances // 10} --instances-per 10 --inflight 4"
-        return Load("restart", arguments, (Figure(f"{instances:,} instances", Kind.RESTART),))
+        return Load("restart", arguments, (Figure(f"{instances:,} instances, {nodes} nodes", Kind.RESTART),), nodes)
+
+    def publish(writers: int) -> Load:
+        figure = Figure(f"{writers} writer{'s' if writers > 1 else ''}", Kind.WRITES)
+        return Load("publish", f"publish --writers {writers} {timed}", (figure,), nodes=3)
+
+    many_clients = f"--conns {amount(14_000)} --instances-per 10"
 
     return [
         *queries("query", "--grpc", "gRPC query"),
@@ -106,6 +116,19 @@ def loads(seconds: float, warmup: float, quick: bool) -> list[Load]:
         scale(amount(100_000), amount(1400)),
         # One address gets three quarters of a node's open files, and many systems allow 20,000.
         scale(amount(1_000_000), amount(14_000)),
-        restart(amount(30_000)),
-        restart(amount(300_000)),
+        restart(amount(30_000), 5),
+        restart(amount(300_000), 5),
+        restart(amount(1_000_000), 3),
+        Load("idle", "idle --conns 0 --services 0 --instances-per 0 --verify 0", (Figure("an empty member of three", Kind.IDLE, 1),), 3),
+        Load(
+            "idle",
+            f"idle {many_clients} --services {amount(100_000)} --changes 50",
+            (
+                Figure(f"{amount(1_000_000):,} instances on {amount(14_000):,} connections", Kind.IDLE, 1),
+                Figure("the same with 50 changes a second", Kind.IDLE, 2),
+            ),
+        ),
+        Load("storm", f"storm {many_clients} --services {amount(7000)}", (Figure(f"{amount(14_000):,} clients", Kind.STORM),), 3),
+        publish(1),
+        publish(256),
     ]

@@ -10,7 +10,6 @@ from . import servers
 from .loads import Load
 from .servers import Process, Server, ServerError, wait_until
 
-NODES = 5
 FILL_SECONDS = 600
 # Longest time between two disk snapshots while instances change.
 SNAPSHOT_SECONDS = 5
@@ -18,7 +17,7 @@ SNAPSHOT_SECONDS = 5
 
 def measure(server: Server, regload: Path, load: Load, scratch: Path) -> dict[str, float]:
     """The clients are at the other nodes. `wrong` counts the instances that the node lacks when it begins to serve."""
-    with servers.cluster(server, NODES, scratch) as [*others, node], holding(regload, others, load.arguments) as expected:
+    with servers.cluster(server, load.nodes, scratch) as [*others, node], holding(regload, others, load.arguments) as expected:
         wait_for_snapshots([*others, node])
         node.end()
         began = time.monotonic()

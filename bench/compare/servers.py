@@ -25,6 +25,7 @@ HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 ROLLCALL = "Rollcall"
 BASELINE = "baseline"
 WITH_LOGINS = "with logins"
+ETCD = "etcd"
 
 
 class ServerError(Exception):
@@ -36,7 +37,7 @@ class Server:
     name: str
     command: str
     """For the shell. It runs in an empty directory, and finds its HTTP port in `$PORT`."""
-    kinds: frozenset[Kind] = frozenset(Kind) - {Kind.RESTART}
+    kinds: frozenset[Kind] = frozenset({Kind.RATE, Kind.PUSH, Kind.INSTANCE, Kind.CONNECTION})
     """What is measured of it."""
 
     def takes(self, load: Load) -> bool:
@@ -64,6 +65,17 @@ def rnacos(program: Path) -> Server:
         "RNACOS_RAFT_NODE_ID=1 RNACOS_RAFT_AUTO_INIT=true"
     )
     return Server("r-nacos", f"{settings} {shlex.quote(str(program))}")
+
+
+def etcd(program: Path) -> Server:
+    """A member of three, with default settings."""
+    members = ",".join(f"{port}=http://127.0.0.1:{port + 1001}" for port in _ports(3))
+    clients, peers = "http://127.0.0.1:$PORT,http://127.0.0.1:$((PORT + 1000))", "http://127.0.0.1:$((PORT + 1001))"
+    settings = (
+        f"--name $PORT --log-level warn --listen-client-urls {clients} --advertise-client-urls {clients} "
+        f"--listen-peer-urls {peers} --initial-advertise-peer-urls {peers} --initial-cluster {members}"
+    )
+    return Server(ETCD, f"exec {shlex.quote(str(program))} {settings}", frozenset({Kind.WRITES}))
 
 
 def wait_until(condition: Callable[[], bool], seconds: float, pause: float) -> bool:
@@ -132,9 +144,9 @@ class Process:
 
 
 @contextlib.contextmanager
-def cluster(server: Server, size: int, scratch: Path) -> Iterator[list[Process]]:
-    """Runs fresh servers, ten ports apart. Several must be of Rollcall, and know each other."""
-    ports = [PORT + 10 * number for number in range(size)]
+def cluster(server: Server, size: int, scratch: Path, first: int = 0) -> Iterator[list[Process]]:
+    """Runs fresh servers that know each other. `first` is the number of the first port."""
+    ports = _ports(first + size)[first:]
     members = {"ROLLCALL_MEMBERS": ",".join(f"127.0.0.1:{port}" for port in ports)} if size > 1 else {}
     log = scratch / "bench-server.log"
     log.write_bytes(b"")
@@ -151,10 +163,15 @@ def cluster(server: Server, size: int, scratch: Path) -> Iterator[list[Process]]
 
 
 @contextlib.contextmanager
-def running(server: Server, scratch: Path) -> Iterator[list[str]]:
-    """Runs a fresh server, and yields the arguments by which `regload` finds it."""
-    with cluster(server, 1, scratch) as [process]:
-        yield process.target() + (["--token", token_of_a_client(process.port)] if server.name == WITH_LOGINS else [])
+def running(server: Server, scratch: Path, size: int = 1, first: int = 0) -> Iterator[list[str]]:
+    """Runs fresh servers, and yields the arguments by which `regload` finds them."""
+    with cluster(server, size, scratch, first) as processes:
+        token = ["--token", token_of_a_client(processes[0].port)] if server.name == WITH_LOGINS else []
+        yield [word for process in processes for word in process.target()] + token
+
+
+def _ports(count: int) -> list[int]:
+    return [PORT + 10 * number for number in range(count)]
 
 
 def _listens(port: int) -> bool:
@@ -165,7 +182,7 @@ def _listens(port: int) -> bool:
 def _serves(server: Server, port: int) -> bool:
     try:
         token = _login(port, "nacos") if server.name == WITH_LOGINS else ""
-        request(port, f"/nacos/v1/ns/instance/list?serviceName=ready&accessToken={token}")
+        request(port, "/health" if server.name == ETCD else f"/nacos/v1/ns/instance/list?serviceName=ready&accessToken={token}")
     except OSError:
         return False
     return _listens(port + 1000)

@@ -14,7 +14,7 @@ def report(results: Results) -> str:
     rates = results.figures(Kind.RATE)
     pushes = results.figures(Kind.PUSH)
     memory = results.figures(Kind.INSTANCE, Kind.CONNECTION)
-    restarts = results.figures(Kind.RESTART)
+    restarts, idle, storms, writes = (results.figures(kind) for kind in (Kind.RESTART, Kind.IDLE, Kind.STORM, Kind.WRITES))
 
     def values(figures: list[Figure], digits: int, unit: float = 1, name: str | None = None) -> list[Column]:
         def column(server: str) -> Column:
@@ -36,7 +36,12 @@ def report(results: Results) -> str:
         _table("CPU time of a request, µs", rates, values(rates, 1, name="server_cpu_us_per_op")),
         _table("from a change to the last push, ms", pushes, values(pushes, 1) + ratios(pushes)),
         _table("resident memory, bytes", memory, values(memory, 0)),
-        _table("one of five nodes starts again, s until it serves all", restarts, values(restarts, 2) + ratios(restarts)),
+        _table("a killed node starts again, s until it serves all", restarts, values(restarts, 2) + ratios(restarts)),
+        _table("CPU time of a node, % of a core", idle, values(idle, 1) + ratios(idle)),
+        _table("all return at once, s until each has every list", storms, values(storms, 1) + ratios(storms)),
+        _table("requests of the storm that are refused", storms, values(storms, 0, name="refused")),
+        _table("writes of 1 KB a second, three nodes", writes, values(writes, 0) + ratios(writes)),
+        _table("p99 of a write, ms", writes, values(writes, 1, name="p99_ms")),
         "\n".join(f"- Failed: {failure}" for failure in results.failures),
     ]
     return "\n\n".join(filter(None, parts)) + "\n"
