@@ -123,7 +123,13 @@ async fn all_bad_logins_look_the_same() -> Result<()> {
     let (cluster, admin) = start(Cluster::builder(1).with_ldap(&slapd.url("ldap"))).await?;
     let http = cluster.node(0).http();
     http.token_of("ann").await?;
-    http.token_of("carl").await?;
+    let by_alias = http.log_in("charles", "password-of-carl").await?.json()?;
+    stands_for(
+        cluster.node(0),
+        by_alias["accessToken"].as_str().context("no token")?,
+        "LDAP_carl",
+    )
+    .await?;
     admin.ok("rollcall users lock LDAP_carl").await?;
     for (name, password) in [
         ("ann", "wrong"),
@@ -134,6 +140,7 @@ async fn all_bad_logins_look_the_same() -> Result<()> {
         ("carl", "password-of-carl"),
         ("charles", "password-of-carl"),
         ("twin", "password-of-twin"),
+        ("twin2", "password-of-twin2"),
         ("an*", "password-of-ann"),
         ("ann)(uid=*", "password-of-ann"),
         ("\\61nn", "password-of-ann"),
@@ -152,7 +159,8 @@ async fn all_bad_logins_look_the_same() -> Result<()> {
         log.contains(r"(uid=an\2A)") && !log.contains("(uid=nacos)"),
         "{log}"
     );
-    check_fails(&admin, "twin", "search", "have this name").await?;
+    check_fails(&admin, "twin", "search", "have the name twin").await?;
+    check_fails(&admin, "twin2", "alias", "have the name twin").await?;
     check_fails(&admin, "nobody", "search", "no entry below").await?;
     check_fails(
         &admin,

@@ -120,13 +120,7 @@ impl LdapClient {
         pattern: &str,
         trace: &mut Trace,
     ) -> Result<(Connection, Vec<Entry>), ProviderError> {
-        let LdapSettings {
-            bind,
-            base_dn,
-            user_attribute,
-            user_filter,
-            ..
-        } = &self.settings;
+        let bind = &self.settings.bind;
         let mut connection = self.connect(url, trace).await?;
         trace.begin("bind");
         if let Some((dn, password)) = bind {
@@ -139,14 +133,24 @@ impl LdapClient {
         }
         trace.pass(bind.as_ref().map_or("anonymous", |(dn, _)| dn));
         trace.begin("search");
+        let entries = self.users(&mut connection, pattern).await?;
+        Ok((connection, entries))
+    }
+
+    async fn users(&self, connection: &mut Connection, pattern: &str) -> Result<Vec<Entry>, ProviderError> {
+        let LdapSettings {
+            base_dn,
+            user_attribute,
+            user_filter,
+            ..
+        } = &self.settings;
         let filter = format!(
             "(&({user_attribute}={pattern}){})",
             user_filter.as_deref().unwrap_or_default()
         );
-        let entries = connection
+        connection
             .search(base_dn, &filter, &[user_attribute, MEMBER_OF], 2)
-            .await?;
-        Ok((connection, entries))
+            .await
     }
 
     async fn find_anybody(&self, url: &Url, trace: &mut Trace) -> Result<(), ProviderError> {
@@ -190,6 +194,12 @@ impl LdapClient {
             self.check_password(url, &entry.dn, password).await?;
             trace.pass("accepted");
         }
+        if folded(name) != folded(typed) {
+            // Else an entry could become another user by having that name as a second one.
+            trace.begin("alias");
+            self.the_user(name, &self.users(&mut connection, &ldap_escape(name)).await?)?;
+            trace.pass(format_args!("of {name}"));
+        }
         trace.begin("groups");
         let groups = groups::collect(&mut connection, &self.settings, entry, name).await?;
         trace.pass_with(&groups);
@@ -212,7 +222,7 @@ impl LdapClient {
             [entry] => entry,
             [one, other, ..] => {
                 return Err(refused(format_args!(
-                    "both {} and {} have this name",
+                    "both {} and {} have the name {typed}",
                     one.dn, other.dn
                 )));
             }
