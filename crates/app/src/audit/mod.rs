@@ -113,8 +113,9 @@ impl Audit {
     /// Notes a login or a refusal. Never waits.
     pub fn note(&self, entry: Entry, verdict: Verdict) {
         let mut entry = Entry { verdict, ..entry };
+        let mut line = entry.line();
         let mut repeated = self.writer.repeated.lock();
-        if repeated.len() >= DIFFERENT && !repeated.contains_key(&entry.line()) {
+        if repeated.len() >= DIFFERENT && !repeated.contains_key(&line) {
             let from = entry.from.filter(|_| repeated.len() < 2 * DIFFERENT);
             entry = Entry {
                 who: "several".into(),
@@ -122,12 +123,13 @@ impl Audit {
                 verdict,
                 ..Entry::default()
             };
+            line = entry.line();
         }
-        if let Some(known) = repeated.get_mut(&entry.line()) {
+        if let Some(known) = repeated.get_mut(&line) {
             known.repetitions += 1;
             return;
         }
-        repeated.insert(entry.line(), entry.clone());
+        repeated.insert(line, entry.clone());
         drop(repeated);
         if verdict == Verdict::WouldRefuse {
             let Entry {

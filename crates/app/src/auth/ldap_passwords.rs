@@ -60,6 +60,8 @@ struct Attempt {
     from: IpAddr,
     /// The name under which wrong passwords count. No local user has a blank.
     counted_as: String,
+    /// A salted hash of name and password.
+    key: [u8; 32],
     /// The end of all waiting.
     until: Instant,
 }
@@ -74,7 +76,7 @@ pub(super) struct LdapPasswords {
     of_password: Turns,
     places: Semaphore,
     random: RandomState,
-    /// Results with their end, by a salted hash of name and password.
+    /// Results with their end, by the key of the attempt.
     results: Cache<[u8; 32], (Millis, Option<Arc<Accepted>>)>,
 }
 
@@ -108,16 +110,26 @@ impl LdapPasswords {
         if !(1..=LONGEST.0).contains(&name.trim().len()) || !(1..=LONGEST.1).contains(&password.len()) {
             return Err(self.local.counted(Denial::NoUser));
         }
+        let counted_as = format!("LDAP {}", folded(name));
+        let salt = self.random.hash_one(&counted_as);
         let attempt = Attempt {
             name: name.trim().to_owned(),
             password: password.to_owned(),
             from: network_of(from),
-            counted_as: format!("LDAP {}", folded(name)),
+            key: Sha256::digest(format!("{salt} {counted_as}\n{password}")).into(),
+            counted_as,
             until: Instant::now() + self.wait,
         };
+        // Also a remembered password waits for its turn. Else a right guess would overtake the wrong ones before it.
         let turn = self
             .in_time(&attempt, self.of_caller.wait((attempt.from, &attempt.counted_as)))
             .await?;
+        self.check_delay(&attempt)
+            .map_err(|denial| self.local.counted(denial))?;
+        if let Some(accepted) = self.remembered(&attempt) {
+            let result = self.judge(&attempt, accepted, false, is_locked);
+            return result.map_err(|denial| self.local.counted(denial));
+        }
         let this = self.clone();
         // In a task of its own, a guess is counted also when its caller leaves.
         let check = tokio::spawn(async move {
@@ -131,48 +143,64 @@ impl LdapPasswords {
         check.await.unwrap_or(Err(Denial::Unavailable))
     }
 
+    fn now(&self) -> Millis {
+        self.local.clock.now().mono
+    }
+
+    fn check_delay(&self, attempt: &Attempt) -> Result<(), Denial> {
+        match self
+            .local
+            .delays
+            .is_delayed(&attempt.counted_as, attempt.from, self.now())
+        {
+            true => Err(Denial::Delayed),
+            false => Ok(()),
+        }
+    }
+
+    /// What the directory has recently said about this password.
+    fn remembered(&self, attempt: &Attempt) -> Option<Option<Arc<Accepted>>> {
+        let (end, accepted) = self.results.get(&attempt.key)?;
+        (self.now() < end).then_some(accepted)
+    }
+
     async fn decide(
         &self,
         attempt: &Attempt,
         is_locked: impl Fn(&Profile) -> bool,
     ) -> Result<Arc<Accepted>, Denial> {
-        let Attempt {
-            counted_as: name,
-            from,
-            ..
-        } = attempt;
-        let (delays, now) = (&self.local.delays, || self.local.clock.now().mono);
-        let check_delay = || {
-            (!delays.is_delayed(name, *from, now()))
-                .then_some(())
-                .ok_or(Denial::Delayed)
-        };
-        check_delay()?;
-        let key: [u8; 32] = Sha256::digest(format!(
-            "{} {name}\n{}",
-            self.random.hash_one(name),
-            attempt.password
-        ))
-        .into();
-        let _turn = self.in_time(attempt, self.of_password.wait(key)).await?;
-        let known = self.results.get(&key);
-        // An application that repeats one old password delays nobody.
-        let is_new = known.is_none();
-        let accepted = match known {
-            Some((end, accepted)) if now() < end => accepted,
-            _ => {
+        let _turn = self.in_time(attempt, self.of_password.wait(attempt.key)).await?;
+        let is_new = self.results.get(&attempt.key).is_none();
+        let accepted = match self.remembered(attempt) {
+            Some(accepted) => accepted,
+            None => {
                 let _place = self.in_time(attempt, self.places.acquire()).await?;
-                check_delay()?; // Guesses for other names may have been counted meanwhile.
+                self.check_delay(attempt)?; // Guesses for other names may have been counted meanwhile.
                 let accepted = self.ask(attempt).await?;
                 let life = if accepted.is_some() { LIFE.0 } else { LIFE.1 };
-                self.results.insert(key, (now() + life, accepted.clone()));
+                self.results
+                    .insert(attempt.key, (self.now() + life, accepted.clone()));
                 accepted
             }
         };
+        self.judge(attempt, accepted, is_new, is_locked)
+    }
+
+    /// Counts a wrong password only if it is new, so an application that repeats an old one delays nobody.
+    fn judge(
+        &self,
+        attempt: &Attempt,
+        accepted: Option<Arc<Accepted>>,
+        is_new: bool,
+        is_locked: impl Fn(&Profile) -> bool,
+    ) -> Result<Arc<Accepted>, Denial> {
         let accepted = accepted.filter(|accepted| !is_locked(&accepted.profile));
         match accepted {
-            Some(_) => delays.right(name, *from),
-            None if is_new => delays.wrong(name, *from, now()),
+            Some(_) => self.local.delays.right(&attempt.counted_as, attempt.from),
+            None if is_new => self
+                .local
+                .delays
+                .wrong(&attempt.counted_as, attempt.from, self.now()),
             None => {}
         }
         accepted.ok_or(Denial::NoUser)
