@@ -13,20 +13,22 @@ import { expectOnlyText, hostile } from './hostile';
 
 const INSTALLER = fileURLToPath(new URL('../../scripts/identity-providers.sh', import.meta.url));
 
-const test = base.extend<{ company: { url: string; cluster: Cluster } }>({
-  company: async ({ user }, use) => {
+const test = base.extend<{ isSetUpForNacos: boolean; company: { url: string; cluster: Cluster } }>({
+  isSetUpForNacos: [false, { option: true }],
+  company: async ({ user, isSetUpForNacos }, use) => {
     // The provider and the node must know the URL of the proxy when they start.
     const nodes: ClusterNode[] = [];
     const script = execFileSync(INSTALLER, ['oidc'], { encoding: 'utf8' }).trim();
-    const proxy = await startProxy(nodes, { host: 'ops.test', prefix: '/tools/registry' });
-    const provider = spawn(process.execPath, [script, '0', proxy.url], { stdio: ['ignore', 'pipe', 'ignore'] });
+    const proxy = await startProxy(nodes, { host: 'ops.test', prefix: isSetUpForNacos ? '/nacos' : '/tools/registry' });
+    const redirect = isSetUpForNacos ? `${proxy.url}v1/auth/oidc/callback` : proxy.url;
+    const provider = spawn(process.execPath, [script, '0', redirect], { stdio: ['ignore', 'pipe', 'ignore'] });
     try {
       const issuer = String(await once(provider.stdout, 'data', { signal: AbortSignal.timeout(60_000) })).trim();
       const settings = {
         issuer,
         'client-id': 'rollcall',
         'client-secret': 'secret of+rollcall',
-        'redirect-url': proxy.url,
+        ...(!isSetUpForNacos && { 'redirect-url': redirect }),
         'admin-group': 'platform',
       };
       const cluster = await Cluster.start(1, [
@@ -67,6 +69,17 @@ test('a login at the provider returns to its page, with the role of a group', as
   );
   await button(page, 'OIDC_ann').click();
   await expect(page.getByRole('menuitem')).toHaveText(['Sign out']);
+});
+
+test.describe('with the redirect URL of Nacos at the provider', () => {
+  test.use({ isSetUpForNacos: true });
+
+  test('a login needs no setting @long', async ({ user, page, company: { url } }) => {
+    const path = '/administration?tab=users';
+    await user.open({ url, path, token: null });
+    await signIn(page, 'ann');
+    await expect(page).toHaveURL(user.urlOf(url, path));
+  });
 });
 
 test('a refused login says so, and a group has no rights until it gets a role @long', async ({

@@ -245,7 +245,7 @@ keys! {
     oidc_client_id, "text", "none", "client id of this cluster at the provider", filled;
     oidc_client_secret, "text", "none", "secret of that client, unless it is a public one", providers::secret;
     oidc_client_secret_file, "path", "none", "file with `oidc_client_secret`", filled;
-    oidc_redirect_url, "URL", "none", "URL of the console, to which the provider sends browsers back", providers::web_url;
+    oidc_redirect_url, "URL", "as in Nacos", "URL of the console, to which the provider sends browsers back", providers::web_url;
     oidc_scope, "text", "openid profile email", "scopes that a login asks for", filled;
     oidc_audiences, "list", "as oidc_client_id", "a bearer token must have one of these in `aud`", any_list;
     oidc_username_claim, "text", "preferred_username", "claim with the name of a user; else `sub` counts", filled;

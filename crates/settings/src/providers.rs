@@ -10,6 +10,11 @@ use crate::error::ValueError;
 use crate::tls::File;
 use crate::webhooks::{Proxy, within};
 
+/// The path of the redirect URL in Nacos, below the context path.
+pub const OIDC_CALLBACK: &str = "/v1/auth/oidc/callback";
+/// A scheme, the longest host name and a port, in bytes.
+const LONGEST_ORIGIN: usize = 267;
+
 /// How a node asks a directory. Each field is the setting `ldap_` with its name.
 #[derive(Clone, Debug)]
 pub struct LdapSettings {
@@ -46,7 +51,7 @@ pub struct OidcSettings {
     pub client_id: String,
     /// `None` for a public client.
     pub client_secret: Option<Secret>,
-    /// The console as browsers reach it. Without it, no browser signs in.
+    /// The console as browsers reach it; `None`: [`OIDC_CALLBACK`] at the origin of the page that begins a login.
     pub redirect_url: Option<String>,
     /// The scopes, with blanks between them.
     pub scope: String,
@@ -96,6 +101,13 @@ pub(crate) fn web_url(text: &str) -> Result<String, ValueError> {
         .ok_or(ValueError::OutOfBounds(
             "a URL such as https://host/path, without a user, ? or #",
         ))
+}
+
+/// The redirect URL that Nacos would use for a page of this origin; `None` for a text that is no origin.
+pub fn callback_url(origin: &str, context_path: &str) -> Option<String> {
+    plain_url(origin, ["http", "https"])
+        .filter(|url| origin.len() <= LONGEST_ORIGIN && url.origin().ascii_serialization() == origin)
+        .map(|_| format!("{origin}{context_path}{OIDC_CALLBACK}"))
 }
 
 /// Reads `ldap_user_attribute`.

@@ -9,7 +9,9 @@ use serde_json::{Value, json};
 
 use super::steps::{PATIENCE, shell_at};
 
-/// The console behind a proxy. Nothing connects to it.
+/// The origin of a proxy before the nodes. Nothing connects to it.
+pub(super) const PROXY: &str = "http://127.0.0.1";
+/// The console behind it.
 pub(super) const CONSOLE: &str = "http://127.0.0.1/tools/nacos/";
 
 pub(super) fn parameter(url: &Url, name: &str) -> Result<String> {
@@ -28,6 +30,8 @@ fn attribute(tag: &str, name: &str) -> Option<String> {
 #[derive(Clone)]
 pub(super) struct Browser {
     pub(super) client: Client,
+    /// The origin of its page; at first a foreign one.
+    pub(super) origin: &'static str,
     cookies: BTreeMap<String, String>,
 }
 
@@ -40,6 +44,7 @@ impl Browser {
             .build()?;
         Ok(Browser {
             client,
+            origin: "http://evil.invalid",
             cookies: BTreeMap::new(),
         })
     }
@@ -76,6 +81,7 @@ impl Browser {
             |body| self.client.post(&url).json(&body),
         );
         let request = request
+            .header("origin", self.origin)
             .header("host", "evil.invalid")
             .header("x-forwarded-host", "evil.invalid");
         let response = self.send(request.header("x-rollcall-request", "1")).await?;
@@ -99,7 +105,7 @@ impl Browser {
         self.call(node, "session", Some(json!({"oidc": oidc}))).await
     }
 
-    /// Sends each form as this user, up to the console or to a page without a form. Returns the last URL.
+    /// Sends each form as this user, up to the proxy or to a page without a form. Returns the last URL.
     pub(super) async fn sign_in(&mut self, page: Url, user: &str) -> Result<Url> {
         let mut request = self.client.get(page);
         for _ in 0..20 {
@@ -107,7 +113,7 @@ impl Browser {
             let (url, status) = (response.url().clone(), response.status());
             if let Some(location) = response.headers().get("location") {
                 let next = url.join(location.to_str()?)?;
-                if next.as_str().starts_with(CONSOLE) {
+                if next.origin().ascii_serialization() == PROXY {
                     return Ok(next);
                 }
                 request = self.client.get(next);

@@ -6,12 +6,17 @@ use std::sync::Arc;
 use anyhow::{Result, anyhow};
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use cluster_tests::authority::Authority;
 use parking_lot::Mutex;
 use ring::rand::SystemRandom;
 use ring::signature::{ECDSA_P256_SHA256_FIXED_SIGNING as ES256, EcdsaKeyPair, KeyPair};
+use rustls::ServerConfig;
+use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use serde_json::{Value, json};
-use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
-use tokio::net::{TcpListener, TcpStream};
+use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncWrite, AsyncWriteExt, BufReader};
+use tokio::net::TcpListener;
+use tokio_rustls::TlsAcceptor;
 
 pub(super) const DISCOVERY: &str = "/.well-known/openid-configuration";
 
@@ -71,11 +76,25 @@ pub(super) struct FakeProvider {
 
 impl FakeProvider {
     pub(super) async fn start() -> Result<Self> {
+        Self::listen(None).await
+    }
+
+    pub(super) async fn with_tls(authority: &Authority) -> Result<Self> {
+        let own = authority.issue("provider", &[[127, 0, 0, 1].into()])?;
+        let config = ServerConfig::builder().with_no_client_auth().with_single_cert(
+            vec![CertificateDer::from_pem_file(own.certificate)?],
+            PrivateKeyDer::from_pem_file(own.key)?,
+        )?;
+        Self::listen(Some(Arc::new(config).into())).await
+    }
+
+    async fn listen(tls: Option<TlsAcceptor>) -> Result<Self> {
         let (listener, state) = (
             TcpListener::bind("127.0.0.1:0").await?,
             Arc::<Mutex<State>>::default(),
         );
-        let issuer = format!("http://{}", listener.local_addr()?);
+        let scheme = if tls.is_some() { "https" } else { "http" };
+        let issuer = format!("{scheme}://{}", listener.local_addr()?);
         let mut document = json!({"issuer": issuer, "jwks_uri": format!("{issuer}/keys")});
         for name in ["authorization", "token", "userinfo"] {
             document[format!("{name}_endpoint")] = format!("{issuer}/{name}").into();
@@ -90,7 +109,13 @@ impl FakeProvider {
         provider.respond("/token", 400, &json!({"error": "invalid_grant"}));
         tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
-                tokio::spawn(serve(stream, state.clone()));
+                let (tls, state) = (tls.clone(), state.clone());
+                tokio::spawn(async move {
+                    match tls {
+                        Some(tls) => serve(tls.accept(stream).await?, state).await,
+                        None => serve(stream, state).await,
+                    }
+                });
             }
         });
         Ok(provider)
@@ -142,7 +167,7 @@ impl FakeProvider {
     }
 }
 
-async fn serve(stream: TcpStream, state: Arc<Mutex<State>>) -> Result<()> {
+async fn serve(stream: impl AsyncRead + AsyncWrite + Unpin, state: Arc<Mutex<State>>) -> Result<()> {
     let (mut stream, mut line) = (BufReader::new(stream), String::new());
     stream.read_line(&mut line).await?;
     let path = line.split(' ').nth(1).unwrap_or_default();
@@ -158,6 +183,7 @@ async fn serve(stream: TcpStream, state: Arc<Mutex<State>>) -> Result<()> {
         body.len()
     );
     stream.write_all(response.as_bytes()).await?;
+    stream.flush().await?;
     tokio::io::copy(&mut stream, &mut tokio::io::sink()).await?;
     Ok(())
 }

@@ -54,7 +54,7 @@ pub struct ListedGroupRole {
 #[derive(Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct OidcRedirect {
-    /// A page of the provider. It sends the browser back to `oidc_redirect_url`.
+    /// A page of the provider. It sends the browser back to the console.
     pub url: String,
 }
 

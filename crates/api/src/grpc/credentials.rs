@@ -1,6 +1,7 @@
 //! Finds the credentials in a gRPC request: in the headers of its envelope, or else in the field `headers` of its body.
 
-use rollcall_app::auth::{Users, credentials};
+use rollcall_app::application::Application;
+use rollcall_app::auth::credentials;
 use rollcall_net::client_connection::Transport;
 use rollcall_node::rights::{Denial, Identity};
 use rollcall_wire::credentials::{Credentials, NAMES};
@@ -18,7 +19,7 @@ object! {
 }
 
 /// Who has sent a request.
-pub(crate) async fn identify(users: &Users, transport: &Transport, payload: &Payload) -> Identity {
+pub(crate) async fn identify(app: &Application, transport: &Transport, payload: &Payload) -> Identity {
     let in_envelope = payload::headers(payload).and_then(Headers::credentials);
     let parse = || lenient_json::parse::<WithHeaders<'_>>(payload::body(payload));
     let body = match in_envelope.is_none().then(parse) {
@@ -29,5 +30,7 @@ pub(crate) async fn identify(users: &Users, transport: &Transport, payload: &Pay
     };
     let shown = in_envelope.or_else(|| Credentials::read(NAMES.map(|name| body.as_ref()?.headers.get(name))));
     let shown = shown.or_else(|| credentials::of_connection(transport));
-    users.identify(shown, transport.remote().ip()).await
+    app.users()
+        .identify(shown, transport.remote().ip(), app.audit())
+        .await
 }

@@ -12,10 +12,14 @@ use http::request::Parts;
 use http::{HeaderMap, Method, Response, StatusCode};
 use rollcall_console::File;
 use rollcall_settings::operator_token::random_token;
+use rollcall_settings::providers::OIDC_CALLBACK;
 
 use crate::http::app::HttpApp;
 use crate::http::reply::AcceptedForm;
 use crate::http::request::headers;
+
+/// Where a login of OIDC begins in Nacos. Portals and bookmarks link to it.
+const OIDC_LOGIN: &str = "/v1/auth/oidc/login";
 
 /// The response, with its path for metrics. `None` for a request that is not for the console.
 pub(super) async fn answer(
@@ -30,11 +34,18 @@ pub(super) async fn answer(
     let (path, context) = (parts.uri.path(), app.context_path());
     // Probes of these two paths keep their responses; only browsers are led on.
     let is_browser = accepted == AcceptedForm::Html;
+    let has_oidc = || app.users().settings.oidc.is_some();
     match path.strip_prefix(context) {
         Some("/") => Some(("", page()?)),
         Some("/index.html") => Some(("/index.html", page()?)),
-        Some("") if is_browser => Some(("", redirect(context.rsplit('/').next()?)?)),
-        None if is_browser && path == "/" => Some(("", redirect(context.trim_start_matches('/'))?)),
+        Some("") if is_browser => Some(("", down_to(context.rsplit('/').next()?)?)),
+        None if is_browser && path == "/" => Some(("", down_to(context.trim_start_matches('/'))?)),
+        // The page ends the login, because browsers send no strict cookie on their way from the provider.
+        Some(OIDC_CALLBACK) if has_oidc() => {
+            let query = parts.uri.query().unwrap_or_default();
+            Some((OIDC_CALLBACK, redirect(format!("../../../?{query}"))?))
+        }
+        Some(OIDC_LOGIN) if has_oidc() => Some((OIDC_LOGIN, redirect("../../../".into())?)),
         Some(below) if below.starts_with("/assets/") => {
             let file = rollcall_console::asset(below.trim_start_matches('/'))?;
             Some(("/assets/**", asset(file, &parts.headers).await?))
@@ -57,10 +68,14 @@ fn page() -> Option<Response<Body>> {
     head.body(rollcall_console::page(&nonce)?.into()).ok()
 }
 
-fn redirect(directory: &str) -> Option<Response<Body>> {
+fn down_to(directory: &str) -> Option<Response<Body>> {
+    redirect(format!("./{directory}/"))
+}
+
+fn redirect(location: String) -> Option<Response<Body>> {
     let head = Response::builder()
         .status(StatusCode::FOUND)
-        .header(LOCATION, format!("./{directory}/"));
+        .header(LOCATION, location);
     head.body(Body::empty()).ok()
 }
 

@@ -27,7 +27,9 @@ pub(super) async fn identify(app: &HttpApp, parts: &Parts, from: IpAddr) -> Iden
         (None, Some(session)) => app.users().by_session(session, from),
         (token, _) => {
             let certificate = || credentials::of_connection(parts.extensions.get::<Arc<Transport>>()?);
-            app.users().identify(token.or_else(certificate), from).await
+            app.users()
+                .identify(token.or_else(certificate), from, app.application().audit())
+                .await
         }
     }
 }

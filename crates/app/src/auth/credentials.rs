@@ -10,6 +10,7 @@ use rollcall_net::client_connection::Transport;
 use rollcall_node::rights::{Denial, Identity, Session};
 use rollcall_wire::credentials::Credentials;
 
+use crate::audit::Audit;
 use crate::auth::Users;
 use crate::auth::directory::MACHINE_PREFIX;
 use crate::auth::machine_tokens::has_form_of_machine_token;
@@ -22,19 +23,24 @@ pub fn of_connection(transport: &Transport) -> Option<Credentials<'_>> {
 }
 
 impl Users {
-    /// Who has shown these credentials from this address.
-    pub async fn identify(&self, credentials: Option<Credentials<'_>>, from: IpAddr) -> Identity {
+    /// Who has shown these credentials from this address. The audit log gets what this stores about a user of LDAP or OIDC.
+    pub async fn identify(
+        &self,
+        credentials: Option<Credentials<'_>>,
+        from: IpAddr,
+        audit: &Audit,
+    ) -> Identity {
         let found = match credentials {
             None => Err(Denial::NoUser),
             Some(Credentials::Token(token)) => match (self.by_token(token, from), &self.providers.oidc) {
                 (Err(Denial::Invalid), Some(oidc)) if is_token(token) => {
-                    Box::pin(self.by_bearer(oidc, token)).await
+                    Box::pin(self.by_bearer(oidc, token, from, audit)).await
                 }
                 (found, _) => found,
             },
             // Few requests have a password, so the others need no room for this future.
             Some(Credentials::Password(user, password)) => {
-                Box::pin(self.by_password(user, password, from)).await
+                Box::pin(self.by_password(user, password, from, audit)).await
             }
             Some(Credentials::Certificate(user)) => Ok(Identity::User(user.into(), Session::Certificate)),
         };
@@ -56,7 +62,13 @@ impl Users {
         }
     }
 
-    async fn by_password(&self, name: &str, password: &str, from: IpAddr) -> Result<Identity, Denial> {
+    async fn by_password(
+        &self,
+        name: &str,
+        password: &str,
+        from: IpAddr,
+        audit: &Audit,
+    ) -> Result<Identity, Denial> {
         let directory = self.directory();
         // Official clients know only names and passwords. So a machine token may be the password of its name.
         match directory.machine(password, from, self.exec.now().earliest()) {
@@ -68,7 +80,7 @@ impl Users {
             && directory.user(name).is_none()
             && !has_form_of_machine_token(password)
         {
-            return self.by_ldap(ldap, (name, password), from).await;
+            return self.by_ldap(ldap, (name, password), from, audit).await;
         }
         let user = directory
             .user(name)

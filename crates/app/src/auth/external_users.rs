@@ -12,12 +12,16 @@ use rollcall_domain::users::external::{group_name, user_name};
 use rollcall_domain::users::rules::{self, UserError};
 use rollcall_logins::oidc::OidcClient;
 use rollcall_logins::{Profile, ProviderError};
+use rollcall_node::Subject;
 use rollcall_node::rights::{Denial, Identity, Session};
 use sha2::{Digest, Sha256};
 use tokio::time::timeout;
 use tracing::info;
 
+use crate::audit::{Audit, Entry, Verdict, short};
 use crate::auth::Users;
+use crate::auth::accounts::shown_provider;
+use crate::auth::directory::Directory;
 use crate::auth::ldap_passwords::LdapPasswords;
 use crate::auth::providers::CheckedBearer;
 
@@ -33,6 +37,14 @@ pub(super) fn logged_in(user: &User) -> Identity {
             id: None,
         },
     )
+}
+
+/// Where a user and each role come from, as parameters in the audit log.
+pub(super) fn origins(directory: &Directory, user: &ExternalUser) -> [(String, String); 2] {
+    [
+        ("provider".into(), shown_provider(user.provider).name().into()),
+        ("roles".into(), short(&directory.role_origins(user).join("; "))),
+    ]
 }
 
 fn taken(name: &str) -> ProviderError {
@@ -52,6 +64,7 @@ impl Users {
         ldap: &Arc<LdapPasswords>,
         typed: (&str, &str),
         from: IpAddr,
+        audit: &Audit,
     ) -> Result<Identity, Denial> {
         // The name may be a local one, whose password no other server may see.
         if !self.exec.node().rights().has_accounts() {
@@ -64,9 +77,19 @@ impl Users {
                 .contains(&user_name(Provider::Ldap, &profile.name))
         };
         let accepted = ldap.check(typed, from, is_locked).await?;
-        let is_outdated = |_: &ExternalUser| accepted.is_stored.load(Ordering::Relaxed);
+        let is_stored = || accepted.is_stored.load(Ordering::Relaxed);
+        // Most logins end here, whatever number of groups the user has.
+        let (directory, name) = (
+            self.directory(),
+            user_name(Provider::Ldap, &accepted.profile.name),
+        );
+        if is_stored()
+            && let Some(user) = directory.external(&name).and(directory.user(&name))
+        {
+            return Ok(logged_in(user));
+        }
         let user = self
-            .link(Provider::Ldap, &accepted.profile, is_outdated)
+            .link(Provider::Ldap, &accepted.profile, |_| is_stored(), from, audit)
             .await
             .map_err(|error| match error {
                 ProviderError::Unavailable(reason) => self.providers.health.failed(&reason),
@@ -76,9 +99,15 @@ impl Users {
         Ok(logged_in(&user))
     }
 
-    pub(super) async fn by_bearer(&self, oidc: &OidcClient, token: &str) -> Result<Identity, Denial> {
+    pub(super) async fn by_bearer(
+        &self,
+        oidc: &OidcClient,
+        token: &str,
+        from: IpAddr,
+        audit: &Audit,
+    ) -> Result<Identity, Denial> {
         let bearer = self
-            .check_bearer(oidc, token)
+            .check_bearer(oidc, token, from, audit)
             .await
             .map_err(|error| self.providers.health.denial(&error))?;
         let directory = self.directory();
@@ -94,7 +123,13 @@ impl Users {
         }
     }
 
-    async fn check_bearer(&self, oidc: &OidcClient, token: &str) -> Result<CheckedBearer, ProviderError> {
+    async fn check_bearer(
+        &self,
+        oidc: &OidcClient,
+        token: &str,
+        from: IpAddr,
+        audit: &Audit,
+    ) -> Result<CheckedBearer, ProviderError> {
         let (key, keys_hash): ([u8; 32], _) = (Sha256::digest(token).into(), oidc.keys_hash().await?);
         if let Some(known) = self.providers.bearers.get(&key)
             && known.keys_hash == keys_hash
@@ -104,8 +139,14 @@ impl Users {
         }
         let (profile, end) = Box::pin(oidc.bearer(token, self.token_time())).await?;
         // An older token must not bring back a group that its user has lost.
-        self.link(Provider::Oidc, &profile, |stored| profile.issued < stored.issued)
-            .await?;
+        self.link(
+            Provider::Oidc,
+            &profile,
+            |stored| profile.issued < stored.issued,
+            from,
+            audit,
+        )
+        .await?;
         let bearer = CheckedBearer {
             subject: profile.subject.into(),
             issued: profile.issued,
@@ -152,6 +193,8 @@ impl Users {
         provider: Provider,
         profile: &Profile,
         is_outdated: impl Fn(&ExternalUser) -> bool,
+        from: IpAddr,
+        audit: &Audit,
     ) -> Result<User, ProviderError> {
         let not_stored = |reason: &str| {
             ProviderError::Unavailable(format!("a new user or new groups cannot be stored: {reason}"))
@@ -173,16 +216,42 @@ impl Users {
         if let Some(user) = current() {
             return Ok(user);
         }
-        let _turn = timeout(WAIT, self.providers.linking.lock())
+        let turn = timeout(WAIT, self.providers.linking.lock())
             .await
             .map_err(|_| not_stored("too many wait"))?;
-        if current().is_none() {
-            match Box::pin(self.write(Command::Link(row.clone(), self.exec.now().wall.0))).await {
-                Ok(_) => info!(user = %row.name, n_groups = row.groups.len(), "stored the groups of a user"),
-                Err(UserError::Exists(_)) => return Err(taken(&row.name)),
-                Err(error) => return Err(not_stored(&error.to_string())),
+        if let Some(user) = current() {
+            return Ok(user);
+        }
+        let mut begun = audit.begin(self.entry_of_link(&row, from));
+        let written = Box::pin(self.write(Command::Link(row.clone(), self.exec.now().wall.0))).await;
+        drop(turn);
+        match written {
+            Ok(changed) => begun.entry.changes.push(changed),
+            Err(error) => {
+                // Each request may fail anew. Refusals are counted, so they push no change out of the log.
+                begun.entry.reason = error.to_string();
+                begun.end(Verdict::Refused).await;
+                return Err(match error {
+                    UserError::Exists(_) => taken(&row.name),
+                    error => not_stored(&error.to_string()),
+                });
             }
         }
+        begun.end(Verdict::Done).await;
+        info!(user = %row.name, n_groups = row.groups.len(), "stored the groups of a user");
         current().ok_or_else(|| not_stored("the user has changed meanwhile"))
+    }
+
+    fn entry_of_link(&self, row: &ExternalUser, from: IpAddr) -> Entry {
+        let directory = self.directory();
+        let call = match directory.external(&row.name) {
+            None => "first login",
+            Some(_) => "login with other groups",
+        };
+        let who = Identity::User(row.name.clone(), Session::Own { since: 0, id: None });
+        Entry {
+            parameters: origins(&directory, row).into(),
+            ..Entry::new(&who, from, call.into(), Some(Subject::Users))
+        }
     }
 }

@@ -14,7 +14,7 @@ use smol_str::SmolStr;
 
 use crate::audit::{Audit, Entry, Verdict, short};
 use crate::auth::Users;
-use crate::auth::accounts::shown_provider;
+use crate::auth::external_users::origins;
 
 /// The result of a login.
 pub struct IssuedToken {
@@ -61,7 +61,7 @@ impl Users {
         if !rights.has_accounts() && may_have_users && !is_operator {
             return Err(LoginError::NotReady);
         }
-        let identity = self.identify(Some(credentials), from).await;
+        let identity = self.identify(Some(credentials), from, audit).await;
         // An unknown name may be a password in the wrong field.
         let directory = self.directory();
         let user = match credentials {
@@ -94,10 +94,7 @@ impl Users {
         if let Identity::User(name, _) = identity
             && let Some(user) = directory.external(name)
         {
-            entry.parameters.extend([
-                ("provider".into(), shown_provider(user.provider).name().into()),
-                ("roles".into(), short(&directory.role_origins(user).join("; "))),
-            ]);
+            entry.parameters.extend(origins(&directory, user));
         }
         match self
             .exec

@@ -19,14 +19,14 @@ impl Users {
     pub fn browser_providers(&self) -> Vec<IdentityProvider> {
         let ldap = self.providers.ldap.as_ref().map(|_| IdentityProvider::Ldap);
         ldap.into_iter()
-            .chain(self.oidc_for_browsers().map(|_| IdentityProvider::Oidc))
+            .chain(self.oidc().map(|_| IdentityProvider::Oidc))
             .collect()
     }
 
     /// The page of the provider, and the secret that the browser must keep until it is back.
-    pub async fn begin_browser_login(&self) -> Result<(String, String), LoginError> {
+    pub async fn begin_browser_login(&self, redirect_url: &str) -> Result<(String, String), LoginError> {
         let secret = random_text()?;
-        let url = self.oidc_for_browsers()?.authorization_url(&secret).await;
+        let url = self.oidc()?.authorization_url(&secret, redirect_url).await;
         Ok((url.map_err(|error| self.login_error(&error))?, secret))
     }
 
@@ -34,12 +34,13 @@ impl Users {
     pub async fn end_browser_login(
         &self,
         (callback, secret): (&OidcCallback, Option<&str>),
+        redirect_url: &str,
         from: IpAddr,
         audit: &Audit,
     ) -> Result<BegunSession, LoginError> {
         let profile = Box::pin(
-            self.oidc_for_browsers()?
-                .redeem(callback, secret, self.token_time()),
+            self.oidc()?
+                .redeem(callback, secret, redirect_url, self.token_time()),
         )
         .await;
         let (user, entry) = self.admit_profile(profile, from, audit).await?;
@@ -87,7 +88,7 @@ impl Users {
         from: IpAddr,
         audit: &Audit,
     ) -> Result<(User, Entry), LoginError> {
-        let user = async { self.link(Provider::Oidc, &profile?, |_| false).await }.await;
+        let user = async { self.link(Provider::Oidc, &profile?, |_| false, from, audit).await }.await;
         let user = user.map_err(|error| {
             let entry = Entry {
                 reason: error.to_string(),
@@ -112,14 +113,5 @@ impl Users {
             .oidc
             .as_ref()
             .ok_or(LoginError::NotSetUp("oidc_issuer"))
-    }
-
-    fn oidc_for_browsers(&self) -> Result<&OidcClient, LoginError> {
-        match &self.settings.oidc {
-            Some(settings) if settings.redirect_url.is_none() => {
-                Err(LoginError::NotSetUp("oidc_redirect_url"))
-            }
-            _ => self.oidc(),
-        }
     }
 }

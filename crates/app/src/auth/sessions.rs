@@ -168,9 +168,10 @@ impl Users {
         name: &str,
         [current, new]: [&str; 2],
         (caller, from): (&Identity, IpAddr),
+        audit: &Audit,
     ) -> Result<Changed, LoginError> {
         match self
-            .identify(Some(Credentials::Password(name, current)), from)
+            .identify(Some(Credentials::Password(name, current)), from, audit)
             .await
         {
             Identity::User(..) => Ok(self.set_password(name, new, caller).await?),

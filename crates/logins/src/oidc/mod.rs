@@ -16,7 +16,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use ring::digest::{SHA256, digest};
 use rollcall_api_types::Span;
 use rollcall_api_types::administration::{DeviceLogin, OidcCallback};
-use rollcall_settings::providers::OidcSettings;
+use rollcall_settings::providers::{OIDC_CALLBACK, OidcSettings};
 use serde_json::Value;
 
 use self::discovery::{Discovery, Metadata, url_in};
@@ -25,6 +25,8 @@ use crate::outcome::{Profile, ProviderError, Trace, check_count, refused, unavai
 
 const TOKEN_ENDPOINT: &str = "token_endpoint";
 const DEVICE_GRANT: &str = "urn:ietf:params:oauth:grant-type:device_code";
+/// Longest authorization code or device code, in bytes. Anybody can have one sent to the provider.
+const LONGEST_CODE: usize = 16 << 10;
 
 /// True for a text that has the form of a provider's token.
 pub fn is_token(text: &str) -> bool {
@@ -37,6 +39,12 @@ fn hashed(text: &str) -> String {
 
 fn derived(purpose: &str, secret: &str) -> String {
     hashed(&format!("{purpose} {secret}"))
+}
+
+fn check_length(code: &str) -> Result<&str, ProviderError> {
+    (code.len() <= LONGEST_CODE)
+        .then_some(code)
+        .ok_or_else(|| refused(format_args!("the code has more than {LONGEST_CODE} bytes")))
 }
 
 /// How far a device login is.
@@ -77,7 +85,7 @@ impl OidcClient {
     }
 
     /// The page at which the browser with this secret signs in.
-    pub async fn authorization_url(&self, secret: &str) -> Result<String, ProviderError> {
+    pub async fn authorization_url(&self, secret: &str, redirect_url: &str) -> Result<String, ProviderError> {
         let mut url = self
             .discovery
             .current()
@@ -86,7 +94,7 @@ impl OidcClient {
         url.query_pairs_mut().extend_pairs([
             ("response_type", "code"),
             ("client_id", &self.settings.client_id),
-            ("redirect_uri", self.redirect_url()),
+            ("redirect_uri", redirect_url),
             ("scope", &self.settings.scope),
             ("state", &derived("state", secret)),
             ("nonce", &derived("nonce", secret)),
@@ -101,6 +109,7 @@ impl OidcClient {
         &self,
         callback: &OidcCallback,
         secret: Option<&str>,
+        redirect_url: &str,
         now: u64,
     ) -> Result<Profile, ProviderError> {
         let secret = secret
@@ -110,8 +119,8 @@ impl OidcClient {
                     "this browser has not begun this login at this address within ten minutes; sign in again",
                 )
             })?;
-        let metadata = self.discovery.current().await?;
-        let response = self.exchange(&metadata, &callback.code, secret).await?;
+        let (code, metadata) = (check_length(&callback.code)?, self.discovery.current().await?);
+        let response = self.exchange(&metadata, code, secret, redirect_url).await?;
         self.holder(&response, Some(&derived("nonce", secret)), now).await
     }
 
@@ -145,7 +154,7 @@ impl OidcClient {
 
     /// Asks whether the user has confirmed a device login.
     pub async fn poll_device_login(&self, code: &str, now: u64) -> Result<DevicePoll, ProviderError> {
-        let (secret, code) = code
+        let (secret, code) = check_length(code)?
             .split_once('.')
             .ok_or_else(|| refused("this is no device code"))?;
         let (metadata, verifier) = (self.discovery.current().await?, derived("verifier", secret));
@@ -179,13 +188,23 @@ impl OidcClient {
         let metadata = self.discovery.fetch(trace).await?;
         trace.begin("client");
         // A provider checks the client before the code.
-        let response = self.exchange(&metadata, "rollcall-login-check", "").await?;
+        let redirect_url = self.settings.redirect_url.as_deref();
+        let response = self
+            .exchange(
+                &metadata,
+                "rollcall-login-check",
+                "",
+                redirect_url.unwrap_or_default(),
+            )
+            .await?;
         if let Err(error @ ProviderError::Unavailable(_)) = field(&response, "id_token") {
             return Err(error);
         }
-        trace.pass(match &self.settings.redirect_url {
+        trace.pass(match redirect_url {
             Some(url) => format!("accepted. It needs the redirect URL {url}"),
-            None => "accepted. The console needs oidc_redirect_url".into(),
+            None => {
+                format!("accepted. It needs the URL of the console with {OIDC_CALLBACK} as a redirect URL")
+            }
         });
         let Some(token) = token else { return Ok(None) };
         trace.begin("token");
@@ -197,16 +216,18 @@ impl OidcClient {
         Ok(Some(profile))
     }
 
-    fn redirect_url(&self) -> &str {
-        self.settings.redirect_url.as_deref().unwrap_or_default()
-    }
-
-    async fn exchange(&self, metadata: &Metadata, code: &str, secret: &str) -> Result<Value, ProviderError> {
+    async fn exchange(
+        &self,
+        metadata: &Metadata,
+        code: &str,
+        secret: &str,
+        redirect_url: &str,
+    ) -> Result<Value, ProviderError> {
         let verifier = derived("verifier", secret);
         let form = vec![
             ("grant_type", "authorization_code"),
             ("code", code),
-            ("redirect_uri", self.redirect_url()),
+            ("redirect_uri", redirect_url),
             ("code_verifier", &verifier),
         ];
         self.post(metadata, TOKEN_ENDPOINT, form).await

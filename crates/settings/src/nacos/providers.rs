@@ -158,8 +158,7 @@ fn take_oidc(
     if let Some(given) = used(selected, "jwkscachettlseconds")? {
         taken_over.set("oidc_keys_life", &with_unit(given, "s")?, &given.source_name);
     }
-    let note = "unlike in Nacos, users of OIDC have only the roles of their groups (`rollcall groups`), and the console \
-                needs oidc_redirect_url";
+    let note = "unlike in Nacos, users of OIDC have only the roles of their groups (`rollcall groups`)";
     taken_over.notes.push(note.into());
     Ok(())
 }

@@ -81,7 +81,7 @@ pub async fn identify(
         (shown, _) => shown,
     };
     let shown = shown.or_else(|| credentials::of_connection(parts.extensions.get::<Arc<Transport>>()?));
-    app.users().identify(shown, from).await
+    app.users().identify(shown, from, app.audit()).await
 }
 
 /// Name and password in the value of `Authorization`; `None` for another scheme than `Basic`.

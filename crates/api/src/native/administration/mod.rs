@@ -5,6 +5,7 @@ mod backup;
 mod cluster;
 mod namespaces;
 mod providers;
+mod redirect_url;
 mod session;
 mod switches;
 mod users;

@@ -8,6 +8,7 @@ use rollcall_api_types::administration::{
 use rollcall_api_types::{ApiError, Page};
 use rollcall_node::{Subject, Verb};
 
+use super::redirect_url;
 use super::users::warned;
 use crate::native::cookie::{self, Cookie};
 use crate::native::{Failure, Request, Row, row};
@@ -29,7 +30,8 @@ pub(super) fn rows() -> Vec<Row> {
 }
 
 async fn begin_in_browser(request: Request<BeginOidcLogin>) -> Result<OidcRedirect, Failure> {
-    let (url, secret) = request.app.users().begin_browser_login().await?;
+    let redirect_url = redirect_url::of(&request.app, &request.headers)?;
+    let (url, secret) = request.app.users().begin_browser_login(&redirect_url).await?;
     let cookie = Cookie::OidcLogin(&request.app.settings().cluster_name);
     if let Some(cookie) = cookie::set(cookie, (&secret, LOGIN_LIFE), &request.headers, request.has_tls) {
         request.notes.header(SET_COOKIE, cookie);

@@ -18,6 +18,7 @@ use rollcall_node::{Login, Subject, Verb};
 use rollcall_wire::credentials::Credentials;
 use serde_json::Value;
 
+use super::redirect_url;
 use crate::http::app::HttpApp;
 use crate::native::cookie::Cookie;
 use crate::native::request::Notes;
@@ -117,10 +118,11 @@ async fn sign_in(request: Request<SignIn>) -> Result<Session, Failure> {
         (Some(name), Some(password), None, None) => with(Credentials::Password(name, password)).await?,
         (None, None, Some(token), None) => with(Credentials::Token(token.trim())).await?,
         (None, None, None, Some(callback)) => {
+            let redirect_url = redirect_url::of(&app, &headers)?;
             let secret = cookie::read(&headers, Cookie::OidcLogin(cluster));
             set_cookie(Cookie::OidcLogin(cluster), ("", 0), (&headers, has_tls), &notes);
             users
-                .end_browser_login((callback, secret), sender.from, audit)
+                .end_browser_login((callback, secret), &redirect_url, sender.from, audit)
                 .await?
         }
         _ => {
@@ -183,7 +185,12 @@ async fn change_password(request: Request<ChangePassword>) -> Result<(), Failure
     let passwords = [body.current_password.as_str(), &body.new_password];
     match app
         .users()
-        .change_password(&query.name, passwords, (&sender.identity, sender.from))
+        .change_password(
+            &query.name,
+            passwords,
+            (&sender.identity, sender.from),
+            app.application().audit(),
+        )
         .await
     {
         // Not 401, because the session is as good as before.
