@@ -35,6 +35,12 @@ async fn rights_follow_the_true_name_and_cover_no_other_service() -> Result<()> 
     ] {
         caller.send(kind, body).await?.refused(403)?;
     }
+    // Nothing but the name is looked at before admission.
+    let large = merged(
+        server("theirs", "2"),
+        json!({"toolSpecification": vec![0; 100_001]}),
+    );
+    caller.send(RELEASE, large).await?.refused(403)?;
     let by_id = json!({"mcpName": "mine", "mcpId": id});
     let rename =
         json!({"serverSpecification": {"id": id, "name": "mine-too", "version": "1", "protocol": "stdio"}});

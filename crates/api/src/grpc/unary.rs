@@ -122,10 +122,7 @@ impl Unary {
             RequestType::ServerCheck => {
                 // This is the first request of a new client. From a connected client, it only shows that the client
                 // lives.
-                let verb = match transport.established() {
-                    Some(_) => Verb::Renew,
-                    None => Verb::Connect,
-                };
+                let verb = transport.established().map_or(Verb::Connect, |_| Verb::Renew);
                 self.admit(transport, &ANONYMOUS, verb, None, "")?;
                 Ok(server_check::answer(transport))
             }
@@ -150,25 +147,28 @@ impl Unary {
                 self.serve::<ConfigFuzzyWatchRequest<'_>>(transport, payload)
                     .await
             }
-            RequestType::McpQuery => self.ai::<QueryMcpServerRequest<'_>>(transport, payload).await,
-            RequestType::McpRelease => self.ai::<ReleaseMcpServerRequest<'_>>(transport, payload).await,
-            RequestType::McpEndpoint => self.ai::<McpServerEndpointRequest<'_>>(transport, payload).await,
-            RequestType::AgentQuery => self.ai::<QueryAgentCardRequest<'_>>(transport, payload).await,
-            RequestType::AgentRelease => self.ai::<ReleaseAgentCardRequest<'_>>(transport, payload).await,
+            RequestType::McpQuery => self.serve::<QueryMcpServerRequest<'_>>(transport, payload).await,
+            RequestType::McpRelease => {
+                self.serve::<ReleaseMcpServerRequest<'_>>(transport, payload)
+                    .await
+            }
+            RequestType::McpEndpoint => {
+                self.serve::<McpServerEndpointRequest<'_>>(transport, payload)
+                    .await
+            }
+            RequestType::AgentQuery => self.serve::<QueryAgentCardRequest<'_>>(transport, payload).await,
+            RequestType::AgentRelease => {
+                self.serve::<ReleaseAgentCardRequest<'_>>(transport, payload)
+                    .await
+            }
             RequestType::AgentEndpoint | RequestType::BatchAgentEndpoint => {
-                self.ai::<AgentEndpointRequest<'_>>(transport, payload).await
+                self.serve::<AgentEndpointRequest<'_>>(transport, payload).await
             }
             RequestType::Unknown => {
                 self.admit(transport, &ANONYMOUS, Verb::Remove, None, "")?;
                 Err(GrpcFailure::no_handler(payload::type_name(payload)))
             }
         }
-    }
-
-    /// Serves a request about an MCP server or an agent. Its specifications become trees in memory, so limits come first.
-    async fn ai<'a, R: Request<'a>>(&self, transport: &Transport, payload: &'a Payload) -> Answer {
-        rollcall_ai::json::check_limits(payload::type_name(payload), payload::body(payload))?;
-        Box::pin(self.serve::<R>(transport, payload)).await
     }
 
     /// Serves a request that needs a connection.
@@ -179,7 +179,7 @@ impl Unary {
         let needs_right = exec.node().rights().login() != Login::Off
             && subject.is_some_and(|subject| subject != Subject::Public);
         let identity = match needs_right || R::IS_AUDITED {
-            true => credentials::identify(self.app.users(), transport, payload).await,
+            true => credentials::identify(&self.app, transport, payload).await,
             false => Identity::default(),
         };
         let verb = request.as_ref().map_or(R::VERB, R::verb);
@@ -210,6 +210,7 @@ impl Unary {
             exec,
             sender,
             connection,
+            body: payload::body(payload),
             metadata_limit: self.metadata_limit,
         };
         if R::IS_AUDITED {

@@ -40,6 +40,8 @@ pub struct Context<'a> {
     pub sender: Sender,
     /// The connection that asks.
     pub connection: Established,
+    /// The body as sent, for what is too costly to read before the request is admitted.
+    pub body: &'a [u8],
     /// Largest sum of the lengths of all metadata keys and values.
     pub metadata_limit: usize,
 }

@@ -5,15 +5,16 @@ use rollcall_ai::endpoints::instance;
 use rollcall_ai::{AiKind, SpecError, layout};
 use rollcall_app::ai::endpoints;
 use rollcall_app::ai::queries::AiSelector;
-use rollcall_core::{Instance, Metadata};
+use rollcall_core::{Instance, Metadata, RowKey, ServiceKey};
 use rollcall_node::{Subject, Verb};
 use rollcall_wire::document::Document;
 use rollcall_wire::grpc::lenient_json::{Bool, Int, List, Text, object};
 use rollcall_wire::json;
+use serde::Deserialize;
 
 use super::{answer, subject};
 use crate::grpc::handler::instance::reply_when_removed;
-use crate::grpc::handler::{Context, Later, Reply, Request};
+use crate::grpc::handler::{Context, Reply, Request};
 use crate::status_codes::GrpcFailure;
 
 const REGISTER: &str = "registerEndpoint";
@@ -75,30 +76,82 @@ object! {
     }
 }
 
-impl<'a> Request<'a> for McpServerEndpointRequest<'a> {
-    type Done = Later;
+/// What admission and `why` need of a request about endpoints.
+pub struct Head<'a> {
+    namespace: &'a Text<'a>,
+    name: &'a str,
+    operation: &'a str,
+    /// Address and port of the first endpoint.
+    first: Option<(&'a str, Int)>,
+}
+
+/// A request that registers or deregisters endpoints.
+pub trait EndpointRequest<'a>: Deserialize<'a> + Send {
+    /// Whose endpoints.
+    const KIND: AiKind;
+
+    /// The fields that both kinds have.
+    fn head(&self) -> Head<'_>;
+
+    /// Serves the request.
+    ///
+    /// # Errors
+    /// The refusal for the client.
+    fn change(self, context: &Context<'_>) -> Result<Reply, GrpcFailure>;
+}
+
+impl<'a, R: EndpointRequest<'a>> Request<'a> for R {
+    type Done = Reply;
     const VERB: Verb = Verb::Write;
     const REGISTERS: bool = true;
 
     fn verb(&self) -> Verb {
-        verb(&self.operation)
+        match self.head().operation {
+            DEREGISTER => Verb::Remove,
+            _ => Verb::Write,
+        }
     }
 
     fn subject(&self) -> Subject<'_> {
-        subject(&self.namespace, self.name.as_str())
+        let Head { namespace, name, .. } = self.head();
+        subject(namespace, name)
     }
 
+    /// A refused endpoint may have no service at all. `why` finds it by the plain name.
     fn subject_of_refusal(&self) -> Subject<'_> {
-        as_service(AiKind::Mcp, &self.namespace, &self.name)
+        let Head { namespace, name, .. } = self.head();
+        Subject::Service {
+            namespace: namespace.as_str(),
+            group: layout::endpoint_group(R::KIND),
+            name,
+        }
     }
 
     fn address(&self) -> Option<(&str, u16)> {
-        Some((self.address.as_str(), self.port.0.try_into().ok()?))
+        let (address, Int(port)) = self.head().first?;
+        Some((address, port.try_into().ok()?))
     }
 
-    fn handle(self, context: &Context<'_>) -> Result<Later, GrpcFailure> {
+    fn handle(self, context: &Context<'_>) -> Result<Reply, GrpcFailure> {
+        self.change(context)
+    }
+}
+
+impl<'a> EndpointRequest<'a> for McpServerEndpointRequest<'a> {
+    const KIND: AiKind = AiKind::Mcp;
+
+    fn head(&self) -> Head<'_> {
+        Head {
+            namespace: &self.namespace,
+            name: self.name.as_str(),
+            operation: self.operation.as_str(),
+            first: Some((self.address.as_str(), self.port)),
+        }
+    }
+
+    fn change(self, context: &Context<'_>) -> Result<Reply, GrpcFailure> {
         let wanted = AiSelector::new(
-            AiKind::Mcp,
+            Self::KIND,
             self.namespace.as_str(),
             (self.name.as_str(), ""),
             self.version.as_str(),
@@ -111,30 +164,25 @@ impl<'a> Request<'a> for McpServerEndpointRequest<'a> {
         let registers = registers(&self.operation)?;
         let (app, sender) = (context.app.clone(), context.sender.clone());
         let (connection, metadata_limit) = (context.connection, context.metadata_limit);
-        Ok(Box::pin(async move {
+        Ok(Reply::Later(Box::pin(async move {
             let context = Context {
                 exec: app.executor(),
                 app: &app,
                 sender,
                 connection,
+                body: &[],
                 metadata_limit,
             };
             if registers {
-                context.register(
-                    &endpoints::target(&app, &context.sender, &wanted).await?,
-                    vec![instance],
-                )?;
-                return Ok(done(REGISTER));
+                let service = endpoints::target(&app, &context.sender, &wanted).await?;
+                return register(&context, &service, instance);
             }
             let row = instance.row_key();
             for service in endpoints::holding(&app, &context.sender, &wanted, &row).await? {
-                let pending = context.deregister(&service, &row)?;
-                reply_when_removed(&context, pending, Document::default())
-                    .answer()
-                    .await?;
+                deregister(&context, &service, &row)?.answer().await?;
             }
             Ok(done(DEREGISTER))
-        }))
+        })))
     }
 }
 
@@ -165,29 +213,22 @@ impl<'a> AgentEndpointRequest<'a> {
     }
 }
 
-impl<'a> Request<'a> for AgentEndpointRequest<'a> {
-    type Done = Reply;
-    const VERB: Verb = Verb::Write;
-    const REGISTERS: bool = true;
+impl<'a> EndpointRequest<'a> for AgentEndpointRequest<'a> {
+    const KIND: AiKind = AiKind::Agent;
 
-    fn verb(&self) -> Verb {
-        verb(&self.operation)
+    fn head(&self) -> Head<'_> {
+        Head {
+            namespace: &self.namespace,
+            name: self.name.as_str(),
+            operation: self.operation.as_str(),
+            first: self
+                .endpoints()
+                .first()
+                .map(|first| (first.address.as_str(), first.port)),
+        }
     }
 
-    fn subject(&self) -> Subject<'_> {
-        subject(&self.namespace, self.name.as_str())
-    }
-
-    fn subject_of_refusal(&self) -> Subject<'_> {
-        as_service(AiKind::Agent, &self.namespace, &self.name)
-    }
-
-    fn address(&self) -> Option<(&str, u16)> {
-        let first = self.endpoints().first()?;
-        Some((first.address.as_str(), first.port.0.try_into().ok()?))
-    }
-
-    fn handle(self, context: &Context<'_>) -> Result<Reply, GrpcFailure> {
+    fn change(self, context: &Context<'_>) -> Result<Reply, GrpcFailure> {
         let first = self
             .endpoints()
             .first()
@@ -211,21 +252,25 @@ impl<'a> Request<'a> for AgentEndpointRequest<'a> {
             ));
         }
         let instance = first.instance(version)?;
-        if registers(&self.operation)? {
-            context.register(&service, vec![instance])?;
-            return Ok(done(REGISTER).into());
+        match registers(&self.operation)? {
+            true => register(context, &service, instance).map(Reply::Body),
+            false => deregister(context, &service, &instance.row_key()),
         }
-        let pending = context.deregister(&service, &instance.row_key())?;
-        Ok(reply_when_removed(context, pending, done(DEREGISTER)))
     }
 }
 
-fn verb(operation: &Text<'_>) -> Verb {
-    if operation.as_str() == DEREGISTER {
-        Verb::Remove
-    } else {
-        Verb::Write
-    }
+fn register(
+    context: &Context<'_>,
+    service: &ServiceKey,
+    instance: Instance,
+) -> Result<Document, GrpcFailure> {
+    context.register(service, vec![instance])?;
+    Ok(done(REGISTER))
+}
+
+fn deregister(context: &Context<'_>, service: &ServiceKey, row: &RowKey) -> Result<Reply, GrpcFailure> {
+    let pending = context.deregister(service, row)?;
+    Ok(reply_when_removed(context, pending, done(DEREGISTER)))
 }
 
 fn registers(operation: &Text<'_>) -> Result<bool, SpecError> {
@@ -236,15 +281,6 @@ fn registers(operation: &Text<'_>) -> Result<bool, SpecError> {
             "type",
             format_args!("want {REGISTER} or {DEREGISTER}"),
         )),
-    }
-}
-
-/// A refused endpoint may have no service at all. `why` finds it by the plain name.
-fn as_service<'a>(kind: AiKind, namespace: &'a Text<'_>, name: &'a Text<'_>) -> Subject<'a> {
-    Subject::Service {
-        namespace: namespace.as_str(),
-        group: layout::endpoint_group(kind),
-        name: name.as_str(),
     }
 }
 

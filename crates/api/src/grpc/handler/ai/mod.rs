@@ -3,6 +3,7 @@
 pub mod endpoint;
 pub mod query;
 pub mod release;
+pub mod specification_name;
 
 use rollcall_node::Subject;
 use rollcall_wire::document::Document;

@@ -1,7 +1,10 @@
 //! `ReleaseMcpServerRequest` and `ReleaseAgentCardRequest`: add a version.
+//!
+//! Specifications become trees in memory, so they are read from the body only after the request is admitted.
 
 use rollcall_ai::agent::{RegistrationType, check_card};
-use rollcall_ai::json::{or, text};
+use rollcall_ai::json::{or, parse};
+use rollcall_ai::layout::ATTACHMENTS;
 use rollcall_ai::mcp::Specifications;
 use rollcall_app::ai::changes::{ReleaseMode, release};
 use rollcall_node::{Subject, Verb};
@@ -10,6 +13,7 @@ use rollcall_wire::grpc::payload::{OK_HEAD, OK_TAIL};
 use rollcall_wire::json;
 use serde_json::Value;
 
+use super::specification_name::SpecificationName;
 use super::{answer, subject};
 use crate::grpc::handler::{Context, Later, Request};
 use crate::status_codes::GrpcFailure;
@@ -21,14 +25,8 @@ object! {
         namespace ("namespaceId"): Text<'a> = Text(None),
         /// Name of the server.
         name ("mcpName"): Text<'a> = Text(None),
-        /// The server.
-        server ("serverSpecification"): Value = Value::Null,
-        /// Its tools.
-        tools ("toolSpecification"): Value = Value::Null,
-        /// Its resources.
-        resources ("resourceSpecification"): Value = Value::Null,
-        /// Where its endpoints are.
-        endpoint ("endpointSpecification"): Value = Value::Null,
+        /// The name in its specification.
+        server ("serverSpecification"): SpecificationName<'a> = SpecificationName::default(),
     }
 }
 
@@ -37,8 +35,8 @@ object! {
     ReleaseAgentCardRequest<'a> {
         /// Namespace.
         namespace ("namespaceId"): Text<'a> = Text(None),
-        /// The card.
-        card ("agentCard"): Value = Value::Null,
+        /// The name in the card.
+        card ("agentCard"): SpecificationName<'a> = SpecificationName::default(),
         /// `URL` or `SERVICE`.
         registration ("registrationType"): Text<'a> = Text(None),
         /// Makes it the latest.
@@ -52,17 +50,16 @@ impl<'a> Request<'a> for ReleaseMcpServerRequest<'a> {
     const IS_AUDITED: bool = true;
 
     fn subject(&self) -> Subject<'_> {
-        subject(
-            &self.namespace,
-            or(text(&self.server["name"]), self.name.as_str()),
-        )
+        subject(&self.namespace, or(self.server.0.as_str(), self.name.as_str()))
     }
 
     fn handle(self, context: &Context<'_>) -> Result<Later, GrpcFailure> {
+        let mut body = parse("ReleaseMcpServerRequest", context.body)?;
+        let mut take = |field: &str| body.get_mut(field).map(Value::take).unwrap_or_default();
         let sent = Specifications {
-            server: self.server,
-            attachments: [self.tools, self.resources],
-            endpoint: self.endpoint,
+            server: take("serverSpecification"),
+            attachments: ATTACHMENTS.map(|attachment| take(attachment.parameter)),
+            endpoint: take("endpointSpecification"),
             needs_endpoint: false,
         };
         let new = sent.check(self.namespace.as_str(), self.name.as_str())?;
@@ -80,13 +77,15 @@ impl<'a> Request<'a> for ReleaseAgentCardRequest<'a> {
     const IS_AUDITED: bool = true;
 
     fn subject(&self) -> Subject<'_> {
-        subject(&self.namespace, text(&self.card["name"]))
+        subject(&self.namespace, self.card.0.as_str())
     }
 
     fn handle(self, context: &Context<'_>) -> Result<Later, GrpcFailure> {
         let registration =
             RegistrationType::parse(self.registration.as_str())?.unwrap_or(RegistrationType::Service);
-        let mut new = check_card(self.namespace.as_str(), self.card, registration)?;
+        let mut body = parse("ReleaseAgentCardRequest", context.body)?;
+        let card = body.get_mut("agentCard").map(Value::take).unwrap_or_default();
+        let mut new = check_card(self.namespace.as_str(), card, registration)?;
         new.as_latest = self.as_latest.0;
         let (app, sender) = (context.app.clone(), context.sender.clone());
         Ok(Box::pin(async move {
