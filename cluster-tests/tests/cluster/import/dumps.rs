@@ -192,6 +192,28 @@ async fn a_dump_opens_no_cluster_silently() -> Result<()> {
 }
 
 #[tokio::test]
+async fn a_dump_grants_nothing_that_may_have_been_void_at_nacos() -> Result<()> {
+    let cluster = start(&[]).await;
+    let node = cluster.node(0);
+    let dump = format!(
+        "INSERT INTO users VALUES ('ann', '{HASH}', TRUE); INSERT INTO roles VALUES ('ann', 'shop');
+        INSERT INTO permissions VALUES ('shop', 'public:*:*', 'rw'), ('shop', ':*:*', 'r');"
+    );
+    let printed = import_file(node, dump.as_bytes(), &[]).await?.ok()?;
+    ensure!(
+        printed.contains("warning: permission public:*:* rw of role shop does not come"),
+        "{printed}"
+    );
+    for (verb, is_allowed) in [("read", true), ("write", false)] {
+        let users = rollcall(node, &["who-can", verb, "public:G:config/a"])
+            .await?
+            .ok()?;
+        ensure!(users.contains("ann") == is_allowed, "{verb}: {users}");
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn no_guess_about_a_backslash_is_published() -> Result<()> {
     let cluster = start(&[]).await;
     let node = cluster.node(0);

@@ -6,6 +6,7 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 use rollcall_consensus::parts::users::Secret;
 use rollcall_domain::configs::draft;
 use rollcall_domain::import::dump::Record;
+use rollcall_domain::import::permissions::may_be_void;
 use rollcall_outbound::nacos::{
     AdminClient, ConfigName, Instance, NacosError, Namespace, Permission, ServerInfo, Service, ServiceName,
 };
@@ -117,9 +118,7 @@ async fn accounts(
         user: it.username,
         role: it.role,
     });
-    // These versions compare permissions with an empty id for the default namespace.
-    let ignores_public = server.version.starts_with("2.") && !server.version.starts_with("2.2.");
-    let is_void = |it: &Permission| ignores_public && it.resource.starts_with("public:");
+    let is_void = |it: &Permission| may_be_void(&it.resource, Some(&server.version));
     let (void, permissions): (Vec<_>, _) = nacos.permissions().await?.into_iter().partition(is_void);
     let permissions = permissions.into_iter().map(|it| Record::Permission {
         role: it.role,

@@ -4,10 +4,12 @@
 //! |---|---|
 //! | `archive/` | reads a zip file, and knows the names in it |
 //! | `dump/` | reads an SQL dump of the database of Nacos |
+//! | `permissions.rs` | which permissions must not come |
 //! | `protocol.rs` | what the command sends to a node, and what comes back |
 
 pub mod archive;
 pub mod dump;
+pub mod permissions;
 pub mod protocol;
 
 use rollcall_consensus::parts::configurations::Attributes;

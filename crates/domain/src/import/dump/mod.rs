@@ -38,6 +38,7 @@ use self::rows::{Change, Fields, Row, Rows};
 use self::splitter::MAX_BYTES;
 use self::tables::Table;
 use super::Item;
+use super::permissions::may_be_void;
 use crate::configs::draft::kind_of;
 
 /// Why a row or a statement cannot be read.
@@ -106,6 +107,15 @@ pub enum Warning {
     WrongMd5(String),
     #[error("{0} rows do not come along, because other statements of the dump replace or delete them")]
     ReplacedRows(usize),
+    #[error(
+        "permission {resource} {action} of role {role} does not come: it allows nothing in Nacos 2.3 to 2.5, but would here. If \
+         it is meant, as in a dump of Nacos 3, use `rollcall rights add`"
+    )]
+    VoidPermission {
+        role: String,
+        resource: String,
+        action: String,
+    },
 }
 
 /// A row of a small table.
@@ -258,6 +268,20 @@ impl Survey {
                 (None, Finding::Tag(key, tag)) => {
                     let tags = survey.tags.entry(key).or_default();
                     tags.extend([if tags.is_empty() { "" } else { "," }, &tag]);
+                }
+                (
+                    None,
+                    Finding::Record(Record::Permission {
+                        role,
+                        resource,
+                        action,
+                    }),
+                ) if may_be_void(&resource, None) => {
+                    survey.warnings.push(Warning::VoidPermission {
+                        role,
+                        resource,
+                        action,
+                    });
                 }
                 (None, Finding::Record(record)) => survey.records.push(record),
                 (None, Finding::Problem(cause)) => survey.problems.push(Problem {
