@@ -120,7 +120,13 @@ impl Export {
                 copy.arrived = None;
             }
             let goes = copy.arrived.is_none();
-            let is_gone = copy.send(*id, service, if goes { &nothing } else { rows }, links, now) && goes;
+            // Its login may never work again. The rows then go with the link, after its last service has left.
+            let is_abandoned = goes
+                && links
+                    .get(*id)
+                    .is_some_and(|link| link.is_retiring && link.failure.is_some());
+            let is_gone = is_abandoned
+                || (copy.send(*id, service, if goes { &nothing } else { rows }, links, now) && goes);
             if is_gone {
                 links.leave(*id, service);
             }

@@ -194,6 +194,15 @@ impl Links {
         }
     }
 
+    /// Retires all links, for a Nacos that has `n_nodes` now.
+    pub(crate) fn retire_all(&mut self, n_nodes: usize) {
+        self.n_nodes = n_nodes.max(1);
+        for id in Vec::from_iter(self.table.keys().copied()) {
+            self.retire(id);
+        }
+        self.import_node %= self.n_nodes;
+    }
+
     /// Sends a request and returns true, or wakes the service when the link has room.
     pub(crate) fn send(
         &mut self,

@@ -81,6 +81,12 @@ impl Machine {
         }
     }
 
+    /// Moves all services to new connections, after the nodes or the login of Nacos have changed. Each copy stays on its old
+    /// connection until the new one has it.
+    pub fn reconnect(&mut self, n_nodes: usize) {
+        self.links.retire_all(n_nodes);
+    }
+
     /// Takes the complete list of the services in a namespace of Nacos. It removes no instance.
     pub fn set_names(&mut self, namespace: &str, names: BTreeSet<ServiceKey>) {
         let former = self.names.remove(namespace).unwrap_or_default();
@@ -170,13 +176,17 @@ impl Machine {
         self.heed_stall(now);
         self.last_tick = now;
         let changes = registry.changes();
-        for (bucket, n_changes) in changes.iter().enumerate() {
-            let known = self.changes.get(bucket).copied().unwrap_or(0);
-            if known != *n_changes {
-                self.marked.extend(registry.changed_since(bucket, known));
+        if changes != self.changes {
+            for (bucket, n_changes) in changes.iter().enumerate() {
+                let known = self.changes.get(bucket).copied().unwrap_or(0);
+                if known != *n_changes {
+                    let changed = registry.changed_in(bucket, known);
+                    self.marked
+                        .extend(changed.iter().map(|service| service.key.clone()));
+                }
             }
+            self.changes = changes;
         }
-        self.changes = changes;
         while self.timers.first().is_some_and(|(at, _)| *at <= now) {
             self.marked.extend(self.timers.pop_first().map(|(_, key)| key));
         }

@@ -247,6 +247,33 @@ fn the_two_copies_are_at_different_nodes_also_when_one_is_down() {
 }
 
 #[test]
+fn a_reconnect_shortens_no_list_and_ends_the_former_connections_also_without_their_login() {
+    for is_refused in [false, true] {
+        let mut world = World::new(3, 2, 1);
+        let provider = world.register_at_nacos(&service(0), &[instance(1)]);
+        (0..40).for_each(|n| world.register(&service(n), instance(2)));
+        world.run(5_000);
+        let mut former = Vec::from_iter(world.nacos.connections.keys().copied());
+        former.retain(|id| *id != provider);
+        for connection in world.nacos.connections.values_mut() {
+            connection.is_refused = is_refused;
+        }
+        for member in &mut world.members {
+            member.machine.as_mut().unwrap().reconnect(2);
+        }
+        for _ in 0..100 {
+            world.step();
+            assert_eq!((here(&world).len(), there(&world).len()), (2, 2));
+            assert!((1..40).all(|n| ports(&world.nacos.list(1, &service(n)).instances) == [2]));
+        }
+        assert!(!former.iter().any(|id| world.nacos.connections.contains_key(id)));
+        world.deregister(&service(0), &instance(2));
+        world.run(3_000);
+        assert_eq!(ports(&there(&world)), [1]);
+    }
+}
+
+#[test]
 fn services_that_grow_are_spread_over_connections_and_leave_none_behind() {
     let mut world = World::new(1, 1, 1);
     let rows =

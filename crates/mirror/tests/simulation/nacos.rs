@@ -25,6 +25,8 @@ pub(crate) struct Node {
 #[derive(Default)]
 pub(crate) struct Connection {
     pub(crate) node: usize,
+    /// True when its password is no longer valid.
+    pub(crate) is_refused: bool,
     pub(crate) published: BTreeMap<ServiceKey, usize>,
     pub(crate) subscribed: BTreeSet<ServiceKey>,
 }
@@ -140,7 +142,9 @@ impl Nacos {
         self.n_requests += 1;
         let connection = self.connections.get_mut(&id).unwrap();
         match request {
-            _ if self.refuses_login => return Err(Failure::Unavailable("user not found".into())),
+            _ if self.refuses_login || connection.is_refused => {
+                return Err(Failure::Unavailable("user not found".into()));
+            }
             Request::Subscribe => {
                 connection.subscribed.insert(service.clone());
                 let node = connection.node;
