@@ -16,7 +16,7 @@ use smol_str::SmolStr;
 use tracing::error;
 
 use crate::application::Application;
-use crate::mirror::pass_through::{Write, pass};
+use crate::mirror::pass_through::{Write, hide, pass};
 
 /// A persistent instance as the store keeps it. The store keeps it on disk, so a released form never changes. A later
 /// version adds a variant.
@@ -35,7 +35,7 @@ enum StoredInstance {
 }
 
 /// Registers a persistent instance, or replaces the one at its address. While a bridge runs, it goes to Nacos, and also to the
-/// store if that has the address.
+/// store if that has the address, or if the mirror does not show it: the bridge may end before it does.
 ///
 /// # Errors
 /// The refusal of the node, or [`NodeError::NotStored`].
@@ -51,8 +51,8 @@ pub async fn register(
     let persistent = &app.executor().node().persistent;
     if app.mirror().is_running() {
         persistent.check(service, &instance, app.executor().now())?;
-        let is_passed = pass(app, Write::Register, service, &instance).await?;
-        if is_passed && persistent.row(service, &instance.ip, instance.port).is_none() {
+        let is_mirrored = pass(app, Write::Register, service, &instance).await?;
+        if is_mirrored && persistent.row(service, &instance.ip, instance.port).is_none() {
             return Ok(());
         }
     }
@@ -66,6 +66,16 @@ pub(crate) async fn store(
     instance: Instance,
     by: Option<Arc<Author>>,
 ) -> Result<(), NodeError> {
+    write(app.store(), put_command(app, service, instance, by)?).await
+}
+
+/// Checks and announces a registration, and returns the command that the caller must write.
+pub(crate) fn put_command(
+    app: &Application,
+    service: &ServiceKey,
+    instance: Instance,
+    by: Option<Arc<Author>>,
+) -> Result<InstanceCommand, NodeError> {
     let exec = app.executor();
     let time = exec.node().persistent.check(service, &instance, exec.now())?;
     exec.unusable_addresses().note(service, &instance);
@@ -90,7 +100,19 @@ pub(crate) async fn store(
         time,
     };
     let value = postcard::to_stdvec(&stored).map_err(|error| NodeError::NotStored(error.to_string()))?;
-    write(app.store(), InstanceCommand::Put { key, value }).await
+    Ok(InstanceCommand::Put { key, value })
+}
+
+/// Announces a deregistration, and returns the command that the caller must write.
+pub(crate) fn delete_command(
+    app: &Application,
+    service: &ServiceKey,
+    row: &RowKey,
+    by: Option<Arc<Author>>,
+) -> InstanceCommand {
+    announce(app.executor(), service, row, Cause::Deregistered, by);
+    let key = key(service, &row.ip, row.port);
+    InstanceCommand::Delete { key }
 }
 
 /// Deregisters the persistent instance at an address. Does nothing when there is none.
@@ -119,6 +141,7 @@ pub(crate) async fn remove(
     by: Option<Arc<Author>>,
 ) -> Result<(), NodeError> {
     pass(app, Write::Deregister, service, &Instance::at(ip, port)).await?;
+    hide(app, service, ip, port);
     let exec = app.executor();
     let row = exec.node().persistent.row(service, ip, port);
     if let Some(row) = &row {

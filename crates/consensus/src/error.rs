@@ -53,6 +53,9 @@ pub enum StoreError {
     /// The outcome of a write is of another part of the store than its command.
     #[error("the answer of the store belongs to another command")]
     WrongOutcome,
+    /// The command changes a configuration, and a bridge has started before it was applied. Nothing is written.
+    #[error("a bridge to Nacos has just started; try again")]
+    Bridged,
     /// The command is new, and the members with these addresses have not said that they can apply it. Nothing is written.
     #[error(
         "every member must know this kind of write, and {} runs an older version of Rollcall or has never been reached; \

@@ -1,5 +1,6 @@
 //! What the rest of the program calls.
 
+use std::borrow::Borrow;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -18,7 +19,7 @@ use crate::error::{Failure, ReadError, StoreError};
 use crate::group::{Group, Listed, raft_config};
 use crate::membership::MembershipError;
 use crate::messages::{Answer, Question, decode, encode};
-use crate::parts::{Command, Outcome, users};
+use crate::parts::{Command, Outcome, bridge, users};
 use crate::peers::{Peers, Transport};
 use crate::progress::Progress;
 use crate::raft_types::{NodeId, Raft};
@@ -184,9 +185,12 @@ impl Store {
     ///
     /// # Cancellation
     /// The write may still take effect.
-    pub async fn write(&self, command: Command) -> Result<Outcome, StoreError> {
+    pub async fn write(&self, command: impl Borrow<Command>) -> Result<Outcome, StoreError> {
         match timeout(OPENING, self.0.running.wait()).await {
-            Ok(Some(running)) => running.writes.write(&command).await,
+            Ok(Some(running)) => match running.writes.write(command.borrow()).await? {
+                Outcome::Bridge(bridge::Outcome::Running) => Err(StoreError::Bridged),
+                outcome => Ok(outcome),
+            },
             Ok(None) => Err(StoreError::Off),
             Err(_) => Err(StoreError::NoLeader(self.why_unopened())),
         }

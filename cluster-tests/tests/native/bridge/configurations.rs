@@ -129,6 +129,11 @@ async fn writes_pass_through_and_a_failing_nacos_never_reads_as_empty() -> Resul
     nacos.data().publish("a", "pushed");
     becomes(node, "a", "pushed").await;
     metric_becomes(node, "rollcall_bridge_copy_failing", 1.0).await;
+    nacos.data().fault = Some(Fault::Blank);
+    nacos.data().publish("hidden", "text");
+    read(node, "hidden")
+        .await?
+        .refused(503, "shorter than its total")?;
 
     nacos.kill(0).await;
     nacos.kill(1).await;
@@ -159,6 +164,11 @@ async fn a_mass_removal_waits_and_what_was_only_here_stays() -> Result<()> {
     }
     names.iter().for_each(|name| nacos.data().publish(name, "text"));
     start(node, &nacos).await?;
+    let stale = node
+        .http()
+        .publication(GROUP, "own", "swapped")
+        .header("casMd5", md5("other"));
+    ensure!(node.http().send(stale).await?.status != 200 && nacos.data().content("own").is_none());
     names[..10].iter().for_each(|name| nacos.data().remove(name));
     metric_becomes(node, "rollcall_configurations", 12.0).await;
 

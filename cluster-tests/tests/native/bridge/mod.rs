@@ -3,6 +3,7 @@
 mod configurations;
 mod fake_nacos;
 mod preflight;
+mod transitions;
 mod whole_move;
 
 use std::time::Duration;

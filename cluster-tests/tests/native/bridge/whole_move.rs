@@ -116,7 +116,10 @@ async fn finish(node: &Node, nacos: &FakeNacos) -> Result<()> {
         .configurations
         .get_mut("a")
         .context("no configuration")?["desc"] = "without a push".into();
+    // Only the next list brings it, so the sides differ at first.
+    nacos.data().publish("b", "on its way");
     let printed = rollcall(node, &["bridge", "finish"]).await?.ok()?;
+    becomes(node, "b", "on its way").await;
     ensure!(printed.contains("2 persistent instances"), "{printed}");
     ensure!(
         Api::of(node)

@@ -1,6 +1,6 @@
 //! Makes a backup, in parts.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use rollcall_consensus::parts::configurations;
@@ -9,8 +9,8 @@ use rollcall_consensus::parts::rollouts;
 use rollcall_consensus::parts::users::Row;
 use rollcall_consensus::parts::webhooks;
 use rollcall_consensus::{Change, Contents, Role};
-use rollcall_core::ServiceKey;
 use rollcall_core::registry::{Kind, N_BUCKETS, Record, RecordKey, RowOp};
+use rollcall_core::{Instance, ServiceKey};
 use rollcall_domain::backup::configuration_item::ConfigurationItem;
 use rollcall_domain::backup::item::Item;
 use rollcall_domain::backup::whole_file::Writer;
@@ -19,12 +19,13 @@ use rollcall_node::{Node, NodeError};
 use rollcall_platform::work_limit::WorkPermit;
 use rollcall_wire::document::LONG;
 use rollcall_wire::timestamp::timestamp;
+use smol_str::SmolStr;
 
 use crate::application::Application;
-use crate::persistent_instances;
 use crate::review::backup::{saved_proposal, saved_rule};
 use crate::rollouts::backup::saved_rollout;
 use crate::webhooks::administration;
+use crate::{mirror, persistent_instances};
 
 /// Why a backup does not begin, or breaks off.
 #[derive(Debug, thiserror::Error)]
@@ -78,6 +79,8 @@ pub struct Backup {
     contents: Contents,
     /// Rows of `contents` that are read, but not written yet.
     rows: VecDeque<Change>,
+    /// The persistent instances that a bridge mirrors from Nacos, by service and address, until they are written.
+    mirrored: BTreeMap<(ServiceKey, SmolStr, u16), Arc<Instance>>,
     saved_users: SavedUsers,
     /// Number of machine tokens that are left out, in a backup without hashes.
     n_machine_tokens: Option<u64>,
@@ -90,6 +93,7 @@ enum Step {
     /// Operator data from this bucket on.
     OperatorData(usize),
     Store,
+    Mirrored,
     Done,
 }
 
@@ -108,7 +112,16 @@ impl Backup {
         if matches!(store.status().role, Role::Waiting | Role::Learner) {
             return Err(BackupError::Incomplete);
         }
+        // Before the store is read, into which the end of the bridge moves them.
+        let mirrored = app
+            .scans()
+            .run(|node| mirror::persistent_instances(node.registry()))
+            .await;
         Ok(Backup {
+            mirrored: mirrored
+                .into_iter()
+                .map(|(service, it)| ((service, it.ip.clone(), it.port), it))
+                .collect(),
             app: app.clone(),
             _permit: permit,
             cluster_name: cluster_name.to_owned(),
@@ -165,8 +178,7 @@ impl Backup {
                 Step::Store if self.rows.is_empty() => {
                     self.rows = self.contents.next().await.map_err(BackupError::Store)?.into();
                     if self.rows.is_empty() {
-                        out = self.writer.end();
-                        self.step = Step::Done;
+                        self.step = Step::Mirrored;
                     }
                 }
                 Step::Store => {
@@ -183,6 +195,20 @@ impl Backup {
                         }
                     }
                 }
+                Step::Mirrored if self.mirrored.is_empty() => {
+                    out = self.writer.end();
+                    self.step = Step::Done;
+                }
+                Step::Mirrored => {
+                    while out.len() < LONG
+                        && let Some(((service, ..), instance)) = self.mirrored.pop_first()
+                    {
+                        self.writer.item(
+                            &mut out,
+                            &Item::of_instance(&service, Arc::unwrap_or_clone(instance)),
+                        );
+                    }
+                }
                 Step::Done => return Ok(None),
             }
         }
@@ -190,7 +216,7 @@ impl Backup {
     }
 
     /// A row of the store as an item, with the health that this node knows.
-    async fn persistent(&self, change: Change) -> Result<Option<Item>, BackupError> {
+    async fn persistent(&mut self, change: Change) -> Result<Option<Item>, BackupError> {
         let change = match change {
             Change::Instance(change) => change,
             // A restored cluster must not write to the Nacos of another.
@@ -211,6 +237,8 @@ impl Backup {
         let service = persistent_instances::service_of(&change.key);
         let (mut instance, _) = persistent_instances::read(&change.key, &stored.value)
             .map_err(|error| BackupError::Instance(service.clone(), error))?;
+        self.mirrored
+            .remove(&(service.clone(), instance.ip.clone(), instance.port));
         let registry = self.app.executor().node().registry();
         if let Some(is_healthy) = registry.persistent_health(&service, &instance.row_key()) {
             instance.healthy = is_healthy;

@@ -7,14 +7,14 @@ use std::sync::Arc;
 use rollcall_consensus::parts::configurations::Release;
 use rollcall_core::ConfigurationKey;
 use rollcall_core::model::service_key::DEFAULT_NAMESPACE;
-use rollcall_domain::configs::draft::{self, store_key};
+use rollcall_domain::configs::draft;
 use rollcall_domain::configs::table::Table;
 use rollcall_domain::import::broken_rule;
 use rollcall_outbound::nacos::ConfigName;
 
 use crate::bridge::error::BridgeError;
 use crate::bridge::link::Link;
-use crate::bridge::nacos::for_each;
+use crate::bridge::nacos::{Listing, for_each};
 
 /// Removals wait for an operator when they are more than this number, and more than this percentage of a namespace.
 const MASS_REMOVAL: (usize, usize) = (10, 10);
@@ -53,9 +53,17 @@ pub(super) fn formal_releases(
 impl Comparison {
     /// Compares with the list of Nacos. A write in this moment may show as a difference.
     pub(super) async fn of(link: &Link) -> Result<Self, BridgeError> {
-        let table = link.app.configurations().table();
-        let (mut unlisted, sizes) = (formal_releases(table, None), table.n_by_namespace());
-        let listing = link.nacos.configurations().await?;
+        let here = formal_releases(link.app.configurations().table(), None);
+        Ok(Comparison::between(link, here, &link.nacos.configurations().await?).await)
+    }
+
+    /// Compares with a list. Those of `unlisted` that it lacks count as removed, so read them first.
+    pub(super) async fn between(
+        link: &Link,
+        mut unlisted: BTreeMap<ConfigurationKey, Arc<Release>>,
+        listing: &Listing,
+    ) -> Self {
+        let sizes = link.app.configurations().table().n_by_namespace();
         let mut found = Comparison::default();
         for (name, md5) in &listing.md5s {
             tokio::task::consume_budget().await;
@@ -80,16 +88,12 @@ impl Comparison {
                 found.refused.push(format!("{name}: it is under the id `public`, which Nacos 2 keeps apart from its default namespace"));
             }
         }
-        found.names = listing.md5s.into_keys().collect();
+        found.names = listing.md5s.keys().cloned().collect();
         let mut gone = Vec::new();
         for (key, release) in unlisted {
-            match link
-                .bridge
-                .only_here
-                .binary_search(&(store_key(&key), release.version))
-            {
-                Ok(_) => found.only_here.push(key),
-                Err(_) => gone.push(key),
+            match link.was_only_here(&key, &release) {
+                true => found.only_here.push(key),
+                false => gone.push(key),
             }
         }
         for keys in gone.chunk_by(|a, b| a.namespace() == b.namespace()) {
@@ -102,7 +106,7 @@ impl Comparison {
             }
             .extend_from_slice(keys);
         }
-        Ok(found)
+        found
     }
 
     /// Reads each changed configuration, and keeps in `changed` those that do differ and can be copied.

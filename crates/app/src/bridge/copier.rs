@@ -87,7 +87,11 @@ pub(super) async fn copy_all(
     if_missing: IfMissing,
 ) -> Result<Vec<String>, BridgeError> {
     let copied = for_each(keys, |key| async move {
-        unless_unfit(key, link.copy(key, if_missing).await)
+        match link.copy(key, if_missing).await {
+            // A write from after the end is the newer one.
+            Err(BridgeError::Ended) => Ok(Ok(false)),
+            copied => unless_unfit(key, copied),
+        }
     })
     .await?;
     Ok(copied

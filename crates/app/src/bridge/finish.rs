@@ -1,10 +1,15 @@
 //! What needs an operator's word: the end of the bridge, and mass removals.
 
+use std::time::Duration;
+
 use rollcall_api_types::ApiError;
-use rollcall_api_types::bridge::{BridgeFinished, BridgePruned, BridgeVerdict};
-use rollcall_core::ServiceKey;
+use rollcall_api_types::bridge::{
+    BridgeFindingKind as Kind, BridgeFinished, BridgePruned, BridgeStatus, BridgeVerdict,
+};
 use rollcall_core::registry::{NamespaceSettings, Record, RecordKey};
+use rollcall_core::{ConfigurationKey, ServiceKey};
 use rollcall_outbound::nacos::{AdminClient, ServiceName};
+use tokio::time::{Instant, sleep};
 
 use crate::application::Application;
 use crate::bridge::comparison::Comparison;
@@ -16,6 +21,9 @@ use crate::bridge::status::status;
 use crate::bridge::{convert, state};
 use crate::sender::Sender;
 use crate::{mirror, persistent_instances};
+
+/// Longest wait for equal sides, and the pause between two looks.
+const SETTLING: (Duration, Duration) = (Duration::from_secs(10), Duration::from_secs(1));
 
 /// The running bridge, with the version of its row.
 async fn open(app: &Application) -> Result<(u64, Link), ApiError> {
@@ -45,7 +53,7 @@ pub async fn prune(app: &Application) -> Result<BridgePruned, ApiError> {
 pub async fn finish(app: &Application, sender: &Sender, is_forced: bool) -> Result<BridgeFinished, ApiError> {
     let (version, link) = open(app).await?;
     if !is_forced {
-        let status = status(app, sender, true).await?;
+        let status = settled_status(app, sender).await?;
         if status.verdict != BridgeVerdict::Yes {
             let reasons = status.findings.iter().filter(|finding| finding.blocks);
             let reasons: Vec<_> = reasons
@@ -69,27 +77,55 @@ pub async fn finish(app: &Application, sender: &Sender, is_forced: bool) -> Resu
     };
     // The settings come first, so that no instance gets the wrong health check.
     let n_disabled = step("Settings of services", Box::pin(take_settings(&link)).await)?;
-    step(
-        "Last copy of configurations",
-        Box::pin(take_configurations(&link)).await.map(|()| 0),
-    )?;
+    let copied = Box::pin(take_configurations(&link)).await;
+    let answers = matches!(copied, Ok(()) | Err(BridgeError::Unfit(_)));
+    step("Last copy of configurations", copied.map(|()| 0))?;
     let n_mirrored = step(
         "Persistent instances",
         mirror::adopt_persistent(app).await.map_err(Into::into),
     )?;
-    state::set(app.store(), version, None).await?;
+    state::set(app.store(), version, None, None).await?;
+    if answers && let Err(error) = Box::pin(take_changes(&link)).await {
+        skipped.push(format!(
+            "Configurations that have changed at Nacos during the end: {error}"
+        ));
+    }
     Ok(BridgeFinished {
         persistent_instances: n_disabled + n_mirrored,
         skipped,
     })
 }
 
+/// A change that is on its way between the sides shows as a difference, and is no reason to refuse the end.
+async fn settled_status(app: &Application, sender: &Sender) -> Result<BridgeStatus, ApiError> {
+    let deadline = Instant::now() + SETTLING.0;
+    loop {
+        let status = status(app, sender, true).await?;
+        let mut obstacles = status.findings.iter().filter(|finding| finding.blocks);
+        let may_pass = obstacles.all(|it| matches!(it.kind, Kind::ListsDiffer | Kind::ConfigurationsDiffer));
+        if status.verdict == BridgeVerdict::Yes || !may_pass || Instant::now() >= deadline {
+            return Ok(status);
+        }
+        sleep(SETTLING.1).await;
+    }
+}
+
 /// Reads each configuration, because neither a list nor a push shows a change of attributes alone.
 async fn take_configurations(link: &Link) -> Result<(), BridgeError> {
-    let mut unfit = copy_all(link, &Comparison::of(link).await?.equal, IfMissing::Keep).await?;
+    let equal = copy_each(link, &Comparison::of(link).await?.equal, IfMissing::Keep).await;
+    equal.and(take_changes(link).await)
+}
+
+/// Copies what a list shows to differ. Nacos cannot be paused, so this also runs once the bridge has ended.
+async fn take_changes(link: &Link) -> Result<(), BridgeError> {
     let found = Comparison::of(link).await?;
-    unfit.extend(copy_all(link, &found.changed, IfMissing::Keep).await?);
-    unfit.extend(copy_all(link, &found.removed, IfMissing::Remove).await?);
+    let changed = copy_each(link, &found.changed, IfMissing::Keep).await;
+    changed.and(copy_each(link, &found.removed, IfMissing::Remove).await)
+}
+
+/// Copies all that can be copied, and fails with the reason of one that cannot.
+async fn copy_each(link: &Link, keys: &[ConfigurationKey], if_missing: IfMissing) -> Result<(), BridgeError> {
+    let mut unfit = copy_all(link, keys, if_missing).await?;
     unfit
         .pop()
         .map_or(Ok(()), |reason| Err(BridgeError::Unfit(reason)))

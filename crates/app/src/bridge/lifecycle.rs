@@ -1,75 +1,108 @@
 //! Starts and stops both halves of the bridge at this member, as the store says.
 
+use std::convert::Infallible;
 use std::future::pending;
 use std::sync::Arc;
+use std::time::Duration;
 
 use rollcall_consensus::parts::bridge::{Bridge, State};
+use tokio::sync::{mpsc, watch};
+use tokio::time::sleep;
 use tracing::{error, info};
 
 use crate::application::Application;
 use crate::bridge::copier;
 use crate::bridge::link::Link;
-use crate::bridge::nacos::mirror_source;
 use crate::bridge::state::Backlog;
 use crate::bridge::write_through::WriteThrough;
 use crate::configs::upstream::Upstream;
 use crate::mirror;
 
+/// Pause after the clients for Nacos could not be made.
+const RETRY: Duration = Duration::from_secs(30);
+
 /// Takes the row of the store. Writes change their way before the store applies anything later.
 pub(crate) fn take(app: &Application, state: State) {
     let known = &app.bridging().state;
-    // A snapshot repeats the row, and a new start would end the exports for a moment.
+    // A snapshot repeats the row, which is no reason to reconnect.
     if known.borrow().as_ref() == Some(&state) {
         return;
     }
-    let link = state.bridge.clone().and_then(|bridge| open(app, bridge));
+    let upstream = state
+        .bridge
+        .clone()
+        .map(|bridge| WriteThrough::new(app.clone(), bridge));
     app.configurations()
-        .set_upstream(link.map(|link| Arc::new(WriteThrough::new(link)) as Arc<dyn Upstream>));
+        .set_upstream(upstream.map(|upstream| Arc::new(upstream) as Arc<dyn Upstream>));
     known.send_replace(Some(state));
-}
-
-fn open(app: &Application, bridge: Bridge) -> Option<Link> {
-    Link::new(app, bridge)
-        .inspect_err(|error| error!(%error, "the settings of the bridge cannot be used"))
-        .ok()
 }
 
 /// Runs the bridge whenever there is one, until it is dropped.
 pub async fn run(app: Application) {
     let mut states = app.bridging().state.subscribe();
     loop {
-        let state = states.borrow_and_update().clone();
-        let work = async {
-            match state.map(|state| state.bridge) {
-                Some(Some(bridge)) => Box::pin(serve(&app, bridge)).await,
-                Some(None) => Box::pin(clean_up(&app)).await,
-                None => {}
+        // The mirror outlives changes of the settings, so that no exported instance goes with them.
+        let (sources, received) = mpsc::channel(1);
+        let has_ended = tokio::select! {
+            has_ended = follow(&app, &mut states, &sources) => has_ended,
+            never = Box::pin(mirror::run(app.clone(), received)) => match never {},
+        };
+        *app.bridging().shared.lock() = None;
+        let cleaning = async {
+            if has_ended {
+                Box::pin(mirror::remove_all(&app)).await;
             }
             pending().await
         };
         tokio::select! {
-            () = work => {}
+            // The cleaning must not go on after it has learnt of the next bridge.
+            biased;
+            _ = states.changed() => {}
+            () = cleaning => {}
+        }
+    }
+}
+
+/// Serves each state that has a bridge. Returns whether there has ever been one.
+async fn follow(
+    app: &Application,
+    states: &mut watch::Receiver<Option<State>>,
+    sources: &mpsc::Sender<mirror::Source>,
+) -> bool {
+    loop {
+        let state = states.borrow_and_update().clone();
+        let Some(State {
+            bridge: Some(bridge), ..
+        }) = state
+        else {
+            return state.is_some();
+        };
+        tokio::select! {
+            never = Box::pin(serve(app, Arc::new(bridge), sources)) => match never {},
             _ = states.changed() => *app.bridging().backlog.lock() = Backlog::default(),
         }
     }
 }
 
-async fn serve(app: &Application, bridge: Bridge) {
-    info!(nodes = ?bridge.source.nodes, "the bridge to Nacos runs");
-    let mirroring = Box::pin(mirror::run(app.clone(), mirror_source(&bridge.source)));
-    if let Some(link) = open(app, bridge) {
-        tokio::select! {
-            Err(error) = mirroring => error!(%error, "instances cannot be mirrored"),
-            never = copier::run(Arc::new(link)) => match never {},
+async fn serve(app: &Application, bridge: Arc<Bridge>, sources: &mpsc::Sender<mirror::Source>) -> Infallible {
+    let link = loop {
+        let opened = Link::shared(app, &bridge);
+        app.bridging().backlog.lock().is_failing = opened.is_err();
+        match opened {
+            Ok(link) => break link,
+            Err(error) => {
+                error!(%error, "the settings of the bridge cannot be used; repeat `rollcall bridge start`")
+            }
         }
-    }
-    app.bridging().backlog.lock().is_failing = true;
-}
-
-async fn clean_up(app: &Application) {
-    // A member that was down may have missed the start of the next bridge.
-    while app.store().catch_up().await.is_err() {
-        tokio::time::sleep(crate::leader_wait::LEADER).await;
-    }
-    mirror::remove_all(app.clone()).await;
+        app.bridging().counts.failures.add();
+        sleep(RETRY).await;
+    };
+    info!(nodes = ?bridge.source.nodes, "the bridge to Nacos runs");
+    let source = mirror::Source {
+        admins: link.nacos.nodes.clone(),
+        connector: link.nacos.connector.clone(),
+        namespaces: bridge.source.namespaces.clone(),
+    };
+    sources.send(source).await.ok();
+    copier::run(Arc::new(link)).await
 }

@@ -3,13 +3,13 @@
 use std::sync::Arc;
 
 use rollcall_client::machine::{Request, Response, Topic, Value};
-use rollcall_consensus::parts::bridge::Bridge;
-use rollcall_consensus::parts::configurations::rules::Exemption;
+use rollcall_consensus::parts::bridge::{Bridge, Command, Outcome as BridgeOutcome};
 use rollcall_consensus::parts::configurations::{
-    Action, Attributes, Command, Condition, Edit, Outcome, Publication, Release, Which,
+    Action, Attributes, Condition, Edit, Outcome, Publication, Release, Which,
 };
 use rollcall_core::ConfigurationKey;
 use rollcall_domain::configs::draft::{Draft, store_key};
+use rollcall_domain::configs::refusal::Refusal;
 use rollcall_domain::configs::writer::Writer;
 use rollcall_domain::import::broken_rule;
 use rollcall_node::rights::Scope;
@@ -17,9 +17,9 @@ use rollcall_outbound::nacos::ServiceName;
 use smol_str::SmolStr;
 
 use crate::application::Application;
-use crate::bridge::convert;
 use crate::bridge::error::BridgeError;
 use crate::bridge::nacos::{Nacos, client_name};
+use crate::bridge::{convert, state};
 
 /// The author of copies in the history.
 const AUTHOR: &str = "nacos-bridge";
@@ -28,8 +28,8 @@ const ATTEMPTS: usize = 8;
 
 pub(super) struct Link {
     pub(super) app: Application,
-    pub(super) bridge: Bridge,
-    pub(super) nacos: Nacos,
+    pub(super) bridge: Arc<Bridge>,
+    pub(super) nacos: Arc<Nacos>,
 }
 
 /// What becomes of a configuration that Nacos does not have.
@@ -60,12 +60,30 @@ fn is_equal(here: &Release, there: &Publication) -> bool {
 }
 
 impl Link {
+    /// A link that logs in anew, and so notices a changed password.
     pub(super) fn new(app: &Application, bridge: Bridge) -> Result<Self, BridgeError> {
         Ok(Link {
             app: app.clone(),
-            nacos: Nacos::new(&bridge.source)?,
-            bridge,
+            nacos: Arc::new(Nacos::new(&bridge.source)?),
+            bridge: Arc::new(bridge),
         })
+    }
+
+    /// A link with the shared clients of this member.
+    pub(super) fn shared(app: &Application, bridge: &Arc<Bridge>) -> Result<Self, BridgeError> {
+        Ok(Link {
+            app: app.clone(),
+            nacos: app.bridging().nacos(&bridge.source)?,
+            bridge: bridge.clone(),
+        })
+    }
+
+    /// Whether Nacos lacked this release at the start.
+    pub(super) fn was_only_here(&self, key: &ConfigurationKey, release: &Release) -> bool {
+        let only_here = &self.bridge.only_here;
+        only_here
+            .binary_search(&(store_key(key), release.version))
+            .is_ok()
     }
 
     /// The services of Nacos in all bridged namespaces.
@@ -152,10 +170,6 @@ impl Link {
                 }
                 (None, _) => return Ok(false),
             };
-            // After the end, `before` may be a write that Nacos has never seen.
-            if !app.bridging().is_running() {
-                return Err(BridgeError::Ended);
-            }
             let edit = Edit::plain(action, app.configurations().origin(&writer, app.executor()));
             if self.apply(edit, before.as_deref()).await? != Outcome::Refused {
                 app.bridging().counts.copies.add();
@@ -165,21 +179,18 @@ impl Link {
         Err(BridgeError::Contended)
     }
 
-    /// Applies what Nacos has, whatever the rules say, if the formal release is still `before`.
+    /// Applies what Nacos has, whatever the rules say, if the formal release is still `before`, and is not from after
+    /// the end of the bridge.
     pub(super) async fn apply(
         &self,
         mut edit: Edit,
         before: Option<&Release>,
     ) -> Result<Outcome, BridgeError> {
         edit.base = vec![(Which::Formal, before.map_or(0, |release| release.version))];
-        let exemption = Exemption {
-            is_copy: true,
-            ..Exemption::default()
-        };
-        Ok(self
-            .app
-            .configurations()
-            .write(Command::Batch(vec![edit], exemption))
-            .await?)
+        let written = state::write(self.app.store(), Command::Copy(Box::new(edit))).await;
+        match written.map_err(Refusal::from)? {
+            BridgeOutcome::Copied(outcome) => Ok(outcome),
+            _ => Err(BridgeError::Ended),
+        }
     }
 }

@@ -1,11 +1,13 @@
 //! Reaches a Nacos cluster through whichever node answers.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
+use rollcall_client::Client;
 use rollcall_client::direct::{Connection, Connector, Pushes};
 use rollcall_consensus::parts::bridge::Source;
 use rollcall_core::ConfigurationKey;
@@ -16,8 +18,11 @@ use rollcall_settings::tls::CommandTls;
 use tokio::time::sleep;
 
 use crate::bridge::error::BridgeError;
-use crate::mirror;
 
+/// The application name of the bridge's connections at Nacos.
+pub(super) const APP_NAME: &str = "rollcall-bridge";
+/// Time for a request over gRPC. It is long because a timeout ends a connection of the mirror, with all its instances.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 /// Time after which a small request also goes to the next node.
 const HEDGE: Duration = Duration::from_millis(700);
 /// The same for a whole list.
@@ -27,7 +32,7 @@ pub(super) const AT_A_TIME: usize = 16;
 
 pub(super) struct Nacos {
     pub(super) nodes: Vec<AdminClient>,
-    pub(super) connector: Connector,
+    pub(super) connector: Arc<Connector>,
     /// The node that has answered last.
     preferred: AtomicUsize,
 }
@@ -40,12 +45,23 @@ pub(super) struct Listing {
     pub(super) default_namespace: String,
 }
 
-pub(super) fn mirror_source(source: &Source) -> mirror::Source {
-    mirror::Source {
-        nodes: source.nodes.clone(),
-        login: source.login.clone().map(|(user, password)| (user, password.0)),
-        namespaces: source.namespaces.clone(),
+fn connector(source: &Source) -> rollcall_client::Result<Connector> {
+    let mut builder = Client::builder(source.nodes.join(","))
+        .app_name(APP_NAME)
+        .request_timeout(REQUEST_TIMEOUT);
+    if let Some((user, password)) = &source.login {
+        builder = builder.login(user, &password.0);
     }
+    let has_no_path = source
+        .nodes
+        .iter()
+        .all(|url| url.trim_end_matches('/').matches('/').count() == 2);
+    let connector = builder.connector()?;
+    Ok(if has_no_path {
+        connector.without_context_path()
+    } else {
+        connector
+    })
 }
 
 /// A client for each node. Sends nothing yet.
@@ -93,7 +109,7 @@ impl Nacos {
     pub(super) fn new(source: &Source) -> Result<Self, BridgeError> {
         Ok(Nacos {
             nodes: admin_clients(source)?,
-            connector: mirror::connector(&mirror_source(source))?,
+            connector: Arc::new(connector(source)?),
             preferred: AtomicUsize::new(0),
         })
     }

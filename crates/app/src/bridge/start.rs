@@ -1,6 +1,6 @@
 //! Checks a Nacos cluster, and starts the bridge to it. A failed check changes nothing on either side.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 
 use rollcall_api_types::bridge::{self as api, NewBridge};
@@ -17,7 +17,7 @@ use tokio::net::lookup_host;
 use crate::application::Application;
 use crate::bridge::comparison::{Comparison, formal_releases};
 use crate::bridge::link::Link;
-use crate::bridge::nacos::admin_clients;
+use crate::bridge::nacos::{Listing, admin_clients};
 use crate::bridge::state;
 use crate::mirror;
 
@@ -27,6 +27,8 @@ const MAX_NAMESPACES: usize = 100;
 const MAX_TEXT: usize = 1_024;
 /// Connections on which each URL must lead to the same node.
 const PROBES: usize = 3;
+/// Times that a start compares anew because a configuration has changed here.
+const ATTEMPTS: usize = 20;
 /// Configurations that an error names.
 const NAMED: usize = 10;
 
@@ -48,7 +50,7 @@ pub async fn start(app: &Application, new: NewBridge) -> Result<api::Bridge, Api
     let (version, running) = app.bridging().present();
     source.nodes = Box::pin(find_nodes(&source)).await?;
     let started = app.executor().now().wall.0;
-    let mut link = Link::new(
+    let link = Link::new(
         app,
         Bridge {
             source,
@@ -66,31 +68,42 @@ pub async fn start(app: &Application, new: NewBridge) -> Result<api::Bridge, Api
             ))
         })?;
     }
-    match running {
-        None => link.bridge.only_here = Box::pin(check_configurations(&link, overwrites)).await?,
-        Some(running)
-            if running
-                .source
-                .nodes
-                .iter()
-                .any(|url| link.bridge.source.nodes.contains(url))
-                || overwrites =>
-        {
-            if running.source == link.bridge.source {
-                return Ok(state::shown(&running));
-            }
-            (link.bridge.started, link.bridge.only_here) = (running.started, running.only_here);
-        }
-        Some(running) => {
-            return Err(ApiError::conflict(format_args!(
-                "a bridge to {} runs. Finish it first, or add --overwrite if this is the same Nacos at new addresses",
-                running.source.nodes.join(", ")
-            )));
+    let Some(running) = running else {
+        return Box::pin(begin(&link, version, overwrites)).await;
+    };
+    let source = link.bridge.source.clone();
+    if !overwrites && !running.source.nodes.iter().any(|url| source.nodes.contains(url)) {
+        return Err(ApiError::conflict(format_args!(
+            "a bridge to {} runs. Finish it first, or add --overwrite if this is the same Nacos at new addresses",
+            running.source.nodes.join(", ")
+        )));
+    }
+    if running.source == source {
+        return Ok(state::shown(&running));
+    }
+    let changed = Bridge { source, ..running };
+    let shown = state::shown(&changed);
+    state::set(app.store(), version, Some(changed), None).await?;
+    Ok(shown)
+}
+
+/// Starts a new bridge. The store takes it only if the comparison has seen every write here, so no copy replaces one unasked.
+async fn begin(link: &Link, version: u64, overwrites: bool) -> Result<api::Bridge, ApiError> {
+    let listing = link.nacos.configurations().await.map_err(unusable)?;
+    for _ in 0..ATTEMPTS {
+        let here = formal_releases(link.app.configurations().table(), None);
+        let compared = here.values().map(|release| release.version).max().unwrap_or(0);
+        let bridge = Bridge {
+            only_here: check_configurations(link, &listing, overwrites).await?,
+            ..Bridge::clone(&link.bridge)
+        };
+        if state::set(link.app.store(), version, Some(bridge), Some(compared)).await? {
+            return Ok(state::shown(&link.bridge));
         }
     }
-    let shown = state::shown(&link.bridge);
-    state::set(app.store(), version, Some(link.bridge)).await?;
-    Ok(shown)
+    Err(ApiError::conflict(
+        "configurations here change faster than they are compared with Nacos. Repeat the command, or pause their writers",
+    ))
 }
 
 fn read(new: NewBridge) -> Result<Source, ApiError> {
@@ -231,7 +244,11 @@ async fn identify(nodes: &[AdminClient]) -> Result<Vec<String>, ApiError> {
 }
 
 /// Refuses to replace contents without consent. Returns the configurations that only this cluster has.
-async fn check_configurations(link: &Link, overwrites: bool) -> Result<Vec<(Key, u64)>, ApiError> {
+async fn check_configurations(
+    link: &Link,
+    listing: &Listing,
+    overwrites: bool,
+) -> Result<Vec<(Key, u64)>, ApiError> {
     let table = link.app.configurations().table();
     if let Some((key, _)) = table
         .n_by_namespace()
@@ -242,7 +259,7 @@ async fn check_configurations(link: &Link, overwrites: bool) -> Result<Vec<(Key,
             "{key} has a gray release or a rollout here. End it before the bridge starts"
         )));
     }
-    let mut found = Comparison::of(link).await.map_err(unusable)?;
+    let mut found = Comparison::between(link, BTreeMap::new(), listing).await;
     let listed: BTreeSet<_> = found.equal.iter().chain(&found.changed).cloned().collect();
     found
         .changed
@@ -263,7 +280,6 @@ async fn check_configurations(link: &Link, overwrites: bool) -> Result<Vec<(Key,
             some.join(", ")
         )));
     }
-    // Read anew, for what was published here during the comparison.
     let absent = formal_releases(table, None)
         .into_iter()
         .filter(|(key, _)| !listed.contains(key));

@@ -5,11 +5,14 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use rollcall_api_types::bridge::{self as api, BridgeStatus};
 use rollcall_api_types::{ApiError, Time};
-use rollcall_consensus::parts::bridge::{Bridge, Command, Outcome, State};
-use rollcall_consensus::{Command as StoreCommand, Outcome as StoreOutcome, Store};
+use rollcall_consensus::parts::bridge::{Bridge, Command, Outcome, Source, State};
+use rollcall_consensus::{Command as StoreCommand, Outcome as StoreOutcome, Store, StoreError};
 use rollcall_platform::metrics::{Sources, counters};
 use tokio::sync::watch;
 use tokio::time::Instant;
+
+use crate::bridge::error::BridgeError;
+use crate::bridge::nacos::Nacos;
 
 counters! {
     pub(super) struct Counts {
@@ -34,6 +37,8 @@ pub(super) struct Backlog {
 pub(crate) struct Bridging {
     /// The row of the store.
     pub(super) state: watch::Sender<Option<State>>,
+    /// The clients that writes, copies and the mirror share, and their settings.
+    pub(super) shared: Mutex<Option<(Source, Arc<Nacos>)>>,
     pub(super) counts: Counts,
     pub(super) backlog: Mutex<Backlog>,
     /// The last status, with the time of its completion. Locked while one is made.
@@ -62,6 +67,18 @@ impl Bridging {
         bridging
     }
 
+    /// The shared clients for these settings. After a failure, the next call tries again.
+    pub(super) fn nacos(&self, source: &Source) -> Result<Arc<Nacos>, BridgeError> {
+        let mut shared = self.shared.lock();
+        match &*shared {
+            Some((known, nacos)) if known == source => Ok(nacos.clone()),
+            _ => Ok(shared
+                .insert((source.clone(), Arc::new(Nacos::new(source)?)))
+                .1
+                .clone()),
+        }
+    }
+
     pub(super) fn is_running(&self) -> bool {
         self.state
             .borrow()
@@ -88,14 +105,28 @@ impl Bridging {
     }
 }
 
-/// Replaces the row if it still has the version `base`.
-pub(super) async fn set(store: &Store, base: u64, bridge: Option<Bridge>) -> Result<(), ApiError> {
-    let command = StoreCommand::Bridge(Command::Set {
+pub(super) async fn write(store: &Store, command: Command) -> Result<Outcome, StoreError> {
+    match store.write(StoreCommand::Bridge(command)).await? {
+        StoreOutcome::Bridge(outcome) => Ok(outcome),
+        _ => Err(StoreError::WrongOutcome),
+    }
+}
+
+/// Replaces the row if it still has the version `base`. Returns false, and changes nothing, if a release is newer than `compared`.
+pub(super) async fn set(
+    store: &Store,
+    base: u64,
+    bridge: Option<Bridge>,
+    compared: Option<u64>,
+) -> Result<bool, ApiError> {
+    let command = Command::Set {
         base,
         bridge: bridge.map(Box::new),
-    });
-    match store.write(command).await.map_err(ApiError::unavailable)? {
-        StoreOutcome::Bridge(Outcome::Done) => Ok(()),
+        compared,
+    };
+    match write(store, command).await.map_err(ApiError::unavailable)? {
+        Outcome::Done => Ok(true),
+        Outcome::Outdated => Ok(false),
         _ => Err(ApiError::conflict(
             "somebody else has just changed the bridge; see `rollcall bridge status`",
         )),

@@ -14,8 +14,8 @@ use crate::bridge::comparison::Comparison;
 use crate::bridge::error::BridgeError;
 use crate::bridge::findings::Findings;
 use crate::bridge::link::Link;
-use crate::bridge::nacos::for_each;
-use crate::mirror::{APP_NAME, ID_PREFIX};
+use crate::bridge::nacos::{APP_NAME, for_each};
+use crate::mirror::ID_PREFIX;
 
 /// Time after which a node counts as silent.
 const SILENCE: Duration = Duration::from_secs(10);

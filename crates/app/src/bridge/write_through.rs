@@ -1,17 +1,20 @@
 //! What a request about a configuration does during a bridge: a write goes to Nacos first, and a miss is looked up there.
 
 use std::fmt;
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use quick_cache::sync::Cache;
 use rollcall_client::machine::Request;
 use rollcall_client::{Error, Publication};
+use rollcall_consensus::parts::bridge::Bridge;
 use rollcall_consensus::parts::configurations::{Action, Condition, Edit, Outcome, Release, Which};
 use rollcall_core::ConfigurationKey;
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, timeout};
 
+use crate::application::Application;
 use crate::bridge::error::BridgeError;
 use crate::bridge::link::{IfMissing, Link, named};
 use crate::bridge::nacos::{AT_A_TIME, client_name};
@@ -26,7 +29,8 @@ const LOOK_UP: Duration = Duration::from_millis(2_500);
 const WRITE: Duration = Duration::from_secs(15);
 
 pub(super) struct WriteThrough {
-    link: Link,
+    app: Application,
+    bridge: Arc<Bridge>,
     misses: Cache<ConfigurationKey, Instant>,
     look_ups: Semaphore,
     writes: Semaphore,
@@ -34,7 +38,7 @@ pub(super) struct WriteThrough {
 
 impl fmt::Debug for WriteThrough {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.link.bridge.source.fmt(f)
+        self.bridge.source.fmt(f)
     }
 }
 
@@ -49,13 +53,18 @@ impl Upstream for WriteThrough {
 }
 
 impl WriteThrough {
-    pub(super) fn new(link: Link) -> Self {
+    pub(super) fn new(app: Application, bridge: Bridge) -> Self {
         WriteThrough {
-            link,
+            app,
+            bridge: Arc::new(bridge),
             misses: Cache::new(MISSES.1),
             look_ups: Semaphore::new(AT_A_TIME),
             writes: Semaphore::new(AT_A_TIME),
         }
+    }
+
+    fn link(&self) -> Result<Link, BridgeError> {
+        Link::shared(&self.app, &self.bridge)
     }
 
     async fn within<T>(
@@ -64,13 +73,13 @@ impl WriteThrough {
         work: BoxFuture<'_, Result<T, BridgeError>>,
     ) -> Result<T, Refusal> {
         let result = timeout(limit, work).await.unwrap_or(Err(BridgeError::Timeout));
-        Ok(result.inspect_err(|_| self.link.app.bridging().counts.failures.add())?)
+        Ok(result.inspect_err(|_| self.app.bridging().counts.failures.add())?)
     }
 
     async fn look_up(&self, key: &ConfigurationKey) -> Result<(), BridgeError> {
         let _permit = self.look_ups.acquire().await;
         let is_known = self.misses.get(key).is_some_and(|at| at.elapsed() < MISSES.0);
-        if !is_known && !self.link.copy(key, IfMissing::Keep).await? {
+        if !is_known && !self.link()?.copy(key, IfMissing::Keep).await? {
             self.misses.insert(key.clone(), Instant::now());
         }
         Ok(())
@@ -78,7 +87,7 @@ impl WriteThrough {
 
     async fn write(&self, mut edit: Edit) -> Result<Outcome, BridgeError> {
         let _permit = self.writes.acquire().await;
-        let (link, key) = (&self.link, edit.action.key());
+        let (link, key) = (&self.link()?, edit.action.key());
         let key = &ConfigurationKey::new(&key.namespace, &key.group, &key.data_id);
         let base = edit
             .base
@@ -92,6 +101,14 @@ impl WriteThrough {
         }
         let before = link.here(key);
         if base.is_some_and(|base| base != before.as_ref().map_or(0, |release| release.version)) {
+            return Ok(Outcome::Refused);
+        }
+        // Any condition holds at Nacos for a configuration that it lacks.
+        if let Some(before) = before.as_deref()
+            && link.was_only_here(key, before)
+            && breaks_condition(&edit, before)
+            && !link.copy(key, IfMissing::Keep).await?
+        {
             return Ok(Outcome::Refused);
         }
         let request = request(key, &mut edit, base.map(|_| before.as_deref()));
@@ -127,10 +144,21 @@ impl WriteThrough {
 
     /// Copies after Nacos has decided a write. If other copies keep winning, they are newer than that write too.
     async fn catch_up(&self, key: &ConfigurationKey, if_missing: IfMissing) -> Result<(), BridgeError> {
-        match self.link.copy(key, if_missing).await {
+        match self.link()?.copy(key, if_missing).await {
             Ok(_) | Err(BridgeError::Contended) => Ok(()),
             Err(error) => Err(error),
         }
+    }
+}
+
+fn breaks_condition(edit: &Edit, present: &Release) -> bool {
+    let Action::Publish(publication) = &edit.action else {
+        return false;
+    };
+    match &publication.condition {
+        Condition::Md5(md5) => *md5 != present.md5_text(),
+        Condition::Absent => true,
+        Condition::None | Condition::UniqueApp => false,
     }
 }
 

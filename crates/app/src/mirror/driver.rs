@@ -2,18 +2,15 @@
 
 use std::collections::HashMap;
 use std::convert::Infallible;
+use std::future::pending;
 use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use rollcall_client::Client;
-use rollcall_client::direct::Connector;
 use rollcall_core::{Instance, Millis, Registry, ServiceKey};
 use rollcall_mirror::{Action, Failure, LinkEvent, LinkId, Machine, Member, Request, Role, TICK};
 use rollcall_node::Node;
 use rollcall_node::mirroring::{OwnershipView, Stage};
-use rollcall_outbound::nacos::{AdminClient, Login, NacosError};
-use rollcall_settings::tls::CommandTls;
 use tokio::sync::mpsc;
 use tokio::time::{MissedTickBehavior, interval};
 use tokio_util::task::AbortOnDropHandle;
@@ -21,57 +18,24 @@ use tracing::warn;
 
 use crate::application::Application;
 use crate::mirror::link::Link;
-use crate::mirror::state::Running;
+use crate::mirror::state::{Running, Source};
 use crate::mirror::{members, names, stored_copies};
 
-/// The application name of the bridge's connections at Nacos.
-pub const APP_NAME: &str = "rollcall-bridge";
-/// Time for a request. It is long because a timeout ends the connection, with all its instances.
-const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 /// Events that wait for the machine. Then the links stop reading.
 const MAX_EVENTS: usize = 64;
 /// Shortest time between two warnings in the log.
 const WARN_AGAIN: Millis = Millis::secs(30);
 
-/// The Nacos to mirror. Has no `Debug`, for the password.
-#[derive(Clone, Default, PartialEq, Eq)]
-pub struct Source {
-    /// The URL of each node with its context path, in the same order on all members.
-    pub nodes: Vec<String>,
-    /// User and password.
-    pub login: Option<(String, String)>,
-    /// Namespaces beside those that either side lists.
-    pub namespaces: Vec<String>,
-}
-
-/// A [`Source`] that cannot be used.
-#[derive(Debug, thiserror::Error)]
-pub enum MirrorError {
-    /// The client for gRPC refuses it.
-    #[error(transparent)]
-    Grpc(#[from] rollcall_client::Error),
-    /// The client for HTTP refuses it.
-    #[error(transparent)]
-    Http(#[from] NacosError),
-}
-
-/// Mirrors instances in both directions until the future is dropped. Then exported instances go, and mirrored ones stay.
-///
-/// # Errors
-/// At once, if `source` cannot be used. Failures of Nacos are retried.
-pub async fn run(app: Application, source: Source) -> Result<(), MirrorError> {
-    let login = source
-        .login
-        .clone()
-        .map(|(user, password)| Login { user, password });
-    let admins = source
-        .nodes
-        .iter()
-        .map(|url| AdminClient::new(url, login.clone(), &CommandTls::default()));
+/// Mirrors instances in both directions from the first of `sources` on, and moves to each later one without a gap. When the
+/// future is dropped, exported instances go, and mirrored ones stay.
+pub(crate) async fn run(app: Application, mut sources: mpsc::Receiver<Source>) -> Infallible {
+    let Some(source) = sources.recv().await else {
+        return pending().await;
+    };
     let seed = fastrand::u16(..);
     let running = Arc::new(Running {
-        machine: Mutex::new(Machine::new(source.nodes.len(), seed.into())),
-        admins: admins.collect::<Result<_, _>>()?,
+        machine: Mutex::new(Machine::new(source.admins.len(), seed.into())),
+        source: Mutex::new(Arc::new(source)),
         admin: usize::from(seed).into(),
         names: Mutex::default(),
         last_answer: Mutex::default(),
@@ -80,40 +44,27 @@ pub async fn run(app: Application, source: Source) -> Result<(), MirrorError> {
     let driver = Driver {
         app: &app,
         running: &running,
-        source: &source,
-        connector: Arc::new(connector(&source)?),
         events,
         links: HashMap::new(),
         next_warning: Millis(0),
     };
     *app.mirror().running.lock() = Arc::downgrade(&running);
-    let never = tokio::select! {
+    tokio::select! {
         never = driver.run(received) => never,
-        never = Box::pin(names::poll(&app, &running, &source.namespaces)) => never,
+        never = follow(&running, sources) => never,
+        never = Box::pin(names::poll(&app, &running)) => never,
         never = Box::pin(members::confirm_views(&app, &running)) => never,
         never = Box::pin(members::tell_awaited(&app)) => never,
         never = Box::pin(stored_copies::release(&app)) => never,
-    };
-    match never {}
+    }
 }
 
-pub(crate) fn connector(source: &Source) -> rollcall_client::Result<Connector> {
-    let mut builder = Client::builder(source.nodes.join(","))
-        .app_name(APP_NAME)
-        .request_timeout(REQUEST_TIMEOUT);
-    if let Some((user, password)) = &source.login {
-        builder = builder.login(user, password);
+async fn follow(running: &Running, mut sources: mpsc::Receiver<Source>) -> Infallible {
+    while let Some(source) = sources.recv().await {
+        running.machine.lock().reconnect(source.admins.len());
+        *running.source.lock() = Arc::new(source);
     }
-    let has_no_path = source
-        .nodes
-        .iter()
-        .all(|url| url.trim_end_matches('/').matches('/').count() == 2);
-    let connector = builder.connector()?;
-    Ok(if has_no_path {
-        connector.without_context_path()
-    } else {
-        connector
-    })
+    pending().await
 }
 
 struct ThisMember<'a> {
@@ -153,8 +104,6 @@ struct LinkTask {
 struct Driver<'a> {
     app: &'a Application,
     running: &'a Running,
-    source: &'a Source,
-    connector: Arc<Connector>,
     events: mpsc::Sender<(LinkId, LinkEvent)>,
     links: HashMap<LinkId, LinkTask>,
     next_warning: Millis,
@@ -237,11 +186,16 @@ impl Driver<'_> {
                 namespace,
                 delay,
             } => {
+                let source = self.running.source();
                 let link = Link {
                     id,
-                    connector: self.connector.clone(),
+                    connector: source.connector.clone(),
                     node,
-                    url: self.source.nodes.get(node).cloned().unwrap_or_default(),
+                    url: source
+                        .admins
+                        .get(node)
+                        .map(|admin| admin.url().into())
+                        .unwrap_or_default(),
                     namespace,
                     events: self.events.clone(),
                 };

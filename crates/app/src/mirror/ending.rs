@@ -1,70 +1,98 @@
 //! The end of a bridge: persistent instances of Nacos become native, and all mirrored rows go.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::try_join_all;
 use rollcall_core::events::Cause;
 use rollcall_core::registry::MirrorWrite;
-use rollcall_core::{Instance, ServiceKey};
+use rollcall_core::{Instance, Registry, ServiceKey};
 use rollcall_node::NodeError;
 use tokio::time::sleep;
 use tracing::warn;
 
 use crate::application::Application;
 use crate::mirror::stored_copies::AT_A_TIME;
-use crate::persistent_instances;
+use crate::persistent_instances::store;
 
 /// Pause before each round of removals. It lets all members list the adopted instances first.
 const PAUSE: Duration = Duration::from_secs(1);
+/// Longest pause. It doubles with each round that fails.
+const MAX_PAUSE: Duration = Duration::from_secs(30);
 /// Rounds in which only owners remove. Later each member removes what is left.
 const OWNER_ROUNDS: usize = 3;
 /// Least number of rounds, since other members may stop importing later.
 const ROUNDS: usize = 6;
-/// Pause after the store has refused an instance.
-const RETRY: Duration = Duration::from_secs(30);
+/// Instances of one service that are written to the store at a time.
+const IN_A_SERVICE: usize = 8;
+
+/// The mirrored persistent instances that the store lacks, or has in an older form.
+pub(crate) fn persistent_instances(registry: &Registry) -> Vec<(ServiceKey, Arc<Instance>)> {
+    let mut all = Vec::new();
+    for service in registry.mirrored_services() {
+        all.extend(
+            unadopted(registry, &service)
+                .into_iter()
+                .map(|it| (service.clone(), it)),
+        );
+    }
+    all
+}
+
+fn unadopted(registry: &Registry, service: &ServiceKey) -> Vec<Arc<Instance>> {
+    let mut rows = registry.bridged_rows(service);
+    rows.mirrored
+        .retain(|key, row| match registry.persistent_row(service, key) {
+            Some((_, time)) => time < row.stamp.time,
+            None => !rows.native.contains_key(key),
+        });
+    let instances = rows.mirrored.into_values().filter_map(|row| row.instance);
+    instances.filter(|instance| instance.is_persistent).collect()
+}
 
 /// Writes the mirrored persistent instances to the store, and returns their number. Can be repeated.
 ///
 /// # Errors
 /// The node or the store refuses one.
-pub async fn adopt_persistent(app: &Application) -> Result<usize, NodeError> {
-    adopt(app, &app.executor().node().registry().mirrored_services()).await
-}
-
-async fn adopt(app: &Application, services: &[ServiceKey]) -> Result<usize, NodeError> {
-    let mut found = Vec::new();
-    for service in services {
-        let rows = app.executor().node().registry().bridged_rows(service);
-        let mut mirrored: Vec<_> = rows
-            .mirrored
-            .into_values()
-            .filter_map(|row| row.instance)
-            .collect();
-        mirrored.retain(|it| it.is_persistent && !rows.native.contains_key(&it.row_key()));
-        found.extend(mirrored.into_iter().map(|instance| (service, instance)));
+pub(crate) async fn adopt_persistent(app: &Application) -> Result<usize, NodeError> {
+    let mut n_adopted = 0;
+    for services in app
+        .executor()
+        .node()
+        .registry()
+        .mirrored_services()
+        .chunks(AT_A_TIME)
+    {
+        let mut adoptions = Vec::new();
+        for service in services {
+            adoptions.push(adopt(app, service));
+        }
+        n_adopted += try_join_all(adoptions).await?.into_iter().sum::<usize>();
         tokio::task::consume_budget().await;
     }
-    for some in found.chunks(AT_A_TIME) {
-        let mut writes = Vec::new();
-        for (service, instance) in some {
-            writes.push(persistent_instances::store(
-                app,
-                service,
-                Instance::clone(instance),
-                None,
-            ));
-        }
-        try_join_all(writes).await?;
-    }
-    Ok(found.len())
+    Ok(n_adopted)
 }
 
-/// Removes all mirrored rows. A persistent instance that has come since [`adopt_persistent`] is adopted first.
-pub async fn remove_all(app: Application) {
-    let (exec, node) = (app.executor(), app.executor().node());
-    let mut round = 0;
+/// Reads each instance just before its write, so that one that is deregistered meanwhile does not come back.
+async fn adopt(app: &Application, service: &ServiceKey) -> Result<usize, NodeError> {
+    let registry = app.executor().node().registry();
+    let mut n_adopted = 0;
+    for _ in 0..unadopted(registry, service).len().div_ceil(IN_A_SERVICE) {
+        let mut writes = Vec::new();
+        for instance in unadopted(registry, service).into_iter().take(IN_A_SERVICE) {
+            writes.push(store(app, service, Arc::unwrap_or_clone(instance), None));
+        }
+        n_adopted += try_join_all(writes).await?.len();
+    }
+    Ok(n_adopted)
+}
+
+/// Removes all mirrored rows. They never expire, so this goes on while there are any.
+pub(crate) async fn remove_all(app: &Application) {
+    let node = app.executor().node();
+    let (mut round, mut pause) = (0, PAUSE);
     loop {
-        sleep(PAUSE).await;
+        sleep(pause).await;
         if !node.is_ready() {
             continue;
         }
@@ -75,28 +103,36 @@ pub async fn remove_all(app: Application) {
             return;
         }
         services.retain(|service| round > OWNER_ROUNDS || ownership.owner(service) == Some(registry.me()));
-        let mut failure = None;
-        for service in services {
-            match adopt(&app, std::slice::from_ref(&service)).await {
-                Ok(0) => {
-                    let writes = registry
-                        .bridged_rows(&service)
-                        .mirrored
-                        .into_keys()
-                        .map(MirrorWrite::Remove)
-                        .collect();
-                    exec.with_node(|_, turn| {
-                        registry.write_mirrored(&service, writes, Cause::BridgeEnded, turn)
-                    });
-                }
-                Ok(_) => {}
-                Err(error) => failure = Some((service, error)),
+        pause = match remove(app, &services).await {
+            Ok(()) => PAUSE,
+            Err(error) => {
+                warn!(%error, "instances of Nacos stay listed after the end of the bridge");
+                app.mirror().n_failures.add();
+                (pause * 2).min(MAX_PAUSE)
             }
-        }
-        if let Some((service, error)) = failure {
-            warn!(%service, %error, "a persistent instance of Nacos stays mirrored until it can be stored");
-            app.mirror().n_failures.add();
-            sleep(RETRY).await;
+        };
+    }
+}
+
+/// A service with persistent instances that have come since [`adopt_persistent`] has them adopted, and waits for the next round.
+async fn remove(app: &Application, services: &[ServiceKey]) -> Result<(), String> {
+    if services.is_empty() {
+        return Ok(());
+    }
+    // A member that was down may have missed the start of the next bridge. Learning of it drops this future.
+    app.store().catch_up().await.map_err(|error| error.to_string())?;
+    let (registry, mut result) = (app.executor().node().registry(), Ok(()));
+    for service in services {
+        match adopt(app, service).await {
+            Ok(0) => {
+                let rows = registry.bridged_rows(service).mirrored;
+                let writes = rows.into_keys().map(MirrorWrite::Remove).collect();
+                app.executor()
+                    .with_node(|_, turn| registry.write_mirrored(service, writes, Cause::BridgeEnded, turn));
+            }
+            Ok(_) => {}
+            Err(error) => result = Err(format!("{service}: {error}")),
         }
     }
+    result
 }

@@ -9,7 +9,7 @@
 //! | `driver` | feeds the machine, and carries out its actions |
 //! | `pass_through` | passes writes of persistent instances to Nacos |
 //! | `stored_copies` | lets imported persistent instances give way to their mirrors |
-//! | `ending` | what becomes of mirrored instances after a bridge |
+//! | `ending` | what becomes of mirrored instances after a bridge, and which ones a backup has |
 
 mod driver;
 mod ending;
@@ -20,8 +20,8 @@ pub(crate) mod pass_through;
 pub(crate) mod state;
 mod stored_copies;
 
-pub(crate) use driver::connector;
-pub use driver::{APP_NAME, MirrorError, Source, run};
-pub use ending::{adopt_persistent, remove_all};
+pub(crate) use driver::run;
+pub(crate) use ending::{adopt_persistent, persistent_instances, remove_all};
 pub use members::{Report, hand_over, older_members, reports};
 pub use rollcall_mirror::{ID_PREFIX, Refused, ServiceReport};
+pub(crate) use state::Source;

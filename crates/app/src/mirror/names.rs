@@ -1,11 +1,11 @@
 //! Polls the names of the services of Nacos, which has no pushes for them.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
 use std::time::Duration;
 
 use rollcall_core::ServiceKey;
-use rollcall_core::model::service_key::DEFAULT_NAMESPACE;
+use rollcall_core::model::service_key::{DEFAULT_NAMESPACE, GROUP_SEPARATOR};
 use rollcall_outbound::nacos::{AdminClient, ErrorKind, NacosError};
 
 use crate::application::Application;
@@ -14,13 +14,24 @@ use crate::mirror::state::Running;
 /// Pause between two polls.
 const POLL: Duration = Duration::from_secs(5);
 
-/// Gives the machine the names in the namespaces of both sides, and in the `named` ones.
-pub(super) async fn poll(app: &Application, running: &Running, named: &[String]) -> Infallible {
-    let mut with_services = BTreeSet::new();
+struct Names<'a> {
+    app: &'a Application,
+    running: &'a Running,
+    /// What the machine has, as `GROUP@@NAME` by namespace. Has no empty list.
+    known: BTreeMap<String, Vec<String>>,
+}
+
+/// Gives the machine the names in the namespaces of both sides, and in those that the operator has named.
+pub(super) async fn poll(app: &Application, running: &Running) -> Infallible {
+    let mut names = Names {
+        app,
+        running,
+        known: BTreeMap::new(),
+    };
     loop {
         let mut result = Ok(());
         for admin in running.admins_in_turn() {
-            result = read(app, running, admin, named, &mut with_services).await;
+            result = names.read(&admin).await;
             if result.is_ok() {
                 *running.last_answer.lock() = Some(app.executor().now().mono);
                 break;
@@ -32,44 +43,58 @@ pub(super) async fn poll(app: &Application, running: &Running, named: &[String])
     }
 }
 
-/// `with_services` has the namespaces that had services at the last poll. One that fails does not hold up the others.
-async fn read(
-    app: &Application,
-    running: &Running,
-    admin: &AdminClient,
-    named: &[String],
-    with_services: &mut BTreeSet<String>,
-) -> Result<(), NacosError> {
-    let mut namespaces = admin.naming_namespaces().await?;
-    let here = app.executor().node().registry().catalog().namespaces();
-    namespaces.extend(here.into_iter().map(String::from));
-    namespaces.extend(
-        named
-            .iter()
-            .chain(&*with_services)
-            .filter(|id| !id.is_empty())
-            .cloned(),
-    );
-    namespaces.insert(DEFAULT_NAMESPACE.into());
-    let mut result = Ok(());
-    for namespace in namespaces {
-        let names = match admin.services(&namespace).await {
-            Ok(names) => names,
-            Err(error) if matches!(error.kind, ErrorKind::Unreachable(_)) => return Err(error),
-            Err(error) => {
-                result = Err(error);
-                continue;
-            }
+impl Names<'_> {
+    async fn read(&mut self, admin: &AdminClient) -> Result<(), NacosError> {
+        let Some(mut all) = admin.service_names().await? else {
+            return self.read_each(admin).await;
         };
-        let keys = names
-            .iter()
-            .map(|it| ServiceKey::new(&namespace, &it.group, &it.name))
-            .collect();
-        running.machine.lock().set_names(&namespace, keys);
-        match names.is_empty() {
-            true => with_services.remove(&namespace),
-            false => with_services.insert(namespace),
-        };
+        for namespace in self.known.keys() {
+            all.entry(namespace.clone()).or_default();
+        }
+        all.into_iter()
+            .for_each(|(namespace, names)| self.set(namespace, names));
+        Ok(())
     }
-    result
+
+    /// A namespace that fails does not hold up the others.
+    async fn read_each(&mut self, admin: &AdminClient) -> Result<(), NacosError> {
+        let mut namespaces: BTreeSet<_> = admin.naming_namespaces().await?;
+        let here = self.app.executor().node().registry().catalog().namespaces();
+        namespaces.extend(here.into_iter().map(String::from));
+        namespaces.extend(
+            self.running
+                .source()
+                .namespaces
+                .iter()
+                .chain(self.known.keys())
+                .cloned(),
+        );
+        namespaces.insert(DEFAULT_NAMESPACE.into());
+        namespaces.remove("");
+        let mut result = Ok(());
+        for namespace in namespaces {
+            match admin.services(&namespace).await {
+                Ok(listed) => {
+                    let names = listed
+                        .iter()
+                        .map(|it| [&it.group, GROUP_SEPARATOR, &it.name].concat());
+                    self.set(namespace, names.collect());
+                }
+                Err(error) if matches!(error.kind, ErrorKind::Unreachable(_)) => return Err(error),
+                Err(error) => result = Err(error),
+            }
+        }
+        result
+    }
+
+    fn set(&mut self, namespace: String, names: Vec<String>) {
+        if self.known.remove(&namespace).unwrap_or_default() != names {
+            let pairs = names.iter().filter_map(|name| name.split_once(GROUP_SEPARATOR));
+            let keys = pairs.map(|(group, name)| ServiceKey::new(&namespace, group, name));
+            self.running.machine.lock().set_names(&namespace, keys.collect());
+        }
+        if !names.is_empty() {
+            self.known.insert(namespace, names);
+        }
+    }
 }

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use rollcall_core::events::Cause;
+use rollcall_core::registry::MirrorWrite;
 use rollcall_core::{Instance, ServiceKey};
 use rollcall_node::NodeError;
 use rollcall_outbound::nacos::{self, ErrorKind, ServiceName};
@@ -22,7 +24,8 @@ pub(crate) enum Write {
     Deregister,
 }
 
-/// Writes at Nacos, and waits a little for the mirror to show that. Returns false when no bridge runs.
+/// Writes at Nacos, and waits a little for the mirror to show that. Returns true when it does. It never shows a disabled
+/// instance, and nothing when no bridge runs.
 pub(crate) async fn pass(
     app: &Application,
     write: Write,
@@ -61,7 +64,21 @@ pub(crate) async fn pass(
         }
     };
     timeout_at(deadline, Box::pin(coming_back)).await.ok();
-    Ok(true)
+    Ok(instance.enabled && is_shown())
+}
+
+/// Hides what the mirror still has of a deregistered instance, which the end of the bridge would otherwise adopt.
+pub(crate) fn hide(app: &Application, service: &ServiceKey, ip: &str, port: u16) {
+    let registry = app.executor().node().registry();
+    let mut rows = registry.bridged_rows(service).mirrored;
+    rows.retain(|_, row| {
+        row.instance
+            .as_ref()
+            .is_some_and(|it| it.is_persistent && it.ip == ip && it.port == port)
+    });
+    let writes = rows.into_keys().map(MirrorWrite::Supersede).collect();
+    app.executor()
+        .with_node(|_, turn| registry.write_mirrored(service, writes, Cause::Deregistered, turn));
 }
 
 async fn send(

@@ -4,6 +4,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Weak};
 
 use parking_lot::Mutex;
+use rollcall_client::direct::Connector;
 use rollcall_core::{Count, Metrics, Millis};
 use rollcall_mirror::{Machine, Totals};
 use rollcall_outbound::nacos::AdminClient;
@@ -18,12 +19,21 @@ pub(crate) struct Mirror {
     pub(super) n_failures: Count,
 }
 
+/// The way to the Nacos that is mirrored.
+pub(crate) struct Source {
+    /// One for each node, in the same order on all members.
+    pub(crate) admins: Vec<AdminClient>,
+    /// For the same nodes.
+    pub(crate) connector: Arc<Connector>,
+    /// Namespaces beside those that either side lists.
+    pub(crate) namespaces: Vec<String>,
+}
+
 /// The mirror while a bridge runs.
 pub(super) struct Running {
     pub(super) machine: Mutex<Machine>,
-    /// One for each Nacos node; never empty.
-    pub(super) admins: Vec<AdminClient>,
-    /// Position of the one in use, modulo their number.
+    pub(super) source: Mutex<Arc<Source>>,
+    /// Position of the Nacos node in use, modulo their number.
     pub(super) admin: AtomicUsize,
     /// The result of the last poll for names; `None` before the first.
     pub(super) names: Mutex<Option<Result<(), String>>>,
@@ -32,12 +42,17 @@ pub(super) struct Running {
 }
 
 impl Running {
+    pub(super) fn source(&self) -> Arc<Source> {
+        self.source.lock().clone()
+    }
+
     /// The Nacos nodes, from the one in use on. Taking one makes it the one in use.
-    pub(super) fn admins_in_turn(&self) -> impl Iterator<Item = &AdminClient> {
-        let (first, n) = (self.admin.load(Ordering::Relaxed), self.admins.len());
+    pub(super) fn admins_in_turn(&self) -> impl Iterator<Item = AdminClient> {
+        let source = self.source();
+        let (first, n) = (self.admin.load(Ordering::Relaxed), source.admins.len());
         (first..first + n).filter_map(move |at| {
             self.admin.store(at % n, Ordering::Relaxed);
-            self.admins.get(at % n)
+            source.admins.get(at % n).cloned()
         })
     }
 

@@ -1,9 +1,11 @@
-//! The bridge to a Nacos server: one row, which all members follow.
+//! The bridge to a Nacos server: one row, which all members follow. While it runs, only copies change configurations.
+
+use std::ops::ControlFlow;
 
 use serde::{Deserialize, Serialize};
 
-use crate::parts::configurations::Key;
-use crate::parts::table_numbers::BRIDGE;
+use crate::parts::configurations::{self, Edit, Key, Release, first_number};
+use crate::parts::table_numbers::{BRIDGE, CONFIGURATION_HISTORY_OF, CONFIGURATIONS};
 use crate::parts::users::Secret;
 use crate::tables::Tables;
 
@@ -49,7 +51,11 @@ pub enum Command {
         base: u64,
         /// `None` ends it.
         bridge: Option<Box<Bridge>>,
+        /// The newest version of a release that was compared with Nacos. There must be no newer one.
+        compared: Option<u64>,
     },
+    /// Applies what Nacos has, whatever the rules say. After the end, the configuration must be unchanged since then.
+    Copy(Box<Edit>),
 }
 
 /// What a command has done.
@@ -59,6 +65,14 @@ pub enum Outcome {
     Done,
     /// The state has another version.
     Refused,
+    /// The state is not set, because a release is newer than the comparison.
+    Outdated,
+    /// What the edit of a copy has done.
+    Copied(configurations::Outcome),
+    /// Nothing is copied, because the configuration has changed since the end of the bridge.
+    Ended,
+    /// A command of another part is not applied, because it would change a configuration behind the back of Nacos.
+    Running,
 }
 
 impl State {
@@ -67,60 +81,155 @@ impl State {
     }
 }
 
+/// The version of the row, and whether a bridge runs. Does not decode the bridge.
+fn head(tables: &mut Tables<'_>) -> (u64, bool) {
+    let row = tables.get(BRIDGE, KEY).unwrap_or_default();
+    postcard::from_bytes::<(u64, Option<()>)>(&row)
+        .map_or((0, false), |(version, bridge)| (version, bridge.is_some()))
+}
+
+pub(super) fn is_running(tables: &mut Tables<'_>) -> bool {
+    head(tables).1
+}
+
+fn has_release_after(tables: &mut Tables<'_>, version: u64) -> bool {
+    let mut has_newer = false;
+    tables.scan(CONFIGURATIONS, &[], |_, row| {
+        has_newer |= postcard::from_bytes::<Release>(row).is_ok_and(|release| release.version > version);
+        ControlFlow::Continue(())
+    });
+    has_newer
+}
+
+/// Only the history knows of a removal.
+fn has_changed_after(tables: &mut Tables<'_>, key: &Key, version: u64) -> bool {
+    let releases = configurations::releases(tables, key);
+    let mut has_changed = releases.iter().any(|(_, release)| release.version > version);
+    let prefix = postcard::to_stdvec(key).unwrap_or_default();
+    tables.scan(CONFIGURATION_HISTORY_OF, &prefix, |row, _| {
+        has_changed |= row.last_chunk().copied().map(u64::from_be_bytes) > Some(first_number(version));
+        ControlFlow::Continue(())
+    });
+    has_changed
+}
+
 impl Command {
     pub(super) fn apply(self, tables: &mut Tables<'_>) -> Outcome {
-        let Command::Set { base, bridge } = self;
-        let present = tables.get(BRIDGE, KEY).and_then(|row| State::read(&row));
-        if present.map_or(0, |state| state.version) != base {
-            return Outcome::Refused;
+        let (version, is_running) = head(tables);
+        match self {
+            Command::Set { base, .. } if base != version => Outcome::Refused,
+            Command::Set { bridge, compared, .. } => {
+                if compared.is_some_and(|compared| has_release_after(tables, compared)) {
+                    return Outcome::Outdated;
+                }
+                let state = State {
+                    version: tables.version(),
+                    bridge: bridge.map(|bridge| *bridge),
+                };
+                tables.put(BRIDGE, KEY, postcard::to_stdvec(&state).unwrap_or_default());
+                Outcome::Done
+            }
+            Command::Copy(edit) if !is_running && has_changed_after(tables, edit.action.key(), version) => {
+                Outcome::Ended
+            }
+            Command::Copy(edit) => Outcome::Copied(configurations::edit(tables, *edit)),
         }
-        let state = State {
-            version: tables.version(),
-            bridge: bridge.map(|bridge| *bridge),
-        };
-        tables.put(BRIDGE, KEY, postcard::to_stdvec(&state).unwrap_or_default());
-        Outcome::Done
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::parts;
+    use crate::parts::configurations::rules::Exemption;
+    use crate::parts::configurations::{
+        Action, Attributes, Author, Condition, Kept, Origin, Outcome as Edited, Publication, Which,
+    };
     use crate::tables::MemoryRows;
+
+    fn key(data_id: &str) -> Key {
+        Key {
+            namespace: "n".into(),
+            group: "g".into(),
+            data_id: data_id.into(),
+        }
+    }
+
+    fn set(base: u64, bridge: Option<Bridge>, compared: Option<u64>) -> Command {
+        Command::Set {
+            base,
+            bridge: bridge.map(Box::new),
+            compared,
+        }
+    }
+
+    fn edit(action: Action) -> Edit {
+        let origin = Origin {
+            author: Author::default(),
+            time: 1,
+            kept: Kept {
+                since: 0,
+                bytes: u64::MAX,
+            },
+        };
+        Edit::plain(action, origin)
+    }
+
+    fn publication(data_id: &str) -> Edit {
+        edit(Action::Publish(Box::new(Publication {
+            key: key(data_id),
+            text: b"text".into(),
+            md5: [0; 16],
+            attributes: Attributes::default(),
+            audience: None,
+            condition: Condition::None,
+        })))
+    }
+
+    fn removal(data_id: &str, which: Which) -> Edit {
+        edit(Action::Remove(key(data_id), which))
+    }
+
+    fn local(edit: Edit) -> parts::Command {
+        parts::Command::Configurations(edit.into())
+    }
+
+    fn copy(edit: Edit) -> parts::Command {
+        parts::Command::Bridge(Command::Copy(Box::new(edit)))
+    }
+
+    /// Applies the commands with the versions 1, 2 and so on.
+    fn expect(steps: Vec<(parts::Command, parts::Outcome)>) {
+        let mut rows = MemoryRows::new();
+        for (version, (command, outcome)) in (1..).zip(steps) {
+            let found = command.apply(&mut Tables::new(&mut rows, version));
+            assert_eq!(found, outcome, "command {version}");
+        }
+    }
 
     #[test]
     fn a_state_is_set_only_on_its_base_and_its_bytes_never_change() {
-        let key = Key {
-            namespace: "n".into(),
-            group: "g".into(),
-            data_id: "d".into(),
-        };
         let source = Source {
             nodes: vec!["h".into()],
             login: Some(("u".into(), Secret("p".into()))),
             namespaces: vec!["x".into()],
         };
-        let bridge = Some(Box::new(Bridge {
+        let bridge = Bridge {
             source,
             started: 2,
-            only_here: vec![(key, 3)],
-        }));
-        let start = Command::Set { base: 0, bridge };
+            only_here: vec![(key("d"), 3)],
+        };
+        let start = set(0, Some(bridge), Some(4));
         let bytes = b"\x01\x01\x01h\x01\x01u\x01p\x01\x01x\x02\x01\x01n\x01g\x01d\x03".as_slice();
-        assert_eq!(postcard::to_stdvec(&start).unwrap(), [&[0, 0], bytes].concat());
+        assert_eq!(
+            postcard::to_stdvec(&start).unwrap(),
+            [&[0, 0], bytes, &[1, 4]].concat()
+        );
         let (mut rows, running) = (MemoryRows::new(), [&[7], bytes].concat());
         for (version, command, outcome, row) in [
             (7, start.clone(), Outcome::Done, running.clone()),
             (8, start, Outcome::Refused, running),
-            (
-                9,
-                Command::Set {
-                    base: 7,
-                    bridge: None,
-                },
-                Outcome::Done,
-                vec![9, 0],
-            ),
+            (9, set(7, None, None), Outcome::Done, vec![9, 0]),
         ] {
             let mut tables = Tables::new(&mut rows, version);
             assert_eq!(
@@ -128,5 +237,47 @@ mod tests {
                 (outcome, Some(row))
             );
         }
+    }
+
+    #[test]
+    fn a_local_write_comes_before_the_comparison_or_is_refused() {
+        use parts::Outcome::{Bridge as Of, Configurations as Local};
+        let start = |compared| parts::Command::Bridge(set(0, Some(Bridge::default()), Some(compared)));
+        let restored = Exemption {
+            is_copy: true,
+            ..Exemption::default()
+        };
+        let batch = configurations::Command::Batch(vec![publication("a")], restored);
+        expect(vec![
+            (local(publication("a")), Local(Edited::Published { version: 1 })),
+            (start(0), Of(Outcome::Outdated)),
+            (start(1), Of(Outcome::Done)),
+            (local(publication("a")), Of(Outcome::Running)),
+            (local(removal("a", Which::Formal)), Of(Outcome::Running)),
+            (parts::Command::Configurations(batch), Of(Outcome::Running)),
+            (local(removal("a", Which::Beta)), Local(Edited::Missing)),
+            (
+                copy(removal("a", Which::Formal)),
+                Of(Outcome::Copied(Edited::Removed)),
+            ),
+        ]);
+    }
+
+    #[test]
+    fn a_late_copy_undoes_no_write_from_after_the_end() {
+        use parts::Outcome::{Bridge as Of, Configurations as Local};
+        let copied = |version| Of(Outcome::Copied(Edited::Published { version }));
+        let set = |base, bridge| (parts::Command::Bridge(set(base, bridge, None)), Of(Outcome::Done));
+        expect(vec![
+            set(0, Some(Bridge::default())),
+            (copy(publication("kept")), copied(2)),
+            (copy(publication("removed")), copied(3)),
+            set(1, None),
+            (local(removal("removed", Which::Formal)), Local(Edited::Removed)),
+            (local(publication("new")), Local(Edited::Published { version: 6 })),
+            (copy(publication("removed")), Of(Outcome::Ended)),
+            (copy(removal("new", Which::Formal)), Of(Outcome::Ended)),
+            (copy(publication("kept")), copied(9)),
+        ]);
     }
 }

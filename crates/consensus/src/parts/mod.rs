@@ -37,7 +37,7 @@ pub enum Command {
     Rollouts(rollouts::Command),
     /// Opens or closes a proposal.
     Proposals(proposals::Command),
-    /// Starts or ends the bridge to Nacos.
+    /// Starts or ends the bridge to Nacos, or copies a configuration from there.
     Bridge(bridge::Command),
 }
 
@@ -88,17 +88,40 @@ impl Command {
             Command::Webhooks(_) => 3,
             Command::Configurations(
                 configurations::Command::Batch(..)
+                | configurations::Command::BatchWithInstances(..)
                 | configurations::Command::SetRule(_)
                 | configurations::Command::RemoveRule(_),
             ) => 5,
+            Command::Users(users::Command::PutMachine { .. }) => 5,
             Command::Users(command) if command.is_about_providers() => 5,
             Command::Configurations(configurations::Command::Edit(_)) => 2,
             Command::Instances(_) | Command::Configurations(_) | Command::Users(_) => 1,
         }
     }
 
+    /// Whether it may publish something, or remove a formal release.
+    fn changes_configurations(&self) -> bool {
+        use configurations::{Action, Command as Plain, Which};
+        let changes = |action: &Action| !matches!(action, Action::Remove(_, Which::Beta | Which::Tag(_)));
+        match self {
+            Command::Configurations(Plain::Remove(_, which, _)) => *which == Which::Formal,
+            Command::Configurations(Plain::Edit(edit)) => changes(&edit.action),
+            Command::Configurations(Plain::Batch(edits, _) | Plain::BatchWithInstances(edits, ..)) => {
+                edits.iter().any(|edit| changes(&edit.action))
+            }
+            Command::Configurations(Plain::Publish(..) | Plain::Promote(..))
+            | Command::Rollouts(rollouts::Command::Start(..))
+            | Command::Proposals(proposals::Command::Approve(..)) => true,
+            _ => false,
+        }
+    }
+
     /// Does what the command says.
     pub fn apply(self, tables: &mut Tables<'_>) -> Outcome {
+        // Its member has not known of the bridge yet.
+        if self.changes_configurations() && bridge::is_running(tables) {
+            return Outcome::Bridge(bridge::Outcome::Running);
+        }
         match self {
             Command::Instances(command) => Outcome::Instances(command.apply(tables)),
             Command::Configurations(command) => Outcome::Configurations(command.apply(tables)),

@@ -202,6 +202,9 @@ impl AdminClient {
         let page: Page<Configuration> = self
             .page(LIST, &self.search(name).await?, 1, PAGE_SIZES[0])
             .await?;
+        if page.items.len() < page.total.min(PAGE_SIZES[0]) {
+            return Err(self.error(ErrorKind::Incomplete(self.pick(LIST).await?.into())));
+        }
         let listed = page
             .items
             .into_iter()

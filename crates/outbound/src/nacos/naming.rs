@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use reqwest::Method;
-use serde::de::IgnoredAny;
 use serde::{Deserialize, Deserializer};
 use serde_json::{Value, json};
 
@@ -187,23 +186,30 @@ fn selector<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Value>, D::Erro
 }
 
 impl AdminClient {
-    /// The ids of the namespaces that may have services. Only before 3.0 does Nacos name those that nobody has created.
-    pub async fn naming_namespaces(&self) -> Result<BTreeSet<String>, NacosError> {
+    /// The names of all services as `GROUP@@NAME`, by namespace, in one small response. `None` from 3.0 on, which lists
+    /// only one namespace at a time.
+    pub async fn service_names(&self) -> Result<Option<BTreeMap<String, Vec<String>>>, NacosError> {
         #[derive(Deserialize)]
         struct Names {
             #[serde(alias = "META-INF/services")]
-            services: BTreeMap<String, Vec<IgnoredAny>>,
+            services: BTreeMap<String, Vec<String>>,
         }
+        if self.is_v3().await? {
+            return Ok(None);
+        }
+        let mut used = self
+            .get::<Names>(["/v1/ns/service/names"; 2], &[])
+            .await?
+            .services;
+        used.retain(|id, names| !id.is_empty() && !names.is_empty());
+        Ok(Some(used))
+    }
+
+    /// The ids of the namespaces that may have services. Only before 3.0 does Nacos name those that nobody has created.
+    pub async fn naming_namespaces(&self) -> Result<BTreeSet<String>, NacosError> {
         let created = self.namespaces().await?;
         let mut ids: BTreeSet<_> = created.iter().map(|it| it.normal_id().to_owned()).collect();
-        if !self.is_v3().await? {
-            let mut used = self
-                .get::<Names>(["/v1/ns/service/names"; 2], &[])
-                .await?
-                .services;
-            used.retain(|id, names| !id.is_empty() && !names.is_empty());
-            ids.extend(used.into_keys());
-        }
+        ids.extend(self.service_names().await?.unwrap_or_default().into_keys());
         Ok(ids)
     }
 

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use cluster_tests::client::merged;
-use http::StatusCode;
 use http::request::Parts;
+use http::{Method, StatusCode};
 use serde_json::{Value, json};
 
-use super::data::{Data, Fault, GROUP, PASSWORD, text};
+use super::data::{Data, Fault, GROUP, PASSWORD, SLOW, persistent_row, text};
 
 pub(super) fn respond(data: &mut Data, node: usize, head: &Parts, sent: &Value) -> Result<Value, StatusCode> {
     let path = head
@@ -59,7 +59,19 @@ pub(super) fn respond(data: &mut Data, node: usize, head: &Parts, sent: &Value) 
             })
             .collect()
         }
-        "v1/ns/service/names" => json!({"services": {"public": data.services()}}),
+        "v1/ns/service/names" => {
+            let names = data.services().into_iter().map(|name| format!("{GROUP}@@{name}"));
+            json!({"META-INF/services": {"public": Value::from_iter(names)}})
+        }
+        "v1/ns/instance" => {
+            let port = text(&sent["port"]).parse().map_err(|_| StatusCode::BAD_REQUEST)?;
+            data.write_persistent(
+                service,
+                port,
+                (head.method == Method::POST).then(|| persistent_row(port)),
+            );
+            json!("ok")
+        }
         "v1/ns/catalog/services" => {
             let names = data
                 .services()
@@ -82,6 +94,7 @@ pub(super) fn respond(data: &mut Data, node: usize, head: &Parts, sent: &Value) 
                 Vec::from_iter(here.map(|(_, it)| json!({"ip": "127.0.0.1", "app": it.labels["AppName"]})));
             json!({"count": all.len(), "subscribers": all})
         }
+        "v1/cs/configs" if sent["show"] == "all" && data.fault == Some(Fault::Blank) => Value::Null,
         "v1/cs/configs" if sent["show"] == "all" => json!(data.configurations.get(data_id)),
         "v1/cs/configs" if sent["beta"] == "true" => json!({"code": 200, "data": data.gray.get(data_id)}),
         "v1/cs/configs" => {
@@ -89,8 +102,11 @@ pub(super) fn respond(data: &mut Data, node: usize, head: &Parts, sent: &Value) 
                 .configurations
                 .iter()
                 .filter(|(id, _)| data_id.is_empty() || *id == data_id);
-            let items = Vec::from_iter(found.map(|(_, stored)| merged(stored.clone(), json!({"md5": null}))));
-            let n_sent = if data.fault == Some(Fault::ShortLists) {
+            let items = Vec::from_iter(found.map(|(id, stored)| {
+                let is_other = id == SLOW && data.fault == Some(Fault::Stalled);
+                merged(stored.clone(), json!({"md5": is_other.then_some("other")}))
+            }));
+            let n_sent = if matches!(data.fault, Some(Fault::ShortLists | Fault::Blank)) {
                 0
             } else {
                 items.len()

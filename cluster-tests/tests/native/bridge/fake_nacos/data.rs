@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use cluster_tests::Instance;
 use cluster_tests::client::merged;
 use cluster_tests::connection::{Payload, payload};
 use md5::{Digest, Md5};
@@ -9,10 +10,18 @@ use serde_json::{Value, json};
 use tokio::sync::mpsc::UnboundedSender;
 
 pub(crate) const PASSWORD: &str = "pass&word of Nacos";
+pub(crate) const SLOW: &str = "slow";
 pub(super) const GROUP: &str = "DEFAULT_GROUP";
 
 pub(crate) fn md5(content: &str) -> String {
     format!("{:032x}", u128::from_be_bytes(Md5::digest(content).into()))
+}
+
+pub(crate) fn persistent_row(port: u16) -> Value {
+    merged(
+        Instance::at("127.0.0.1", port).to_json(),
+        json!({"ephemeral": false}),
+    )
 }
 
 pub(super) fn text(value: &Value) -> &str {
@@ -32,6 +41,12 @@ pub(crate) enum Fault {
     ShortLists,
     /// Each connection reaches the other node than the last one.
     Balanced,
+    /// As `ShortLists`, and no detail finds its configuration.
+    Blank,
+    /// Lists have another content for [`SLOW`], and a request for its detail waits until this fault ends.
+    Stalled,
+    /// Changes of persistent instances are not pushed.
+    LatePushes,
 }
 
 pub(crate) struct Session {
@@ -55,6 +70,8 @@ pub(crate) struct Data {
     pub(crate) version: &'static str,
     pub(crate) members: Vec<String>,
     pub(crate) fault: Option<Fault>,
+    /// Requests that [`Fault::Stalled`] has held up.
+    pub(crate) n_stalled: usize,
     pub(crate) sessions: BTreeMap<Peer, Session>,
     pub(crate) persistent: BTreeMap<String, Vec<Value>>,
     /// As the admin API shows them, by data id.
@@ -104,6 +121,16 @@ impl Data {
             .filter(|it| it.subscribed.contains(service))
         {
             session.push("NotifySubscriberRequest", info.clone());
+        }
+    }
+
+    /// Removes the persistent instance with this port, and adds `new`.
+    pub(super) fn write_persistent(&mut self, service: &str, port: u16, new: Option<Value>) {
+        let rows = self.persistent.entry(service.into()).or_default();
+        rows.retain(|row| row["port"] != port);
+        rows.extend(new);
+        if self.fault != Some(Fault::LatePushes) {
+            self.push_list(service);
         }
     }
 

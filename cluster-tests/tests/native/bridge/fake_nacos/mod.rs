@@ -13,6 +13,7 @@ mod grpc;
 use std::convert::Infallible;
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::time::Duration;
 
 use anyhow::Result;
 use cluster_tests::ports::Block;
@@ -24,11 +25,13 @@ use hyper_util::rt::{TokioExecutor, TokioIo};
 use hyper_util::server::conn::auto::Builder;
 use parking_lot::{Mutex, MutexGuard};
 use reqwest::Url;
+use serde_json::Value;
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;
+use tokio::time::sleep;
 use tonic::body::Body;
 
-pub(super) use self::data::{Data, Fault, PASSWORD, Peer, md5};
+pub(super) use self::data::{Data, Fault, PASSWORD, Peer, SLOW, md5, persistent_row};
 
 pub(super) struct FakeNacos {
     data: Arc<Mutex<Data>>,
@@ -124,7 +127,14 @@ async fn respond(
         head.uri.query().unwrap_or_default(),
         String::from_utf8_lossy(&form)
     );
-    let parameters = Url::parse(&both).iter().flat_map(Url::query_pairs).collect();
+    let parameters: Value = Url::parse(&both).iter().flat_map(Url::query_pairs).collect();
+    let is_stalled = || data.lock().fault == Some(Fault::Stalled);
+    if parameters["dataId"] == SLOW && is_stalled() {
+        data.lock().n_stalled += 1;
+        while is_stalled() {
+            sleep(Duration::from_millis(5)).await;
+        }
+    }
     let (status, text) = match admin_api::respond(&mut data.lock(), peer.node, &head, &parameters) {
         Ok(json) => (http::StatusCode::OK, json.to_string()),
         Err(status) => (status, "refused".into()),
