@@ -143,6 +143,7 @@ def rollouts(call, base):
     started = call("StartRollout", {"content": "2", "baseVersion": version}, **name)
     call("GetRollout", **name)
     call("ControlRollout", {"id": started["id"], "action": "abort"}, **name)
+    call("GetRolloutContent", **name)
 
 
 def agents(call):

@@ -19,6 +19,7 @@ pub mod query;
 pub mod review;
 pub mod rollouts;
 mod scalars;
+mod short_list;
 mod sorting;
 pub mod webhooks;
 

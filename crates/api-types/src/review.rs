@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::configurations::ConfigurationType;
+use crate::configurations::{ConfigurationType, PublishBody};
 use crate::rollouts::RolloutPlan;
 use crate::{Json, Name, Nothing, Page, Paging, Time, U64};
 
@@ -167,6 +167,8 @@ pub struct ProposalBody {
     /// The application.
     pub application: Option<String>,
     /// The tags for searches.
+    #[serde(default, deserialize_with = "crate::short_list::optional")]
+    #[schemars(!default)]
     pub tags: Option<Vec<String>>,
     /// The approval starts a rollout with this plan. Without one, it does so only where a rule asks for it.
     pub plan: Option<RolloutPlan>,
@@ -191,6 +193,21 @@ pub struct ProposalDetails {
     pub tags: Option<Vec<String>>,
     /// The rollout that the author wants.
     pub plan: Option<RolloutPlan>,
+}
+
+impl ProposalDetails {
+    /// The publication of `content` with this note and these attributes.
+    pub fn into_publication(self, content: String, base_version: U64) -> PublishBody {
+        PublishBody {
+            content,
+            base_version,
+            note: self.note,
+            kind: self.kind,
+            description: self.description,
+            application: self.application,
+            tags: self.tags,
+        }
+    }
 }
 
 /// An open proposal.

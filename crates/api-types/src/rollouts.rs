@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::configurations::ConfigurationType;
+use crate::configurations::{ConfigurationType, PublishBody};
 use crate::{Json, May, MissingMember, Name, Nothing, Page, Paging, Span, Time, U64};
 
 crate::endpoints! {
@@ -13,6 +13,10 @@ crate::endpoints! {
     ///
     /// Until it ends, its content is the gray release by IP addresses.
     GetRollout: GET "rollout" (Name, Nothing) -> Json<RolloutStatus>;
+    /// Reads the content of the last rollout of a configuration, also after its withdrawal.
+    ///
+    /// 404 when the rollout was dismissed, or the history has dropped the content.
+    GetRolloutContent: GET "rollout/content" (Name, Nothing) -> Json<RolloutContent>;
     /// Checks a plan, and says how many listeners each step would reach. Changes nothing, and asks no health path.
     PreviewRollout: POST "rollout/preview" (Name, Json<RolloutPlan>) -> Json<RolloutPreview>;
     /// Starts a rollout: the listeners of the first step get the content.
@@ -42,7 +46,11 @@ pub struct RolloutsQuery {
 pub struct RolloutPlan {
     /// How many addresses have the content at each step: rising counts such as `3`, then rising shares such as `10%`. At most
     /// 10; the default is `1`, `10%`, `50%`. The publication for everybody follows the last one.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[serde(
+        default,
+        skip_serializing_if = "Vec::is_empty",
+        deserialize_with = "crate::short_list::required"
+    )]
     pub steps: Vec<String>,
     /// How long each step is watched once its listeners have the content, from `1s` to `1d`. The default is `2m`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -82,7 +90,34 @@ pub struct RolloutBody {
     /// The application.
     pub application: Option<String>,
     /// The tags for searches.
+    #[serde(default, deserialize_with = "crate::short_list::optional")]
+    #[schemars(!default)]
     pub tags: Option<Vec<String>>,
+}
+
+impl RolloutBody {
+    /// The publication with which the rollout ends, and the way there.
+    pub fn into_parts(self) -> (PublishBody, RolloutPlan) {
+        let publication = PublishBody {
+            content: self.content,
+            base_version: self.base_version,
+            note: self.note,
+            kind: self.kind,
+            description: self.description,
+            application: self.application,
+            tags: self.tags,
+        };
+        (publication, self.plan)
+    }
+}
+
+/// What a rollout publishes, or would have published.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct RolloutContent {
+    /// The rollout.
+    pub id: U64,
+    /// The content.
+    pub content: String,
 }
 
 /// What a plan would do now.
@@ -190,6 +225,8 @@ pub enum RolloutCause {
     SilentMember,
     /// The store has no leader, so the rollout can neither go on nor be withdrawn.
     NoQuorum,
+    /// A bridge to Nacos runs, so the content cannot be published.
+    Bridge,
     /// It has come from a backup.
     Restored,
     /// A person has asked for it.

@@ -101,7 +101,9 @@ impl Application {
         settings: FeatureSettings,
     ) -> Self {
         let (node, clock, sources) = (executor.node(), executor.clock(), executor.sources());
-        let configurations = Arc::new(Configurations::new(store.clone(), settings.configurations));
+        let rollouts = Rollouts::start(&executor, &settings.webhooks);
+        let configurations = Configurations::new(store.clone(), settings.configurations, rollouts.clone());
+        let configurations = Arc::new(configurations);
         configurations.add_metrics(sources);
         node.configuration_watches
             .set_names(configurations.table().clone());
@@ -126,7 +128,7 @@ impl Application {
             refusals: Refusals::start(sources),
             mirror: Mirror::start(sources),
             lost_services: LostServices::default(),
-            rollouts: Rollouts::start(&executor, &settings.webhooks),
+            rollouts,
             webhooks: Webhooks::new(settings.webhooks, executor.clone(), store.clone()),
             peers,
             dns,

@@ -10,7 +10,6 @@ use rollcall_platform::supervision::SUPERVISOR;
 use tokio::time::{Instant, sleep};
 use tracing::warn;
 
-use crate::ai::index::is_of_manifest;
 use crate::application::Application;
 use crate::leader_wait::{LEADER, RETRY};
 use crate::{bridge, events, persistent_instances};
@@ -45,16 +44,7 @@ pub async fn follow(app: Application, mut changes: Changes) {
                         Change::Configuration(ConfigurationChange::Recorded(entry)) => {
                             events::configurations::record(node, &entry)
                         }
-                        Change::Configuration(change) => {
-                            let is_of_manifest = is_of_manifest(&change);
-                            match app.rollouts().step_in(&change) {
-                                Some(key) => configurations.take_step(&key, change, node, turn),
-                                None => configurations.take(change, node, turn),
-                            }
-                            if is_of_manifest {
-                                app.ai().invalidate();
-                            }
-                        }
+                        Change::Configuration(change) => configurations.take(change, node, turn),
                         Change::Proposal(change) => app.proposals().take(change),
                         Change::Users(change) => users.take(*change),
                         Change::Rollout(change) => app.rollouts().take(change),
@@ -69,7 +59,6 @@ pub async fn follow(app: Application, mut changes: Changes) {
                 configurations.complete(node, turn);
                 app.rollouts().complete();
                 app.proposals().complete();
-                app.ai().invalidate();
                 users.complete();
             }
         });

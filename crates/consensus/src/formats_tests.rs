@@ -272,6 +272,7 @@ fn forms_of_users() -> Vec<(&'static str, Vec<u8>)> {
         networks: vec!["::1".into()],
         created: 2,
         expires: Some(3),
+        maker: None,
     };
     let edits = vec![
         users::Edit::Password(secret()),
@@ -345,6 +346,14 @@ fn forms_of_providers() -> Vec<(&'static str, Vec<u8>)> {
         [5, 5]
     );
     applied_to_users(commands)
+}
+
+fn form_of_batch_with_instances() -> (&'static str, Vec<u8>) {
+    let instances = vec![Instances::Delete { key: key() }];
+    let batch = configurations::Command::BatchWithInstances(Vec::new(), Default::default(), instances);
+    let command = Command::Configurations(batch);
+    assert_eq!(command.level(), 5);
+    ("command", postcard::to_stdvec(&command).unwrap())
 }
 
 /// The commands of level 2, the entry of the history with a note, and the introduction that names this level.
@@ -534,6 +543,7 @@ fn forms() -> String {
         .chain(crate::parts::rollouts::tests::forms())
         .chain(crate::parts::proposals::tests::forms())
         .chain(forms_of_providers())
+        .chain([form_of_batch_with_instances()])
     {
         add(name, &bytes);
     }

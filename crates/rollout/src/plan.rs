@@ -8,6 +8,8 @@ use serde::{Deserialize, Serialize};
 use url::Url;
 
 const MAX_STEPS: usize = 10;
+/// Longest text of a step, in bytes. Rules and proposals keep their plans as they were written.
+const MAX_STEP_TEXT: usize = 20;
 const DEFAULT_STEPS: [StepSize; 3] = [StepSize::Count(1), StepSize::Percent(10), StepSize::Percent(50)];
 const DEFAULT_WAIT: Span = Span(120_000);
 const WAITS: std::ops::RangeInclusive<Span> = Span(1_000)..=Span(86_400_000);
@@ -35,6 +37,11 @@ impl StepSize {
     }
 
     fn read(text: &str) -> Result<Self, String> {
+        if text.len() > MAX_STEP_TEXT {
+            return Err(format!(
+                "a step such as 3 or 10% has at most {MAX_STEP_TEXT} bytes"
+            ));
+        }
         let size = match text.trim().strip_suffix('%') {
             Some(share) => share.trim_end().parse().map(StepSize::Percent),
             None => text.trim().parse().map(StepSize::Count),

@@ -69,6 +69,8 @@ pub enum Obstacle {
     HealthPath(String),
     #[error("the check URL does not respond with 200 now. Check it, and the setting health_check_networks")]
     CheckUrl,
+    #[error("it cannot go on before the bridge to Nacos has finished")]
+    Bridge,
     #[error("its rollout is {0}")]
     State(String),
 }
@@ -128,6 +130,7 @@ impl Rollout {
             (RolloutAction::Abort, State::Running | State::Paused) => {
                 Ok(self.turned(State::Aborted, by, now))
             }
+            (RolloutAction::Promote | RolloutAction::Resume, _) if survey.has_bridge => Err(Obstacle::Bridge),
             (RolloutAction::Promote, State::Running | State::Paused) => Ok(self
                 .excusing(survey, now)
                 .at_step(self.plan.steps.len() + 1, survey, now)),
@@ -139,7 +142,7 @@ impl Rollout {
     fn resumed(&self, survey: &Survey, now: Time) -> Result<Self, Obstacle> {
         let next = match self.finding.as_ref().map(|finding| finding.cause) {
             Some(Cause::NoSignal) => self.advanced(survey, now),
-            Some(Cause::Operator) => self.at_step(self.step(), survey, now),
+            Some(Cause::Operator | Cause::Bridge) => self.at_step(self.step(), survey, now),
             _ => self.excusing(survey, now).at_step(self.step(), survey, now),
         };
         (next.n_watched() > 0)

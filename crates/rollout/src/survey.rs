@@ -18,6 +18,8 @@ pub struct Survey {
     pub addresses: BTreeMap<SmolStr, Address>,
     /// A member whose listeners are missing.
     pub silent_member: Option<String>,
+    /// True while a bridge runs, during which nothing can be promoted.
+    pub has_bridge: bool,
     /// Whether the check URL has passed, if there is one.
     pub check: Option<bool>,
 }

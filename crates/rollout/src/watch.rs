@@ -9,6 +9,7 @@ use rollcall_api_types::rollouts::{
     RolloutProgress, RolloutState as State,
 };
 use rollcall_api_types::{Span, Time};
+use rollcall_core::model::host;
 use smol_str::SmolStr;
 
 use crate::rollout::Rollout;
@@ -47,6 +48,11 @@ pub struct Watch {
     /// When the watch has first seen that stage.
     stage_began: u64,
     survey: Option<Survey>,
+    /// True until the passes of that survey were compared with those in the rollout.
+    has_new_survey: bool,
+    /// How listeners spell their addresses, where that is not the canonical form. Made when a sign needs it, and with the
+    /// `changed` of the rollout whose addresses it has.
+    spellings: Option<(Time, BTreeMap<SmolStr, SmolStr>)>,
     /// When each address has listened last.
     listened: BTreeMap<SmolStr, u64>,
     /// The last failure of each address.
@@ -68,16 +74,37 @@ pub struct Watch {
 }
 
 impl Watch {
-    /// Takes an event of the journal. Its IP address must be spelled as listeners spell it.
+    /// Takes an event of the journal.
     pub fn note(&mut self, rollout: &Rollout, event: &Event) {
         if event.kind == EventKind::MemberDown {
             self.member_lost = self.member_lost.max(Some(event.time));
         }
         if let Some((ip, sign)) = Sign::of(event)
-            && (rollout.chosen.contains_key(&ip) || self.listened.contains_key(&ip))
+            && let Some(ip) = self.listener_at(rollout, &ip)
         {
             self.add(rollout, ip, sign);
         }
+    }
+
+    /// The address of an instance as its listener spells it. IPv6 has many spellings.
+    fn listener_at(&mut self, rollout: &Rollout, ip: &str) -> Option<SmolStr> {
+        self.spellings.take_if(|(changed, _)| *changed != rollout.changed);
+        let (_, spellings) = self.spellings.get_or_insert_with(|| {
+            let all = self.listened.keys().chain(rollout.chosen.keys());
+            let all = all.map(|ip| (SmolStr::from(host::canonical(ip)), ip.clone()));
+            (
+                rollout.changed,
+                all.filter(|(canonical, ip)| canonical != ip).collect(),
+            )
+        });
+        let canonical = host::canonical(ip);
+        let spelled = spellings.get(&*canonical).map(SmolStr::as_str);
+        let all = [Some(ip), Some(&*canonical), spelled].into_iter().flatten();
+        let mut all = all.filter(|spelled| host::is_same(spelled, ip));
+        let chosen = all.clone().find(|ip| rollout.chosen.contains_key(*ip));
+        chosen
+            .or_else(|| all.find(|ip| self.listened.contains_key(*ip)))
+            .map(SmolStr::new)
     }
 
     fn add(&mut self, rollout: &Rollout, ip: SmolStr, sign: Sign) {
@@ -141,7 +168,7 @@ impl Watch {
             .map(|(_, since)| since);
         self.hold = hold(rollout, &survey, now.wall).map(|hold| (hold, held_since.unwrap_or(now.mono)));
         self.waits_since = self.hold.is_none().then(|| self.waits_since.unwrap_or(now.mono));
-        self.survey = Some(survey);
+        (self.survey, self.has_new_survey, self.spellings) = (Some(survey), true, None);
     }
 
     fn count_failures(&mut self, rollout: &Rollout, survey: &Survey, time: Time) {
@@ -211,7 +238,8 @@ impl Watch {
         }
         let survey = self.survey.as_ref()?;
         if !self.is_due(rollout, survey.began) || self.failing(rollout, now.wall).is_some() {
-            return self.with_new_passes(rollout);
+            let is_new = std::mem::take(&mut self.has_new_survey);
+            return is_new.then(|| self.with_new_passes(rollout)).flatten();
         }
         let (plan, mut chosen) = (
             &rollout.plan,
@@ -247,8 +275,14 @@ impl Watch {
             .hold
             .as_ref()
             .filter(|(hold, since)| hold.cause != Cause::SilentMember && now.mono >= since + PATIENCE);
+        // A survey from before a person has resumed would pause again.
+        let bridge = self
+            .survey
+            .as_ref()
+            .filter(|survey| survey.has_bridge && survey.began >= self.stage_began);
         first(rollout, &self.departures)
             .or(gap)
+            .or(bridge.map(|_| finding(Cause::Bridge, None, now.wall)))
             .or(stuck.map(|(hold, _)| hold.clone()))
     }
 

@@ -27,6 +27,7 @@ pub fn finding(cause: Cause, subject: Option<&str>, time: Time) -> RolloutFindin
         Cause::NoQuorum => {
             "no leader responds; without a quorum the rollout can neither go on nor be withdrawn".into()
         }
+        Cause::Bridge => "a bridge to Nacos has started; resume after it has finished, or abort".into(),
         Cause::Restored => "it has come from a backup".into(),
         Cause::Operator => format!("by {it}"),
         Cause::Other => "for a cause that only a later version knows".into(),

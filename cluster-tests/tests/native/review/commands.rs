@@ -11,7 +11,7 @@ use crate::cli::shell::Shell;
 /// Runs the last line of what `show` prints of the first proposal.
 const APPROVE: &str = "$(rollcall config proposal show $(rollcall config proposal list | awk 'NR == 2 { print $1 }') | sed -n 's/^to approve: //p')";
 
-async fn shell(node: &Node, name: &str, password: &str) -> Result<Shell> {
+pub(super) async fn shell(node: &Node, name: &str, password: &str) -> Result<Shell> {
     let shell = Shell::new()?;
     let login = format!(
         "ROLLCALL_PASSWORD={password} rollcall login --node {} --user {name}",

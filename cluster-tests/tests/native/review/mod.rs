@@ -4,6 +4,7 @@ mod commands;
 mod every_write;
 mod proposals;
 mod rules;
+mod second_user;
 
 use std::time::Duration;
 

@@ -10,13 +10,13 @@ use super::{CONFIGURATION, PATIENCE, RULE, change, listener, lists, responds, st
 use crate::api::Api;
 use crate::webhooks::receiver::{Receiver, Response};
 
-const PROPOSAL: &str = "proposal?name=c.yaml";
+pub(super) const PROPOSAL: &str = "proposal?name=c.yaml";
 
-fn query(proposal: &Value) -> String {
+pub(super) fn query(proposal: &Value) -> String {
     format!("name=c.yaml&id={}", proposal["id"].as_str().unwrap_or_default())
 }
 
-async fn approve(api: &Api, proposal: &Value, status: u16, text: &str) -> Result<()> {
+pub(super) async fn approve(api: &Api, proposal: &Value, status: u16, text: &str) -> Result<()> {
     let body = json!({"digest": proposal["digest"], "remark": "looks right"});
     responds(
         api,

@@ -104,3 +104,20 @@ async fn only_an_exempt_role_a_revert_and_an_override_pass_a_rule_and_they_leave
         .await
         .map(drop)
 }
+
+#[tokio::test]
+async fn an_exempt_role_writes_in_the_moment_in_which_the_first_rule_is_set() -> Result<()> {
+    let (cluster, admin) = start(Cluster::builder(1)).await?;
+    let dubbo = user(cluster.node(0), "dubbo", "rw").await?;
+    for round in 0..20 {
+        let (rule, content) = (
+            json!({"review": true, "exemptRoles": ["dubbo"]}),
+            format!("b: {round}"),
+        );
+        let body = change(&dubbo, &content).await?;
+        tokio::try_join!(admin.put(RULE, rule), dubbo.put(CONFIGURATION, body))?;
+        assert_eq!(admin.get(CONFIGURATION).await?["content"], content);
+        admin.delete(RULE).await?;
+    }
+    Ok(())
+}

@@ -43,6 +43,15 @@ async fn a_withdrawal_is_named_by_the_command_an_event_a_webhook_and_why() -> Re
     assert_has(&printed.output, &line);
     assert_eq!(applications[0].gets("old").await?, ["old", "secret value", "old"]);
 
+    assert_has(
+        &printed.output,
+        "`rollcall config rollout get -n public orders.txt`",
+    );
+    assert_eq!(
+        command(node, "config rollout get orders.txt").await?.ok()?,
+        "secret value"
+    );
+
     command(node, "config undo orders.txt")
         .await?
         .refused("taken back already")?;
@@ -90,6 +99,14 @@ async fn a_withdrawal_is_named_by_the_command_an_event_a_webhook_and_why() -> Re
     receiver.takes("rollout.promoted orders.txt").await;
     command(node, "config rollout dismiss orders.txt").await?.ok()?;
     assert!(api.all("rollouts").await?.is_empty());
+    api.refused(
+        Method::GET,
+        "rollout/content?name=orders.txt",
+        None,
+        404,
+        "notFound",
+    )
+    .await?;
     Ok(())
 }
 

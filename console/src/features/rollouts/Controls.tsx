@@ -1,8 +1,9 @@
 // The buttons of a rollout, and their dialogs.
+import { useQuery } from '@tanstack/react-query';
 import { ArrowUpToLine, FileDiff, Pause, Play, Undo2, X } from 'lucide-react';
 import { useState } from 'react';
-import { call } from '@/api/client';
-import { NO_RELEASE, useListedGrayRelease } from '@/features/configuration/data';
+import { call, send } from '@/api/client';
+import { NO_RELEASE } from '@/features/configuration/data';
 import { DiffView } from '@/features/configuration/editor/DiffView';
 import { usePublishedLabel } from '@/features/configuration/review/ReviewDialog';
 import type { Workbench } from '@/features/configuration/use-workbench';
@@ -30,9 +31,10 @@ export function Controls({ bench, rollout }: { bench: Workbench; rollout: Rollou
   const [chosen, setChosen] = useState<Control | 'changes'>();
   const { name: query, needs } = bench;
   const close = () => setChosen(undefined);
+  const isPublished = rollout.state === 'watching' || rollout.state === 'promoted';
   return (
     <div className="row">
-      {isGray(rollout) && (
+      {!isPublished && (
         <Button icon={FileDiff} variant="quiet" onPress={() => setChosen('changes')}>
           {t.changes}
         </Button>
@@ -48,9 +50,9 @@ export function Controls({ bench, rollout }: { bench: Workbench; rollout: Rollou
           {t.actions[control]}
         </Button>
       ))}
-      {chosen === 'changes' && isGray(rollout) && (
+      {chosen === 'changes' && !isPublished && (
         <Dialog title={<SafeText>{query.name}</SafeText>} namespace={query.namespace} size="full" onClose={close}>
-          <Changes bench={bench} />
+          <Changes bench={bench} rollout={rollout} />
         </Dialog>
       )}
       {chosen && chosen !== 'changes' && (
@@ -68,28 +70,32 @@ export function Controls({ bench, rollout }: { bench: Workbench; rollout: Rollou
           onClose={close}
         >
           <p>{t.effects[chosen]}</p>
-          {chosen === 'promote' && isGray(rollout) && <Changes bench={bench} />}
+          {chosen === 'promote' && isGray(rollout) && <Changes bench={bench} rollout={rollout} />}
         </ActionDialog>
       )}
     </div>
   );
 }
 
-function Changes({ bench: { name, configuration, format } }: { bench: Workbench }) {
+/** Compares with the present content, so that a withdrawn one can be repaired. */
+function Changes({ bench: { name, configuration, format }, rollout }: { bench: Workbench; rollout: Rollout }) {
   const t = useMessages(rolloutMessages);
   const publishedLabel = usePublishedLabel();
   const { version, content } = configuration ?? NO_RELEASE;
+  const query = useQuery({
+    queryKey: ['rollout/content', name, rollout.id],
+    queryFn: ({ signal }) => send(call('GET', 'rollout/content', { query: name }), signal),
+    staleTime: 'static',
+  });
   return (
-    <Loaded query={useListedGrayRelease(name, configuration?.gray[0])}>
-      {(gray) =>
-        gray && (
-          <DiffView
-            format={format}
-            before={{ label: publishedLabel(version), content }}
-            after={{ label: t.newContent, content: gray.content }}
-          />
-        )
-      }
+    <Loaded query={query}>
+      {(found) => (
+        <DiffView
+          format={format}
+          before={{ label: publishedLabel(version), content }}
+          after={{ label: t.newContent, content: found.content }}
+        />
+      )}
     </Loaded>
   );
 }

@@ -27,6 +27,8 @@ pub struct PublishBody {
     /// The application, in at most 128 characters.
     pub application: Option<String>,
     /// At most 5 tags for searches, each of at most 64 characters, without a comma.
+    #[serde(default, deserialize_with = "crate::short_list::optional")]
+    #[schemars(!default)]
     pub tags: Option<Vec<String>>,
 }
 

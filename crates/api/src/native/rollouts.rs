@@ -2,8 +2,8 @@
 
 use rollcall_api_types::Page;
 use rollcall_api_types::rollouts::{
-    ControlRollout, DismissRollout, GetRollout, ListRollouts, PreviewRollout, Rollout, RolloutPreview,
-    RolloutStatus, StartRollout,
+    ControlRollout, DismissRollout, GetRollout, GetRolloutContent, ListRollouts, PreviewRollout, Rollout,
+    RolloutContent, RolloutPreview, RolloutStatus, StartRollout,
 };
 use rollcall_app::rollouts::{control, start, status};
 use rollcall_node::{Subject, Verb};
@@ -20,6 +20,7 @@ pub(super) fn rows() -> Vec<Row> {
             list,
         ),
         row::<GetRollout, _>(Verb::Read, configuration, get),
+        row::<GetRolloutContent, _>(Verb::Read, configuration, content),
         row::<PreviewRollout, _>(Verb::Read, configuration, preview),
         row::<StartRollout, _>(Verb::Write, configuration, begin).with_texts(),
         row::<ControlRollout, _>(Verb::Write, configuration, act),
@@ -37,6 +38,10 @@ async fn list(request: Request<ListRollouts>) -> Result<Page<Rollout>, Failure> 
 
 async fn get(request: Request<GetRollout>) -> Result<RolloutStatus, Failure> {
     Ok(status::status(request.app.application(), &request.sender, &request.query).await?)
+}
+
+async fn content(request: Request<GetRolloutContent>) -> Result<RolloutContent, Failure> {
+    Ok(status::content(request.app.application(), &request.query).await?)
 }
 
 async fn preview(request: Request<PreviewRollout>) -> Result<RolloutPreview, Failure> {

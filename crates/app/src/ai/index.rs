@@ -3,7 +3,6 @@
 use std::collections::HashMap;
 use std::ops::ControlFlow;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::Bytes;
 use parking_lot::RwLock;
@@ -13,13 +12,14 @@ use rollcall_ai::definition::Definition;
 use rollcall_ai::layout::{Location, manifest_group};
 use rollcall_ai::manifest::Manifest;
 use rollcall_ai::{AiKind, SpecError};
-use rollcall_consensus::parts::configurations::{Change, Release};
+use rollcall_consensus::parts::configurations::Release;
 use rollcall_core::ConfigurationKey;
 use rollcall_platform::metrics::{Sources, counters};
 use smol_str::SmolStr;
 use tracing::warn;
 
 use super::error::AiError;
+use crate::configs::group_watch::GroupWatch;
 use crate::configs::{Configurations, Refusal};
 
 /// Memory for prepared versions, in bytes.
@@ -87,8 +87,7 @@ impl<K> Weighter<K, Arc<Prepared>> for ByLength {
 /// The index.
 pub struct AiIndex {
     configurations: Arc<Configurations>,
-    /// Rises after each change of a manifest.
-    generation: AtomicU64,
+    manifests: Arc<GroupWatch>,
     catalogs: RwLock<HashMap<(AiKind, SmolStr), Arc<Catalog>>>,
     /// Lets the queries after a change share one scan.
     scanning: tokio::sync::Mutex<()>,
@@ -97,30 +96,19 @@ pub struct AiIndex {
     counts: Arc<Counts>,
 }
 
-/// True for a change after which [`AiIndex::invalidate`] is due.
-pub(crate) fn is_of_manifest(change: &Change) -> bool {
-    let groups = [AiKind::Mcp, AiKind::Agent].map(manifest_group);
-    matches!(change, Change::Release { key, .. } if groups.contains(&key.group.as_str()))
-}
-
 impl AiIndex {
     pub(crate) fn new(configurations: Arc<Configurations>, sources: &Sources) -> Self {
         let counts = Arc::new(Counts::default());
         let counted = counts.clone();
         sources.add(move |_, out| counted.metrics(out));
         AiIndex {
+            manifests: configurations.watch_groups([AiKind::Mcp, AiKind::Agent].map(manifest_group)),
             configurations,
-            generation: AtomicU64::new(0),
             catalogs: RwLock::default(),
             scanning: tokio::sync::Mutex::default(),
             prepared: Cache::with_weighter(128, CACHE_BYTES, ByLength),
             counts,
         }
-    }
-
-    /// Call this after the table of configurations has the change.
-    pub(crate) fn invalidate(&self) {
-        self.generation.fetch_add(1, Ordering::AcqRel);
     }
 
     pub(super) fn count_conflict(&self) {
@@ -129,10 +117,7 @@ impl AiIndex {
 
     /// The manifests in this member's copy of the store. Parses only those that have changed.
     pub(super) async fn catalog(&self, kind: AiKind, namespace: &str) -> Result<Arc<Catalog>, Refusal> {
-        let (wanted, key) = (
-            self.generation.load(Ordering::Acquire),
-            (kind, SmolStr::new(namespace)),
-        );
+        let (wanted, key) = (self.manifests.generation(), (kind, SmolStr::new(namespace)));
         let known = || self.catalogs.read().get(&key).cloned();
         let current = || known().filter(|catalog| catalog.generation >= wanted);
         if let Some(catalog) = current() {
@@ -152,7 +137,7 @@ impl AiIndex {
     }
 
     async fn scan(&self, kind: AiKind, namespace: &str, former: &Catalog) -> Result<Catalog, Refusal> {
-        let generation = self.generation.load(Ordering::Acquire);
+        let generation = self.manifests.generation();
         let (start, mut stored) = (
             ConfigurationKey::new(namespace, manifest_group(kind), ""),
             Vec::new(),

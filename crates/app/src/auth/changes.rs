@@ -60,6 +60,13 @@ impl Users {
         }
         // Make the key now, so that users can log in later while the store has no leader.
         self.provide_key().await?;
+        if let Some(with_maker) = command.with_maker() {
+            match self.send(with_maker).await {
+                // Tokens can be made during an upgrade too.
+                Err(UserError::Store(StoreError::OlderMembers(_))) => {}
+                sent => return sent,
+            }
+        }
         self.send(command).await
     }
 

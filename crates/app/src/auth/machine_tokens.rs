@@ -6,6 +6,7 @@ use std::num::NonZeroU32;
 use rollcall_consensus::parts::users::{Command, Key, Machine, Row};
 use rollcall_domain::users::rules::UserError;
 use rollcall_domain::users::warning::Warning;
+use rollcall_node::rights::Identity;
 use smol_str::SmolStr;
 
 use crate::audit::Changed;
@@ -38,11 +39,16 @@ impl Users {
     /// As [`Users::write`].
     pub async fn create_machine_token(
         &self,
+        caller: &Identity,
         name: SmolStr,
         roles: BTreeSet<SmolStr>,
         networks: Vec<SmolStr>,
         seconds: Option<NonZeroU32>,
     ) -> Result<NewMachineToken, UserError> {
+        let maker = match caller {
+            Identity::User(user, _) => Some(user.clone()),
+            _ => self.maker_of(caller).await?,
+        };
         let token = format!("{MACHINE_PREFIX}{:.DIGITS$}", random_text()?);
         let created = self.issue_time().0;
         let warnings = warnings::about_roles(&self.directory(), &roles);
@@ -53,6 +59,7 @@ impl Users {
             networks,
             created,
             expires: seconds.map(|seconds| created + u64::from(seconds.get()) * 1_000),
+            maker,
         };
         let changed = self.write(Command::Add(Row::Machine(machine))).await?;
         Ok(NewMachineToken {
@@ -60,6 +67,22 @@ impl Users {
             changed,
             warnings,
         })
+    }
+
+    /// The user who has made the machine token of a caller, if the caller has one and the store knows its maker.
+    ///
+    /// # Errors
+    /// [`UserError::Missing`] for a token that has just been revoked, [`UserError::Store`].
+    pub(crate) async fn maker_of(&self, caller: &Identity) -> Result<Option<SmolStr>, UserError> {
+        let Identity::Machine(name, created) = caller else {
+            return Ok(None);
+        };
+        // Rows that another member has lent lack the makers.
+        let (directory, key) = (self.latest_directory().await?, Key::Machine(name.clone()));
+        match directory.rows.get(&key) {
+            Some(Row::Machine(machine)) if machine.created == *created => Ok(machine.maker.clone()),
+            _ => Err(UserError::Missing(key)),
+        }
     }
 
     /// Revokes a machine token.

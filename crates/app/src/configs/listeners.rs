@@ -9,12 +9,12 @@ use rollcall_api_types::configurations::{
     ConfigurationListener, ListenerCounts, ListenerProtocol, ListenerState, ListenersPage, ListenersQuery,
 };
 use rollcall_api_types::{MissingMember, Name, Page, U64};
-use rollcall_consensus::parts::configurations::{Change, Which, hex};
+use rollcall_consensus::parts::configurations::hex;
 use rollcall_core::{ConfigurationKey, Now};
 use rollcall_domain::configs::table::{Reader, Releases, Tag};
+use rollcall_node::Node;
 use rollcall_node::configurations::ListenerProgress;
 use rollcall_node::rights::Scope;
-use rollcall_node::{Node, Turn};
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
@@ -229,18 +229,6 @@ fn without_former_polls<N>(mut all: Vec<(N, Listening)>) -> Vec<(N, Listening)> 
 }
 
 impl Configurations {
-    /// Takes a change of the gray release of a rollout, and tells only those who get another content.
-    pub(crate) fn take_step(&self, key: &ConfigurationKey, change: Change, node: &Node, turn: &mut Turn<'_>) {
-        let before = self.table.releases(key);
-        self.table.take(change);
-        let after = self.table.releases(key);
-        // The publication for everybody has just told them all.
-        if before.get(&Which::Beta).map(|gray| gray.md5) != after.formal().map(|formal| formal.md5) {
-            let is_concerned = |ip: &str| before.is_gray_for(ip) != after.is_gray_for(ip);
-            node.configurations.changed_for(key, Some(&is_concerned), turn);
-        }
-    }
-
     /// The configurations that `scope` shows and that listeners at this member should have fetched by now, each with the
     /// number of these listeners. Reads all listeners, so call it in a scan.
     pub fn listeners_behind(&self, node: &Node, scope: &Scope, now: Now) -> Vec<(ConfigurationKey, usize)> {

@@ -5,6 +5,7 @@
 //! | this file | reads, publishes and removes one configuration |
 //! | [`texts`], `disk_reads.rs` | the texts that were read last; limits the reads of texts and of the history |
 //! | `write.rs`, [`upstream`], [`batch`] | the way of each change into the store; a server that takes it first; several changes at once |
+//! | `store_changes.rs`, `group_watch.rs`, `rollout_releases.rs` | the way of each change from the store to the table, indexes and listeners |
 //! | [`metadata`] | changes description and tags |
 //! | `promote.rs` | makes a gray release the formal one |
 //! | `undo.rs` | undoes the last change |
@@ -26,6 +27,7 @@ pub mod edit;
 pub mod export;
 pub mod fetches;
 mod filter;
+pub(crate) mod group_watch;
 pub mod import;
 pub mod import_zip;
 pub mod list;
@@ -33,6 +35,8 @@ pub mod listeners;
 pub mod metadata;
 mod promote;
 pub mod request_error;
+pub(crate) mod rollout_releases;
+mod store_changes;
 pub mod take_over;
 pub mod texts;
 pub mod transfer;
@@ -47,7 +51,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use parking_lot::RwLock;
 use rollcall_consensus::parts::configurations::{
-    self as part, Action, Change, Command, Entry, Outcome, Release, Which,
+    self as part, Action, Command, Entry, Outcome, Release, Which,
 };
 use rollcall_consensus::tables::{ReadRows, RowsError};
 use rollcall_consensus::{Store, StoreError};
@@ -57,7 +61,6 @@ use rollcall_domain::configs::draft::{Draft, is_encrypted, lacks_key, store_key}
 use rollcall_domain::configs::syntax::{Mode, SyntaxError};
 use rollcall_domain::configs::table::{Reader, Table};
 use rollcall_domain::configs::writer::Writer;
-use rollcall_node::{Node, Turn};
 use rollcall_platform::address_queues::AddressQueues;
 use rollcall_platform::metrics::{Sources, counters};
 use rollcall_platform::work_limit::{WorkLimit, WorkPermit};
@@ -68,6 +71,8 @@ use tracing::warn;
 
 use self::change_counts::ChangeCounts;
 use self::disk_reads::DiskReads;
+use self::group_watch::GroupWatch;
+use self::rollout_releases::RolloutReleases;
 use self::texts::Texts;
 use self::upstream::Upstream;
 
@@ -109,6 +114,8 @@ pub struct Configurations {
     exporters: AddressQueues,
     counts: Counts,
     changes: ChangeCounts,
+    rollouts: Arc<dyn RolloutReleases>,
+    group_watches: RwLock<Vec<Arc<GroupWatch>>>,
     /// The changes that listeners have fetched last.
     pub fetches: fetches::Fetches,
     upstream: RwLock<Option<Arc<dyn Upstream>>>,
@@ -129,7 +136,7 @@ counters! {
 
 impl Configurations {
     /// The configurations in `store`.
-    pub fn new(store: Store, rules: Rules) -> Self {
+    pub(crate) fn new(store: Store, rules: Rules, rollouts: Arc<dyn RolloutReleases>) -> Self {
         Configurations {
             table: Arc::default(),
             texts: Texts::new(&store, rules.cache_bytes),
@@ -142,6 +149,8 @@ impl Configurations {
             exporters: AddressQueues::new(),
             counts: Counts::default(),
             changes: ChangeCounts::default(),
+            rollouts,
+            group_watches: RwLock::default(),
             fetches: fetches::Fetches::default(),
             upstream: RwLock::default(),
             rules,
@@ -156,28 +165,6 @@ impl Configurations {
     /// The cache of texts.
     pub fn texts(&self) -> &Texts {
         &self.texts
-    }
-
-    /// Begins to take all configurations of the store anew, until [`Configurations::complete`].
-    pub fn begin_anew(&self) {
-        self.table.begin_anew();
-    }
-
-    /// Takes a change of the store, and tells everybody who listens.
-    pub fn take(&self, change: Change, node: &Node, turn: &mut Turn<'_>) {
-        if let Some(key) = self.table.take(change) {
-            self.changes.note(&key);
-            node.configurations.changed(&key, turn);
-        }
-        node.configuration_watches.names_changed(turn);
-    }
-
-    /// Ends what [`Configurations::begin_anew`] has begun.
-    pub fn complete(&self, node: &Node, turn: &mut Turn<'_>) {
-        for key in self.table.complete() {
-            node.configurations.changed(&key, turn);
-        }
-        node.configuration_watches.names_changed(turn);
     }
 
     /// What `reader` gets, if the text is in memory. Otherwise ask [`Configurations::find`].

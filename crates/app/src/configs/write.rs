@@ -7,7 +7,8 @@ use rollcall_consensus::parts::configurations::{
     self as part, Action, Command, Edit, Kept, Origin, Outcome, Which,
 };
 use rollcall_consensus::{Command as StoreCommand, Outcome as StoreOutcome, StoreError};
-use rollcall_core::{ConfigurationKey, Millis};
+use rollcall_core::Millis;
+use rollcall_domain::configs::draft::table_key;
 use rollcall_domain::configs::writer::Writer;
 use rollcall_node::rights::Scope;
 use rollcall_runtime::executor::Executor;
@@ -89,10 +90,7 @@ impl Configurations {
                 Action::Publish(_) | Action::Promote(..) => return Err(Refusal::Bridged("a gray release")),
             }
             let edit = self.check_rules(edit, exemption.clone()).await?;
-            let key = edit.action.key();
-            let releases =
-                self.table
-                    .releases(&ConfigurationKey::new(&key.namespace, &key.group, &key.data_id));
+            let releases = self.table.releases(&table_key(edit.action.key()));
             let version = |which| releases.get(which).map_or(0, |present| present.version);
             if edit.base.iter().any(|(which, base)| version(which) != *base) {
                 return Ok(Outcome::Refused);
@@ -137,15 +135,20 @@ impl Configurations {
         Refusal::Rule(violation)
     }
 
-    /// Without rules, a single edit is a command that members of former versions know.
+    /// Where no exemption can count, a single edit is a command that members of former versions know.
     async fn apply(&self, edits: Vec<Edit>, exemption: Exemption) -> Result<Outcome, Refusal> {
+        let is_exempt = exemption != Exemption::default();
         let outcome = match <[Edit; 1]>::try_from(edits) {
-            Ok([edit]) if exemption == Exemption::default() => self.write(edit.into()).await?,
-            Ok([edit]) if self.table.rules().is_empty() => match self.write(edit.clone().into()).await? {
-                // The first rule has just been set.
-                Outcome::Forbidden(_) => self.write(Command::Batch(vec![edit], exemption)).await?,
-                outcome => outcome,
-            },
+            Ok([edit]) if !is_exempt || self.table.rules().is_empty() => {
+                let plain = StoreCommand::Configurations(edit.into());
+                match (outcome_of(self.store.write(&plain).await?)?, plain) {
+                    // The first rule has just been set.
+                    (Outcome::Forbidden(_), StoreCommand::Configurations(plain)) if is_exempt => {
+                        self.write(plain.with_exemption(exemption)).await?
+                    }
+                    (outcome, _) => outcome,
+                }
+            }
             edits => {
                 self.write(Command::Batch(edits.map_or_else(|all| all, Vec::from), exemption))
                     .await?
@@ -159,10 +162,14 @@ impl Configurations {
     }
 
     pub(crate) async fn write(&self, command: Command) -> Result<Outcome, Refusal> {
-        match self.store.write(StoreCommand::Configurations(command)).await? {
-            StoreOutcome::Configurations(outcome) => Ok(outcome),
-            _ => Err(StoreError::WrongOutcome.into()),
-        }
+        outcome_of(self.store.write(StoreCommand::Configurations(command)).await?)
+    }
+}
+
+fn outcome_of(written: StoreOutcome) -> Result<Outcome, Refusal> {
+    match written {
+        StoreOutcome::Configurations(outcome) => Ok(outcome),
+        _ => Err(StoreError::WrongOutcome.into()),
     }
 }
 

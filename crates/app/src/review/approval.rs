@@ -8,6 +8,7 @@ use rollcall_consensus::parts::proposals::{Command, Effect, Outcome};
 use smol_str::format_smolstr;
 
 use super::proposals::{Proposals, not_open};
+use super::second_user;
 use crate::configs::api_values::author_of;
 use crate::configs::request_error::RequestError;
 use crate::configs::write::exemption;
@@ -21,7 +22,7 @@ impl Proposals<'_> {
     pub async fn approve(self, query: &ProposalQuery, body: ApprovalBody) -> Result<Approved, RequestError> {
         let (configurations, open) = (self.app.configurations(), self.find(query).await?);
         let closing = self.closing(query.id, body.remark)?;
-        self.check_second_user(&open)?;
+        second_user::check(&self.sender.identity, &open)?;
         if open.digest != body.digest {
             let why = format!(
                 "proposal {} has another digest than the one that was reviewed; read it again",

@@ -6,6 +6,7 @@
 //! | [`recent_writers`] | whom a new rule would concern |
 //! | [`open_proposals`] | this member's copy of the open proposals, their metrics and their expiry |
 //! | [`proposals`], `approval` | opens, reads and closes proposals |
+//! | `second_user` | who is not the author |
 //! | `backup` | both as lines of a backup |
 
 mod approval;
@@ -14,3 +15,4 @@ pub mod open_proposals;
 pub mod proposals;
 pub mod recent_writers;
 pub mod rules;
+mod second_user;

@@ -2,24 +2,23 @@
 
 use std::sync::Arc;
 
-use rollcall_api_types::configurations::PublishBody;
 use rollcall_api_types::review::{
     Proposal, ProposalBody, ProposalDetails, ProposalQuery, ProposalWithContent, ProposalsQuery,
 };
 use rollcall_api_types::{ApiError, ErrorCode, Name, Page, Time, U64};
-use rollcall_consensus::parts::configurations::{Author, Edit, Key, hex};
+use rollcall_consensus::parts::configurations::{Author, Edit, hex};
 use rollcall_consensus::parts::proposals::{
     self as part, Closing, Command, Dismissal, MAX_PER_AUTHOR, MAX_PROPOSALS, Outcome,
 };
-use rollcall_core::ConfigurationKey;
-use rollcall_domain::configs::draft::store_key;
-use rollcall_node::rights::Identity;
+use rollcall_domain::configs::draft::{store_key, table_key};
+use rollcall_domain::users::rules::UserError;
 use rollcall_rollout::Plan;
 use serde_json::json;
 use sha2::{Digest, Sha256};
 use smol_str::{SmolStr, ToSmolStr};
 
 use super::open_proposals::LIFE;
+use super::second_user;
 use crate::application::Application;
 use crate::configs::api_values::{key_of, name_of, namespace_id};
 use crate::configs::edit::{Editor, remark};
@@ -122,6 +121,10 @@ impl Proposals<'_> {
         }
         self.edit(name, base_version, content.clone(), details.clone())
             .await?;
+        let maker = match self.app.users().maker_of(&self.sender.identity).await {
+            Err(UserError::Store(error)) => return Err(error.into()),
+            found => found.map_err(|revoked| ApiError::new(ErrorCode::Forbidden, revoked))?,
+        };
         let releases = self.app.configurations().table().releases(&key);
         let base = releases
             .formal()
@@ -131,6 +134,7 @@ impl Proposals<'_> {
             base: base_version.0,
             base_md5: base.map(|base| base.md5_text().into()),
             author,
+            maker,
             created: self.app.executor().now().wall.0,
             digest: SmolStr::default(),
             removes: remove,
@@ -196,37 +200,21 @@ impl Proposals<'_> {
         name: &Name,
         base_version: U64,
         content: Option<String>,
-        ProposalDetails {
-            note,
-            kind,
-            description,
-            application,
-            tags,
-            ..
-        }: ProposalDetails,
+        details: ProposalDetails,
     ) -> Result<Edit, RequestError> {
         let editor = Editor {
             exec: self.app.executor(),
             configurations: self.app.configurations(),
             sender: self.sender,
         };
-        let Some(content) = content else {
-            return editor.prepare_removal(name, base_version, note).await;
-        };
-        editor
-            .prepare(
-                name,
-                PublishBody {
-                    content,
-                    base_version,
-                    note,
-                    kind,
-                    description,
-                    application,
-                    tags,
-                },
-            )
-            .await
+        match content {
+            Some(content) => {
+                editor
+                    .prepare(name, details.into_publication(content, base_version))
+                    .await
+            }
+            None => editor.prepare_removal(name, base_version, details.note).await,
+        }
     }
 
     pub(super) async fn find(self, query: &ProposalQuery) -> Result<Arc<part::Proposal>, RequestError> {
@@ -256,19 +244,6 @@ impl Proposals<'_> {
         }
     }
 
-    /// Why the caller cannot be the second user for a proposal, whatever the rights are.
-    pub(super) fn check_second_user(self, open: &part::Proposal) -> Result<(), ApiError> {
-        match &self.sender.identity {
-            Identity::User(name, _) if open.author.user.as_ref() == Some(name) => Err(forbidden(
-                "the author of a proposal cannot approve it; ask another user",
-            )),
-            Identity::User(..) => Ok(()),
-            _ => Err(forbidden(
-                "only a user can approve a proposal, not a machine token or the token of operators",
-            )),
-        }
-    }
-
     fn shown(self, id: u64, open: &part::Proposal) -> Proposal {
         let (key, caller) = (table_key(&open.key), self.author());
         let releases = self.app.configurations().table().releases(&key);
@@ -284,7 +259,7 @@ impl Proposals<'_> {
             outdated: releases.formal().map_or(0, |formal| formal.version) != open.base,
             remove: open.removes,
             details: serde_json::from_str(&open.details).unwrap_or_default(),
-            may_approve: may_reject && self.check_second_user(open).is_ok(),
+            may_approve: may_reject && second_user::check(&self.sender.identity, open).is_ok(),
             may_reject,
             may_withdraw: caller.is_ok_and(|caller| caller.user == open.author.user),
         }
@@ -328,6 +303,7 @@ pub(super) async fn store(
         proposal.key,
         proposal.base_md5,
         proposal.author.user,
+        proposal.maker,
         proposal.removes,
         proposal.details
     ]);
@@ -351,10 +327,6 @@ pub(super) async fn store(
         }
         _ => Err(not_open(replaces.unwrap_or_default()).into()),
     }
-}
-
-pub(super) fn table_key(key: &Key) -> ConfigurationKey {
-    ConfigurationKey::new(&key.namespace, &key.group, &key.data_id)
 }
 
 pub(super) fn not_open(id: U64) -> ApiError {

@@ -6,7 +6,7 @@ use rollcall_consensus::parts::configurations::{Action, Edit, Key, Release};
 use rollcall_consensus::parts::rollouts::{self as part, Command, Start};
 use rollcall_domain::backup::configuration_item::{ConfigurationItem, RolloutItem};
 use rollcall_domain::backup::item::Item;
-use rollcall_domain::configs::draft::Draft;
+use rollcall_domain::configs::draft::{Draft, table_key};
 use rollcall_domain::configs::writer::Writer;
 use rollcall_rollout::{Plan, Rollout, finding};
 use serde::Deserialize;
@@ -14,7 +14,7 @@ use serde::Deserialize;
 use crate::application::Application;
 use crate::configs::request_error::RequestError;
 use crate::configs::write::exemption;
-use crate::rollouts::state::{clocks, key_of};
+use crate::rollouts::state::clocks;
 use crate::rollouts::{start, transition};
 
 /// The line for the gray release of a rollout.
@@ -36,6 +36,7 @@ pub(crate) fn saved_rollout(key: Key, gray: Release, text: String, row: part::Ro
 /// Checks a line.
 pub(crate) fn restorable_rollout(app: &Application, item: &RolloutItem) -> Result<Start, RequestError> {
     let (configurations, exec) = (app.configurations(), app.executor());
+    configurations.check_no_upstream("a rollout")?;
     let saved = Rollout::deserialize(&item.state).map_err(|error| ApiError::invalid("state", error))?;
     Plan::new(&saved.plan.shown())?;
     if saved.chosen.is_empty() || !(1..=saved.plan.steps.len()).contains(&saved.step()) {
@@ -63,7 +64,7 @@ pub(crate) fn restorable_rollout(app: &Application, item: &RolloutItem) -> Resul
 /// Starts the rollout of a line. The restore of its configuration has ended any other one.
 pub(crate) async fn restore_rollout(app: &Application, item: &RolloutItem) -> Result<(), RequestError> {
     let start = restorable_rollout(app, item)?;
-    let key = key_of(start.edit.action.key());
+    let key = table_key(start.edit.action.key());
     let is_done = transition::write(
         app,
         Command::Start(Box::new(start), exemption(&Writer::exempt(None), app.executor())),

@@ -8,9 +8,8 @@ use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use parking_lot::Mutex;
 use rollcall_api_types::Time;
-use rollcall_api_types::events::{Event, EventFilter, EventSubject};
+use rollcall_api_types::events::{Event, EventFilter};
 use rollcall_consensus::Role;
-use rollcall_core::model::host;
 use rollcall_core::{ConfigurationKey, Millis};
 use rollcall_domain::configs::writer::Writer;
 use rollcall_rollout::{EVENT_KINDS, Rollout, Watch};
@@ -23,7 +22,7 @@ use crate::events::history::{self, EventSearch, MAX_EVENTS};
 use crate::rollouts::state::{StoredRollout, clocks};
 use crate::rollouts::{survey, transition};
 
-/// Time between two decisions.
+/// Longest time between two decisions. New events bring one at once.
 const TICK: Duration = Duration::from_millis(50);
 /// Time between two looks at who leads while a rollout is open, and after a failure.
 const PAUSE: Duration = Duration::from_millis(250);
@@ -132,7 +131,7 @@ impl Driver {
     }
 
     async fn decide(&self) {
-        let (app, mut position) = (&self.app, None);
+        let (app, mut position, mut news) = (&self.app, None, self.app.events().subscribe());
         while let Some(stored) = self.current() {
             position = self.read_events(&stored.rollout, position).await;
             let next = self
@@ -147,7 +146,10 @@ impl Driver {
                 app.rollouts().counts.failures.add();
                 sleep(PAUSE).await;
             }
-            sleep(if position.is_some() { TICK } else { PAUSE }).await;
+            tokio::select! {
+                () = sleep(if position.is_some() { TICK } else { PAUSE }) => {}
+                Ok(()) = news.changed(), if position.is_some() => {}
+            }
         }
     }
 
@@ -155,20 +157,22 @@ impl Driver {
     /// events are missing.
     async fn read_events(&self, rollout: &Rollout, position: Option<u64>) -> Option<u64> {
         let live = self.app.events().live();
-        let position = match position.filter(|position| live.after(*position).is_ok()) {
-            Some(position) => position,
+        let news = |position| Some((position, live.after(position).ok()?));
+        let (position, records) = match position.and_then(news) {
+            Some(news) => news,
             None => {
                 let head = live.head();
-                self.read_history(rollout).await.then_some(head)?
+                news(self.read_history(rollout).await.then_some(head)?)?
             }
         };
-        let (records, time) = (live.after(position).ok()?, clocks(self.app.executor().now()).wall);
+        // They have just happened, whatever the clocks of other members say.
+        let time = clocks(self.app.executor().now()).wall.max(rollout.changed);
+        let mut watch = self.watch.lock();
         for record in records.iter().filter(|record| EVENT_KINDS.contains(&record.kind)) {
-            // It has just happened, whatever the clocks of other members say.
-            self.note(
+            watch.note(
                 rollout,
-                Event {
-                    time: time.max(rollout.changed),
+                &Event {
+                    time,
                     ..convert::event(record)
                 },
             );
@@ -197,9 +201,9 @@ impl Driver {
             let found = history::search(&self.app, &survey::cluster(), search.clone()).await;
             found
                 .events
-                .into_iter()
+                .iter()
                 .rev()
-                .for_each(|event| self.note(rollout, event));
+                .for_each(|event| self.watch.lock().note(rollout, event));
             match found
                 .gaps
                 .iter()
@@ -216,16 +220,5 @@ impl Driver {
             }
             search.before = found.reached;
         }
-    }
-
-    fn note(&self, rollout: &Rollout, mut event: Event) {
-        // An instance and a listener may spell an IPv6 address differently.
-        if let EventSubject::Instance { ip, .. } = &mut event.subject
-            && ip.contains(':')
-            && let Some(chosen) = rollout.chosen.keys().find(|chosen| host::is_same(chosen, ip))
-        {
-            *ip = chosen.to_string();
-        }
-        self.watch.lock().note(rollout, &event);
     }
 }

@@ -1,11 +1,11 @@
 //! Previews and starts a rollout.
 
-use rollcall_api_types::configurations::PublishBody;
 use rollcall_api_types::rollouts::{self as api, RolloutBody, RolloutPlan, RolloutPreview};
 use rollcall_api_types::{ApiError, Name};
 use rollcall_consensus::parts::configurations::{Action, Audience, Edit};
 use rollcall_consensus::parts::rollouts::{Command, Start};
 use rollcall_core::ConfigurationKey;
+use rollcall_domain::configs::draft::table_key;
 use rollcall_rollout::{Plan, Rollout};
 
 use crate::application::Application;
@@ -69,42 +69,19 @@ pub async fn start(
     let key = key_of(name)?;
     // Its author learns who listens, and whether the content is the present one.
     check_readable(sender, &key)?;
-    let RolloutBody {
-        content,
-        base_version,
-        plan,
-        note,
-        kind,
-        description,
-        application,
-        tags,
-    } = body;
+    let (publication, plan) = body.into_parts();
     let editor = Editor {
         exec: app.executor(),
         configurations: app.configurations(),
         sender,
     };
-    let edit = editor
-        .prepare(
-            name,
-            PublishBody {
-                content,
-                base_version,
-                note,
-                kind,
-                description,
-                application,
-                tags,
-            },
-        )
-        .await?;
+    let edit = editor.prepare(name, publication).await?;
     let mut exemption = exemption(&author_of(sender), app.executor());
     exemption.is_rollout = true;
-    // The store decides, but a rule must be named before all other obstacles.
-    app.configurations()
-        .check_rules(edit.clone(), exemption.clone())
-        .await?;
-    let start = prepare(app, edit, &plan).await?;
+    // A rule must be named before all other obstacles. But the store decides, and adds an override to the note.
+    let note = edit.note.clone();
+    let edit = app.configurations().check_rules(edit, exemption.clone()).await?;
+    let start = prepare(app, Edit { note, ..edit }, &plan).await?;
     if !transition::write(app, Command::Start(Box::new(start), exemption)).await? {
         return Err(refusal(&key, "it has just been changed; try again").into());
     }
@@ -117,8 +94,7 @@ pub(crate) async fn prepare(
     edit: Edit,
     plan: &RolloutPlan,
 ) -> Result<Start, RequestError> {
-    let key = edit.action.key();
-    let key = ConfigurationKey::new(&key.namespace, &key.group, &key.data_id);
+    let key = table_key(edit.action.key());
     let Action::Publish(publication) = &edit.action else {
         return Err(refusal(&key, "a removal has no steps").into());
     };

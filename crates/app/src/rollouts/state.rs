@@ -1,14 +1,15 @@
 //! This member's copy of the rollouts in the store, and what their drivers share.
 
 use std::collections::BTreeMap;
+use std::fmt;
 use std::sync::Arc;
 
 use parking_lot::{Mutex, RwLock};
 use rollcall_api_types::Time;
 use rollcall_api_types::rollouts::{RolloutCause, RolloutState};
-use rollcall_consensus::parts::configurations::{Change as ConfigurationChange, Key, Which};
 use rollcall_consensus::parts::rollouts::{self as part, Change};
 use rollcall_core::{ConfigurationKey, Metrics, Now};
+use rollcall_domain::configs::draft::table_key;
 use rollcall_outbound::webhook_client::WebhookClient;
 use rollcall_platform::metrics::counters;
 use rollcall_platform::work_limit::WorkLimit;
@@ -16,6 +17,8 @@ use rollcall_rollout::{Clocks, Rollout, Watch, finding};
 use rollcall_runtime::executor::Executor;
 use rollcall_settings::webhooks::WebhookSettings;
 use tokio::sync::Notify;
+
+use crate::configs::rollout_releases::RolloutReleases;
 
 /// Largest number of health paths that a node asks at a time.
 pub(super) const MAX_PROBES: u32 = 256;
@@ -98,7 +101,7 @@ impl Rollouts {
     }
 
     pub(crate) fn take(&self, change: Change) {
-        let key = key_of(&change.key);
+        let key = table_key(&change.key);
         let now = change.now.and_then(|row| StoredRollout::read(key.clone(), *row));
         let (mut anew, mut all) = (self.anew.lock(), self.all.write());
         let all = anew.as_mut().unwrap_or(&mut all);
@@ -114,19 +117,6 @@ impl Rollouts {
             *self.all.write() = anew;
         }
         self.changed.notify_one();
-    }
-
-    /// The configuration, if the change is one of the gray release of a rollout.
-    pub(crate) fn step_in(&self, change: &ConfigurationChange) -> Option<ConfigurationKey> {
-        let ConfigurationChange::Release {
-            key,
-            which: Which::Beta,
-            ..
-        } = change
-        else {
-            return None;
-        };
-        Some(key_of(key)).filter(|key| self.get(key).is_some_and(|stored| stored.row.is_gray))
     }
 
     pub(super) fn get(&self, key: &ConfigurationKey) -> Option<Arc<StoredRollout>> {
@@ -165,8 +155,16 @@ impl Rollouts {
     }
 }
 
-pub(super) fn key_of(key: &Key) -> ConfigurationKey {
-    ConfigurationKey::new(&key.namespace, &key.group, &key.data_id)
+impl RolloutReleases for Rollouts {
+    fn contains(&self, key: &ConfigurationKey) -> bool {
+        self.get(key).is_some_and(|stored| stored.row.is_gray)
+    }
+}
+
+impl fmt::Debug for Rollouts {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Rollouts").finish_non_exhaustive()
+    }
 }
 
 pub(super) fn clocks(now: Now) -> Clocks {

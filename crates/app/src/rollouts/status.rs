@@ -3,11 +3,15 @@
 use std::cmp::Reverse;
 use std::sync::Arc;
 
-use rollcall_api_types::rollouts::{Rollout, RolloutCause, RolloutProgress, RolloutStatus, RolloutsQuery};
+use rollcall_api_types::rollouts::{
+    Rollout, RolloutCause, RolloutContent, RolloutProgress, RolloutStatus, RolloutsQuery,
+};
 use rollcall_api_types::{ApiError, Name, Page, U64};
 use rollcall_consensus::parts::configurations::hex;
+use rollcall_consensus::parts::rollouts as part;
 use rollcall_core::ConfigurationKey;
 use rollcall_core::model::configuration_key::namespace_of;
+use rollcall_domain::configs::draft::store_key;
 use rollcall_node::rights::Scope;
 use rollcall_rollout::{Watch, finding};
 use serde::{Deserialize, Serialize};
@@ -72,6 +76,29 @@ pub async fn status(app: &Application, sender: &Sender, name: &Name) -> Result<R
     Ok(RolloutStatus {
         rollout: shown(&stored, sender),
         progress,
+    })
+}
+
+/// The content of the last rollout of a configuration.
+///
+/// # Errors
+/// There is none, or the history has dropped its content.
+pub async fn content(app: &Application, name: &Name) -> Result<RolloutContent, RequestError> {
+    let key = key_of(name)?;
+    // Without a quorum, this member's copy must do, as for the status.
+    let _ = app.store().catch_up().await;
+    let (id, key) = (find(app, &key)?.row.id, store_key(&key));
+    let text = app
+        .configurations()
+        .read_rows(move |rows| part::text(rows, &key, id));
+    let dropped = || {
+        ApiError::not_found(format!(
+            "the history has dropped the content of the rollout of {name}"
+        ))
+    };
+    Ok(RolloutContent {
+        id: U64(id),
+        content: String::from_utf8_lossy(&text.await?.ok_or_else(dropped)?).into_owned(),
     })
 }
 

@@ -1,6 +1,6 @@
 //! Finds the listeners to a configuration at all members, joins them with instances, and asks their health paths.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
 
 use futures_util::future::{OptionFuture, join};
 use futures_util::{StreamExt, stream};
@@ -61,6 +61,7 @@ pub(super) async fn look(
             began,
             addresses: joining.await,
             silent_member,
+            has_bridge: app.configurations().check_no_upstream("a rollout").is_err(),
             check: None,
         },
         missing,
@@ -68,7 +69,7 @@ pub(super) async fn look(
 }
 
 fn add_instances(node: &Node, addresses: &mut BTreeMap<SmolStr, Address>) {
-    let mut by_ip: BTreeMap<_, _> = addresses
+    let mut by_ip: HashMap<_, _> = addresses
         .iter_mut()
         .map(|(ip, address)| (host::canonical(ip), address))
         .collect();

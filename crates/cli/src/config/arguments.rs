@@ -216,6 +216,9 @@ pub(crate) enum RolloutAction {
         #[arg(long)]
         follow: bool,
     },
+    /// Prints the text of the last rollout, also after its withdrawal
+    #[command(arg = json())]
+    Get(OneConfiguration),
     /// Lists the open rollouts, and those of the last 7 days
     #[command(arg = json())]
     List(Scope),

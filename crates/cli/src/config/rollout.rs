@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use rollcall_api_types::rollouts::{
-    ControlRollout, DismissRollout, GetRollout, ListRollouts, PreviewRollout, Rollout,
+    ControlRollout, DismissRollout, GetRollout, GetRolloutContent, ListRollouts, PreviewRollout, Rollout,
     RolloutAction as Action, RolloutAddressState, RolloutBody, RolloutControl, RolloutPreview,
     RolloutState as State, RolloutStatus, RolloutsQuery, StartRollout,
 };
@@ -40,6 +40,14 @@ pub(super) async fn run(call: &Invocation, action: RolloutAction) -> Result<Outc
             return follow(call, read(call, &of).await?.rollout).await;
         }
         RolloutAction::Status { of, .. } => return show(call, &read(call, &of).await?),
+        RolloutAction::Get(of) => {
+            let name = of.name(call).await?;
+            let found = call.connection.call::<GetRolloutContent>(&name, &()).await;
+            let found = lookup::with_hint(call, &name, found.map_err(Into::into)).await?;
+            return Ok(call
+                .show(&found, |found| Output::Raw(found.content.clone()))
+                .into());
+        }
         RolloutAction::Dismiss(of) => {
             call.connection
                 .call::<DismissRollout>(&of.name(call).await?, &())
@@ -202,9 +210,15 @@ fn headline(rollout: &Rollout) -> Output {
         tone(rollout),
         format!("{}: {}", short_name(&rollout.name), rollout.summary),
     );
-    let lines = [first]
-        .into_iter()
-        .chain(advice.map(|advice| (Tone::Plain, advice)));
+    let is_unpublished = rollout.state.has_ended() && rollout.state != State::Promoted;
+    let repair =
+        is_unpublished.then(|| format!("  `rollcall config rollout get {arguments}` prints its content"));
+    let lines = [first].into_iter().chain(
+        advice
+            .into_iter()
+            .chain(repair)
+            .map(|advice| (Tone::Plain, advice)),
+    );
     Output::Lines(
         lines
             .map(|(tone, line)| (tone, Printable(line).to_string()))

@@ -32,6 +32,9 @@ pub struct ProposalItem {
     pub data_id: SmolStr,
     /// Its author.
     pub author: SmolStr,
+    /// If that is a machine token: the user who has made it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub maker: Option<SmolStr>,
     /// When it was opened, in milliseconds since 1970.
     pub created: u64,
     /// The MD5 of the content that the author has seen, if there was one. Versions mean nothing in another cluster.

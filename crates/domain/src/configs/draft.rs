@@ -263,6 +263,11 @@ pub fn store_key(key: &ConfigurationKey) -> Key {
     }
 }
 
+/// The reverse of [`store_key`].
+pub fn table_key(key: &Key) -> ConfigurationKey {
+    ConfigurationKey::new(&key.namespace, &key.group, &key.data_id)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

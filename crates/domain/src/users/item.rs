@@ -30,6 +30,8 @@ pub enum UserItem {
         expires_at: Option<u64>,
         #[serde(skip_serializing_if = "Option::is_none")]
         token_hash: Option<Secret>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        made_by: Option<SmolStr>,
     },
     External(ExternalUser),
     GroupRole(GroupRole),
@@ -54,6 +56,7 @@ impl UserItem {
                 networks: machine.networks,
                 expires_at: machine.expires,
                 token_hash: Some(machine.hash),
+                made_by: machine.maker,
             }),
             Row::External(user) => Some(UserItem::External(user)),
             Row::GroupRole(mapping) => Some(UserItem::GroupRole(mapping)),
@@ -61,15 +64,15 @@ impl UserItem {
         }
     }
 
-    /// A row without its hash.
+    /// A row without its hash. Also without the maker of a token, which the outcome of a command may lack.
     pub fn without_secrets(row: Row) -> Option<Self> {
         let mut item = UserItem::with_hashes(row)?;
-        if let UserItem::User {
-            password_hash: hash, ..
-        }
-        | UserItem::Machine { token_hash: hash, .. } = &mut item
-        {
-            *hash = None;
+        match &mut item {
+            UserItem::User { password_hash, .. } => *password_hash = None,
+            UserItem::Machine {
+                token_hash, made_by, ..
+            } => (*token_hash, *made_by) = (None, None),
+            _ => {}
         }
         Some(item)
     }
@@ -102,6 +105,7 @@ impl UserItem {
                 networks,
                 expires_at,
                 token_hash,
+                made_by,
             } => Row::Machine(Machine {
                 name: token_name,
                 hash: token_hash.unwrap_or(Secret(String::new())),
@@ -109,6 +113,7 @@ impl UserItem {
                 networks,
                 created: now.0,
                 expires: expires_at,
+                maker: made_by,
             }),
         }
     }

@@ -169,6 +169,11 @@ pub fn row(row: &Row, limits: &Limits) -> Result<(), UserError> {
         }
         Row::Machine(machine) => {
             name("tokenName", &machine.name)?;
+            machine
+                .maker
+                .as_ref()
+                .map(|user| name("madeBy", user))
+                .transpose()?;
             limits.check(Limit::Roles, machine.networks.len())?;
             if machine
                 .networks

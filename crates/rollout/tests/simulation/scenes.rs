@@ -113,6 +113,54 @@ fn a_bad_sign_withdraws_during_a_pause_and_is_only_reported_after_the_publicatio
     }
 }
 
+#[test]
+fn a_bridge_pauses_with_its_reason_until_it_has_finished_and_a_bad_sign_still_withdraws() {
+    let (mut good, mut bad) = (world(), world());
+    for world in [&mut good, &mut bad] {
+        world.has_bridge = true;
+        assert_eq!(end(world), (State::Paused, Some(Cause::Bridge)));
+        world.act(RolloutAction::Resume);
+        world.act(RolloutAction::Promote);
+        assert!(
+            world
+                .rollout
+                .summary()
+                .starts_with("paused at step 1 of 4: a bridge")
+        );
+    }
+    bad.record(0, "down", "connectionClosed");
+    assert_eq!(end(&mut bad), (State::Withdrawn, Some(Cause::ConnectionClosed)));
+    good.has_bridge = false;
+    good.act(RolloutAction::Resume);
+    assert_eq!(end(&mut good), (State::Promoted, None));
+}
+
+#[test]
+fn an_instance_counts_in_each_spelling_of_its_address_whether_it_is_chosen_or_not() {
+    let (short, long) = ("fd00::", "fd00:0:0:0:0:0:0:");
+    for (listener, instance) in [(short, long), (long, short), ("::ffff:10.0.0.", "10.0.0.")] {
+        for (n_failed, state) in [(1, State::Withdrawn), (20, State::Paused)] {
+            let mut world = World::new(1, Content::Good, None);
+            let spell = |world: &mut World, start: &str| {
+                for (process, number) in world.processes.iter_mut().zip(10..) {
+                    process.ip = format!("{start}{number}");
+                }
+            };
+            spell(&mut world, listener);
+            let (_, chosen) = world.rollout.chosen.pop_first().unwrap();
+            world
+                .rollout
+                .chosen
+                .insert(world.processes[0].ip.as_str().into(), chosen);
+            world.pass(WAIT / 2);
+            spell(&mut world, instance);
+            (0..n_failed).for_each(|index| world.record(index, "down", "connectionClosed"));
+            spell(&mut world, listener);
+            assert_eq!(end(&mut world).0, state, "{listener}");
+        }
+    }
+}
+
 fn plan(json: Value) -> Result<Plan, String> {
     Plan::new(&serde_json::from_value(json).unwrap()).map_err(|error| error.message)
 }
@@ -143,6 +191,7 @@ fn a_wrong_plan_names_its_field_and_the_rule() {
         (json!({"steps": ["0"]}), "reaches nobody"),
         (json!({"steps": ["1.5%"]}), "whole share"),
         (json!({"steps": vec!["1"; 11]}), "at most 10"),
+        (json!({"steps": [format!("{:>21}", 1)]}), "at most 20 bytes"),
         (json!({"wait": "0s"}), "wait: "),
         (json!({"healthPath": "/a\r\nb"}), "healthPath: "),
         (json!({"healthPort": 80}), "healthPort: "),

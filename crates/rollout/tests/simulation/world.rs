@@ -73,6 +73,7 @@ pub(crate) struct World {
     elected_at: u64,
     has_bad_sign: bool,
     pub(crate) check: Option<bool>,
+    pub(crate) has_bridge: bool,
 }
 
 impl World {
@@ -109,6 +110,7 @@ impl World {
             elected_at: 0,
             has_bad_sign: false,
             check: None,
+            has_bridge: false,
         };
         world.rollout = world.rollout.start(&world.survey(true), Time(now)).unwrap();
         world
@@ -276,6 +278,7 @@ impl World {
             began: self.now,
             silent_member: silent.map(|node| node.to_string()),
             check: self.check,
+            has_bridge: self.has_bridge,
             ..Survey::default()
         };
         for process in self

@@ -35,9 +35,13 @@ async fn add(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
             .map_err(|_| HttpFailure::unfit("seconds", text, "a whole number above 0"))
     });
     let (roles, networks) = (texts(params, "roles"), texts(params, "networks"));
-    let creating = app
-        .users()
-        .create_machine_token(name, roles, networks, seconds.transpose()?);
+    let creating = app.users().create_machine_token(
+        &params.sender().identity,
+        name,
+        roles,
+        networks,
+        seconds.transpose()?,
+    );
     let created = creating.await?;
     params.note(Some(created.changed));
     Ok(warned(Reply::Owned(created.token), &created.warnings))

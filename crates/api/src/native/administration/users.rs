@@ -162,6 +162,7 @@ async fn create_token(request: Request<CreateToken>) -> Result<CreatedToken, Fai
         query,
         body,
         notes,
+        sender,
         ..
     } = request;
     if body.roles.is_empty() {
@@ -173,9 +174,13 @@ async fn create_token(request: Request<CreateToken>) -> Result<CreatedToken, Fai
     });
     let roles = body.roles.iter().map(SmolStr::new).collect();
     let networks = body.networks.iter().map(SmolStr::new).collect();
-    let creating = app
-        .users()
-        .create_machine_token(query.name.into(), roles, networks, seconds.transpose()?);
+    let creating = app.users().create_machine_token(
+        &sender.identity,
+        query.name.into(),
+        roles,
+        networks,
+        seconds.transpose()?,
+    );
     let created = creating.await?;
     notes.changed([created.changed]);
     Ok(CreatedToken {

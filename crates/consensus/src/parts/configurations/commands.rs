@@ -3,23 +3,42 @@
 use super::publish::{complete, holds};
 use super::rules::{self, Exemption};
 use super::{Action, Command, Edit, Outcome};
+use crate::parts::instances;
 use crate::parts::rollouts::edit_beside;
 use crate::tables::{ReadRows, RowsError, Tables};
 
 impl Command {
+    /// The same change, for which these reasons count against rules. Only a batch can name any.
+    #[must_use]
+    pub fn with_exemption(self, exemption: Exemption) -> Command {
+        let edits = match self {
+            Command::Publish(publication, origin) => vec![Edit::plain(Action::Publish(publication), origin)],
+            Command::Remove(key, which, origin) => vec![Edit::plain(Action::Remove(key, which), origin)],
+            Command::Promote(key, which, origin) => vec![Edit::plain(Action::Promote(key, which), origin)],
+            Command::Edit(wanted) => vec![*wanted],
+            Command::Batch(edits, _) => edits,
+            Command::BatchWithInstances(edits, _, instances) => {
+                return Command::BatchWithInstances(edits, exemption, instances);
+            }
+            Command::Complete | Command::SetRule(_) | Command::RemoveRule(_) => return self,
+        };
+        Command::Batch(edits, exemption)
+    }
+
     /// Does what the command says.
     pub(in crate::parts) fn apply(self, tables: &mut Tables<'_>) -> Outcome {
-        let (action, origin) = match self {
-            Command::Publish(publication, origin) => (Action::Publish(publication), origin),
-            Command::Remove(key, which, origin) => (Action::Remove(key, which), origin),
-            Command::Promote(key, which, origin) => (Action::Promote(key, which), origin),
-            Command::Complete => return complete(tables),
-            Command::Edit(wanted) => return batch(tables, vec![*wanted], &Exemption::default()),
-            Command::Batch(edits, exemption) => return batch(tables, edits, &exemption),
-            Command::SetRule(rule) => return rules::set(tables, *rule),
-            Command::RemoveRule(pattern) => return rules::remove(tables, &pattern),
-        };
-        batch(tables, vec![Edit::plain(action, origin)], &Exemption::default())
+        match self {
+            Command::Publish(..) | Command::Remove(..) | Command::Promote(..) | Command::Edit(_) => {
+                self.with_exemption(Exemption::default()).apply(tables)
+            }
+            Command::Batch(edits, exemption) => batch(tables, edits, &exemption, Vec::new()),
+            Command::BatchWithInstances(edits, exemption, instances) => {
+                batch(tables, edits, &exemption, instances)
+            }
+            Command::Complete => complete(tables),
+            Command::SetRule(rule) => rules::set(tables, *rule),
+            Command::RemoveRule(pattern) => rules::remove(tables, &pattern),
+        }
     }
 }
 
@@ -28,15 +47,20 @@ pub(in crate::parts) fn batch(
     tables: &mut Tables<'_>,
     mut edits: Vec<Edit>,
     exemption: &Exemption,
+    instances: Vec<instances::Command>,
 ) -> Outcome {
     for wanted in &mut edits {
         if let Err(violation) = rules::check(tables, wanted, exemption) {
             return Outcome::Forbidden(violation);
         }
     }
-    // The first edit checks its own conditions.
-    if !edits.iter().skip(1).all(|wanted| holds(tables, wanted)) {
+    // An edit that comes first of all checks its own conditions.
+    let n_first = usize::from(instances.is_empty());
+    if !edits.iter().skip(n_first).all(|wanted| holds(tables, wanted)) {
         return Outcome::Refused;
+    }
+    for command in instances {
+        command.apply(tables);
     }
     let mut outcome = Outcome::Done;
     for (index, wanted) in edits.into_iter().enumerate() {

@@ -29,6 +29,8 @@ pub struct Proposal {
     pub base_md5: Option<SmolStr>,
     /// The proven author.
     pub author: Author,
+    /// If the author is a machine token: the user who has made it. The token may be gone before the approval.
+    pub maker: Option<SmolStr>,
     /// When it was opened, in milliseconds since 1970.
     pub created: u64,
     /// A hash of the author, and of all that is proposed.

@@ -127,6 +127,7 @@ fn opening(author: &str, text: &str, replaces: Option<u64>) -> Command {
         base: 3,
         base_md5: Some("md5".into()),
         author: user(author),
+        maker: None,
         created: 7,
         digest: format!("{author} {text}").into(),
         removes: false,

@@ -10,7 +10,7 @@ use smol_str::SmolStr;
 
 pub(in crate::parts) use self::apply::edit_beside;
 use crate::parts::configurations::rules::{Exemption, RuleViolation};
-use crate::parts::configurations::{Author, Edit, Key, Origin};
+use crate::parts::configurations::{self, Author, Edit, Key, Origin, Text, What, Which};
 use crate::parts::notices::NoticeKind;
 use crate::tables::{ReadRows, RowChange, RowsError, Tables};
 
@@ -150,4 +150,27 @@ impl Change {
 /// The disk does not answer, or its answer is damaged.
 pub fn last(rows: &dyn ReadRows, key: &Key) -> Result<Option<Rollout>, RowsError> {
     Tables::read_only(rows, |tables| apply::find(tables, key))
+}
+
+/// The text of the rollout with this id: that of its gray release, or else of the removal of that release in the history.
+///
+/// # Errors
+/// As [`last`].
+pub fn text(rows: &dyn ReadRows, key: &Key, id: u64) -> Result<Option<Text>, RowsError> {
+    let releases = Tables::read_only(rows, |tables| configurations::releases(tables, key))?;
+    if let Some((_, gray)) = releases
+        .iter()
+        .find(|(which, gray)| *which == Which::Beta && gray.id == id)
+    {
+        return configurations::text(rows, gray.version);
+    }
+    let numbers = configurations::entries(rows, key)?.into_iter();
+    for number in numbers.take_while(|number| *number >= configurations::first_number(id)) {
+        if let Some(entry) = configurations::entry(rows, number)?
+            && (&entry.which, entry.what, entry.release.id) == (&Which::Beta, What::Removed, id)
+        {
+            return configurations::text(rows, entry.release.version);
+        }
+    }
+    Ok(None)
 }

@@ -197,6 +197,24 @@ fn an_ordinary_write_ends_the_rollout_and_says_so() {
 }
 
 #[test]
+fn the_text_of_a_rollout_outlasts_each_end_and_later_gray_releases() {
+    for end in [
+        update(3, Effect::None),
+        update(3, Effect::Withdraw),
+        update(3, Effect::Promote),
+        ordinary(publish(3, None), 1),
+        ordinary(Action::Remove(key(), Which::Formal), 1),
+    ] {
+        let mut store = Store::rolling();
+        store.write(update(2, Effect::Widen("a,b".into())));
+        store.write(end);
+        store.write(ordinary(publish(9, Some("c")), 1));
+        assert_eq!(text(&store.0, &key(), 2).unwrap().unwrap(), [2]);
+        assert_eq!(text(&store.0, &key(), 1).unwrap(), None);
+    }
+}
+
+#[test]
 fn only_the_newest_notices_are_kept() {
     let mut store = Store::rolling();
     for revision in 2..2 + notices::MAX_NOTICES {

@@ -33,6 +33,15 @@ pub enum Command {
     /// Notes what a provider says about a user. A new user is created with this time, in milliseconds since 1970. The outcome
     /// is [`Outcome::Exists`] when the name is somebody else's.
     Link(ExternalUser, u64),
+    /// Writes a machine token with its maker.
+    PutMachine {
+        /// The token.
+        machine: Machine,
+        /// As [`Machine::maker`].
+        maker: SmolStr,
+        /// True does as [`Command::Restore`], and false as [`Command::Add`].
+        replaces: bool,
+    },
 }
 
 /// A change of a user.
@@ -98,7 +107,20 @@ impl Command {
             }
             Command::RotateKey(_) => Key::TokenKeys,
             Command::Link(user, _) => Key::External(user.name.clone()),
+            Command::PutMachine { machine, .. } => Key::Machine(machine.name.clone()),
         }
+    }
+
+    /// The command that also stores the maker, if this one writes a machine token that has one.
+    pub fn with_maker(&self) -> Option<Command> {
+        let (Command::Add(Row::Machine(machine)) | Command::Restore(Row::Machine(machine))) = self else {
+            return None;
+        };
+        Some(Command::PutMachine {
+            maker: machine.maker.clone()?,
+            machine: machine.clone(),
+            replaces: matches!(self, Command::Restore(_)),
+        })
     }
 
     /// True for a command about users or groups of LDAP and OIDC.
@@ -111,7 +133,13 @@ impl Command {
         let key = self.key();
         let before = tables.get(USERS, &key.bytes()).as_deref().and_then(read_row);
         let mut after = match (self, before.clone()) {
-            (Command::Add(_), Some(_)) => return Outcome::Exists,
+            (Command::Add(_) | Command::PutMachine { replaces: false, .. }, Some(_)) => {
+                return Outcome::Exists;
+            }
+            (Command::PutMachine { machine, maker, .. }, _) => Some(Row::Machine(Machine {
+                maker: Some(maker),
+                ..machine
+            })),
             (Command::FirstAdministrator(_), _) if n_administrators(tables) > 0 => return Outcome::Exists,
             (Command::Link(user, time), known) => match claim_name(tables, &user, known, time) {
                 true => Some(Row::External(user)),
@@ -225,13 +253,23 @@ fn n_administrators(tables: &mut Tables<'_>) -> usize {
 }
 
 fn write(tables: &mut Tables<'_>, row: &Row) {
-    if let Ok(value) = postcard::to_stdvec(row) {
+    let value = match row {
+        Row::Machine(Machine {
+            maker: Some(maker), ..
+        }) => postcard::to_stdvec(&(row, maker)),
+        _ => postcard::to_stdvec(row),
+    };
+    if let Ok(value) = value {
         tables.put(USERS, &row.key().bytes(), value);
     }
 }
 
 fn read_row(value: &[u8]) -> Option<Row> {
-    postcard::from_bytes(value).ok()
+    let (mut row, rest) = postcard::take_from_bytes(value).ok()?;
+    if let Row::Machine(machine) = &mut row {
+        machine.maker = postcard::from_bytes(rest).ok();
+    }
+    Some(row)
 }
 
 /// The number in [`Row::Version`]; 0 when there are no rows.

@@ -71,6 +71,10 @@ pub struct Machine {
     pub created: u64,
     /// The end of the token, if it has one.
     pub expires: Option<u64>,
+    /// The user who has made it, or the token that has made it, and so on. Earlier releases do not know this field: it follows
+    /// the row on disk, where they ignore it, and only [`Command::PutMachine`](super::Command::PutMachine) carries it.
+    #[serde(skip)]
+    pub maker: Option<SmolStr>,
 }
 
 /// A source of users outside the cluster.

@@ -95,3 +95,33 @@ fn pages_have_each_row_once() {
     let single: Vec<_> = (0..9).flat_map(|skip| page(&store.0, skip, 1).unwrap()).collect();
     assert_eq!((all.len(), single), (4, all));
 }
+
+#[test]
+fn the_maker_of_a_token_follows_a_row_that_earlier_releases_read() {
+    let plain = Machine {
+        name: "m".into(),
+        hash: Secret("h".into()),
+        roles: [].into(),
+        networks: Vec::new(),
+        created: 2,
+        expires: None,
+        maker: None,
+    };
+    let made = Row::Machine(Machine {
+        maker: Some("u".into()),
+        ..plain.clone()
+    });
+    assert_eq!(Command::Add(Row::Machine(plain.clone())).with_maker(), None);
+    let (mut store, add) = (Store::default(), Command::Add(made.clone()).with_maker().unwrap());
+    assert_eq!(crate::Command::Users(add.clone()).level(), 5);
+    let bytes = postcard::to_stdvec(&add).unwrap();
+    assert_eq!(bytes, b"\x07\x01m\x01h\0\0\x02\0\x01u\0");
+    store.after(postcard::from_bytes(&bytes).unwrap());
+    assert_eq!(store.apply(add), Outcome::Exists);
+    store.after(Command::Restore(made.clone()).with_maker().unwrap());
+
+    let row = &store.0[&full_key(USERS, &made.key().bytes())];
+    assert_eq!(row, b"\x03\x01m\x01h\0\0\x02\0\x01u");
+    assert_eq!(postcard::from_bytes(row), Ok(Row::Machine(plain)));
+    assert_eq!(read_row(row), Some(made));
+}

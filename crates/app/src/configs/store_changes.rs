@@ -1,0 +1,76 @@
+//! Takes the changes of the store into the table, and tells listeners and indexes.
+
+use std::sync::Arc;
+
+use rollcall_consensus::parts::configurations::{Change, Which};
+use rollcall_core::ConfigurationKey;
+use rollcall_domain::configs::draft::table_key;
+use rollcall_domain::configs::table::Releases;
+use rollcall_node::{Node, Turn};
+
+use super::Configurations;
+use super::group_watch::GroupWatch;
+
+impl Configurations {
+    /// Watches these groups for as long as the process runs.
+    pub(crate) fn watch_groups(&self, groups: impl Into<Vec<&'static str>>) -> Arc<GroupWatch> {
+        let watch = Arc::new(GroupWatch::new(groups.into()));
+        self.group_watches.write().push(watch.clone());
+        watch
+    }
+
+    /// Begins to take all configurations of the store anew, until [`Configurations::complete`].
+    pub fn begin_anew(&self) {
+        self.table.begin_anew();
+    }
+
+    /// Takes a change of the store, and tells everybody who listens.
+    pub fn take(&self, change: Change, node: &Node, turn: &mut Turn<'_>) {
+        let Change::Release { key, which, .. } = &change else {
+            self.table.take(change);
+            return;
+        };
+        let step = (*which == Which::Beta).then(|| table_key(key));
+        let before_step = step
+            .filter(|key| self.rollouts.contains(key))
+            .map(|key| self.table.releases(&key));
+        let group = key.group.clone();
+        let changed = self.table.take(change);
+        for watch in self.group_watches.read().iter() {
+            watch.note(Some(&group));
+        }
+        match (changed, before_step) {
+            (Some(key), Some(before)) => self.tell_of_step(&key, &before, node, turn),
+            // As in Nacos, another gray release wakes all listeners.
+            (Some(key), None) => {
+                self.changes.note(&key);
+                node.configurations.changed(&key, turn);
+            }
+            (None, _) => {}
+        }
+        node.configuration_watches.names_changed(turn);
+    }
+
+    /// Tells only those who get another content.
+    fn tell_of_step(&self, key: &ConfigurationKey, before: &Releases, node: &Node, turn: &mut Turn<'_>) {
+        let after = self.table.releases(key);
+        // The publication for everybody has just told them all.
+        if before.get(&Which::Beta).map(|gray| gray.md5) != after.formal().map(|formal| formal.md5) {
+            let is_concerned = |ip: &str| before.is_gray_for(ip) != after.is_gray_for(ip);
+            node.configurations.changed_for(key, Some(&is_concerned), turn);
+        }
+    }
+
+    /// Ends what [`Configurations::begin_anew`] has begun.
+    pub fn complete(&self, node: &Node, turn: &mut Turn<'_>) {
+        let changed = self.table.complete();
+        self.group_watches
+            .read()
+            .iter()
+            .for_each(|watch| watch.note(None));
+        for key in changed {
+            node.configurations.changed(&key, turn);
+        }
+        node.configuration_watches.names_changed(turn);
+    }
+}
