@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 use cluster_tests::{Client, Instance, Node, Service};
 use serde_json::{Value, json};
 use tokio::sync::watch;
@@ -43,8 +43,10 @@ impl Application {
         let task = tokio::spawn(async move {
             loop {
                 if own.next_push(10 * PATIENCE).await?.kind == "ConfigChangeNotifyRequest" {
-                    let content = own.send("ConfigQueryRequest", &name).await?.body["content"].take();
-                    contents.send_modify(|all| all.push(content));
+                    // After a refusal the node tells it again.
+                    if let Ok(mut found) = own.send("ConfigQueryRequest", &name).await?.accepted() {
+                        contents.send_modify(|all| all.push(found.body["content"].take()));
+                    }
                 }
             }
         });
@@ -72,12 +74,16 @@ impl Application {
     /// Waits until it has this content. Returns all that it has fetched.
     pub(super) async fn gets(&self, content: &str) -> Result<Vec<Value>> {
         let mut fetched = self.fetched.clone();
-        Ok(timeout(
-            PATIENCE,
-            fetched.wait_for(|all| all.last().is_some_and(|last| last == content)),
-        )
-        .await??
-        .clone())
+        let waiting = fetched.wait_for(|all| all.last().is_some_and(|last| last == content));
+        let found = timeout(PATIENCE, waiting).await;
+        let lacks = || {
+            format!(
+                "{} lacks {content}: {:?}",
+                self.instance.address(),
+                *self.fetched.borrow()
+            )
+        };
+        Ok(found.with_context(lacks)??.clone())
     }
 }
 

@@ -1,8 +1,8 @@
-//! What a rollout costs with many listeners. Prints the figures for docs/performance.md.
+//! What a rollout costs with many listeners. Prints the figures for docs/performance.md, and checks their medians.
 
 use std::time::{Duration, Instant};
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
 use cluster_tests::{Cluster, Node};
 use futures_util::{StreamExt, TryStreamExt, stream};
 use serde_json::json;
@@ -20,11 +20,15 @@ async fn all_get(applications: &[Application], content: &str) -> Result<()> {
 }
 
 async fn connect(node: &Node, numbers: std::ops::Range<usize>) -> Result<Vec<Application>> {
-    stream::iter(numbers)
-        .map(|number| Application::registered(node, number))
-        .buffered(64)
-        .try_collect()
-        .await
+    let began = Instant::now();
+    let connecting = stream::iter(numbers).map(|number| Application::registered(node, number));
+    let applications: Vec<_> = connecting.buffered(64).try_collect().await?;
+    println!(
+        "{} applications have connected in {:.1?}",
+        applications.len(),
+        began.elapsed()
+    );
+    Ok(applications)
 }
 
 fn report(what: &str, mut times: Vec<Duration>) -> Duration {
@@ -41,7 +45,8 @@ fn report(what: &str, mut times: Vec<Duration>) -> Duration {
 #[ignore = "run by scripts/test.sh --soak"]
 async fn a_step_and_a_withdrawal_with_ten_thousand_listeners() -> Result<()> {
     let n: usize = std::env::var("ROLLOUT_LISTENERS").map_or(Ok(10_000), |n| n.parse())?;
-    let (cluster, api) = nodes(Cluster::builder(1)).await?;
+    // The listeners share the processors with the node, which must not take that for an overload.
+    let (cluster, api) = nodes(Cluster::builder(1).flag("--busy-after", "0s")).await?;
     let (node, half) = (cluster.node(0), n / 2);
     let mut applications = connect(node, 0..half).await?;
     let [mut plain, mut steps, mut first_back, mut all_back] = [const { Vec::new() }; 4];
@@ -70,10 +75,15 @@ async fn a_step_and_a_withdrawal_with_ten_thousand_listeners() -> Result<()> {
     let plain = report(&format!("a plain publication to {half} listeners"), plain);
     let step = report(&format!("a step to {half} of {n} listeners"), steps);
     println!("the step takes {:.2} times as long", step.div_duration_f64(plain));
-    report(
+    let first_back = report(
         "from a crash until another listener has the former content",
         first_back,
     );
     report("until all have it", all_back);
+    ensure!(step <= 2 * plain, "a step costs more than two publications");
+    ensure!(
+        first_back <= Duration::from_secs(1),
+        "the withdrawal takes more than 1 s"
+    );
     Ok(())
 }
