@@ -59,6 +59,48 @@ async fn a_deregistration_finds_its_address_in_each_version_and_why_explains_it(
 }
 
 #[tokio::test]
+async fn a_running_server_outlasts_its_version_but_an_empty_service_does_not() -> Result<()> {
+    let caller = Caller::new().await?;
+    for version in ["1", "2"] {
+        caller
+            .send(RELEASE, server("weather", version))
+            .await?
+            .accepted()?;
+    }
+    for (version, port, operation) in [
+        ("1", 81, "register"),
+        ("2", 82, "register"),
+        ("", 81, "deregister"),
+    ] {
+        caller
+            .send(ENDPOINT, endpoint("weather", version, port, operation))
+            .await?
+            .accepted()?;
+    }
+    caller.command(&["mcp", "remove", "weather", "--all"]).await?;
+    caller
+        .send(QUERY, json!({"mcpName": "weather"}))
+        .await?
+        .refused(404)?;
+    assert_eq!(
+        (caller.count("services").await?, caller.count("instances").await?),
+        (1, 1)
+    );
+
+    caller.send(RELEASE, server("weather", "3")).await?.accepted()?;
+    assert_eq!(
+        caller.detail("weather", "3").await?["backendEndpoints"],
+        json!([])
+    );
+    caller.send(RELEASE, server("weather", "2")).await?.accepted()?;
+    assert_eq!(
+        each(&caller.detail("weather", "2").await?["backendEndpoints"], "port"),
+        [82]
+    );
+    Ok(())
+}
+
+#[tokio::test]
 async fn front_endpoints_come_from_addresses_services_and_the_backend() -> Result<()> {
     let (caller, mut body) = (Caller::new().await?, direct(server("api", "1"), 70));
     body["serverSpecification"]["protocol"] = "http".into();

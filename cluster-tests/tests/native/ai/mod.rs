@@ -19,9 +19,9 @@ const RELEASE: &str = "ReleaseMcpServerRequest";
 const QUERY: &str = "QueryMcpServerRequest";
 const ENDPOINT: &str = "McpServerEndpointRequest";
 
-/// An operator with a namespace of its own, at the first of three nodes.
-struct Caller {
-    cluster: &'static Cluster,
+/// An operator with a namespace of its own, at the first node.
+struct Caller<'a> {
+    cluster: &'a Cluster,
     namespace: String,
     token: String,
     client: Client,
@@ -29,10 +29,13 @@ struct Caller {
     operator: Api,
 }
 
-impl Caller {
+impl<'a> Caller<'a> {
     async fn new() -> Result<Self> {
-        let (cluster, namespace) = (with_logins().await, unique("ai"));
-        let node = cluster.node(0);
+        Caller::at(with_logins().await).await
+    }
+
+    async fn at(cluster: &'a Cluster) -> Result<Self> {
+        let (node, namespace) = (cluster.node(0), unique("ai"));
         let token = operator_token(node)?;
         let (client, http) = (node.client().await?, node.http().with_token(&token));
         Ok(Caller {

@@ -40,6 +40,83 @@ async fn ten_replicas_that_release_one_name_at_once_get_one_id() -> Result<()> {
 }
 
 #[tokio::test]
+async fn a_reader_sees_a_version_only_with_its_fixed_address_and_never_that_of_a_refused_replica()
+-> Result<()> {
+    let caller = Caller::new().await?;
+    let clients = try_join_all((0..3).map(|n| caller.cluster.node(n).client())).await?;
+    for version in (0..10).map(|n| n.to_string()) {
+        let releases = clients.iter().zip(0..).map(async |(client, n)| {
+            let token = operator_token(caller.cluster.node(n.into()))?;
+            let body = direct(server("weather", &version), 80 + n);
+            try_eventually(6 * SOON, || async {
+                let answer = caller.send_on(client, &token, RELEASE, body.clone()).await?;
+                anyhow::ensure!(answer.error_code() != 503, "{answer:?}");
+                Ok((answer.error_code() != 409).then(|| json!(80 + n)))
+            })
+            .await
+        });
+        let first_seen = tokio::time::timeout(6 * SOON, async {
+            loop {
+                if let Ok(detail) = caller.detail("weather", &version).await {
+                    return each(&detail["backendEndpoints"], "port");
+                }
+            }
+        });
+        let (winners, first_seen) = tokio::join!(try_join_all(releases), first_seen);
+        let (winners, first_seen): (Vec<_>, _) = (winners?.into_iter().flatten().collect(), first_seen?);
+        // The winner gets 409 too if it has to try again.
+        assert!(
+            first_seen.len() == 1 && (winners.is_empty() || winners == first_seen),
+            "{first_seen:?}, {winners:?}"
+        );
+        assert_eq!(
+            each(
+                &caller.detail("weather", &version).await?["backendEndpoints"],
+                "port"
+            ),
+            first_seen
+        );
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_release_that_a_rule_forbids_changes_no_address_and_leaves_no_service() -> Result<()> {
+    let cluster = Cluster::builder(1).with_login().start().await;
+    let caller = Caller::at(&cluster).await?;
+    cluster.all_vote().await;
+    caller
+        .admin(Method::POST, "ai/mcp", direct(server("weather", "1"), 81))
+        .await?
+        .json()?;
+    let rule = [
+        "config",
+        "rule",
+        "set",
+        &format!("{}:*", caller.namespace),
+        "--review",
+    ];
+    cluster_tests::command_line::rollcall_with(cluster.node(0), TOKEN_FILE, &rule)
+        .await?
+        .ok()?;
+    for version in ["1", "2"] {
+        let reply = caller
+            .admin(Method::PUT, "ai/mcp", direct(server("weather", version), 82))
+            .await?;
+        reply.refused(403, "the rule")?;
+    }
+    assert_eq!(
+        each(&caller.detail("weather", "").await?["backendEndpoints"], "port"),
+        [81]
+    );
+    assert_eq!(
+        (caller.count("services").await?, caller.count("instances").await?),
+        (1, 1)
+    );
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_removed_version_leaves_nothing_behind_and_keeps_the_others() -> Result<()> {
     let (caller, name) = (Caller::new().await?, &"a/b.".repeat(32));
     for (method, version, port) in [
@@ -212,6 +289,35 @@ async fn a_rename_frees_the_name_and_takes_none_from_another_server() -> Result<
     assert_ne!(release("first").await?, id);
     let renamed = caller.detail("second", "").await?;
     assert_eq!((&renamed["id"], &renamed["backendEndpoints"]), (&id, &json!([])));
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_rename_leaves_no_endpoints_to_the_next_server_of_a_name() -> Result<()> {
+    let caller = Caller::new().await?;
+    let id = caller
+        .send(RELEASE, direct(server("first", "1"), 81))
+        .await?
+        .accepted()?
+        .body["mcpId"]
+        .take();
+    let rename = async |version, latest: bool| {
+        let mut body = merged(direct(server("second", version), 82), json!({"latest": latest}));
+        body["serverSpecification"]["id"] = id.clone();
+        caller.admin(Method::PUT, "ai/mcp", body).await
+    };
+    rename("2", true).await?.refused(400, "first::1")?;
+    rename("2", false).await?.refused(400, "second::2")?;
+    rename("1", true).await?.json()?;
+    assert_eq!(caller.count("services").await?, 1);
+    caller
+        .send(RELEASE, direct(server("first", "1"), 83))
+        .await?
+        .accepted()?;
+    assert_eq!(
+        each(&caller.detail("second", "1").await?["backendEndpoints"], "port"),
+        [82]
+    );
     Ok(())
 }
 

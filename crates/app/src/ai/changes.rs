@@ -7,14 +7,16 @@ use rollcall_ai::manifest::Manifest;
 use rollcall_ai::release::{NewVersion, Write};
 use rollcall_ai::{AiKind, SpecError, json};
 use rollcall_consensus::parts::configurations::{Attributes, Condition};
+use rollcall_core::ServiceKey;
 use rollcall_node::Subject;
 use rollcall_node::rights::Access;
 use smol_str::ToSmolStr;
 
+use super::endpoints;
 use super::error::AiError;
 use super::index::{Catalog, IndexEntry};
+use super::own_services::{self, ServiceChanges, Usage};
 use super::queries::{self, AiSelector};
-use super::{direct_services, endpoints};
 use crate::application::Application;
 use crate::configs::Refusal;
 use crate::configs::batch::BatchEdit;
@@ -50,7 +52,16 @@ pub async fn release(
         endpoints::check_right(sender, Access::Read, service, (namespace, name))?;
     }
     let (app, sender) = (app.clone(), sender.clone());
-    to_the_end(async move { retrying(&app, || try_release(&app, &sender, &new, mode)).await }).await
+    to_the_end(async move {
+        let released = retrying(&app, || try_release(&app, &sender, &new, mode)).await;
+        if let Some((service, _)) = &new.direct
+            && released.as_ref().is_err_and(AiError::is_final)
+        {
+            own_services::abandon(&app, service);
+        }
+        released
+    })
+    .await
 }
 
 /// Removes a version, or all if none is named. Returns the name of the server or agent.
@@ -62,7 +73,7 @@ pub async fn remove(app: &Application, sender: &Sender, wanted: AiSelector) -> R
     to_the_end(async move { retrying(&app, || try_remove(&app, &sender, &wanted)).await }).await
 }
 
-/// Fixed addresses change after the configurations, and must do so also when the caller goes away.
+/// Services are cleaned up after the entry, also when the caller goes away.
 async fn to_the_end(
     change: impl Future<Output = Result<String, AiError>> + Send + 'static,
 ) -> Result<String, AiError> {
@@ -141,31 +152,50 @@ async fn try_release(
         }
         None => (new_location(&catalog, new)?, Manifest::new(new.kind)),
     };
-    let mut unused = Vec::new();
-    match (entry.filter(|_| manifest.has(&new.version)), mode, new.kind) {
-        (Some(_), ReleaseMode::Add, AiKind::Mcp) => {
+    let exists = manifest.has(&new.version);
+    let mut usage = match (entry, new.kind) {
+        (_, AiKind::Mcp) if exists && mode == ReleaseMode::Add => {
             return Err(AiError::VersionExists(new.name.clone(), new.version.clone()));
         }
-        (Some(_), ReleaseMode::Add, AiKind::Agent) => return Ok(location.id),
-        (Some(entry), ..) => unused = direct_services::only_of(app, entry, &new.version).await?,
-        (None, ..) => {}
+        (_, AiKind::Agent) if exists && mode == ReleaseMode::Add => return Ok(location.id),
+        (Some(entry), AiKind::Mcp) if exists || entry.name != new.name => {
+            Usage::of(app, entry, &new.version).await?
+        }
+        _ => Usage::default(),
+    };
+    usage.staying.extend(new.services.iter().cloned());
+    let writes = new.writes(&location, &mut manifest, app.executor().now().wall)?;
+    for name in entry.iter().map(|entry| &entry.name).chain([&new.name]) {
+        if name != manifest.name() {
+            check_name_is_left(&location, name, &usage)?;
+        }
     }
-    unused.retain(|service| !new.services.contains(service));
-    let exec = app.executor();
-    if let Some((service, instance)) = &new.direct {
-        exec.node().persistent.check(service, instance, exec.now())?;
-    }
-    let writes = new.writes(&location, &mut manifest, exec.now().wall)?;
     let edits = edits(app, (&location, entry), manifest.name(), writes);
     if new.kind == AiKind::Agent {
         check_owner(app, &edits, &new.name).await?;
     }
-    commit(app, sender, edits).await?;
-    if let Some((service, instance)) = &new.direct {
-        direct_services::set(app, sender, service, instance).await?;
-    }
-    direct_services::remove(app, sender, &unused).await?;
+    commit(
+        app,
+        sender,
+        edits,
+        ServiceChanges::new(app, sender, &usage, new.direct.as_ref()),
+    )
+    .await?;
     Ok(location.id)
+}
+
+/// Refuses to keep endpoints under a name that is free afterwards: the next server of that name would take them over.
+fn check_name_is_left(location: &Location, name: &str, usage: &Usage) -> Result<(), SpecError> {
+    let is_own =
+        |service: &&ServiceKey| layout::is_own_service(service, location.kind, &location.namespace, name);
+    usage.staying.iter().find(is_own).map_or(Ok(()), |service| {
+        let rule = format!(
+            "a version would keep its endpoints in the service {}, which is of another name; rename with the latest \
+             version, and remove the others that have such a service",
+            service.name()
+        );
+        Err(SpecError::invalid("serverSpecification.name", rule))
+    })
 }
 
 /// Refuses to overwrite what is not of this agent. A damaged card counts as that of its application.
@@ -193,7 +223,7 @@ async fn try_remove(app: &Application, sender: &Sender, wanted: &AiSelector) -> 
             wanted.version.to_string(),
         ));
     }
-    let unused = direct_services::only_of(app, &entry, &wanted.version).await?;
+    let usage = Usage::of(app, &entry, &wanted.version).await?;
     going.iter().for_each(|version| manifest.remove(version));
     if let Some((_, latest)) = app.ai().read(&location.specification(manifest.latest())).await? {
         manifest.fall_back_to(&latest);
@@ -203,13 +233,8 @@ async fn try_remove(app: &Application, sender: &Sender, wanted: &AiSelector) -> 
         going.iter().flat_map(|version| location.parts(version)).collect();
     let mut writes = vec![(location.manifest(), rest)];
     writes.extend(parts.into_iter().map(|key| (key, None)));
-    commit(
-        app,
-        sender,
-        edits(app, (location, Some(&entry)), &entry.name, writes),
-    )
-    .await?;
-    direct_services::remove(app, sender, &unused).await?;
+    let edits = edits(app, (location, Some(&entry)), &entry.name, writes);
+    commit(app, sender, edits, ServiceChanges::new(app, sender, &usage, None)).await?;
     Ok(entry.name.clone())
 }
 
@@ -247,19 +272,35 @@ fn edits(
     writes.into_iter().filter_map(edit).collect()
 }
 
-async fn commit(app: &Application, sender: &Sender, edits: Vec<BatchEdit>) -> Result<(), Refusal> {
+async fn commit(
+    app: &Application,
+    sender: &Sender,
+    edits: Vec<BatchEdit>,
+    services: ServiceChanges<'_>,
+) -> Result<(), AiError> {
     let (configurations, exec) = (app.configurations(), app.executor());
     let writer = sender.writer(sender.author(sender.said_name.clone()), sender.from.to_smolstr());
+    services.prepare()?;
     if configurations.check_no_upstream("a batch").is_ok() {
-        return configurations.write_batch(edits, &writer, exec).await;
-    }
-    // Nacos takes one change at a time. Their order still keeps a manifest from naming a missing part.
-    for edit in edits {
-        let edit = BatchEdit {
-            condition: Condition::None,
-            ..edit
+        configurations
+            .write_batch(edits, services.commands()?, &writer, exec)
+            .await?;
+    } else {
+        // Nacos takes one change at a time. Their order still keeps a manifest from naming a missing part.
+        let one_by_one = async {
+            for edit in edits {
+                let edit = BatchEdit {
+                    condition: Condition::None,
+                    ..edit
+                };
+                configurations
+                    .write_batch(vec![edit], Vec::new(), &writer, exec)
+                    .await?;
+            }
+            Ok(())
         };
-        configurations.write_batch(vec![edit], &writer, exec).await?;
+        services.around(one_by_one).await?;
     }
+    services.clean_up();
     Ok(())
 }

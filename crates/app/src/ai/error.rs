@@ -39,3 +39,14 @@ pub enum AiError {
     #[error(transparent)]
     Node(#[from] NodeError),
 }
+
+impl AiError {
+    /// True when the change has surely not happened, and no concurrent one has happened in its place.
+    pub(super) fn is_final(&self) -> bool {
+        match self {
+            AiError::Configuration(refusal) => matches!(refusal, Refusal::Rule(_) | Refusal::AboveLimit(_)),
+            AiError::Node(NodeError::NotStored(_)) | AiError::VersionExists(..) => false,
+            _ => true,
+        }
+    }
+}

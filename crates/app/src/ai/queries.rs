@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use rollcall_ai::agent::CardReader;
-use rollcall_ai::{AiKind, layout};
+use rollcall_ai::{AiKind, SpecError, layout};
 use rollcall_core::{Instance, Selection, ServiceKey};
 use rollcall_node::Subject;
 use rollcall_wire::document::Document;
@@ -14,6 +14,9 @@ use super::error::AiError;
 use super::index::{IndexEntry, Prepared};
 use crate::application::Application;
 use crate::sender::Sender;
+
+/// Longest name, id or version in a request, in bytes. Imported ones may be longer than those of a release.
+const LONGEST: usize = 512;
 
 /// What a request names.
 #[derive(Clone, Debug)]
@@ -31,20 +34,25 @@ pub struct AiSelector {
 }
 
 impl AiSelector {
-    /// Checks the namespace, and that there is a name or an id.
+    /// Checks the namespace and the lengths, and that there is a name or an id.
     pub fn new(
         kind: AiKind,
         namespace: &str,
         (name, id): (&str, &str),
         version: &str,
     ) -> Result<Self, AiError> {
+        let field = if kind == AiKind::Mcp {
+            "mcpName"
+        } else {
+            "agentName"
+        };
         if name.is_empty() && id.is_empty() {
-            let field = if kind == AiKind::Mcp {
-                "mcpName"
-            } else {
-                "agentName"
-            };
-            return Err(rollcall_ai::SpecError::Missing(field.into()).into());
+            return Err(SpecError::Missing(field.into()).into());
+        }
+        for (field, text) in [(field, name), ("mcpId", id), ("version", version)] {
+            if text.len() > LONGEST {
+                return Err(SpecError::invalid(field, format_args!("want at most {LONGEST} bytes")).into());
+            }
         }
         Ok(AiSelector {
             kind,

@@ -1,11 +1,15 @@
 //! Changes several configurations atomically.
 
-use rollcall_consensus::parts::configurations::{Action, Attributes, Condition, Edit, Outcome, Which};
+use rollcall_consensus::parts::configurations::{
+    Action, Attributes, Command, Condition, Edit, Outcome, Which,
+};
+use rollcall_consensus::parts::instances;
 use rollcall_core::{ConfigurationKey, Limit};
 use rollcall_domain::configs::draft::{Draft, store_key};
 use rollcall_domain::configs::writer::Writer;
 use rollcall_runtime::executor::Executor;
 
+use super::write::exemption;
 use super::{Configurations, Refusal};
 
 /// A change of one formal release in a batch.
@@ -22,13 +26,14 @@ pub struct BatchEdit {
 }
 
 impl Configurations {
-    /// Applies all edits in their order, or none. No two may have the same key.
+    /// Applies all changes of `instances` and then all edits in their order, or nothing. No two edits may have the same key.
     ///
     /// # Errors
     /// As [`Configurations::publish`]. After [`Refusal::Conflict`] the table has the versions that differ.
     pub async fn write_batch(
         &self,
         batch: Vec<BatchEdit>,
+        instances: Vec<instances::Command>,
         writer: &Writer,
         exec: &Executor,
     ) -> Result<(), Refusal> {
@@ -60,7 +65,19 @@ impl Configurations {
                 ..Edit::plain(action, origin.clone())
             });
         }
-        match self.submit(edits, writer, exec).await? {
+        let outcome = if instances.is_empty() {
+            self.submit(edits, writer, exec).await?
+        } else {
+            self.check_no_upstream("a batch with instances")?;
+            self.write(Command::BatchWithInstances(
+                edits,
+                exemption(writer, exec),
+                instances,
+            ))
+            .await?
+        };
+        match outcome {
+            Outcome::Forbidden(violation) => Err(self.forbidden(violation)),
             Outcome::Refused => Err(Refusal::Conflict),
             _ => Ok(()),
         }

@@ -23,6 +23,7 @@ pub use self::history::{Entry, Recorded, What, first_number};
 pub use self::look::{Text, entries, entry, md5_after, recorded, recorded_before, recorded_in, text};
 pub(in crate::parts) use self::publish::{edit, releases};
 use self::rules::{Exemption, Pattern, Rule, RuleViolation};
+use crate::parts::instances;
 
 /// Key of the row with all rules.
 const RULES: &[u8] = b"rules";
@@ -182,6 +183,9 @@ pub enum Command {
     SetRule(Box<Rule>),
     /// Removes a rule.
     RemoveRule(Pattern),
+    /// Does a [`Command::Batch`], and just before its edits changes the persistent instances to which the texts refer. Does
+    /// all or nothing. The commands about instances must have no conditions.
+    BatchWithInstances(Vec<Edit>, Exemption, Vec<instances::Command>),
 }
 
 impl From<Edit> for Command {
