@@ -369,9 +369,14 @@ impl Engine {
         self.copy_writer.begin(now)
     }
 
-    /// What the copy holds of one bucket.
-    pub fn copy_bucket(&self, bucket: usize) -> impl Iterator<Item = CopyPart> + use<> {
-        self.copy_writer.bucket(bucket)
+    /// The contents of a whole copy.
+    pub fn copy_all(&self) -> impl Iterator<Item = CopyPart> {
+        self.copy_writer.all_parts()
+    }
+
+    /// What the copy holds of these services.
+    pub fn copy_services(&self, services: &[ServiceKey]) -> impl Iterator<Item = CopyPart> {
+        self.copy_writer.parts_of(services)
     }
 
     /// Notes that the copy is written, or could not be written.

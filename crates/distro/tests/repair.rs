@@ -84,7 +84,10 @@ impl Linked {
     /// The connections that publish in the service, by number, and how many rows readers see.
     fn publishers(&self, service: &ServiceKey) -> (Vec<ClientId>, usize) {
         let view = self.registry.service(service).map(|s| s.view());
-        let published = self.registry.bucket_connection_rows(bucket_of(service));
+        let published = rollcall_core::registry::connection_rows(
+            &self.registry.services_in(bucket_of(service)),
+            |_, _| true,
+        );
         (
             published.into_iter().map(|(client, _)| client).collect(),
             view.map_or(0, |view| view.instances().count()),

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use rollcall_core::Now;
+use rollcall_core::{Now, ServiceKey};
 use rollcall_distro::disk_format::CopyPart;
 use rollcall_distro::{CopyBegun, CopyTime};
 
@@ -21,18 +21,21 @@ impl Copies {
     }
 
     /// Begins a copy, for `Effect::WriteCopy` or at the end of the process. Returns the time for the file, and the
-    /// buckets that have changed since the last copy. `None` while this node does not hold everything: then the file
+    /// services that have changed since the last copy. `None` while this node does not hold everything: then the file
     /// must stay as it is.
     pub fn begin(&self, now: Now) -> Option<CopyBegun> {
         self.base.engine.begin_copy(now)
     }
 
-    /// The contents of some buckets. The iterator makes them one bucket at a time, so that memory never holds the whole
-    /// copy. Any thread may call this. If a row changes meanwhile, the copy has the row from before or after the
-    /// change.
-    pub fn parts(&self, buckets: Vec<usize>) -> impl Iterator<Item = CopyPart> {
-        let buckets = buckets.into_iter();
-        buckets.flat_map(|bucket| self.base.engine.copy_bucket(bucket))
+    /// The contents of a whole copy. The iterator makes a few at a time, so that memory never holds all. Any thread may
+    /// call this. If a row changes meanwhile, the copy has the row from before or after the change.
+    pub fn all_parts(&self) -> impl Iterator<Item = CopyPart> {
+        self.base.engine.copy_all()
+    }
+
+    /// Like [`Copies::all_parts`], for some services.
+    pub fn parts_of(&self, services: &[ServiceKey]) -> impl Iterator<Item = CopyPart> {
+        self.base.engine.copy_services(services)
     }
 
     /// Notes whether the server has written the copy for `Effect::WriteCopy`.

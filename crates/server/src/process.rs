@@ -160,7 +160,7 @@ async fn end(process: Process, replicated: ReplicatedStore, drain_time: Option<D
 /// start again.
 async fn write_last_copy(exec: Executor) {
     if exec.copy().is_some() {
-        let writing = tokio::task::spawn_blocking(move || exec.copy().map(|copy| copy.write(&exec)));
+        let writing = tokio::task::spawn_blocking(move || exec.copy().map(|copy| copy.finish(&exec)));
         let _ = tokio::time::timeout(LAST_COPY, writing).await;
     }
 }

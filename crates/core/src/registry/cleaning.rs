@@ -23,7 +23,7 @@ pub struct Lives {
 }
 
 impl Registry {
-    /// Cleans one bucket. Only the owner of a service removes its overrides.
+    /// Cleans one bucket, and looks at no service in which nothing can expire. Only the owner of a service removes its overrides.
     pub fn clean(
         &self,
         bucket: usize,
@@ -31,9 +31,15 @@ impl Registry {
         owns: &dyn Fn(&ServiceKey) -> bool,
         turn: &mut Turn<'_>,
     ) {
-        for service in self.services_in(bucket) {
-            let is_owner = owns(&service.key);
-            self.edit_existing(&service.key, turn, |edit| {
+        let due = self.to_clean.get(bucket);
+        for service in due
+            .map(|due| std::mem::take(&mut *due.lock()))
+            .unwrap_or_default()
+        {
+            let is_owner = owns(&service);
+            self.edit_existing(&service, turn, |edit| {
+                // The end of the edit notes the service again, if anything is left that expires.
+                edit.rows.awaits_cleaning = false;
                 let now = edit.now.mono;
                 edit.rows.tombstones.retain(|(kind, _), grave| {
                     let life = match kind {
@@ -45,7 +51,7 @@ impl Registry {
                 let mut ended = Vec::new();
                 let keys: Vec<_> = edit.rows.overrides.keys().cloned().collect();
                 for key in keys {
-                    let has_row = edit.rows.find(key.stable_hash(&service.key)).is_some();
+                    let has_row = edit.rows.find(key.stable_hash(&service)).is_some();
                     if let Some(over) = edit.rows.overrides.get_mut(&key) {
                         if has_row {
                             over.row_seen = now;
@@ -60,7 +66,7 @@ impl Registry {
                     self.end_override(edit, &key, None);
                 }
             });
-            self.clean_empty(&service.key, lives.empty_service, turn.now.mono);
+            self.clean_empty(&service, lives.empty_service, turn.now.mono);
         }
     }
 
@@ -84,6 +90,7 @@ impl Registry {
         if rows.overrides.is_empty() && rows.tombstones.is_empty() && rows.mirrored.is_empty() {
             rows.is_gone = true;
             shard.remove(key);
+            self.change_counts.note_dropped(service.bucket, rows.last_change);
         }
     }
 }

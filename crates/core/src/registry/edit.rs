@@ -291,7 +291,7 @@ impl Registry {
 
     fn publish_view(&self, mut edit: Edit<'_>, changes: &mut Changes) {
         if !edit.touched.is_empty() {
-            edit.rows.last_change = self.note_change(edit.service.bucket);
+            edit.rows.last_change = self.change_counts.add(edit.service.bucket);
         }
         let visible_changes = self.settle_rows(&mut edit);
         let Edit {
@@ -307,6 +307,10 @@ impl Registry {
             rows.empty_since = None;
         } else if rows.empty_since.is_none() {
             rows.empty_since = Some(now.mono);
+        }
+        let may_expire = !is_needed || !rows.tombstones.is_empty() || !rows.overrides.is_empty();
+        if may_expire && !std::mem::replace(&mut rows.awaits_cleaning, true) {
+            self.clean_later(service);
         }
         if (is_needed || rows.listed.is_some()) && rows.listed != Some(has_instance) {
             if let (None, Some(observer)) = (rows.listed, self.listing_observer.get()) {
@@ -338,6 +342,13 @@ impl Registry {
             self.end_hold(service);
         }
         changes.push(service.key.clone());
+    }
+
+    #[cold]
+    fn clean_later(&self, service: &Service) {
+        if let Some(to_clean) = self.to_clean.get(service.bucket) {
+            to_clean.lock().insert(service.key.clone());
+        }
     }
 
     /// Shows readers the current list of a service. Returns true if a guard has shown them an earlier list until now.

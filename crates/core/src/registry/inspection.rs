@@ -187,9 +187,8 @@ impl Service {
 impl Registry {
     /// Calls `visit` with each service, listed or not, in no order. Much faster than a walk through the catalogue.
     pub fn each_service(&self, mut visit: impl FnMut(&Arc<Service>)) {
-        for shard in &self.shards {
-            let services: Vec<_> = shard.read().values().cloned().collect();
-            services.iter().for_each(&mut visit);
+        for bucket in 0..self.shards.len() {
+            self.unsorted_services_in(bucket).iter().for_each(&mut visit);
         }
     }
 

@@ -88,13 +88,6 @@ impl Registry {
         });
     }
 
-    /// The services of a bucket that have changed since [`Registry::changes`] had `n_changes` for it, sorted.
-    pub fn changed_since(&self, bucket: usize, n_changes: u64) -> Vec<ServiceKey> {
-        let services = self.services_in(bucket).into_iter();
-        let changed = services.filter(|service| service.rows.lock().last_change >= n_changes);
-        changed.map(|service| service.key.clone()).collect()
-    }
-
     /// The services that have mirrored rows.
     pub fn mirrored_services(&self) -> Vec<ServiceKey> {
         let services = (0..self.shards.len()).flat_map(|bucket| self.services_in(bucket));

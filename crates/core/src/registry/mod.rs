@@ -3,12 +3,13 @@
 //! | files | contents |
 //! |---|---|
 //! | `client_id`, `row`, `overrides`, `record`, `operation`, `sizes`, `turn`, `selection`, `write_rules` | plain types |
-//! | `service`, `view`, `host_texts`, `clients`, `catalog`, `listing_observer`, `digest`, `record_table`, `beat_schedule`, `held_lists`, `metadata_pool`, `supersessions` | the parts of the state |
+//! | `service`, `view`, `host_texts`, `clients`, `catalog`, `change_counts`, `listing_observer`, `digest`, `record_table`, `beat_schedule`, `held_lists`, `metadata_pool`, `supersessions` | the parts of the state |
 //! | `state` | [`Registry`]: all parts together |
 //! | `event_recording` | makes events of changes |
 //! | `edit` | one change of one service; every change of rows uses this file |
 //! | `publish`, `beat_rows_and_overrides`, `mirrored_rows`, `deregistration`, `beat_expiry`, `records`, `empty_list_guard`, `cleaning` | writes of this member |
-//! | `publish_from_members`, `apply_operation`, `orphans`, `rows_by_origin` | data from other members |
+//! | `publish_from_members`, `apply_operation`, `connection_rows`, `orphans`, `rows_by_origin` | data from other members |
+//! | `changed_services` | what background work asks for |
 //! | `publishers`, `census`, `inspection`, `operator_data` | reports for operators, and backups |
 //!
 //! Each file uses only files that come before it in this table.
@@ -19,9 +20,12 @@ mod beat_rows_and_overrides;
 mod beat_schedule;
 mod catalog;
 mod census;
+mod change_counts;
+mod changed_services;
 mod cleaning;
 mod client_id;
 mod clients;
+mod connection_rows;
 mod deregistration;
 mod digest;
 mod edit;
@@ -62,6 +66,7 @@ pub use catalog::Catalog;
 pub use census::{Census, N_BUSIEST};
 pub use cleaning::Lives;
 pub use client_id::ClientId;
+pub use connection_rows::connection_rows;
 pub use deregistration::RowHolder;
 pub use digest::{Digests, root_of};
 pub use held_lists::GUARD_MAX;
@@ -79,7 +84,7 @@ pub use record::{
     ClusterSettings, Guarded, HiddenRows, NamespaceSettings, Quarantine, Record, RecordKey, ServiceSettings,
 };
 pub use row::{Heard, MirroredRow, Publication, Publisher};
-pub use rows_by_origin::Scope;
+pub use rows_by_origin::{Scope, versioned_rows};
 pub use selection::{ClusterFilter, Selected, Selection};
 pub use service::Service;
 pub use state::Registry;

@@ -8,6 +8,7 @@ use crate::member_id::MemberId;
 use crate::model::service_key::ServiceKey;
 use crate::registry::client_id::ClientId;
 use crate::registry::clients::{Published, RowHashes};
+use crate::registry::connection_rows::connection_rows;
 use crate::registry::digest::{connection_row_id, contribution};
 use crate::registry::edit::Edit;
 use crate::registry::operation::RowOp;
@@ -150,7 +151,7 @@ impl Registry {
 
     /// The orphans of a bucket with their connections, sorted by service and row.
     pub fn bucket_orphans(&self, bucket: usize) -> Vec<(ClientId, RowOp)> {
-        self.connection_rows(bucket, |_, is_orphan| is_orphan)
+        connection_rows(&self.services_in(bucket), |_, is_orphan| is_orphan)
     }
 
     /// The rows of connections in a bucket that are about to become orphans, sorted by service and row.
@@ -159,46 +160,9 @@ impl Registry {
         bucket: usize,
         is_doomed: impl Fn(ClientId) -> bool,
     ) -> Vec<(ClientId, RowOp)> {
-        self.connection_rows(bucket, |client, is_orphan| !is_orphan && is_doomed(client))
-    }
-
-    /// All rows of connections in a bucket, orphans included, sorted by service and row.
-    pub fn bucket_connection_rows(&self, bucket: usize) -> Vec<(ClientId, RowOp)> {
-        self.connection_rows(bucket, |_, _| true)
-    }
-
-    fn connection_rows(
-        &self,
-        bucket: usize,
-        is_meant: impl Fn(ClientId, bool) -> bool,
-    ) -> Vec<(ClientId, RowOp)> {
-        let (mut found, mut of_service) = (Vec::new(), Vec::new());
-        for service in self.services_in(bucket) {
-            let rows = service.rows.lock();
-            let publications = rows.iter().flat_map(|row| &row.publications);
-            let meant = publications.filter_map(|p| {
-                let client = p
-                    .publisher
-                    .connection()
-                    .filter(|client| is_meant(*client, p.is_orphan))?;
-                Some((client, p.instance.clone(), p.stamp))
-            });
-            of_service.extend(meant);
-            drop(rows);
-            of_service.sort_unstable_by(|(a, x, _), (b, y, _)| {
-                (&x.ip, x.port, &x.cluster, a).cmp(&(&y.ip, y.port, &y.cluster, b))
-            });
-            found.extend(of_service.drain(..).map(|(client, instance, stamp)| {
-                let op = RowOp::Publish {
-                    client,
-                    service: service.key.clone(),
-                    instance,
-                    stamp,
-                };
-                (client, op)
-            }));
-        }
-        found
+        connection_rows(&self.services_in(bucket), |client, is_orphan| {
+            !is_orphan && is_doomed(client)
+        })
     }
 
     fn set_orphan(&self, edit: &mut Edit<'_>, client: ClientId, hash: u64, orphan: bool) -> bool {

@@ -205,6 +205,12 @@ fn rows_of(service: &Service, scope: Scope) -> Vec<Identified> {
     found.into_iter().map(|(_, row)| row).collect()
 }
 
+/// The versioned rows of a service, and its remembered removals.
+pub fn versioned_rows(service: &Service) -> impl Iterator<Item = RowOp> + use<> {
+    let rows = rows_of(service, Scope::Versioned).into_iter().map(|row| row.op);
+    rows.chain(graves_of(service, Scope::Versioned))
+}
+
 fn graves_of(service: &Service, scope: Scope) -> Vec<RowOp> {
     let rows = service.rows.lock();
     let mut graves: Vec<_> = rows

@@ -59,8 +59,10 @@ pub(crate) struct Rows {
     pub(crate) was_persistent: bool,
     /// Number of changes of the list.
     pub(crate) n_changes: u64,
-    /// Number of changes of the bucket before the last change of a row or a publisher.
+    /// Number of changes of the bucket with the last change of a row or a publisher.
     pub(crate) last_change: u64,
+    /// True while the service stands among those that the next cleaning looks at.
+    pub(crate) awaits_cleaning: bool,
     /// Wall time of the last change of a row; `None` when there was none since this member began to serve.
     pub(crate) changed_at: Option<Millis>,
     /// Number of rows that are [usable](Instance::is_usable) and not in quarantine.
@@ -112,6 +114,7 @@ impl Service {
                 was_persistent: false,
                 n_changes: 0,
                 last_change: 0,
+                awaits_cleaning: false,
                 mirrored: BTreeMap::new(),
                 changed_at: None,
                 n_usable: 0,

@@ -21,6 +21,7 @@ use crate::model::service_key::N_BUCKETS;
 use crate::model::service_key::ServiceKey;
 use crate::registry::beat_schedule::BeatWatch;
 use crate::registry::catalog::Catalog;
+use crate::registry::change_counts::ChangeCounts;
 use crate::registry::client_id::ClientId;
 use crate::registry::clients::Clients;
 use crate::registry::digest::Digests;
@@ -63,8 +64,9 @@ pub struct Registry {
     pub(super) events: Recorder,
     pub(super) announcements: Announcements,
     pub(super) supersessions: Supersessions,
-    /// Number of changes of each bucket.
-    changes: [AtomicU64; N_BUCKETS],
+    pub(super) change_counts: ChangeCounts,
+    /// For each bucket, the services that have something that expires.
+    pub(super) to_clean: Vec<Mutex<BTreeSet<ServiceKey>>>,
     /// Changes of operator data since the last call of [`Registry::take_durable`].
     pub(super) durable: Mutex<Vec<RowOp>>,
     /// Connections of this member whose rows were deregistered since the last call of [`Registry::take_deregistered`].
@@ -99,7 +101,8 @@ impl Registry {
             events: Recorder::default(),
             announcements: Announcements::default(),
             supersessions: Supersessions::default(),
-            changes: std::array::from_fn(|_| AtomicU64::new(0)),
+            change_counts: ChangeCounts::new(),
+            to_clean: (0..N_BUCKETS).map(|_| Mutex::default()).collect(),
             durable: Mutex::default(),
             deregistered: Mutex::default(),
         }
@@ -154,19 +157,6 @@ impl Registry {
     /// The number of orphans.
     pub fn n_orphans(&self) -> usize {
         self.n_orphans.load(Ordering::Relaxed)
-    }
-
-    /// The number of changes of each bucket so far: of rows, and of what is known of their publishers. Beats of healthy
-    /// rows change nothing.
-    pub fn changes(&self) -> Vec<u64> {
-        self.changes.iter().map(|n| n.load(Ordering::Relaxed)).collect()
-    }
-
-    /// Counts a change of a bucket, and returns the count before it. Callers hold the lock of the changed service.
-    pub(super) fn note_change(&self, bucket: usize) -> u64 {
-        self.changes
-            .get(bucket)
-            .map_or(0, |n| n.fetch_add(1, Ordering::Relaxed))
     }
 
     /// The number of known connections, of all members.
@@ -288,12 +278,14 @@ impl Registry {
     }
 
     /// The services of a bucket, sorted.
-    pub(super) fn services_in(&self, bucket: usize) -> Vec<Arc<Service>> {
-        let Some(shard) = self.shards.get(bucket) else {
-            return Vec::new();
-        };
-        let mut services: Vec<_> = shard.read().values().cloned().collect();
+    pub fn services_in(&self, bucket: usize) -> Vec<Arc<Service>> {
+        let mut services = self.unsorted_services_in(bucket);
         services.sort_unstable_by(|a, b| a.key.cmp(&b.key));
         services
+    }
+
+    pub(super) fn unsorted_services_in(&self, bucket: usize) -> Vec<Arc<Service>> {
+        let shard = self.shards.get(bucket);
+        shard.map_or(Vec::new(), |shard| shard.read().values().cloned().collect())
     }
 }

@@ -46,15 +46,16 @@ pub enum CopyPart {
 }
 
 impl CopyPart {
-    /// The bucket of the rows; `None` without rows. All rows of a part are in one bucket.
-    pub fn bucket(&self) -> Option<usize> {
+    /// Keeps the rows of the services for which `is_kept` holds. Returns false when that has left no row.
+    pub fn retain(&mut self, is_kept: impl Fn(&ServiceKey) -> bool) -> bool {
         let (CopyPart::Connections { rows, .. } | CopyPart::Beats { rows }) = self;
-        match rows.first()? {
+        rows.retain(|row| match row {
             Op::Publish { service, .. } | Op::Withdraw { service, .. } | Op::Versioned { service, .. } => {
-                Some(ServiceKey::from(service).bucket())
+                is_kept(&service.into())
             }
-            Op::ClientGone { .. } | Op::Record { .. } => None,
-        }
+            Op::ClientGone { .. } | Op::Record { .. } => true,
+        });
+        !rows.is_empty()
     }
 }
 

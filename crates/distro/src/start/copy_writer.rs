@@ -1,13 +1,13 @@
 //! When the copy of all rows is written to disk, and what is in it.
 //!
-//! Only changed buckets are written. So a copy costs next to nothing while little changes.
+//! Only changed services are written. So a copy costs next to nothing while little changes.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use rollcall_core::registry::{RowOp, Scope, VersionedValue};
-use rollcall_core::{MemberId, Millis, Now, Registry};
+use rollcall_core::registry::{N_BUCKETS, RowOp, Service, VersionedValue, connection_rows, versioned_rows};
+use rollcall_core::{MemberId, Millis, Now, Registry, ServiceKey};
 
 use crate::batches::next_batch;
 use crate::config::DistroConfig;
@@ -21,6 +21,8 @@ use crate::turn::{Effect, Turn};
 const RENEW: Millis = Millis::secs(120);
 /// Rows that may be written in one second on average. After more rows the next copy waits longer.
 const ROWS_A_SECOND: usize = 20_000;
+/// Changed services whose rows are in memory at a time.
+const SERVICES_AT_A_TIME: usize = 256;
 /// Longest wait for the next copy after many rows, unless the period is longer.
 pub(super) const LONGEST_REST: Millis = Millis::secs(5);
 
@@ -40,8 +42,9 @@ pub struct CopyTime {
 pub struct CopyBegun {
     /// When it was begun.
     pub time: CopyTime,
-    /// The buckets that have changed since the last copy, in order; all of them in the first copy of a process.
-    pub buckets: Vec<usize>,
+    /// The services that have changed since the last copy. `None` when all must be written, as in the first copy of a
+    /// process.
+    pub changed: Option<Vec<ServiceKey>>,
 }
 
 /// Asks for copies, and makes their contents.
@@ -122,19 +125,21 @@ impl CopyWriter {
             hybrid,
         };
         let changes = self.registry.changes();
-        let mut progress = self.progress.lock();
-        let former = progress.last.take().map_or(Vec::new(), |last| last.changes);
-        let is_changed = |bucket: &usize| former.get(*bucket) != changes.get(*bucket);
-        let buckets: Vec<usize> = (0..changes.len()).filter(is_changed).collect();
-        let n_rows = self.registry.n_rows() * buckets.len() / changes.len().max(1);
+        let former = self.progress.lock().last.take();
+        let changed = former.and_then(|former| self.registry.changed_since(&former.changes));
+        let n_rows = match &changed {
+            Some(changed) => changed.iter().map(|service| service.view().len()).sum(),
+            None => self.registry.n_rows(),
+        };
         let for_rows = Millis((n_rows * 1000 / ROWS_A_SECOND) as u64).min(LONGEST_REST);
-        progress.last = Some(Last {
+        self.progress.lock().last = Some(Last {
             at: now,
             basis,
             changes,
             rest: self.config.copy_period.max(for_rows),
         });
-        Some(CopyBegun { time, buckets })
+        let changed = changed.map(|changed| changed.iter().map(|service| service.key.clone()).collect());
+        Some(CopyBegun { time, changed })
     }
 
     /// Notes that the copy that was asked for is written, or could not be written.
@@ -146,38 +151,49 @@ impl CopyWriter {
         }
     }
 
-    /// What the copy holds of one bucket. Makes one part at a time.
-    pub(crate) fn bucket(&self, bucket: usize) -> impl Iterator<Item = CopyPart> + use<> {
-        let mut by_origin: BTreeMap<MemberId, VecDeque<RowOp>> = BTreeMap::new();
-        for (client, op) in self.registry.bucket_connection_rows(bucket) {
-            by_origin.entry(client.origin).or_default().push_back(op);
-        }
-        // Operator data has a file of its own. Keep removals too, as the copy of another member may be older.
-        // The mirror repeats its own removals, and without them an earlier release reads the copy after a bridge.
-        let is_kept = |op: &RowOp| {
-            matches!(
-                op,
-                RowOp::Versioned {
-                    value: VersionedValue::Beat(_)
-                        | VersionedValue::NoBeat { .. }
-                        | VersionedValue::Mirror(_),
-                    ..
-                }
-            )
-        };
-        let versioned = self.registry.bucket_rows(bucket, Scope::Versioned, true);
-        let mut beats: VecDeque<RowOp> = versioned.into_iter().filter(is_kept).collect();
-        std::iter::from_fn(move || {
-            while let Some(mut of_one) = by_origin.first_entry() {
-                let rows = next_batch(of_one.get_mut());
-                if !rows.is_empty() {
-                    let origin = of_one.key().0;
-                    return Some(CopyPart::Connections { origin, rows });
-                }
-                of_one.remove();
-            }
-            let rows = next_batch(&mut beats);
-            (!rows.is_empty()).then_some(CopyPart::Beats { rows })
+    /// The contents of a whole copy, bucket by bucket.
+    pub(crate) fn all_parts(&self) -> impl Iterator<Item = CopyPart> {
+        (0..N_BUCKETS).flat_map(|bucket| parts(&self.registry.services_in(bucket)))
+    }
+
+    /// What the copy holds of these services.
+    pub(crate) fn parts_of(&self, services: &[ServiceKey]) -> impl Iterator<Item = CopyPart> {
+        services.chunks(SERVICES_AT_A_TIME).flat_map(|keys| {
+            let services = keys.iter().filter_map(|key| self.registry.service(key));
+            parts(&services.collect::<Vec<_>>())
         })
     }
+}
+
+/// What the copy holds of some services. Makes one part at a time.
+fn parts(services: &[Arc<Service>]) -> impl Iterator<Item = CopyPart> + use<> {
+    let mut by_origin: BTreeMap<MemberId, VecDeque<RowOp>> = BTreeMap::new();
+    for (client, op) in connection_rows(services, |_, _| true) {
+        by_origin.entry(client.origin).or_default().push_back(op);
+    }
+    // Operator data has a file of its own. Keep removals too, as the copy of another member may be older.
+    // The mirror repeats its own removals, and without them an earlier release reads the copy after a bridge.
+    let is_kept = |op: &RowOp| {
+        matches!(
+            op,
+            RowOp::Versioned {
+                value: VersionedValue::Beat(_) | VersionedValue::NoBeat { .. } | VersionedValue::Mirror(_),
+                ..
+            }
+        )
+    };
+    let versioned = services.iter().flat_map(|service| versioned_rows(service));
+    let mut beats: VecDeque<RowOp> = versioned.filter(is_kept).collect();
+    std::iter::from_fn(move || {
+        while let Some(mut of_one) = by_origin.first_entry() {
+            let rows = next_batch(of_one.get_mut());
+            if !rows.is_empty() {
+                let origin = of_one.key().0;
+                return Some(CopyPart::Connections { origin, rows });
+            }
+            of_one.remove();
+        }
+        let rows = next_batch(&mut beats);
+        (!rows.is_empty()).then_some(CopyPart::Beats { rows })
+    })
 }

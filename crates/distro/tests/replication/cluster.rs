@@ -6,9 +6,7 @@ use std::sync::Arc;
 
 use rollcall_core::events::Cause;
 use rollcall_core::limit_table::Limit;
-use rollcall_core::registry::{
-    ClientId, N_BUCKETS, OverrideEdit, Record, RecordKey, ServiceSettings, WriteRules,
-};
+use rollcall_core::registry::{ClientId, OverrideEdit, Record, RecordKey, ServiceSettings, WriteRules};
 use rollcall_core::{Instance, Limits, MemberId, Metadata, Millis, Now, Registry, ServiceKey};
 use rollcall_distro::codec::{decode, encode_as, format_of};
 use rollcall_distro::disk_format::{decode_part, encode_part};
@@ -276,8 +274,7 @@ impl Cluster {
                 }
                 Effect::WriteCopy => {
                     let (engine, now) = (self.engine(n).expect("a process"), self.clock());
-                    let parts = (0..N_BUCKETS).flat_map(|bucket| engine.copy_bucket(bucket));
-                    let parts = parts.map(|part| encode_part(&part).expect("a part"));
+                    let parts = engine.copy_all().map(|part| encode_part(&part).expect("a part"));
                     let copy = engine.begin_copy(now).map(|begun| (begun.time, parts.collect()));
                     engine.end_copy(true);
                     self.slots[n].copy = copy.or_else(|| self.slots[n].copy.take());

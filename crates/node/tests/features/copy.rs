@@ -2,7 +2,6 @@
 
 #![allow(clippy::unwrap_used)]
 
-use rollcall_core::registry::N_BUCKETS;
 use rollcall_core::{Instance, Millis, Now, ServiceKey};
 use rollcall_distro::CopyTime;
 use rollcall_distro::disk_format::CopyPart;
@@ -20,10 +19,6 @@ fn node(copy_period: u64) -> Node {
     let mut config = NodeConfig::new(ME, &[ME], 1);
     config.copy_period = Millis(copy_period);
     Node::new(config, 7, at(0))
-}
-
-fn all_buckets() -> Vec<usize> {
-    (0..N_BUCKETS).collect()
 }
 
 fn service() -> ServiceKey {
@@ -52,11 +47,11 @@ fn writes(actions: &Actions) -> bool {
     })
 }
 
-/// Writes a copy. Returns the buckets that it has.
-fn written(node: &Node, mono: u64) -> Vec<usize> {
+/// Writes a copy. Returns the services that it has, or `None` for all.
+fn written(node: &Node, mono: u64) -> Option<Vec<ServiceKey>> {
     let begun = node.copies.begin(at(mono)).unwrap();
     node.copies.end(true);
-    begun.buckets
+    begun.changed
 }
 
 /// Registers one instance of a connection and one that beats.
@@ -95,7 +90,7 @@ fn rows_of_a_copy_wait_for_their_clients() {
         "without the setting there is no copy"
     );
     fill(&former, at(0));
-    let parts: Vec<_> = former.copies.parts(all_buckets()).collect();
+    let parts: Vec<_> = former.copies.all_parts().collect();
 
     let node = node(10_000);
     assert!(reads(&ticked(&node, 0)));
@@ -141,7 +136,7 @@ fn a_copy_has_what_has_changed_since_the_last_one() {
     node.run(at(0), &mut actions, |turn| node.copies.taken(turn));
     // The first copy replaces what an earlier process left.
     assert!(writes(&ticked(&node, 1)));
-    assert_eq!(written(&node, 1).len(), N_BUCKETS);
+    assert_eq!(written(&node, 1), None);
     fill(&node, at(5_000));
     assert!(!writes(&ticked(&node, 9_000)), "the period is 10 s");
     assert!(writes(&ticked(&node, 11_000)));
@@ -149,7 +144,7 @@ fn a_copy_has_what_has_changed_since_the_last_one() {
         !writes(&ticked(&node, 30_000)),
         "the last copy is not on the disk yet"
     );
-    assert_eq!(written(&node, 30_000), [service().bucket()]);
+    assert_eq!(written(&node, 30_000).unwrap(), [service()]);
     let beat = |mono| {
         let target = rollcall_node::RowTarget {
             ip: "10.1.0.2".into(),
@@ -169,11 +164,56 @@ fn a_copy_has_what_has_changed_since_the_last_one() {
     for mono in (31_000..400_000).step_by(1_000) {
         beat(mono);
         if writes(&ticked(&node, mono)) {
-            written_at.push((mono, written(&node, mono).len()));
+            written_at.push((mono, written(&node, mono).unwrap().len()));
         }
     }
     // The instance of the silent connection goes after 47 s. Beats change nothing, so only the time is renewed then.
     assert_eq!(written_at, [(47_000, 1), (167_000, 0), (287_000, 0)]);
+}
+
+/// A node that has written its first copy, and a function that registers an instance with beats.
+fn serving() -> (Node, fn(&Node, &ServiceKey, u64)) {
+    let node = node(10_000);
+    ticked(&node, 0);
+    node.run(at(0), &mut Actions::default(), |turn| node.copies.taken(turn));
+    written(&node, 0);
+    (node, |node, service, mono| {
+        let write = HttpWrite::Register {
+            service: service.clone(),
+            instance: Instance::at("10.1.0.2", 80),
+        };
+        node.run(at(mono), &mut Actions::default(), |turn| {
+            node.writes.take(Ticket(mono), write, turn)
+        });
+    })
+}
+
+#[test]
+fn a_copy_leaves_out_the_other_services_of_a_changed_bucket() {
+    let (node, register) = serving();
+    let mut others = (0..).map(|n| ServiceKey::new("", "", &format!("other-{n}")));
+    let neighbour = others.find(|other| other.bucket() == service().bucket()).unwrap();
+    register(&node, &neighbour, 1);
+    assert_eq!(written(&node, 1).unwrap(), [neighbour]);
+    register(&node, &service(), 2);
+    assert_eq!(written(&node, 2).unwrap(), [service()]);
+}
+
+#[test]
+fn a_copy_is_whole_after_a_service_was_dropped_whose_last_change_it_lacks() {
+    for is_written_meanwhile in [false, true] {
+        let (node, register) = serving();
+        register(&node, &service(), 1);
+        written(&node, 1);
+        for mono in (1_000..).step_by(1_000).take(1_000) {
+            ticked(&node, mono);
+            if is_written_meanwhile {
+                assert!(written(&node, mono).is_some());
+            }
+        }
+        assert!(node.registry().service(&service()).is_none());
+        assert_eq!(written(&node, 1_000_000).is_some(), is_written_meanwhile);
+    }
 }
 
 #[test]
@@ -211,7 +251,7 @@ fn a_copy_that_is_read_slowly_is_read_to_its_end() {
     fill(&former, at(0));
     let node = node(10_000);
     ticked(&node, 0);
-    for (part, mono) in former.copies.parts(all_buckets()).zip([25_000, 50_000]) {
+    for (part, mono) in former.copies.all_parts().zip([25_000, 50_000]) {
         ticked(&node, mono);
         assert!(!node.is_ready());
         node.run(at(mono), &mut Actions::default(), |turn| {
@@ -226,7 +266,7 @@ fn a_copy_that_is_read_slowly_is_read_to_its_end() {
 
 /// Hybrid time of the last write of the row that beats.
 fn stamp(node: &Node) -> u64 {
-    let rows = node.copies.parts(all_buckets()).flat_map(|part| match part {
+    let rows = node.copies.all_parts().flat_map(|part| match part {
         CopyPart::Beats { rows } => rows,
         CopyPart::Connections { .. } => Vec::new(),
     });

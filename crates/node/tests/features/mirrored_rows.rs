@@ -51,12 +51,7 @@ fn they_outlive_their_writer_and_return_to_it_with_the_superseded_ones() {
 #[test]
 fn the_disk_copy_has_them_and_no_trace_after_their_removal() {
     let mut trio = Trio::new([FORMAT; 3]);
-    let parts = |trio: &Trio| {
-        trio.nodes[1]
-            .copies
-            .parts(vec![service().bucket()])
-            .collect::<Vec<_>>()
-    };
+    let parts = |trio: &Trio| trio.nodes[1].copies.parts_of(&[service()]).collect::<Vec<_>>();
     write(&mut trio, 0, MirrorWrite::Put(at(1).into()));
     let mut restarted = Trio::starting([FORMAT; 3]);
     for part in parts(&trio) {

@@ -2,7 +2,6 @@
 
 #![allow(clippy::unwrap_used)]
 
-use rollcall_core::registry::N_BUCKETS;
 use rollcall_core::{Instance, Millis, Now, ServiceKey};
 use rollcall_distro::codec::FORMAT;
 use rollcall_distro::disk_format::CopyPart;
@@ -27,7 +26,7 @@ fn service() -> ServiceKey {
 }
 
 fn snapshot_of(node: &Node, mono: u64) -> Snapshot {
-    let parts = node.copies.parts((0..N_BUCKETS).collect()).collect();
+    let parts = node.copies.all_parts().collect();
     (node.copies.begin(at(mono)).unwrap().time, parts)
 }
 

@@ -1,6 +1,5 @@
 //! Loss of power of all nodes at once, and the copies on their disks.
 
-use rollcall_core::registry::N_BUCKETS;
 use rollcall_distro::COPY_LIFE;
 
 use super::invariants::BEATEN_AGAIN;
@@ -31,27 +30,34 @@ impl World {
         let Some(begun) = node.copies.begin(now) else {
             return node.copies.end(false);
         };
-        let contents = |bucket: usize| (bucket, node.copies.parts(vec![bucket]).collect());
+        let parts = match &begun.changed {
+            Some(services) => node.copies.parts_of(services).collect(),
+            None => node.copies.all_parts().collect(),
+        };
         let copy = DiskCopy {
             begun: begun.time,
             begun_at: self.now,
             live_rows: self.live_rows(node),
-            buckets: begun.buckets.into_iter().map(contents).collect(),
+            changed: begun.changed,
+            parts,
         };
         let disk = self.rng.u64(0..5_000);
         self.after(disk, Event::CopyWritten(n, life, copy));
     }
 
-    /// The changed buckets replace those that are on the disk.
+    /// The changed services replace those that are on the disk.
     pub(super) fn copy_written(&mut self, n: usize, copy: DiskCopy) {
-        match &mut self.slots[n].copy {
-            Some(former) if copy.buckets.len() < N_BUCKETS => {
+        match (&mut self.slots[n].copy, &copy.changed) {
+            (Some(former), Some(changed)) => {
+                former
+                    .parts
+                    .retain_mut(|part| part.retain(|service| !changed.contains(service)));
                 former.begun = copy.begun;
                 former.begun_at = copy.begun_at;
                 former.live_rows = copy.live_rows;
-                former.buckets.extend(copy.buckets);
+                former.parts.extend(copy.parts);
             }
-            former => *former = Some(copy),
+            (former, _) => *former = Some(copy),
         }
         self.with(n, |node, _| node.copies.end(true));
     }
@@ -67,7 +73,7 @@ impl World {
             let is_young = self.with(n, |node, turn| node.copies.open(copy.begun, turn.now));
             if is_young == Some(true) {
                 self.report.copies_used += 1;
-                for part in copy.buckets.into_values().flatten() {
+                for part in copy.parts {
                     self.with(n, |node, turn| node.copies.take(part, turn));
                 }
                 if self.storm_until > 0 || !self.network.is_quiet_for(SETTLED, self.now) {

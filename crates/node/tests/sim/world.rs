@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
 
 use rollcall_core::registry::RowOp;
 use rollcall_core::steady_clock::SteadyClock;
-use rollcall_core::{MemberId, Millis, Now};
+use rollcall_core::{MemberId, Millis, Now, ServiceKey};
 use rollcall_distro::CopyTime;
 use rollcall_distro::codec::FORMAT;
 use rollcall_distro::disk_format::CopyPart;
@@ -137,8 +137,9 @@ pub(super) struct DiskCopy {
     pub(super) begun_at: u64,
     /// The rows in it that lived then.
     pub(super) live_rows: LiveRows,
-    /// The contents by bucket.
-    pub(super) buckets: BTreeMap<usize, Vec<CopyPart>>,
+    /// The services that it has; `None` for all.
+    pub(super) changed: Option<Vec<ServiceKey>>,
+    pub(super) parts: Vec<CopyPart>,
 }
 
 pub(super) struct Slot {

@@ -13,7 +13,8 @@ use rollcall_core::{Count, Millis};
 use rollcall_platform::metrics::Sources;
 use tracing::{info, warn};
 
-use crate::disk::copy_files::{CopyError, CopyFiles};
+use crate::disk::copy_files::CopyFiles;
+use crate::disk::copy_format::CopyError;
 use crate::node_driver::NodeDriver;
 
 /// Longest time to write a copy. After this time, the disk hangs or is far too slow.
@@ -87,7 +88,7 @@ impl EphemeralCopy {
             return copies.end(false);
         };
         self.pace.lock().since = Some(now.mono);
-        let written = files.write(&begun, |buckets| copies.parts(buckets));
+        let written = files.write(&begun, copies.all_parts(), |services| copies.parts_of(services));
         let ended = Pace {
             since: None,
             has_failed: written.is_err(),
@@ -108,6 +109,15 @@ impl EphemeralCopy {
                     warn!(file = %self.path.display(), %error, "the copy of ephemeral instances cannot be written");
                 }
             }
+        }
+    }
+
+    /// Writes the last copy of this process. It ends as one file, because earlier releases skip today's file of changes. The
+    /// changes come first, as the process may not wait for the rest. Blocks the thread.
+    pub fn finish(&self, exec: &impl NodeDriver) {
+        self.write(exec);
+        if self.files.lock().start_over() {
+            self.write(exec);
         }
     }
 

@@ -15,6 +15,7 @@
 //! and a test reads them all.
 
 mod copy_files;
+mod copy_format;
 pub mod ephemeral_copy;
 pub mod last_member_list;
 pub mod operator_data;

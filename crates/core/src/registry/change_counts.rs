@@ -1,0 +1,48 @@
+//! Counts the changes of each bucket, so that background work can find the changed services. No write has to call it.
+
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+
+use crate::model::service_key::N_BUCKETS;
+
+/// The number of changes of each bucket: of rows, and of what is known of their publishers.
+#[derive(Debug)]
+pub(super) struct ChangeCounts([BucketCounts; N_BUCKETS]);
+
+#[derive(Debug, Default)]
+struct BucketCounts {
+    n_changes: AtomicU64,
+    /// The number of changes up to the last one of any service that the registry has dropped since.
+    n_until_dropped: AtomicU64,
+}
+
+impl ChangeCounts {
+    pub(super) fn new() -> Self {
+        ChangeCounts(std::array::from_fn(|_| BucketCounts::default()))
+    }
+
+    pub(super) fn all(&self) -> Vec<u64> {
+        self.0
+            .iter()
+            .map(|counts| counts.n_changes.load(Relaxed))
+            .collect()
+    }
+
+    /// Counts a change, and returns the count with it. Callers hold the lock of the changed service.
+    pub(super) fn add(&self, bucket: usize) -> u64 {
+        let counts = self.0.get(bucket);
+        counts.map_or(0, |counts| counts.n_changes.fetch_add(1, Relaxed) + 1)
+    }
+
+    /// Notes that a service is dropped whose last change had this count. Callers hold the lock of the shard.
+    pub(super) fn note_dropped(&self, bucket: usize, last_change: u64) {
+        if let Some(counts) = self.0.get(bucket) {
+            counts.n_until_dropped.fetch_max(last_change, Relaxed);
+        }
+    }
+
+    /// True when a service has changed after the bucket had `n_changes`, and was dropped since.
+    pub(super) fn has_dropped_since(&self, bucket: usize, n_changes: u64) -> bool {
+        let counts = self.0.get(bucket);
+        counts.is_some_and(|counts| counts.n_until_dropped.load(Relaxed) > n_changes)
+    }
+}
