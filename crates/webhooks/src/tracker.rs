@@ -1,11 +1,12 @@
 //! Compares what the sender sees with what it has reported, and decides when a difference is due.
 //!
-//! Instances have no log that all members share, so the sender looks at states. A round shows the tracker each watched
-//! subject, and ends with [`Tracker::end_round`].
+//! Instances have no log that all members share, so the sender looks at states. A round shows the tracker the watched
+//! subjects that have changed or are [open](Tracker::open_services), and ends with [`Tracker::end_round`]. After
+//! [`Tracker::open_all`] it shows each watched subject.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
-use rollcall_core::{Millis, Now};
+use rollcall_core::{Millis, Now, ServiceKey};
 
 use crate::state::{Reported, State, Subject};
 
@@ -44,13 +45,28 @@ struct Entry {
 pub struct Tracker {
     quiet: Millis,
     entries: HashMap<Subject, Entry>,
+    /// The subjects that the end of this round judges. It leaves all others as they are.
+    open: HashSet<Subject>,
 }
 
 impl Tracker {
     /// A tracker that reports a change after `quiet` without another one.
     pub fn new(quiet: Millis) -> Self {
-        let entries = HashMap::new();
-        Tracker { quiet, entries }
+        let (entries, open) = Default::default();
+        Tracker { quiet, entries, open }
+    }
+
+    /// The services that each round must show, changed or not, because they are not reported as they are.
+    pub fn open_services(&self) -> impl Iterator<Item = &ServiceKey> {
+        self.open.iter().filter_map(|subject| match subject {
+            Subject::Service(service) => Some(service),
+            Subject::Member(_) => None,
+        })
+    }
+
+    /// Begins a round that shows each watched subject. Only such a round finds all that is to be forgotten.
+    pub fn open_all(&mut self) {
+        self.open.extend(self.entries.keys().cloned());
     }
 
     /// What receivers know about a subject.
@@ -73,11 +89,13 @@ impl Tracker {
             seen: reported.unwrap_or_default().state,
             ..Entry::default()
         };
+        self.open.insert(subject.clone());
         self.entries.insert(subject, entry);
     }
 
     /// Shows the tracker a subject. It calls `state` only for another `version` than in the round before.
     pub fn see(&mut self, subject: Subject, version: u64, now: Now, state: impl FnOnce() -> State) {
+        self.open.insert(subject.clone());
         let entry = self.entries.entry(subject).or_default();
         entry.is_present = true;
         if entry.version.replace(version) != Some(version) {
@@ -85,7 +103,7 @@ impl Tracker {
         }
     }
 
-    /// Ends a round, and returns what is due, sorted. Subjects that it has not shown are gone. `is_watched` holds for those
+    /// Ends a round, and returns what is due, sorted. Open subjects that it has not shown are gone. `is_watched` holds for those
     /// that a webhook wants, and `was_watched` for those that the reported states cover.
     pub fn end_round(
         &mut self,
@@ -97,7 +115,10 @@ impl Tracker {
         let is_ripe = |(first, last): (Millis, Millis)| {
             now.mono.since(last) >= quiet || now.mono.since(first).0 >= quiet.0 * MAX_QUIET_TIMES
         };
-        self.entries.retain(|subject, entry| {
+        self.open.retain(|subject| {
+            let Some(entry) = self.entries.get_mut(subject) else {
+                return false;
+            };
             let is_present = std::mem::take(&mut entry.is_present);
             if !is_present {
                 entry.version = None;
@@ -114,8 +135,14 @@ impl Tracker {
                 _ => None,
             };
             due.extend(what.map(|what| (what, subject.clone())));
-            is_present || entry.reported.is_some()
+            // No counter tells of a member that has left the list.
+            let is_open = what.is_some() || entry.differs.is_some() || matches!(subject, Subject::Member(_));
+            if !is_present && entry.reported.is_none() {
+                self.entries.remove(subject);
+            }
+            is_open
         });
+        self.open.shrink_to(4 * self.open.len() + 64);
         gone.sort_unstable();
         let n_old = gone.partition_point(|(time, _)| *time < now.cutoff(GONE_LIFE));
         gone.truncate(n_old.max(gone.len().saturating_sub(MAX_GONE)));
@@ -204,6 +231,28 @@ mod tests {
     }
 
     #[test]
+    fn a_round_need_not_show_a_service_that_is_reported_as_it_is() {
+        let mut tracker = tracker();
+        let round = |tracker: &mut Tracker, second| tracker.end_round(at(second), |_| true, |_| true);
+        tracker.see(subject(), 1, at(0), || state(1));
+        assert_eq!(
+            (round(&mut tracker, 0), tracker.open_services().count()),
+            (vec![], 0)
+        );
+        assert_eq!(
+            (round(&mut tracker, 1), round(&mut tracker, 60)),
+            (vec![], vec![])
+        );
+        tracker.see(subject(), 2, at(61), || state(2));
+        assert_eq!(
+            (round(&mut tracker, 61), tracker.open_services().count()),
+            (vec![], 1)
+        );
+        tracker.see(subject(), 2, at(66), || state(2));
+        assert_eq!(round(&mut tracker, 66), [(Due::Report, subject())]);
+    }
+
+    #[test]
     fn a_service_that_nobody_watches_is_forgotten_without_an_event() {
         assert_eq!(
             tracker().end_round(at(0), |_| false, |_| true),
@@ -227,6 +276,7 @@ mod tests {
             tracker.end_round(at(99), |_| true, |_| true),
             [(Due::Forget, named(0))]
         );
+        tracker.open_all();
         assert_eq!(
             tracker.end_round(at(700_000), |_| true, |_| true).len(),
             MAX_GONE + 1

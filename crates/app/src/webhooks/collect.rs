@@ -1,12 +1,14 @@
 //! Finds what has changed, and queues it. Each write has the messages together with the state that they report, so a new
 //! leader neither misses a change nor makes a second event of it.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use rollcall_api_types::webhooks::{WebhookEventType, WebhookFilter};
 use rollcall_consensus::StoreError;
 use rollcall_consensus::parts::webhooks::{self as part, Checkpoint, Collection, Command, Message, Outcome};
-use rollcall_core::Now;
+use rollcall_core::registry::Service;
+use rollcall_core::{Millis, Now, Registry};
 use rollcall_node::MemberState;
 use rollcall_webhooks::filter::{wants, watch};
 use rollcall_webhooks::payload::Payload;
@@ -22,6 +24,8 @@ use crate::webhooks::{config_events, subject_events};
 
 /// Largest number of subjects with events in one write, and of those without.
 const BATCHES: (usize, usize) = (100, 1000);
+/// Longest time between two rounds that look at all services. They find the reported states that are to be forgotten.
+const WHOLE_ROUNDS: Millis = Millis::secs(600);
 /// Pause after a failure of the store.
 const PAUSE: Duration = Duration::from_secs(1);
 
@@ -110,6 +114,35 @@ async fn round(app: &Application, former: Option<Collector>) -> Result<Option<Co
 struct Collector {
     checkpoint: Checkpoint,
     tracker: Tracker,
+    last_look: LastLook,
+}
+
+/// What the last round has seen of the registry.
+#[derive(Default)]
+struct LastLook {
+    filters: Vec<WebhookFilter>,
+    /// The result of [`Registry::changes`]; empty before the first round.
+    changes: Vec<u64>,
+    /// Monotonic time of the last round that has looked at all services.
+    whole_at: Millis,
+}
+
+impl LastLook {
+    /// The services that have changed since the last call; `None` when this round must look at all.
+    fn changed(
+        &mut self,
+        registry: &Registry,
+        filters: &[WebhookFilter],
+        now: Millis,
+    ) -> Option<Vec<Arc<Service>>> {
+        let former = std::mem::replace(&mut self.changes, registry.changes());
+        let is_valid = self.filters == filters && now.since(self.whole_at) < WHOLE_ROUNDS;
+        let changed = is_valid.then(|| registry.changed_since(&former)).flatten();
+        if changed.is_none() {
+            (self.filters, self.whole_at) = (filters.to_vec(), now);
+        }
+        changed
+    }
 }
 
 impl Collector {
@@ -124,7 +157,11 @@ impl Collector {
                 }
             })?;
             let checkpoint = part::checkpoint(rows)?;
-            Ok(Collector { checkpoint, tracker })
+            Ok(Collector {
+                checkpoint,
+                tracker,
+                last_look: LastLook::default(),
+            })
         });
         Ok(loading.await?)
     }
@@ -201,17 +238,27 @@ impl Collector {
         Ok(collector)
     }
 
-    /// Shows the tracker all watched services and members, and returns what is due.
+    /// Shows the tracker the watched members, and the watched services that may have something due, and returns what is due.
     fn look(&mut self, app: &Application, filters: &[WebhookFilter]) -> Vec<(Due, Subject)> {
         let (node, now, tracker) = (app.executor().node(), app.executor().now(), &mut self.tracker);
-        node.registry().each_service(|service| {
+        let registry = node.registry();
+        let mut changed = self.last_look.changed(registry, filters, now.mono);
+        match &mut changed {
+            Some(changed) => changed.extend(tracker.open_services().filter_map(|key| registry.service(key))),
+            None => tracker.open_all(),
+        }
+        let see = |service: &Arc<Service>| {
             let subject = Subject::Service(service.key.clone());
             if watch(filters, &subject) {
                 let view = service.view();
                 let state = || State::of_service(view.instances().map(|instance| &**instance));
                 tracker.see(subject, view.version(), now, state);
             }
-        });
+        };
+        match changed {
+            Some(changed) => changed.iter().for_each(see),
+            None => registry.each_service(see),
+        }
         for member in node.reports.members(now) {
             let subject = Subject::Member(member.address);
             let is_up = match member.state {
