@@ -569,6 +569,7 @@ mod tests {
             "number of cores",
             "made by the cluster",
             "as bind",
+            "as in Nacos",
             "loopback and private ones",
         ];
         for key in KEYS

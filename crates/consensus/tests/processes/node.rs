@@ -100,7 +100,9 @@ async fn serve(store: Store, newest: Option<u64>, mut stream: UnixStream) -> std
 
 /// Does a command. Answers nothing when the write fails.
 async fn write(store: &Store, command: &[u8]) -> Vec<u8> {
-    let done = store.write(postcard::from_bytes(command).unwrap()).await;
+    let done = store
+        .write(postcard::from_bytes::<rollcall_consensus::Command>(command).unwrap())
+        .await;
     done.map_or(Vec::new(), |outcome| postcard::to_stdvec(&outcome).unwrap())
 }
 
