@@ -43,8 +43,9 @@ impl Application {
         let task = tokio::spawn(async move {
             loop {
                 if own.next_push(10 * PATIENCE).await?.kind == "ConfigChangeNotifyRequest" {
-                    // After a refusal the node tells it again.
-                    if let Ok(mut found) = own.send("ConfigQueryRequest", &name).await?.accepted() {
+                    // Thousands may ask at once. After a refusal the node tells it again.
+                    let fetching = own.connection().send("ConfigQueryRequest", &name);
+                    if let Ok(mut found) = fetching.await?.accepted() {
                         contents.send_modify(|all| all.push(found.body["content"].take()));
                     }
                 }
@@ -83,7 +84,7 @@ impl Application {
                 *self.fetched.borrow()
             )
         };
-        Ok(found.with_context(lacks)??.clone())
+        Ok(found.with_context(lacks)?.with_context(lacks)?.clone())
     }
 }
 

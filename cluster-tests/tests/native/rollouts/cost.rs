@@ -45,8 +45,12 @@ fn report(what: &str, mut times: Vec<Duration>) -> Duration {
 #[ignore = "run by scripts/test.sh --soak"]
 async fn a_step_and_a_withdrawal_with_ten_thousand_listeners() -> Result<()> {
     let n: usize = std::env::var("ROLLOUT_LISTENERS").map_or(Ok(10_000), |n| n.parse())?;
-    // The listeners share the processors with the node, which must not take that for an overload.
-    let (cluster, api) = nodes(Cluster::builder(1).flag("--busy-after", "0s")).await?;
+    // The listeners share the processors with the node, and do not ping it as SDKs do. Neither must count as a failure.
+    let builder = Cluster::builder(1)
+        .flag("--busy-after", "0s")
+        .flag("--detect-after", "10m")
+        .flag("--drop-after", "11m");
+    let (cluster, api) = nodes(builder).await?;
     let (node, half) = (cluster.node(0), n / 2);
     let mut applications = connect(node, 0..half).await?;
     let [mut plain, mut steps, mut first_back, mut all_back] = [const { Vec::new() }; 4];
@@ -56,8 +60,9 @@ async fn a_step_and_a_withdrawal_with_ten_thousand_listeners() -> Result<()> {
         all_get(&applications, &content).await?;
         plain.push(began.elapsed());
     }
+    let plain = report(&format!("a plain publication to {half} listeners"), plain);
     applications.extend(connect(node, half..n).await?);
-    for _ in 0..ROUNDS {
+    for round in 0..ROUNDS {
         let began = Instant::now();
         start(&api, "new", json!({"steps": [half.to_string()]})).await?;
         all_get(&applications[..half], "new").await?;
@@ -71,8 +76,9 @@ async fn a_step_and_a_withdrawal_with_ten_thousand_listeners() -> Result<()> {
         all_get(&applications[..half - 1], "plain 0").await?;
         all_back.push(began.elapsed());
         stops_as(&api, "withdrawn").await?;
+        let [step, first, all] = [&steps, &first_back, &all_back].map(|times| times[round]);
+        println!("a step in {step:.2?}; the former content after {first:.2?} to {all:.2?}");
     }
-    let plain = report(&format!("a plain publication to {half} listeners"), plain);
     let step = report(&format!("a step to {half} of {n} listeners"), steps);
     println!("the step takes {:.2} times as long", step.div_duration_f64(plain));
     let first_back = report(

@@ -64,7 +64,7 @@ fn start(base: u64) -> parts::Command {
             state: "s".into(),
             report: report(),
         }),
-        configs::rules::Exemption::default(),
+        Exemption::default(),
     ))
 }
 
