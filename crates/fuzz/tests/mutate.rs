@@ -100,10 +100,10 @@ fn no_input_panics_or_stops_the_node_from_serving() {
         match *name {
             "request_json" => assert_eq!(
                 n_rows(),
-                3,
-                "one kept, one batch of two in place of the single one"
+                4,
+                "one kept, one batch of two in place of the single one, and the endpoint of an agent"
             ),
-            "http_request" => assert!(n_rows() > 3, "one registered by a beat"),
+            "http_request" => assert!(n_rows() > 4, "one registered by a beat"),
             _ => {}
         }
         let mut rng = fastrand::Rng::with_seed(seed);

@@ -45,6 +45,11 @@ const OPEN: [&str; 14] = [
 ];
 /// The same, but not in v3.
 const OPEN_BEFORE_V3: [&str; 5] = ["/metrics", "/switches", "/checkers", "/ids", "/idInfo"];
+/// Native calls that need both rights, so that neither the reader nor the writer may make them.
+const READ_AND_WRITE: [&str; 2] = [
+    "POST /rollcall/v1/proposal/reject?",
+    "DELETE /rollcall/v1/rollout?",
+];
 /// Parts of paths about the data of one namespace.
 const DATA: [&str; 14] = [
     "/ai/",
@@ -215,7 +220,9 @@ async fn each_native_row_serves_those_who_have_the_right_and_nobody_else() {
         let allowed = match (call.kind, call.reads) {
             (Kind::Public, _) => None,
             (Kind::Users, _) => Some("admin"),
-            _ if call.operates => Some("operator admin"),
+            _ if call.operates || READ_AND_WRITE.iter().any(|it| call.to_string().starts_with(it)) => {
+                Some("operator admin")
+            }
             (Kind::Data, true) => Some("reader viewer operator admin"),
             (Kind::Data, false) => Some("writer operator admin"),
             // The handler filters. The tests with real nodes look for what it lets through.
