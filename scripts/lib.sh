@@ -39,7 +39,7 @@ needs() {
 # unpacked_programs NAME "PACKAGE..." PROGRAM...: unpacks Debian packages once, with the libraries that the machine lacks, and
 # prints a directory with these programs of /usr. Unlike an installation, this starts no daemon.
 unpacked_programs() (
-  local dir=$cache/$1 packages download package program libraries
+  local dir=$cache/$1 packages download package path libraries
   read -ra packages <<<"$2"
   mkdir -p "$cache"
   exec 9>"$dir.lock"
@@ -53,13 +53,13 @@ unpacked_programs() (
     for package in "$dir"/archives/*.deb; do dpkg-deb --extract "$package" "$dir/root"; done
     rm -rf "$dir/archives"
     libraries=$(uname -m)-linux-gnu
-    for program in "${@:3}"; do
-      cat >"$dir/bin/${program#*/}" <<END
+    for path in "${@:3}"; do
+      cat >"$dir/bin/${path#*/}" <<END
 #!/bin/sh
 root=\${0%/*}/../root
-LD_LIBRARY_PATH=\$root/usr/lib/$libraries:\$root/lib/$libraries exec "\$root/usr/$program" "\$@"
+LD_LIBRARY_PATH=\$root/usr/lib/$libraries:\$root/lib/$libraries exec "\$root/usr/$path" "\$@"
 END
-      chmod +x "$dir/bin/${program#*/}"
+      chmod +x "$dir/bin/${path#*/}"
     done
     echo "$2" >"$dir/unpacked.txt"
   fi >&2

@@ -94,6 +94,7 @@ def loads(seconds: float, warmup: float, quick: bool) -> list[Load]:
         figure = Figure(f"{writers} writer{'s' if writers > 1 else ''}", Kind.WRITES)
         return Load("publish", f"publish --writers {writers} {timed}", (figure,), nodes=3)
 
+    no_clients = "--conns 0 --services 0 --instances-per 0 --verify 0"
     many_clients = f"--conns {amount(14_000)} --instances-per 10"
 
     return [
@@ -119,7 +120,7 @@ def loads(seconds: float, warmup: float, quick: bool) -> list[Load]:
         restart(amount(30_000), 5),
         restart(amount(300_000), 5),
         restart(amount(1_000_000), 3),
-        Load("idle", "idle --conns 0 --services 0 --instances-per 0 --verify 0", (Figure("an empty member of three", Kind.IDLE, 1),), 3),
+        Load("idle", f"idle {no_clients}", (Figure("an empty member of three", Kind.IDLE, 1),), 3),
         Load(
             "idle",
             f"idle {many_clients} --services {amount(100_000)} --changes 50",

@@ -394,7 +394,6 @@ async fn drive<T>(connection: impl Future, work: impl Future<Output = T>) -> T {
 
 #[cfg(test)]
 mod tests {
-    use std::sync::Arc;
 
     use rollcall_platform::ip_network::Network;
 
