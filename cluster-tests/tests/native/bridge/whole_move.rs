@@ -109,7 +109,7 @@ async fn finish(node: &Node, nacos: &FakeNacos) -> Result<()> {
     nacos.data().gray.clear();
     nacos.data().poller = None;
     finds(node, &["disabledInstances"]).await;
-    verdict_is(node, 0, "yes").await?;
+    eventually("the verdict", PATIENCE, || verdict_is(node, 0, "yes")).await;
 
     nacos
         .data()
