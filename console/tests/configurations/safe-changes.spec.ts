@@ -86,7 +86,7 @@ test('task 18: a reader proposes, another user approves, and the rollout stops a
   expect(clients.map((client) => client.contents.get(ORDERS))).toEqual([YAML, YAML]);
 
   await page.getByRole('link', { name: ip }).click();
-  await expect(page.getByText('Fetched shortly before: orders.yaml').first()).toBeVisible();
+  await expect(page.getByText('Fetched shortly before its failure: orders.yaml').first()).toBeVisible();
   await sideLink(page, 'Overview').click();
   await expect(page.getByText('The rollout of orders.yaml stopped')).toBeVisible();
   await expect(page.getByText('Nothing needs attention')).toBeHidden();

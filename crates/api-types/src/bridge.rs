@@ -169,6 +169,8 @@ pub enum BridgeFindingKind {
     DisabledInstances,
     /// Warning: configurations or persistent instances exist only here.
     OnlyHere,
+    /// Warning: Nacos has users that cannot log in here.
+    MissingUsers,
 }
 
 /// A node of Nacos.

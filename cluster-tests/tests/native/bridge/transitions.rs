@@ -4,11 +4,11 @@ use std::cell::Cell;
 
 use anyhow::{Result, ensure};
 use cluster_tests::command_line::rollcall;
-use cluster_tests::{Client, Instance, Node, Service, eventually};
-use serde_json::Value;
+use cluster_tests::{Client, Cluster, Instance, Node, Service, eventually};
+use serde_json::{Value, json};
 use tokio::try_join;
 
-use super::fake_nacos::{FakeNacos, Fault, SLOW, persistent_row};
+use super::fake_nacos::{FakeNacos, Fault, PASSWORD, SLOW, persistent_row};
 use super::{GROUP, PATIENCE, both_sides, finds, publish, read, start, try_start};
 use crate::api::Api;
 
@@ -171,5 +171,25 @@ async fn persistent_instances_are_in_backups_and_their_last_writes_outlive_the_f
     })
     .await;
     assert_eq!(Vec::from_iter(rows.iter().map(|row| &row["port"])), [1, 4]);
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_user_that_only_nacos_has_is_named_and_stops_nothing() -> Result<()> {
+    let (nacos, cluster) = (
+        FakeNacos::start().await?,
+        Cluster::builder(1).with_login().start().await,
+    );
+    let node = cluster.node(0);
+    cluster.all_vote().await;
+    let bridge = json!({"nodes": [nacos.url(0)], "user": "nacos", "password": PASSWORD});
+    Api::of(node).post("bridge", bridge).await?;
+    let status = finds(node, &["missingUsers"]).await;
+    assert_eq!(
+        json!([status["findings"][0]["items"], status["verdict"]]),
+        json!([["late"], "yes"])
+    );
+    node.operator().add_user("late", &[]).await?;
+    finds(node, &[]).await;
     Ok(())
 }

@@ -143,6 +143,8 @@ async fn finish(node: &Node, nacos: &FakeNacos) -> Result<()> {
             "{rows:?}"
         );
         ensure!(nacos.data().sessions.is_empty());
+        let why = rollcall(node, &["why", "127.0.0.1:3"]).await?;
+        ensure!(!why.output.contains("registered at Nacos"), "{why:?}");
         Ok(())
     })
     .await;

@@ -64,6 +64,11 @@ async fn each_command_names_the_next_one_from_a_refusal_to_the_approval() -> Res
     admin.ok(APPROVE).await?;
     ann.shows("rollcall config history c.yaml", &["by ann, approved by nacos"])
         .await?;
+    let writer = api.get("rule/preview?pattern=public:*").await?["writers"][0].take();
+    assert_eq!(
+        json!([writer["author"], writer["roles"]]),
+        json!(["ann", ["ann"]])
+    );
     ann.fails(
         &format!("rollcall config proposal show {id}"),
         1,

@@ -73,6 +73,15 @@ async fn a_withdrawal_is_named_by_the_command_an_event_a_webhook_and_why() -> Re
         &command(node, &format!("why {crashed}")).await?.ok()?,
         "fetched the gray version",
     );
+    let restarted = Application::registered(node, 0).await?;
+    let why = command(node, &format!("why {crashed}")).await?.ok()?;
+    assert_has(&why, "It was out before");
+    assert_has(&why, "fetched the gray version");
+    restarted
+        .client
+        .deregister(&orders(), &restarted.instance)
+        .await?;
+    drop(restarted);
     assert_eq!(
         node.http().metric("rollcall_rollouts_withdrawn_total").await?,
         1.0
@@ -83,6 +92,8 @@ async fn a_withdrawal_is_named_by_the_command_an_event_a_webhook_and_why() -> Re
         "nobody else was even told"
     );
 
+    let dry_run = "config rollout start orders.txt new --steps 1,2%,100% --dry-run";
+    assert_has(&command(node, dry_run).await?.ok()?, "Steps: 1, skipped, ");
     assert_has(
         &command(node, "config rollout start orders.txt new --steps 1 --wait 1s")
             .await?
@@ -97,6 +108,9 @@ async fn a_withdrawal_is_named_by_the_command_an_event_a_webhook_and_why() -> Re
     );
     assert_eq!(applications[2].gets("secret value").await?.len(), 2);
     receiver.takes("rollout.promoted orders.txt").await;
+    command(node, dry_run)
+        .await?
+        .refused("has this content already")?;
     command(node, "config rollout dismiss orders.txt").await?.ok()?;
     assert!(api.all("rollouts").await?.is_empty());
     api.refused(

@@ -59,7 +59,10 @@ impl Findings {
 }
 
 fn blocks(kind: Kind) -> bool {
-    !matches!(kind, Kind::DisabledInstances | Kind::OnlyHere)
+    !matches!(
+        kind,
+        Kind::DisabledInstances | Kind::OnlyHere | Kind::MissingUsers
+    )
 }
 
 fn words(kind: Kind) -> [&'static str; 2] {
@@ -108,6 +111,10 @@ fn words(kind: Kind) -> [&'static str; 2] {
         Kind::DisabledInstances => [
             "Instances are disabled at Nacos, and that does not move with them",
             "Use `rollcall disable SERVICE ADDRESS` when they register here. Persistent ones stay disabled",
+        ],
+        Kind::MissingUsers => [
+            "Nacos has users that cannot log in here",
+            "Repeat `rollcall migrate import URL --for-bridge`, unless nobody needs them",
         ],
         Kind::OnlyHere => [
             "Configurations or persistent instances exist only here",

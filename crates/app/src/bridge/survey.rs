@@ -5,7 +5,10 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use rollcall_api_types::bridge::{BridgeFindingKind as Kind, BridgeNode};
+use rollcall_consensus::parts::users::Provider;
 use rollcall_core::ServiceKey;
+use rollcall_domain::users::external::prefix;
+use rollcall_node::config::Login;
 use rollcall_outbound::nacos::{AdminClient, Connection, NacosError};
 use tokio::time::timeout;
 
@@ -55,6 +58,7 @@ impl Survey {
             let results = [
                 Box::pin(survey.read_services(link, &answering)).await,
                 Box::pin(survey.read_configurations(link)).await,
+                Box::pin(survey.read_users(link)).await,
             ];
             survey
                 .findings
@@ -142,6 +146,23 @@ impl Survey {
                     }
                 }
             }
+        }
+        Ok(())
+    }
+
+    /// The bridge copies no user, so one that is newer than the import would be left behind.
+    async fn read_users(&mut self, link: &Link) -> Result<(), BridgeError> {
+        let needs_users = link.app.executor().node().rights().login() == Login::On;
+        if needs_users && link.bridge.source.login.is_some() {
+            let (there, here) = (
+                link.nacos.read(AdminClient::users).await?,
+                link.app.users().directory(),
+            );
+            let names = there.iter().map(|user| &user.username);
+            // The first login creates a user of LDAP.
+            let missing =
+                names.filter(|name| here.user(name).is_none() && !name.starts_with(prefix(Provider::Ldap)));
+            self.findings.add(Kind::MissingUsers, missing);
         }
         Ok(())
     }

@@ -14,6 +14,9 @@ use crate::configs::request_error::RequestError;
 use crate::configs::write::exemption;
 use crate::rollouts::start;
 
+/// Stands between author and approver in the history.
+pub(super) const APPROVED_BY: &str = ", approved by ";
+
 impl Proposals<'_> {
     /// Approves a proposal. The door has checked the right to write.
     ///
@@ -35,7 +38,7 @@ impl Proposals<'_> {
         let approver = closing.by.user.clone().unwrap_or_default();
         let author = Author {
             user: Some(format_smolstr!(
-                "{}, approved by {approver}",
+                "{}{APPROVED_BY}{approver}",
                 whole.proposal.author
             )),
             ip: open.author.ip.clone(),

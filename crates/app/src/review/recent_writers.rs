@@ -10,6 +10,7 @@ use rollcall_consensus::tables::{ReadRows, RowsError};
 use rollcall_core::Millis;
 use rollcall_domain::configs::draft::store_key;
 
+use super::approval::APPROVED_BY;
 use super::rules::pattern_of;
 use crate::application::Application;
 use crate::configs::request_error::RequestError;
@@ -62,10 +63,12 @@ fn writers(rows: &dyn ReadRows, pattern: &Pattern, since: u64) -> Result<RulePre
         if !pattern.matches(&entry.key) {
             return ControlFlow::Continue(());
         }
-        let (author, is_full) = (
-            entry.by.user.as_deref().filter(|user| !user.is_empty()),
-            writers.len() == SHOWN,
-        );
+        let author = entry
+            .by
+            .user
+            .as_deref()
+            .and_then(|by| by.split(APPROVED_BY).next());
+        let (author, is_full) = (author.filter(|user| !user.is_empty()), writers.len() == SHOWN);
         let is_same = |known: &&mut RecentWriter| {
             known.author.as_deref() == author && (author.is_some() || known.ip == entry.by.ip)
         };

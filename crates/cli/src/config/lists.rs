@@ -13,7 +13,7 @@ use super::arguments::{List, Search};
 use super::lookup;
 use crate::error::CommandError;
 use crate::invocation::{Invocation, Outcome, api_name};
-use crate::naming::selection::short_name;
+use crate::naming::selection::{short_name, within};
 use crate::output::Output;
 use crate::output::colour::Tone;
 use crate::output::table::{Cell, Table, cell, maybe};
@@ -146,13 +146,9 @@ pub(super) async fn search(call: &Invocation, arguments: Search) -> Result<Outco
     let page = call
         .list_in::<ListConfigurations, _>(query.namespace.as_deref(), &query, arguments.limit)
         .await?;
-    let place = query
-        .namespace
-        .as_ref()
-        .map(|id| format!(" in namespace {id}; -A searches all"));
     Ok(call.listed(
         &page,
-        &format!("found the text nowhere{}", place.unwrap_or_default()),
+        &format!("found the text nowhere{}", within(query.namespace.as_deref())),
         |found| {
             Table::new(
                 "NAMESPACE CONFIGURATION LINE TEXT",

@@ -16,7 +16,7 @@ use super::rules::{plan_text, wanted_plan};
 use crate::common_flags::Scope;
 use crate::error::CommandError;
 use crate::invocation::{Invocation, Outcome, api_name};
-use crate::naming::selection::{arguments_for, short_name};
+use crate::naming::selection::{arguments_for, short_name, within};
 use crate::output::table::{Table, cell, maybe};
 use crate::output::times::{age, exact};
 use crate::output::{Output, note};
@@ -143,9 +143,8 @@ async fn list(call: &Invocation, scope: Scope) -> Result<Outcome, CommandError> 
         ]
     };
     let headings = "ID CONFIGURATION CHANGE STATE AUTHOR AGE NOTE";
-    Ok(call.listed(&page, "no open proposals", |all| {
-        Table::new(headings, all.iter().map(row))
-    }))
+    let if_empty = format!("no open proposals{}", within(query.namespace.as_deref()));
+    Ok(call.listed(&page, &if_empty, |all| Table::new(headings, all.iter().map(row))))
 }
 
 fn change(proposal: &Proposal) -> &'static str {
@@ -186,6 +185,9 @@ async fn show(call: &Invocation, query: &ProposalQuery) -> Result<Output, Comman
     let diff = Output::Diff(diff.unified_diff().header("published", "proposed").to_string());
     for part in [Output::plain_lines([title].into_iter().chain(fields)), diff] {
         part.print().map_err(CommandError::Output)?;
+    }
+    if content == Some(published) {
+        note("the proposed content is the published one");
     }
     warn_of_syntax(open, content, present.as_ref());
     Ok(Output::line(match open.outdated {

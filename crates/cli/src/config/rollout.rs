@@ -18,7 +18,7 @@ use crate::common_flags::Scope;
 use crate::error::CommandError;
 use crate::exit_code::{FAILURE, SUCCESS};
 use crate::invocation::{Invocation, Outcome, api_name};
-use crate::naming::selection::{arguments_for, short_name};
+use crate::naming::selection::{arguments_for, short_name, within};
 use crate::output::colour::Tone;
 use crate::output::table::{Cell, Table, cell, maybe};
 use crate::output::times::age;
@@ -89,6 +89,9 @@ async fn start(call: &Invocation, arguments: RolloutStart) -> Result<Outcome, Co
     let preview = call.connection.call::<PreviewRollout>(&name, &plan).await?;
     let outlook = Output::Text(outlook(&preview) + &warning);
     if arguments.dry_run {
+        if content == present.content {
+            return Err(CommandError::Failed(format!("{name} has this content already")));
+        }
         return Ok(Outcome::without(
             call.show(&preview, |_| outlook),
             &preview.missing,
@@ -112,8 +115,13 @@ async fn start(call: &Invocation, arguments: RolloutStart) -> Result<Outcome, Co
 }
 
 fn outlook(preview: &RolloutPreview) -> String {
-    let mut steps: Vec<_> = preview.steps.iter().map(usize::to_string).collect();
-    steps.dedup();
+    // A step that adds nobody keeps its number.
+    let mut reached = None;
+    let step = |size: &usize| match reached.replace(*size) == Some(*size) {
+        true => "skipped".to_owned(),
+        false => size.to_string(),
+    };
+    let steps: Vec<_> = preview.steps.iter().map(step).collect();
     format!(
         "{}, {} with a health signal. Steps: {}, all; each is watched for {}\n",
         counted(preview.listeners, "listener"),
@@ -300,7 +308,8 @@ async fn list(call: &Invocation, scope: &Scope) -> Result<Outcome, CommandError>
             Cell::toned(&rollout.summary, tone(rollout)),
         ]
     };
-    Ok(call.listed(&page, "there is no rollout", |all| {
+    let if_empty = format!("there is no rollout{}", within(query.namespace.as_deref()));
+    Ok(call.listed(&page, &if_empty, |all| {
         Table::new("NAMESPACE NAME AGE AUTHOR STATE", all.iter().map(row))
             .column_if("NAMESPACE", query.namespace.is_none())
     }))

@@ -141,7 +141,7 @@ impl Connection {
                 // The words of Nacos for a missing permission.
                 (Some(denial), _) if denial.contains("authorization failed") => format!(
                     "{origin} accepts the token, but it lacks a permission: commands read before they write, so they \
-                     need r, and for a change also w"
+                     need r, and for a change also w. A locked or removed user gets the same response"
                 ),
                 (Some(denial), _) => format!("{origin} refuses the token: {denial}"),
             };

@@ -324,7 +324,7 @@ fn about_instance(instance: &InstanceExplanation) -> Vec<(Tone, String)> {
 fn about_fetch(fetch: &FetchedConfiguration) -> String {
     let gray = if fetch.gray { "the gray " } else { "" };
     format!(
-        "Shortly before, at {}, its address fetched {gray}version {} of {}.",
+        "Shortly before its failure, at {}, its address fetched {gray}version {} of {}.",
         exact(fetch.time),
         fetch.version,
         full_name(&fetch.name)

@@ -245,6 +245,11 @@ impl fmt::Display for Selection {
     }
 }
 
+/// The end of the note for an empty list, if that is of one namespace.
+pub(crate) fn within(namespace: Option<&str>) -> String {
+    namespace.map_or(String::new(), |id| format!(" in namespace {id}; -A searches all"))
+}
+
 /// The name as commands take it: with `group@@` unless the group is the default one.
 pub(crate) fn short_name(name: &Name) -> String {
     match name.group.as_str() {

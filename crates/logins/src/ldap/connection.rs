@@ -63,7 +63,15 @@ impl Connection {
             .connect(ServerName::try_from(host).map_err(unavailable)?, stream)
             .await;
         let stream = stream.map_err(|error| {
-            unavailable(format_args!("{error}. The server needs a certificate for this host, from a known CA or one in ldap_authority"))
+            let advice = match error.kind() {
+                io::ErrorKind::InvalidData => {
+                    "The server needs a certificate for this host, from a known CA or one in ldap_authority"
+                }
+                _ => {
+                    "Check that this port speaks TLS: a port for clear text needs ldap:// and ldap_start_tls"
+                }
+            };
+            unavailable(format_args!("{error}. {advice}"))
         })?;
         trace.pass("the certificate is valid");
         Connection::over(stream).await.map_err(unavailable)

@@ -113,6 +113,9 @@ pub(super) fn respond(data: &mut Data, node: usize, head: &Parts, sent: &Value) 
             };
             json!({"totalCount": items.len(), "pageItems": items[..n_sent]})
         }
+        "v1/auth/users" => {
+            json!({"totalCount": 3, "pageItems": [{"username": "LDAP_ann"}, {"username": "late"}, {"username": "nacos"}]})
+        }
         "v1/cs/history" => json!({"totalCount": 0, "pageItems": []}),
         "v1/cs/configs/listener" => {
             let connected = data

@@ -3,7 +3,9 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use rollcall_api_types::events::{Cause, ExplainedState, FetchedConfiguration, InstanceExplanation};
+use rollcall_api_types::events::{
+    Cause, Event, EventKind, ExplainedState, FetchedConfiguration, InstanceExplanation,
+};
 use rollcall_api_types::{Time, U64};
 use rollcall_core::model::host;
 use rollcall_node::rights::Scope;
@@ -59,14 +61,31 @@ fn shown(fetch: &Fetch) -> FetchedConfiguration {
     }
 }
 
-/// Adds the fetches to the instances that have failed without the doing of an operator.
+/// The time of its failure, unless an operator has caused that. One that is up again counts with its last outage: a withdrawn
+/// rollout has often cured it before anybody asks.
+fn failed_at(item: &InstanceExplanation) -> Option<Time> {
+    use ExplainedState::{Disabled, Gone, Unhealthy, Up};
+    let is_outage = |event: &&Event| matches!(event.kind, EventKind::Down | EventKind::Unhealthy);
+    let (cause, time) = match item.state {
+        Gone | Unhealthy | Disabled => (item.cause, item.since?),
+        Up => item
+            .events
+            .iter()
+            .find(is_outage)
+            .map(|event| (event.cause, event.time))?,
+        _ => return None,
+    };
+    (cause != Cause::Operator).then_some(time)
+}
+
+/// Adds the fetches to the instances that have failed.
 pub(super) async fn add(app: &Application, sender: &Sender, items: &mut [InstanceExplanation]) {
-    use ExplainedState::{Disabled, Gone, Unhealthy};
-    let failed = items
+    let (wanted, mut failed): (Vec<_>, Vec<_>) = items
         .iter_mut()
-        .filter(|item| matches!(item.state, Gone | Unhealthy | Disabled) && item.cause != Cause::Operator);
-    let (wanted, mut failed): (Vec<_>, Vec<_>) = failed
-        .filter_map(|item| Some(((host::ip_of(&item.ip)?.to_string(), item.since?), item)))
+        .filter_map(|item| {
+            let time = failed_at(item)?;
+            Some(((host::ip_of(&item.ip)?.to_string(), time), item))
+        })
         .take(MAX_INSTANCES)
         .unzip();
     if wanted.is_empty() || app.configurations().table().is_empty() {

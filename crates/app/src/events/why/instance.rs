@@ -152,6 +152,10 @@ impl Evidence<'_> {
             };
             (item.cause, item.by, item.reason) = (cause, None, None);
         }
+        // Readers see no change when an equal instance of this cluster replaces a mirrored one, so that has no event.
+        if item.cause == Cause::Mirrored && !info.mirrored {
+            item.cause = Cause::Registered;
+        }
         self.completed(item)
     }
 
