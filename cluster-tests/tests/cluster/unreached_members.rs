@@ -139,11 +139,16 @@ async fn a_snapshot_that_comes_after_the_others_have_begun_is_used() -> Result<(
 #[tokio::test(flavor = "multi_thread")]
 async fn two_new_members_do_not_serve_before_the_only_old_one_lists_them() -> Result<()> {
     let builder = Cluster::builder(3).member_file().members_of(0, &[0]);
-    let cluster = builder.flag("--gate-limit", "2s").launch();
+    let cluster = builder
+        .hold_back(1)
+        .hold_back(2)
+        .flag("--gate-limit", "2s")
+        .launch();
     let (service, instance) = (Service::unique("old"), Instance::at("10.20.0.8", 80));
     cluster.node(0).ready().await;
     let client = cluster.node(0).client().await?;
     client.register(&service, &instance).await?;
+    cluster.nodes()[1..].iter().for_each(Node::start);
     for new in &cluster.nodes()[1..] {
         logs(new, "still not ready after gate_limit").await;
         ensure!(!new.http().is_ready().await?);
