@@ -4,7 +4,7 @@
 use axum::body::Body;
 use http::header::CONTENT_TYPE;
 use http::{HeaderMap, HeaderValue, Response};
-use prost::encoding::{WireType, encode_key, encode_varint, encoded_len_varint, key_len};
+use prost::encoding::{WireType, encoded_len_varint, key_len};
 use rollcall_wire::document::Document;
 use rollcall_wire::grpc::payload::{ERROR_TYPE, RequestType};
 use rollcall_wire::json;
@@ -109,9 +109,15 @@ fn field_len(field: u32, n_bytes: usize) -> usize {
     key_len(field) + encoded_len_varint(n_bytes as u64) + n_bytes
 }
 
-fn begin_field(field: u32, n_bytes: usize, out: &mut Vec<u8>) {
-    encode_key(field, WireType::LengthDelimited, out);
-    encode_varint(n_bytes as u64, out);
+/// Writes the key of a field with a number below 16, and its length as a varint. `prost` would append byte by byte.
+fn begin_field(field: u32, mut n_bytes: usize, out: &mut Vec<u8>) {
+    let (mut bytes, mut last) = ([(field << 3 | WireType::LengthDelimited as u32) as u8; 11], 1);
+    while n_bytes >= 0x80 {
+        bytes[last] = n_bytes as u8 | 0x80;
+        (n_bytes, last) = (n_bytes >> 7, last + 1);
+    }
+    bytes[last] = n_bytes as u8;
+    out.extend_from_slice(&bytes[..=last]);
 }
 
 /// The same response with the content type of gRPC.

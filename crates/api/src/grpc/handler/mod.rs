@@ -231,10 +231,12 @@ impl<'a> Names<'a> {
 
     /// The service. Refuses a blank name or group.
     pub fn require_service(&self) -> Result<ServiceKey, Violation> {
-        self.service().ok_or(if self.plain_name().trim().is_empty() {
-            Violation::Blank { param: "serviceName" }
-        } else {
-            Violation::Blank { param: "groupName" }
+        self.service().ok_or_else(|| {
+            if self.plain_name().trim().is_empty() {
+                Violation::Blank { param: "serviceName" }
+            } else {
+                Violation::Blank { param: "groupName" }
+            }
         })
     }
 }

@@ -380,7 +380,8 @@ impl Params {
 }
 
 fn is_one_of(value: &str, words: &[&str]) -> bool {
-    words.iter().any(|word| value.eq_ignore_ascii_case(word))
+    // Clients spell nearly all as expected, and that comparison is quicker.
+    words.contains(&value) || words.iter().any(|word| value.eq_ignore_ascii_case(word))
 }
 
 fn parse_boolean(name: &str, value: &str, true_words: &[&str]) -> Result<bool, HttpFailure> {
