@@ -41,6 +41,9 @@ public class Provider {
         service.setInterface(Greeter.class);
         service.setRef(greeter);
         service.setParameters(parameters);
+        // While a provider warms up, references see different weights for it. That resets their common round robin with each
+        // call, and the older provider gets all.
+        service.setWarmup(0);
         return service;
     }
 }
