@@ -193,3 +193,16 @@ async fn a_user_that_only_nacos_has_is_named_and_stops_nothing() -> Result<()> {
     finds(node, &[]).await;
     Ok(())
 }
+
+#[tokio::test]
+async fn the_history_tells_of_beta_releases_where_nacos_fails_to() -> Result<()> {
+    let (nacos, cluster) = both_sides(1).await?;
+    let node = cluster.node(0);
+    nacos.data().publish("a", "first");
+    nacos.data().fault = Some(Fault::NoBetaQuery);
+    start(node, &nacos).await?;
+    finds(node, &[]).await;
+    nacos.data().gray.insert("a".into());
+    finds(node, &["grayReleases"]).await;
+    Ok(())
+}

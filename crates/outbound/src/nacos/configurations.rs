@@ -221,14 +221,16 @@ impl AdminClient {
     /// history, which has them from 2.5 on, and by default for 30 days.
     pub async fn gray_releases(&self, name: &ConfigName) -> Result<Vec<String>, NacosError> {
         let query = self.query(name, (BETA, "true")).await?;
-        let beta: Option<IgnoredAny> = match self
+        let beta: Result<Option<IgnoredAny>, _> = self
             .get(["/v1/cs/configs", "/v3/admin/cs/config/beta"], &query)
-            .await
-        {
-            Err(error) if error.says(&["not in beta"]) => None,
-            beta => beta?,
+            .await;
+        let has_beta = match beta {
+            Err(error) if error.says(&["not in beta"]) => Some(false),
+            // A cluster of 2.5.1 with embedded storage fails for every configuration. Then the history decides.
+            Err(error) if error.says(&["query beta data error"]) => None,
+            beta => Some(beta?.is_some()),
         };
-        let mut is_open = BTreeMap::from([(BETA.to_owned(), beta.is_some())]);
+        let mut is_open = BTreeMap::from_iter(has_beta.map(|is_open| (BETA.to_owned(), is_open)));
         let query = self.query(name, ("search", "accurate")).await?;
         let paths = ["/v1/cs/history", "/v3/admin/cs/history/list"];
         for mut entry in self

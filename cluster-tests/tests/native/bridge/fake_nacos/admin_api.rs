@@ -96,6 +96,9 @@ pub(super) fn respond(data: &mut Data, node: usize, head: &Parts, sent: &Value) 
         }
         "v1/cs/configs" if sent["show"] == "all" && data.fault == Some(Fault::Blank) => Value::Null,
         "v1/cs/configs" if sent["show"] == "all" => json!(data.configurations.get(data_id)),
+        "v1/cs/configs" if sent["beta"] == "true" && data.fault == Some(Fault::NoBetaQuery) => {
+            json!({"code": 500, "message": "query beta data error", "data": null})
+        }
         "v1/cs/configs" if sent["beta"] == "true" => json!({"code": 200, "data": data.gray.get(data_id)}),
         "v1/cs/configs" => {
             let found = data
@@ -116,7 +119,11 @@ pub(super) fn respond(data: &mut Data, node: usize, head: &Parts, sent: &Value) 
         "v1/auth/users" => {
             json!({"totalCount": 3, "pageItems": [{"username": "LDAP_ann"}, {"username": "late"}, {"username": "nacos"}]})
         }
-        "v1/cs/history" => json!({"totalCount": 0, "pageItems": []}),
+        "v1/cs/history" => {
+            let beta = json!({"id": "1", "opType": "I ", "publishType": "gray", "grayName": "beta"});
+            let entries = Vec::from_iter(data.gray.contains(data_id).then_some(beta));
+            json!({"totalCount": entries.len(), "pageItems": entries})
+        }
         "v1/cs/configs/listener" => {
             let connected = data
                 .sessions

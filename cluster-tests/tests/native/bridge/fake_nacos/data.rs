@@ -37,6 +37,8 @@ pub(crate) struct Peer {
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Fault {
+    /// Each query for a beta release fails, as in a cluster of 2.5.1 with embedded storage.
+    NoBetaQuery,
     /// Lists of configurations have their total, but no items.
     ShortLists,
     /// Each connection reaches the other node than the last one.
