@@ -144,9 +144,10 @@ impl<'a> Pair<'a> {
             consumer.check()?;
             let calls = consumer.record().since(from);
             for via in self.references {
+                let (answers, n_failed) = (calls.answers(via), calls.n_failed());
                 ensure!(
-                    calls.answers(via).contains_key(provider.as_str()),
-                    "no call via {via} reaches {provider}"
+                    answers.contains_key(provider.as_str()),
+                    "no call via {via} reaches {provider}: {answers:?}, and {n_failed} have failed"
                 );
             }
             Ok(())

@@ -1,7 +1,5 @@
 package ecosystem.dubbo;
 
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -28,11 +26,8 @@ public class Consumer {
         references.values().forEach(bootstrap::reference);
         bootstrap.start();
 
-        var names = new ArrayList<>(references.keySet());
         while (true) {
-            // References to one service share the turns of round robin. In a fixed order, each would keep its provider.
-            Collections.shuffle(names);
-            names.forEach(name -> call(name, references.get(name).get()));
+            references.forEach((name, reference) -> call(name, reference.get()));
             Thread.sleep(PAUSE_MS);
         }
     }
@@ -46,7 +41,8 @@ public class Consumer {
         // Each call goes to one provider, without retries, so that no failure is hidden.
         reference.setRetries(0);
         reference.setTimeout(5000);
-        reference.setLoadbalance("roundrobin");
+        // References to one service would share the state of round robin, and one of them could keep its provider for ever.
+        reference.setLoadbalance("random");
         return reference;
     }
 

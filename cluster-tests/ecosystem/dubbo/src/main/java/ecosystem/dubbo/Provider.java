@@ -41,8 +41,7 @@ public class Provider {
         service.setInterface(Greeter.class);
         service.setRef(greeter);
         service.setParameters(parameters);
-        // While a provider warms up, references see different weights for it. That resets their common round robin with each
-        // call, and the older provider gets all.
+        // By default a new provider gets hardly a call for minutes.
         service.setWarmup(0);
         return service;
     }
