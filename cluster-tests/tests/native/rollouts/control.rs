@@ -252,6 +252,30 @@ async fn a_deregistration_pauses_and_an_ordinary_publication_ends_the_rollout() 
 }
 
 #[tokio::test]
+async fn an_undo_aborts_a_rollout_at_a_later_step_and_under_a_rule() -> Result<()> {
+    let (cluster, api) = nodes(Cluster::builder(1)).await?;
+    let node = cluster.node(0);
+    let applications = [
+        Application::listening(node, 0).await?,
+        Application::listening(node, 1).await?,
+    ];
+    api.put("rule?pattern=*", json!({"rollout": {"steps": ["1", "2"]}}))
+        .await?;
+    start(&api, "new", json!({"wait": "1s"})).await?;
+    stops_as(&api, "paused").await?;
+    act(&api, "resume").await?;
+    applications[1].gets("new").await?;
+    assert_eq!(stops_as(&api, "paused").await?["step"], 2);
+
+    command(node, "config undo orders.txt").await?.ok()?;
+    stops_as(&api, "aborted").await?;
+    for application in &applications {
+        application.gets("old").await?;
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_rollout_comes_back_from_a_backup_paused() -> Result<()> {
     let (cluster, api) = nodes(Cluster::builder(1)).await?;
     let _application = Application::registered(cluster.node(0), 0).await?;

@@ -36,11 +36,16 @@ impl Configurations {
             self.remove(key, last.which, author, exec).await?;
             return Ok(true);
         }
-        if (&last.which, last.what) == (&Which::Beta, What::Removed) {
+        if last.which == Which::Beta {
             let key = last.key.clone();
             let rollout = self.history.read(move |rows| rollouts::last(rows, &key)).await?;
             if rollout.is_some_and(|rollout| rollout.id == last.release.id) {
-                return Err(Refusal::WithdrawnRollout);
+                if last.what == What::Removed {
+                    return Err(Refusal::WithdrawnRollout);
+                }
+                // All steps of a rollout are one change.
+                self.remove(key, last.which, author, exec).await?;
+                return Ok(true);
             }
         }
         let text = self.text(last.release.version).await?;
