@@ -276,6 +276,19 @@ async fn an_undo_aborts_a_rollout_at_a_later_step_and_under_a_rule() -> Result<(
 }
 
 #[tokio::test]
+async fn a_dry_run_fails_for_a_blank_content_and_without_listeners() -> Result<()> {
+    let (cluster, _) = nodes(Cluster::builder(1)).await?;
+    let node = cluster.node(0);
+    for (content, reason) in [("\n", "must not be blank"), ("new", "nobody listens")] {
+        std::fs::write(node.dir().join("new"), content)?;
+        command(node, "config rollout start orders.txt new --dry-run")
+            .await?
+            .refused(reason)?;
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_rollout_comes_back_from_a_backup_paused() -> Result<()> {
     let (cluster, api) = nodes(Cluster::builder(1)).await?;
     let _application = Application::registered(cluster.node(0), 0).await?;

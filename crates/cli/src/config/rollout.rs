@@ -92,6 +92,14 @@ async fn start(call: &Invocation, arguments: RolloutStart) -> Result<Outcome, Co
         if content == present.content {
             return Err(CommandError::Failed(format!("{name} has this content already")));
         }
+        if content.trim().is_empty() {
+            return Err(CommandError::Failed("content: it must not be blank".into()));
+        }
+        if preview.listeners == 0 && preview.missing.is_empty() {
+            return Err(CommandError::Failed(format!(
+                "nobody listens to {name}, so no step could be watched"
+            )));
+        }
         return Ok(Outcome::without(
             call.show(&preview, |_| outlook),
             &preview.missing,
