@@ -208,7 +208,7 @@ async fn credentials_may_come_with_a_single_command() -> Result<()> {
     shell.fails("rollcall login", 64, "name the user").await?;
     ensure!(!shell.home().join(PROFILE).exists());
     shell
-        .ok("rollcall login --profile ci --operator-token-file token --node $ROLLCALL_NODE; rm token")
+        .ok("rollcall login --profile ci --operator-token-file token; rm token")
         .await?;
     shell
         .shows("rollcall --profile ci whoami", &[&name, "profile ci"])

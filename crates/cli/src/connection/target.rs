@@ -116,6 +116,12 @@ impl Target {
                 (nodes, false)
             }
             (_, Some(listed)) => (listed, false),
+            // A new profile has no nodes yet.
+            (Some(Choice::Profile), None) if let Some(nodes) = variable("node") => {
+                let nodes =
+                    NodeUrl::list(&nodes).map_err(|error| ClientError::Node("ROLLCALL_NODE", error))?;
+                (nodes, false)
+            }
             _ if config.port == 0 => return Err(ClientError::PortZero),
             _ => (vec![NodeUrl::beside(&config)], true),
         };
