@@ -253,6 +253,27 @@ async fn an_import_brings_all_although_its_token_ends_and_can_be_repeated() -> R
 }
 
 #[tokio::test]
+async fn a_service_whose_name_nacos_refuses_is_named_and_keeps_no_other_out() -> Result<()> {
+    let mut state = nacos();
+    let names = ["a b::1", "db"].map(|name| json!({"name": name, "groupName": "G"}));
+    state
+        .fixed
+        .insert(SERVICES, (200, json!({"count": 2, "serviceList": names})));
+    let refusal = json!({"message": "Param 'serviceName' is illegal"});
+    state
+        .fixed
+        .insert("/v1/ns/catalog/service?G@@a b::1", (400, refusal));
+    let (cluster, mock) = (start(&[]).await, Mock::start(state).await?);
+    let node = cluster.node(0);
+    for command in ["check", "import"] {
+        let expected = ["service public G a b::1", "persistent instances 2"];
+        says(&migrate(node, &mock, &[command]).await?, 1, &expected)?;
+    }
+    assert_eq!(databases(node).await?.len(), 1);
+    Ok(())
+}
+
+#[tokio::test]
 async fn nobody_gains_a_right_by_an_import() -> Result<()> {
     let mut state = nacos();
     state.fixed.insert(

@@ -172,7 +172,7 @@ fn counts(inventory: &Inventory) -> BTreeMap<&'static str, usize> {
         ("namespaces", namespaces.len()),
         ("configurations", configurations.len()),
         ("gray releases", inventory.gray_releases.len()),
-        ("services", services.len()),
+        ("services", services.len() + inventory.refused_services.len()),
         (
             "services with settings",
             services.iter().filter(|it| has_settings(&it.settings)).count(),

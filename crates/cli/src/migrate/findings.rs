@@ -139,6 +139,7 @@ impl Findings {
         for id in inventory.namespaces.iter().map(|it| it.normal_id()) {
             self.add_broken(format_args!("namespace {id}"), limits::check_namespace(id).err());
         }
+        self.extend(Kind::BrokenRule, &inventory.refused_services);
         inventory
             .services
             .iter()

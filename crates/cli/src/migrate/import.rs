@@ -100,6 +100,9 @@ impl Import<'_> {
         {
             pipeline.report.fail(line);
         }
+        for line in &self.inventory.refused_services {
+            pipeline.report.fail(line);
+        }
         // Last, because a new password may end the login of this command.
         accounts::import(pipeline, &self.inventory.accounts).await
     }

@@ -24,6 +24,8 @@ pub(super) struct Inventory {
     /// Each with the name of its configuration.
     pub gray_releases: Vec<String>,
     pub services: Vec<ListedService>,
+    /// Services that Nacos lists, but does not show because of their names. Each with the rule that it breaks.
+    pub refused_services: Vec<String>,
     /// Users, roles and permissions.
     pub accounts: Vec<Record>,
     /// Permissions that allow nothing at this server, and would allow something here. They are not among the accounts.
@@ -80,8 +82,10 @@ impl Inventory {
         )
         .await?
         .concat();
+        let (services, refused_services) = services(nacos, &configurations.names).await?;
         Ok(Inventory {
-            services: services(nacos, &configurations.names).await?,
+            services,
+            refused_services,
             switches: nacos.switches().await?,
             server,
             namespaces,
@@ -128,10 +132,11 @@ async fn accounts(
     Ok((users.chain(roles).chain(permissions).collect(), void))
 }
 
+/// The services that Nacos shows, and those that it refuses.
 async fn services(
     nacos: &AdminClient,
     configurations: &BTreeSet<ConfigName>,
-) -> Result<Vec<ListedService>, NacosError> {
+) -> Result<(Vec<ListedService>, Vec<String>), NacosError> {
     let (mut namespaces, mut names) = (nacos.naming_namespaces().await?, Vec::new());
     namespaces.extend(configurations.iter().map(|name| name.namespace.clone()));
     namespaces.remove("");
@@ -143,14 +148,26 @@ async fn services(
             listed => names.extend(listed?),
         }
     }
-    for_all("Services read", names.into_iter(), async |name| {
+    let (mut shown, mut refused) = (Vec::new(), Vec::new());
+    for name in names {
+        // Nacos 3 makes such a service for an MCP server with a blank in its name.
+        if let Err(rule) = rollcall_core::limits::check_service_name(&name.name)
+            && nacos.service(&name).await.is_err_and(|error| error.is_refusal())
+        {
+            refused.push(format!("service {name}: {rule}"));
+        } else {
+            shown.push(name);
+        }
+    }
+    let services = for_all("Services read", shown.into_iter(), async |name| {
         let settings = nacos.service(&name).await?.unwrap_or_default();
         let instances = nacos.instances_in(&name, &settings.clusters).await?;
-        Ok(ListedService {
+        Ok::<_, NacosError>(ListedService {
             name,
             settings,
             instances,
         })
     })
-    .await
+    .await?;
+    Ok((services, refused))
 }
