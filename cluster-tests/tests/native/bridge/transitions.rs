@@ -175,6 +175,27 @@ async fn persistent_instances_are_in_backups_and_their_last_writes_outlive_the_f
 }
 
 #[tokio::test]
+async fn a_service_whose_name_nacos_refuses_is_named_and_costs_no_other_its_settings() -> Result<()> {
+    let (nacos, cluster) = both_sides(1).await?;
+    let node = cluster.node(0);
+    for name in ["a b::1", "database"] {
+        nacos
+            .data()
+            .persistent
+            .insert(name.into(), vec![persistent_row(1)]);
+    }
+    assert_eq!(try_start(node, &[&nacos.url(0), "--no-wait"]).await?.code, 0);
+    let status = finds(node, &["refusedInstances"]).await;
+    assert!(status["findings"].to_string().contains("a b::1"), "{status}");
+    let printed = rollcall(node, &["bridge", "finish", "--force"]).await?;
+    assert!(
+        printed.code == 0 && !printed.error.contains("skipped"),
+        "{printed:?}"
+    );
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_user_that_only_nacos_has_is_named_and_stops_nothing() -> Result<()> {
     let (nacos, cluster) = (
         FakeNacos::start().await?,

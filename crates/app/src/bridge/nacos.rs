@@ -178,17 +178,31 @@ impl Nacos {
         })
     }
 
-    /// The services in the namespaces that Nacos lists, and in `more`.
+    /// The services in the namespaces that Nacos lists, and in `more`. Leaves out those whose names Nacos itself refuses; the
+    /// mirror reports them.
     pub(super) async fn services(&self, more: Vec<String>) -> Result<Vec<ServiceName>, BridgeError> {
         let mut namespaces = self.read(AdminClient::naming_namespaces).await?;
         namespaces.extend(more);
         let mut all = Vec::new();
         for namespace in &namespaces {
-            all.extend(
-                self.any(LIST_HEDGE, |at| self.nodes[at].services(namespace))
-                    .await?,
-            );
+            let listed = self
+                .any(LIST_HEDGE, |at| self.nodes[at].services(namespace))
+                .await?;
+            for name in listed {
+                if !self.refuses_name(&name).await {
+                    all.push(name);
+                }
+            }
         }
         Ok(all)
+    }
+
+    /// Nacos 3 makes such a service for an MCP server with a blank in its name.
+    async fn refuses_name(&self, name: &ServiceName) -> bool {
+        if rollcall_core::limits::check_service_name(&name.name).is_ok() {
+            return false;
+        }
+        let detail = self.read(|node| node.service(name)).await;
+        matches!(detail, Err(BridgeError::Http(error)) if error.is_refusal())
     }
 }

@@ -31,6 +31,9 @@ pub(super) fn respond(data: &mut Data, node: usize, head: &Parts, sent: &Value) 
         text(&sent["serviceName"]).rsplit('@').next().unwrap_or_default(),
         text(&sent["dataId"]),
     );
+    if service.contains(' ') {
+        return Err(StatusCode::BAD_REQUEST);
+    }
     Ok(match path {
         "v1/console/server/state" => json!({"version": data.version, "auth_enabled": "true"}),
         "v1/console/namespaces" => {
