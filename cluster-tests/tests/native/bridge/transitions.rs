@@ -196,6 +196,16 @@ async fn a_service_whose_name_nacos_refuses_is_named_and_costs_no_other_its_sett
 }
 
 #[tokio::test]
+async fn a_data_id_that_nacos_refuses_does_not_read_as_a_failing_nacos() -> Result<()> {
+    let (nacos, cluster) = both_sides(1).await?;
+    let node = cluster.node(0);
+    start(node, &nacos).await?;
+    nacos.data().publish("1.0+b", "first");
+    assert_eq!(finds(node, &["refusedConfigurations"]).await["verdict"], "no");
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_user_that_only_nacos_has_is_named_and_stops_nothing() -> Result<()> {
     let (nacos, cluster) = (
         FakeNacos::start().await?,

@@ -21,7 +21,7 @@ const MASS_REMOVAL: (usize, usize) = (10, 10);
 
 #[derive(Default)]
 pub(super) struct Comparison {
-    /// All configurations of Nacos.
+    /// The configurations of Nacos with valid names. It may refuse each request for another one.
     pub(super) names: Vec<ConfigName>,
     /// Those with the same content here.
     pub(super) equal: Vec<ConfigurationKey>,
@@ -74,6 +74,7 @@ impl Comparison {
                     continue;
                 }
             };
+            found.names.push(name.clone());
             let is_equal = md5.is_some() && *md5 == link.here(&key).map(|release| release.md5_text());
             if key.namespace() != DEFAULT_NAMESPACE || name.namespace == listing.default_namespace {
                 unlisted.remove(&key);
@@ -88,7 +89,6 @@ impl Comparison {
                 found.refused.push(format!("{name}: it is under the id `public`, which Nacos 2 keeps apart from its default namespace"));
             }
         }
-        found.names = listing.md5s.keys().cloned().collect();
         let mut gone = Vec::new();
         for (key, release) in unlisted {
             match link.was_only_here(&key, &release) {

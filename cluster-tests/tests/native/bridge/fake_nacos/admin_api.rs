@@ -31,7 +31,7 @@ pub(super) fn respond(data: &mut Data, node: usize, head: &Parts, sent: &Value) 
         text(&sent["serviceName"]).rsplit('@').next().unwrap_or_default(),
         text(&sent["dataId"]),
     );
-    if service.contains(' ') {
+    if service.contains(' ') || data_id.contains('+') {
         return Err(StatusCode::BAD_REQUEST);
     }
     Ok(match path {
