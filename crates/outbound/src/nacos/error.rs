@@ -25,7 +25,7 @@ pub enum ErrorKind {
     #[error("does not answer: {0}")]
     Unreachable(String),
     /// The server refuses the login of this user.
-    #[error("answers {1}: the login of {0} is refused. Check the user and the password")]
+    #[error("answers {1}: the login of {0} is refused. Check the user, the password and the port")]
     LoginRefused(String, StatusCode),
     /// The server refuses a client without a login.
     #[error("asks for a login")]
