@@ -37,8 +37,11 @@ impl Configurations {
             return Ok(true);
         }
         if last.which == Which::Beta {
-            let key = last.key.clone();
-            let rollout = self.history.read(move |rows| rollouts::last(rows, &key)).await?;
+            let stored_key = last.key.clone();
+            let rollout = self
+                .history
+                .read(move |rows| rollouts::last(rows, &stored_key))
+                .await?;
             if rollout.is_some_and(|rollout| rollout.id == last.release.id) {
                 if last.what == What::Removed {
                     return Err(Refusal::WithdrawnRollout);
