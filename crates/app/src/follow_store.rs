@@ -2,8 +2,6 @@
 //!
 //! The store answers a write only after this file has passed the change on. So the next read of a client shows the write.
 
-use std::time::Duration;
-
 use rollcall_consensus::parts::configurations::Change as ConfigurationChange;
 use rollcall_consensus::{Change, Changes, Update};
 use rollcall_platform::supervision::SUPERVISOR;
@@ -13,9 +11,6 @@ use tracing::warn;
 use crate::application::Application;
 use crate::leader_wait::{LEADER, RETRY};
 use crate::{bridge, events, persistent_instances};
-
-/// Time between two looks at the store after the node has caught up.
-const PERIOD: Duration = Duration::from_millis(500);
 
 /// Passes on all changes of the store, beginning with everything that the store holds. Ends with the store.
 pub async fn follow(app: Application, mut changes: Changes) {
@@ -80,13 +75,9 @@ pub async fn follow(app: Application, mut changes: Changes) {
 async fn keep_up(app: Application) {
     loop {
         catch_up(&app).await;
-        while !app.store().status().behind {
-            sleep(PERIOD).await;
-        }
+        app.store().wait_until_behind(true).await;
         app.executor().node().persistent.fell_behind();
-        while app.store().status().behind {
-            sleep(PERIOD).await;
-        }
+        app.store().wait_until_behind(false).await;
     }
 }
 

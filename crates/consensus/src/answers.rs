@@ -36,7 +36,9 @@ pub(crate) async fn answer(group: &Group, writes: &Writes, envelope: Envelope) -
     // Also a node that takes nothing now must know what it lacks.
     if let Question::Append(request) = &envelope.question {
         let n_committed = request.leader_commit.next_index();
-        group.n_committed.fetch_max(n_committed, Ordering::Relaxed);
+        group
+            .n_committed
+            .send_if_modified(|known| std::mem::replace(known, n_committed.max(*known)) < n_committed);
     }
     let adds_work = matches!(
         envelope.question,

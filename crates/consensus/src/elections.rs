@@ -16,8 +16,9 @@ use tracing::{debug, info};
 use crate::group::{Group, LEASE, is_quorum};
 use crate::messages::{Answer, Question};
 use crate::raft_types::{Membership, NodeId};
+use crate::replication::HEARTBEAT;
 
-/// Time between two looks at the leader, and between its signs of life.
+/// Time between two looks at a leader whose lease is over.
 const PULSE: Duration = Duration::from_millis(100);
 /// Shortest silence of the leader after which this node wants to replace it.
 const PATIENCE: Duration = Duration::from_millis(700);
@@ -32,9 +33,9 @@ const HANDOVER: Duration = Duration::from_secs(2);
 
 /// Watches the leader as long as the store runs.
 pub(crate) async fn run(group: Arc<Group>, mut random: fastrand::Rng) {
-    let (mut patience, mut leader) = (PATIENCE, None);
+    let (mut patience, mut leader, mut pause) = (PATIENCE, None, PULSE);
     loop {
-        sleep(PULSE).await;
+        sleep(std::mem::replace(&mut pause, PULSE)).await;
         let metrics = group.metrics();
         if group.leader() != leader {
             leader = group.leader();
@@ -58,6 +59,7 @@ pub(crate) async fn run(group: Arc<Group>, mut random: fastrand::Rng) {
                 if !group.is_leaving() {
                     let _ = group.raft.trigger().heartbeat().await; // Fails only when the store ends.
                 }
+                pause = HEARTBEAT;
                 continue;
             }
             _ if !membership.voter_ids().any(|id| id == group.id()) || group.is_leaving() => continue,
@@ -70,6 +72,9 @@ pub(crate) async fn run(group: Arc<Group>, mut random: fastrand::Rng) {
             false => patience,
         };
         if !is_alone && group.silence() <= wait {
+            if leader.is_some() {
+                pause = LEASE.saturating_sub(group.silence()).max(PULSE);
+            }
             continue;
         }
         // A member that others are dropping lets the others stand first.

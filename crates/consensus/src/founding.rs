@@ -69,8 +69,13 @@ pub(crate) async fn run(group: Arc<Group>, mut random: fastrand::Rng) {
 
 /// Saves the levels of commands that the members have said, whenever they change, as long as the store runs.
 pub(crate) async fn save_levels(group: Arc<Group>) {
+    let mut server = group.raft.server_metrics();
     loop {
-        sleep(SHORT_PAUSE).await;
+        tokio::select! {
+            biased;
+            () = group.peers.introduced() => {}
+            Ok(()) = server.changed() => {}
+        }
         let levels = group.levels();
         // Right after the start the Raft library may not have told the members yet.
         if !levels.is_empty() && levels != group.saved_levels.get() {

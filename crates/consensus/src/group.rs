@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::time::Duration;
 
 use openraft::{Config, ServerState, SnapshotPolicy};
@@ -91,9 +91,9 @@ pub(crate) struct Group {
     /// The progress of the other members, while this node leads.
     pub(crate) progress: Progress,
     /// The largest number of committed entries that a leader has told this node.
-    pub(crate) n_committed: AtomicU64,
+    pub(crate) n_committed: watch::Sender<u64>,
     /// True while committed entries take too long to reach the readers of this node.
-    pub(crate) is_behind: AtomicBool,
+    pub(crate) is_behind: watch::Sender<bool>,
 }
 
 /// The settings of the Raft library. The store elects leaders itself (`elections.rs`), and writes snapshots when the log has
@@ -140,8 +140,8 @@ impl Group {
             leaving: replication.leaving,
             is_successor: AtomicBool::new(false),
             progress: replication.progress,
-            n_committed: AtomicU64::new(0),
-            is_behind: AtomicBool::new(false),
+            n_committed: watch::Sender::new(0),
+            is_behind: watch::Sender::new(false),
         }
     }
 
@@ -157,6 +157,14 @@ impl Group {
 
     pub(crate) fn is_leader(&self) -> bool {
         self.raft.metrics().borrow().state == ServerState::Leader
+    }
+
+    /// Completes when this node leads, or the Raft library has ended.
+    pub(crate) async fn leading(&self) {
+        let mut server = self.raft.server_metrics();
+        let _ = server
+            .wait_for(|server| server.state == ServerState::Leader)
+            .await;
     }
 
     /// True while this node must not lead.

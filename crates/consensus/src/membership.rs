@@ -164,6 +164,7 @@ pub(crate) async fn run(group: Arc<Group>) {
         // Without a majority, a new member would wait for ever for the end of the change.
         if !group.is_leader() || group.is_leaving() || !group.sees_majority() {
             group.trouble.clear(SUBJECT);
+            group.leading().await;
             continue;
         }
         let view = view(&group, &metrics, last);

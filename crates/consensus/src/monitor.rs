@@ -1,7 +1,6 @@
 //! Notices who falls behind: this node, and at the leader each other member.
 
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use openraft::LogIdOptionExt;
@@ -20,16 +19,23 @@ const LAG: Duration = Duration::from_secs(5);
 /// up, be it the link, the disk or a reader, the node then says that it is behind.
 pub(crate) async fn watch_self(group: Arc<Group>) {
     let feed = group.state.feed();
+    let (mut committed, mut applied) = (group.n_committed.subscribe(), feed.watch_applied());
     loop {
-        let n_committed = group.n_committed.load(Ordering::Relaxed).max(feed.applied());
-        if timeout(LAG, feed.taken(n_committed)).await.is_err() {
-            if !group.is_behind.swap(true, Ordering::Relaxed) {
-                warn!("this node is behind the store, so its persistent data are old");
-            }
-        } else if group.is_behind.swap(false, Ordering::Relaxed) {
-            info!("this node has caught up with the store");
+        let n_committed = u64::max(*committed.borrow_and_update(), *applied.borrow_and_update());
+        let is_behind = timeout(LAG, feed.taken(n_committed)).await.is_err();
+        match (group.is_behind.send_replace(is_behind), is_behind) {
+            (false, true) => warn!("this node is behind the store, so its persistent data are old"),
+            (true, false) => info!("this node has caught up with the store"),
+            _ => {}
         }
         sleep(PAUSE).await;
+        if !is_behind {
+            tokio::select! {
+                biased;
+                _ = committed.changed() => {}
+                _ = applied.changed() => {}
+            }
+        }
     }
 }
 
@@ -42,6 +48,9 @@ pub(crate) async fn watch_members(group: Arc<Group>) {
         let mut positions = metrics.replication.filter(|_| leads).unwrap_or_default();
         positions.remove(&group.id());
         group.progress.retain(|id| positions.contains_key(&id));
+        if !leads {
+            group.leading().await;
+        }
         for (id, position) in positions {
             let sample = Sample {
                 n_entries: position.next_index(),

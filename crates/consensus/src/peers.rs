@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use parking_lot::RwLock;
+use tokio::sync::Notify;
 use tokio::time::{Instant, timeout};
 
 use crate::identity::Identity;
@@ -80,6 +81,7 @@ struct Shared {
     identity: Arc<Identity>,
     /// By address, because only one member can be there.
     seen: RwLock<BTreeMap<String, Seen>>,
+    introduced: Notify,
 }
 
 impl Peers {
@@ -88,6 +90,7 @@ impl Peers {
             transport,
             identity,
             seen: RwLock::default(),
+            introduced: Notify::new(),
         }))
     }
 
@@ -97,6 +100,12 @@ impl Peers {
         seen.retain(|address, other| other.hello.id != hello.id || *address == hello.address);
         let at = Instant::now();
         seen.insert(hello.address.clone(), Seen { hello, at });
+        self.0.introduced.notify_one();
+    }
+
+    /// Completes when a member has introduced itself since the last call. For one task only.
+    pub(crate) async fn introduced(&self) {
+        self.0.introduced.notified().await;
     }
 
     /// All members that have introduced themselves, by address.

@@ -34,8 +34,8 @@ const PIECE_LIMIT: Duration = Duration::from_secs(10);
 const PAUSE: Duration = Duration::from_millis(150);
 /// Longest pause after a member has refused a snapshot. The pause doubles up to this.
 const REFUSED_PAUSE: Duration = Duration::from_secs(8);
-/// Time between two heartbeats while entries are under way.
-const HEARTBEAT: Duration = Duration::from_millis(200);
+/// Time between two heartbeats, also while entries are under way.
+pub(crate) const HEARTBEAT: Duration = Duration::from_millis(200);
 /// Time that entries get for each KiB: at first (2 Mbit/s), and at most (128 kbit/s).
 const PER_KIB: (Duration, Duration) = (Duration::from_millis(4), Duration::from_millis(64));
 /// Size from which the time of a message says something about the bandwidth, in KiB.

@@ -1,7 +1,6 @@
 //! The state of the store, for operators.
 
 use std::collections::BTreeMap;
-use std::sync::atomic::Ordering;
 
 use openraft::ServerState;
 use serde::Serialize;
@@ -135,7 +134,7 @@ pub(crate) fn of(group: &Group, writes: Figures) -> Status {
              link to it"
         ))
     }));
-    let is_behind = group.is_behind.load(Ordering::Relaxed);
+    let is_behind = *group.is_behind.borrow();
     if is_behind {
         problems.push("this node is behind the leader, so its persistent data are old".into());
     }

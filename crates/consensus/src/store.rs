@@ -177,6 +177,15 @@ impl Store {
         }
     }
 
+    /// Completes when [`Status::behind`] has this value while the store runs.
+    pub async fn wait_until_behind(&self, is_behind: bool) {
+        let Some(running) = self.0.running.wait().await else {
+            return std::future::pending().await;
+        };
+        let mut state = running.group.is_behind.subscribe();
+        let _ = state.wait_for(|state| *state == is_behind).await; // The sender lives as long as the store.
+    }
+
     /// Does `command` at all nodes. Answers when this node has applied it and all readers of [`Store::changes`] have
     /// taken it in. Waits for 2.5 s at most, unless a write of megabytes makes progress.
     ///

@@ -54,6 +54,8 @@ pub(crate) struct Peering {
     pub(crate) refused: News,
     pub(crate) network: Arc<LinkSources>,
     pub(crate) http: HttpClient,
+    /// For Raft messages. A connection is served by the runtime that has opened it, and the store has its own.
+    pub(crate) store_http: HttpClient,
     pub(crate) metrics: PeerCounts,
     pub(crate) shutdown: CancellationToken,
 }

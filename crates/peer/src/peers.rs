@@ -150,6 +150,7 @@ impl Peers {
             sessions: Sessions::default(),
             refused: News::default(),
             http: dial::http_client(Connector(network.clone())),
+            store_http: dial::http_client(Connector(network.clone())),
             network,
             metrics: PeerCounts::default(),
             shutdown,

@@ -1,26 +1,27 @@
 //! The rows on disk, in one redb file, together with the position up to which the log is applied.
 //!
-//! Most changes are not synced, because the log has them: the file is synced once a second at most, before a snapshot, and at
-//! the end. After a crash, the Raft library applies the rest of the log again.
+//! Most changes stay in a buffer at first, because the log has them: the file is written and synced once a second at most,
+//! before a snapshot, and at the end. After a crash, the Raft library applies the rest of the log again.
 
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use openraft::{EntryPayload, RaftLogId};
+use openraft::EntryPayload;
 use parking_lot::{Mutex, RwLock};
 use redb::{ReadTransaction, ReadableDatabase, ReadableTable, TableDefinition, TableError, WriteTransaction};
 use tokio::time::Instant;
 
 use crate::damage::OpenError;
 use crate::parts::Change;
-use crate::raft_types::{Applied, Entry, Position, StoredMembership, size_of};
-use crate::state::disk_rows::{DiskRows, Moment, ViewRows};
+use crate::raft_types::{Applied, Entry, StoredMembership, size_of};
+use crate::state::disk_rows::{DiskRows, Moment, Reached, Unwritten};
 use crate::state::redb_file::{RedbFile, WriteError, begin};
 use crate::state::texts::{self, TextFile};
+use crate::state::write_buffer::{BufferedRows, WriteBuffer};
 use crate::state::{ROWS, machine};
-use crate::tables::{ReadRows, RowsError};
+use crate::tables::{ReadRows, Rows, RowsError};
 use crate::trouble::Trouble;
 
 /// What the Raft library wants back after a start.
@@ -35,9 +36,6 @@ const CACHE: usize = 32 << 20;
 const UNSYNCED: usize = 4 << 20;
 /// Time after which the next change is synced.
 const SYNC_AFTER: Duration = Duration::from_secs(1);
-
-/// How far the log is applied, and who is in the group.
-pub(crate) type Reached = (Option<Position>, StoredMembership);
 
 /// What applied entries have given.
 pub(super) struct Done {
@@ -74,6 +72,8 @@ pub(super) struct Database {
     file: RedbFile,
     /// What the file has only in memory, and must get again when it is opened again.
     unsynced: Mutex<Unsynced>,
+    /// Counts only while it is ahead of the file. So any thread may write it there, or open the file again.
+    unwritten: Mutex<Arc<Unwritten>>,
     texts: Arc<TextFile>,
     /// Size of the texts that move to their own file at a time, in bytes.
     batch: u64,
@@ -99,6 +99,7 @@ impl Database {
         Ok(Database {
             file,
             unsynced: Mutex::default(),
+            unwritten: Mutex::default(),
             texts: Arc::new(texts),
             batch,
             grown: AtomicU64::new(batch),
@@ -116,7 +117,7 @@ impl Database {
     fn restore(&self, open: &redb::Database) -> Result<(), RowsError> {
         match self.unsynced.lock().entries.as_slice() {
             [] => Ok(()),
-            entries => apply(open, &self.texts, entries, true).map(drop),
+            entries => self.write(open, &Unwritten::default(), entries, true).map(drop),
         }
     }
 
@@ -140,6 +141,9 @@ impl Database {
     /// Moves some texts to their own file, and removes unused ones there. False when there was nothing to do.
     pub(super) fn move_texts(&self) -> Result<bool, RowsError> {
         let _moving = self.moving.lock();
+        if self.unwritten().reached.0.is_some() {
+            self.work(|open| self.write(open, &self.unwritten(), &[], false))?;
+        }
         let Some(batch) = self.work(|open| texts::gather(&open.begin_read()?, self.batch))? else {
             return Ok(false);
         };
@@ -161,17 +165,30 @@ impl Database {
         Ok(true)
     }
 
+    fn unwritten(&self) -> Arc<Unwritten> {
+        self.unwritten.lock().clone()
+    }
+
     fn moment(&self, open: &redb::Database) -> Result<Moment, RowsError> {
         let _viewing = self.viewing.read();
-        let state = open.begin_read()?;
+        // In this order, the file has all that came before the buffer.
+        let (mut unwritten, state) = (self.unwritten(), open.begin_read()?);
+        let reached = reached(&state)?;
+        if unwritten.reached.0 <= reached.0 {
+            let rows = WriteBuffer::default();
+            unwritten = Arc::new(Unwritten { rows, reached });
+        }
         let texts = self.texts.view();
-        Ok(Moment { state, texts })
+        Ok(Moment {
+            state,
+            texts,
+            unwritten,
+        })
     }
 
     /// How far the log is applied.
     pub(super) fn reached(&self) -> Result<Reached, WriteError> {
-        self.file
-            .read(|open| self.restore(open), |open| reached(&open.begin_read()?))
+        Ok(self.view()?.reached())
     }
 
     /// A view of all rows at this moment.
@@ -187,7 +204,7 @@ impl Database {
     ) -> Result<T, WriteError> {
         self.file.read(
             |open| self.restore(open),
-            |open| read(&ViewRows::of(&self.moment(open)?)?),
+            |open| read(&self.moment(open)?.rows()?),
         )
     }
 
@@ -199,14 +216,72 @@ impl Database {
             .iter()
             .any(|entry| matches!(entry.payload, EntryPayload::Membership(_)));
         let is_synced = has_members || self.unsynced.lock().is_due(size);
-        let done = self.work(|open| apply(open, &self.texts, entries, is_synced))?;
+        let done = self.work(|open| {
+            let buffered = match is_synced {
+                true => None,
+                false => self.buffer(open, entries)?,
+            };
+            let done = match buffered {
+                Some(done) => done,
+                None => {
+                    let done = self.write(open, &self.unwritten(), entries, is_synced)?;
+                    *self.unwritten.lock() = Arc::default();
+                    done
+                }
+            };
+            // Before another thread can open the file again.
+            let mut unsynced = self.unsynced.lock();
+            match is_synced {
+                true => *unsynced = Unsynced::default(),
+                false => unsynced.add(entries),
+            }
+            Ok(done)
+        })?;
         self.grown.fetch_add(size as u64, Ordering::Relaxed);
-        let mut unsynced = self.unsynced.lock();
-        if is_synced {
-            *unsynced = Unsynced::default();
-        } else {
-            unsynced.add(entries);
+        Ok(done)
+    }
+
+    /// Applies entries to the buffer. `None`: a view still reads the buffer, and nothing has changed.
+    fn buffer(&self, open: &redb::Database, entries: &[Entry]) -> Result<Option<Done>, RowsError> {
+        let moment = self.moment(open)?;
+        let mut reached = moment.reached();
+        let (done, changed) = {
+            let mut rows = BufferedRows {
+                buffer: WriteBuffer::default(),
+                stored: moment.rows()?,
+            };
+            (apply(&mut rows, &mut reached, entries)?, rows.buffer)
+        };
+        let mut unwritten = self.unwritten.lock();
+        *unwritten = moment.unwritten;
+        Ok(Arc::get_mut(&mut unwritten).map(|unwritten| {
+            unwritten.rows.extend(changed);
+            unwritten.reached = reached;
+            done
+        }))
+    }
+
+    /// Writes a buffer and applies the entries after it, in one transaction. With `is_synced`, the disk then has everything.
+    fn write(
+        &self,
+        open: &redb::Database,
+        unwritten: &Unwritten,
+        entries: &[Entry],
+        is_synced: bool,
+    ) -> Result<Done, RowsError> {
+        let transaction = begin(open, is_synced)?;
+        let (mut reached, mut rows) = (
+            reached_in(&transaction)?,
+            DiskRows::of(&transaction, &self.texts)?,
+        );
+        if unwritten.reached.0 > reached.0 {
+            unwritten.rows.write_to(&mut rows)?;
+            reached = unwritten.reached.clone();
         }
+        let done = apply(&mut rows, &mut reached, entries)?;
+        drop(rows);
+        set_reached(&transaction, &reached)?;
+        transaction.commit()?;
         Ok(done)
     }
 
@@ -226,7 +301,7 @@ impl Database {
             .last()
             .map(|entry| entry.log_id.index);
         // Also without any: an entry is applied a moment before it is noted.
-        self.work(|open| apply(open, &self.texts, &[], true))?;
+        self.work(|open| self.write(open, &self.unwritten(), &[], true))?;
         let mut unsynced = self.unsynced.lock();
         // Meanwhile further entries may have come.
         unsynced.entries.retain(|entry| Some(entry.log_id.index) > last);
@@ -260,42 +335,30 @@ impl Database {
     }
 }
 
-/// Applies entries in one transaction. With `is_synced`, the disk then has them and all earlier ones.
-fn apply(
-    open: &redb::Database,
-    texts: &Arc<TextFile>,
-    entries: &[Entry],
-    is_synced: bool,
-) -> Result<Done, RowsError> {
-    let transaction = begin(open, is_synced)?;
-    let (_, mut membership) = reached_in(&transaction)?;
+/// Applies entries to `rows`, and moves `reached` past them.
+fn apply(rows: &mut dyn Rows, reached: &mut Reached, entries: &[Entry]) -> Result<Done, RowsError> {
     let mut done = Done {
         outcomes: Vec::with_capacity(entries.len()),
         changes: Vec::new(),
     };
-    let mut rows = DiskRows::of(&transaction, texts)?;
     for entry in entries {
         let (outcomes, changes) = match &entry.payload {
             EntryPayload::Blank => Default::default(),
-            EntryPayload::Normal(proposal) => machine::apply(&mut rows, proposal.clone())?,
+            EntryPayload::Normal(proposal) => machine::apply(rows, proposal.clone())?,
             EntryPayload::Membership(new) => {
-                membership = StoredMembership::new(Some(entry.log_id), new.clone());
+                reached.1 = StoredMembership::new(Some(entry.log_id), new.clone());
                 Default::default()
             }
         };
         done.outcomes.push(Applied(outcomes));
         done.changes.extend(changes.iter().filter_map(Change::read));
+        reached.0 = Some(entry.log_id);
     }
-    drop(rows);
-    if let Some(last) = entries.last() {
-        set_reached(&transaction, &(Some(*last.get_log_id()), membership))?;
-    }
-    transaction.commit()?;
     Ok(done)
 }
 
-/// How far the log is applied in this view.
-pub(super) fn reached(view: &ReadTransaction) -> Result<Reached, RowsError> {
+/// How far the log is applied in this view of the file.
+fn reached(view: &ReadTransaction) -> Result<Reached, RowsError> {
     match view.open_table(RAFT) {
         Ok(table) => read_reached(&table),
         Err(TableError::TableDoesNotExist(_)) => Ok(Reached::default()),

@@ -6,23 +6,59 @@ use std::sync::Arc;
 use redb::{ReadTransaction, ReadableTable, Table, TableError, WriteTransaction};
 
 use super::texts::{self, SUMS, TextFile, Texts, is_text};
+use super::write_buffer::{BufferedRows, WriteBuffer};
 use super::{ROWS, RowTable};
 use crate::parts::Change;
 use crate::parts::table_numbers::TOLD;
+use crate::raft_types::{Position, StoredMembership};
 use crate::tables::{ReadRows, RowChange, Rows, RowsError, Visit};
 
-/// A view of both files.
+/// How far the log is applied, and who is in the group.
+pub(crate) type Reached = (Option<Position>, StoredMembership);
+
+/// What the last applied entries have changed, while the file may not have it.
+#[derive(Debug, Default)]
+pub(super) struct Unwritten {
+    pub(super) rows: WriteBuffer,
+    pub(super) reached: Reached,
+}
+
+/// A view of both files, and of what they lack.
 pub(super) struct Moment {
     pub(super) state: ReadTransaction,
     pub(super) texts: Texts,
+    pub(super) unwritten: Arc<Unwritten>,
+}
+
+impl Moment {
+    /// How far the log is applied in this view.
+    pub(super) fn reached(&self) -> Reached {
+        self.unwritten.reached.clone()
+    }
+
+    /// The rows of this view.
+    pub(super) fn rows(&self) -> Result<impl ReadRows, RowsError> {
+        Ok(BufferedRows {
+            buffer: &self.unwritten.rows,
+            stored: ViewRows::of(self)?,
+        })
+    }
+
+    /// Calls `visit` with the rows of a range until it breaks, but with no text that has moved. Returns whether it broke.
+    fn visit_range(
+        &self,
+        range: (Bound<&[u8]>, Bound<&[u8]>),
+        visit: Visit<'_>,
+    ) -> Result<ControlFlow<()>, RowsError> {
+        let table = ViewRows::of(self)?.rows;
+        let stored = |visit: Visit<'_>| table.map_or(Ok(()), |table| visit_range(&table, range, visit));
+        self.unwritten.rows.visit_range(range, stored, visit)
+    }
 }
 
 /// Calls `visit` with all rows of a view until it breaks. Texts that have moved come last.
 pub(super) fn all_rows(view: &Moment, visit: Visit<'_>) -> Result<(), RowsError> {
-    let Some(table) = ViewRows::of(view)?.rows else {
-        return Ok(());
-    };
-    match visit_range(&table, (Bound::Unbounded, Bound::Unbounded), visit)? {
+    match view.visit_range((Bound::Unbounded, Bound::Unbounded), visit)? {
         ControlFlow::Continue(()) => moved_texts_after(view, &[], visit),
         ControlFlow::Break(()) => Ok(()),
     }
@@ -35,7 +71,9 @@ pub(super) fn moved_texts_after(view: &Moment, after: &[u8], visit: Visit<'_>) -
     };
     for row in sums.range::<&[u8]>((Bound::Excluded(after), Bound::Unbounded))? {
         let (key, sum) = row?;
-        if visit(key.value(), &view.texts.get(key.value(), sum.value())?).is_break() {
+        if !view.unwritten.rows.has(key.value())
+            && visit(key.value(), &view.texts.get(key.value(), sum.value())?).is_break()
+        {
             break;
         }
     }
@@ -48,9 +86,6 @@ pub(super) fn told_rows_after(
     after: Option<&[u8]>,
     visit: Visit<'_>,
 ) -> Result<(), RowsError> {
-    let Some(table) = ViewRows::of(view)?.rows else {
-        return Ok(());
-    };
     for told in TOLD {
         let (first, end) = ([told.0], [told.0 + 1]);
         let start = match after {
@@ -59,7 +94,7 @@ pub(super) fn told_rows_after(
             _ => Bound::Included(first.as_slice()),
         };
         let range = (start, Bound::Excluded(end.as_slice()));
-        if visit_range(&table, range, visit)?.is_break() {
+        if view.visit_range(range, visit)?.is_break() {
             break;
         }
     }
@@ -70,6 +105,7 @@ pub(super) fn told_rows_after(
 pub(super) struct DiskRows<'a> {
     transaction: &'a WriteTransaction,
     rows: Table<'a, &'static [u8], &'static [u8]>,
+    sums: Table<'a, &'static [u8], u64>,
     texts: &'a Arc<TextFile>,
 }
 
@@ -79,6 +115,7 @@ impl<'a> DiskRows<'a> {
         Ok(DiskRows {
             transaction,
             rows,
+            sums: transaction.open_table(SUMS)?,
             texts,
         })
     }
@@ -87,7 +124,7 @@ impl<'a> DiskRows<'a> {
 impl ReadRows for DiskRows<'_> {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, RowsError> {
         if is_text(key)
-            && let Some(sum) = self.transaction.open_table(SUMS)?.get(key)?
+            && let Some(sum) = self.sums.get(key)?
         {
             return self.texts.view().get(key, sum.value()).map(Some);
         }
@@ -105,7 +142,7 @@ impl ReadRows for DiskRows<'_> {
 
 impl Rows for DiskRows<'_> {
     fn set(&mut self, key: &[u8], value: Option<&[u8]>) -> Result<(), RowsError> {
-        if is_text(key) {
+        if is_text(key) && self.sums.remove(key)?.is_some() {
             texts::forget(self.transaction, key)?;
         }
         match value {
@@ -116,15 +153,15 @@ impl Rows for DiskRows<'_> {
     }
 }
 
-/// The rows of a view.
-pub(super) struct ViewRows<'a> {
+/// The rows that the files of a view have.
+struct ViewRows<'a> {
     view: &'a Moment,
     /// `None`: there are none yet.
     rows: Option<RowTable>,
 }
 
 impl<'a> ViewRows<'a> {
-    pub(super) fn of(view: &'a Moment) -> Result<Self, RowsError> {
+    fn of(view: &'a Moment) -> Result<Self, RowsError> {
         let rows = match view.state.open_table(ROWS) {
             Err(TableError::TableDoesNotExist(_)) => None,
             rows => Some(rows?),
@@ -181,7 +218,6 @@ fn scan(
         (Bound::Included(prefix), Bound::Unbounded),
         &mut visit_prefix,
     )
-    .map(drop)
 }
 
 fn scan_back(
@@ -204,19 +240,19 @@ fn scan_back(
     Ok(())
 }
 
-/// Calls `visit` with the rows of a range until it breaks. Returns whether it did.
+/// Calls `visit` with the rows of a range until it breaks.
 fn visit_range(
     rows: &impl ReadableTable<&'static [u8], &'static [u8]>,
     range: (Bound<&[u8]>, Bound<&[u8]>),
     visit: Visit<'_>,
-) -> Result<ControlFlow<()>, RowsError> {
+) -> Result<(), RowsError> {
     for row in rows.range::<&[u8]>(range)? {
         let (key, value) = row?;
         if visit(key.value(), value.value()).is_break() {
-            return Ok(ControlFlow::Break(()));
+            break;
         }
     }
-    Ok(ControlFlow::Continue(()))
+    Ok(())
 }
 
 /// A changed row of a view, as if it had just been written.

@@ -13,7 +13,7 @@ use tokio::sync::watch;
 use tokio::task::JoinError;
 use tracing::warn;
 
-use super::database::{self, Database};
+use super::database::Database;
 use super::disk_rows::{self, Moment};
 use super::redb_file::{WriteError, sort};
 use crate::parts::Change;
@@ -174,7 +174,7 @@ impl View {
         &self,
         read: impl FnOnce(&dyn ReadRows) -> Result<T, RowsError>,
     ) -> Result<T, RowsError> {
-        read(&disk_rows::ViewRows::of(&self.rows)?)
+        read(&self.rows.rows()?)
     }
 }
 
@@ -299,7 +299,7 @@ impl Drop for Reader {
 
 pub(super) fn view(database: &Database) -> Result<View, WriteError> {
     let rows = database.view()?;
-    let (applied, _) = database::reached(&rows.state).map_err(sort)?;
+    let (applied, _) = rows.reached();
     Ok(View {
         rows,
         applied: applied.map_or(0, |last| last.index + 1),

@@ -6,6 +6,7 @@
 //! | `once.rs`, `parcels.rs` | writes that come twice, and writes that come in pieces. Pure |
 //! | `database.rs` | the file with the rows |
 //! | `disk_rows.rs` | the rows in this file |
+//! | `write_buffer.rs` | the changes that this file does not have yet. Pure |
 //! | `texts.rs` | a second file, for the texts of a large store |
 //! | `redb_file.rs` | what both files do after an error of the disk |
 //! | `overlay.rs` | lets redb read a file on a full disk |
@@ -28,6 +29,7 @@ mod redb_file;
 mod snapshot_file;
 mod snapshots;
 mod texts;
+mod write_buffer;
 
 pub use self::contents::Contents;
 pub(crate) use self::feed::Reader;

@@ -132,9 +132,11 @@ impl RaftState {
 
     /// Moves texts to their own file as long as the store runs.
     pub(crate) async fn move_texts(self) {
-        let mut has_work = false;
+        let (mut has_work, mut applied) = (false, self.0.feed.watch_applied());
+        applied.mark_changed();
         loop {
             while !has_work {
+                let _ = applied.changed().await; // The sender lives as long as the state.
                 tokio::time::sleep(LOOK).await;
                 has_work = self.0.database.take_growth();
             }

@@ -15,7 +15,7 @@ use openraft::LogIdOptionExt;
 use parking_lot::Mutex;
 use tracing::{info, warn};
 
-use super::database::{self, Database};
+use super::database::Database;
 use super::redb_file::{WriteError, sort};
 use super::snapshot_file::{self, SnapshotRows};
 use crate::damage::OpenError;
@@ -149,7 +149,7 @@ impl Snapshots {
         let view = self.database.view()?;
         // The state on disk must have all that the snapshot has, because the log drops these entries afterwards.
         self.database.sync()?;
-        let (last_log_id, last_membership) = database::reached(&view.state)?;
+        let (last_log_id, last_membership) = view.reached();
         let meta = SnapshotMeta {
             snapshot_id: last_log_id.map_or_else(|| "empty".into(), |last| last.to_string()),
             last_log_id,

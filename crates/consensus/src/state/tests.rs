@@ -1,12 +1,15 @@
-//! The pure part of the state, over rows in memory.
+//! The pure part of the state over rows in memory, and the file against those.
 
 use bytes::Bytes;
+use openraft::{CommittedLeaderId, EntryPayload};
 use proptest::prelude::*;
 
+use super::database::Database;
+use super::disk_rows::{Moment, all_rows};
 use super::machine::apply;
 use crate::parts::instances::{Command as Instances, Key, Outcome as Done};
 use crate::parts::{Command, Outcome};
-use crate::raft_types::{Piece, Proposal, Write, WriteId};
+use crate::raft_types::{Entry, Piece, Position, Proposal, Write, WriteId};
 use crate::tables::MemoryRows;
 
 fn key(port: u16) -> Key {
@@ -173,4 +176,48 @@ fn writes_that_never_become_complete_are_given_up() {
     }
     let n_pieces = rows.keys().filter(|key| key[0] == super::PIECES.0).count();
     assert_eq!(n_pieces, 16);
+}
+
+fn rows_of(view: &Moment) -> MemoryRows {
+    let mut rows = MemoryRows::new();
+    all_rows(view, &mut |key, value| {
+        assert_eq!(rows.insert(key.to_vec(), value.to_vec()), None);
+        std::ops::ControlFlow::Continue(())
+    })
+    .unwrap();
+    rows
+}
+
+#[test]
+fn each_view_keeps_its_moment_whether_its_rows_are_buffered_or_written() {
+    let dir = tempfile::tempdir().unwrap();
+    let open = || Database::open(&dir.path().join("state.redb"), 1 << 20, Default::default()).unwrap();
+    let (database, mut random) = (open(), fastrand::Rng::with_seed(1));
+    let (mut expected, mut views) = (MemoryRows::new(), Vec::new());
+    for index in 0..200 {
+        let port = random.u16(..8);
+        let proposal = Proposal::Writes(vec![match random.bool() {
+            true => put(index, port),
+            false => write(index, Instances::Delete { key: key(port) }),
+        }]);
+        let (outcomes, _) = apply(&mut expected, proposal.clone()).unwrap();
+        let (log_id, payload) = (
+            Position::new(CommittedLeaderId::new(1, 1), index),
+            EntryPayload::Normal(proposal),
+        );
+        assert_eq!(
+            database.apply(&[Entry { log_id, payload }]).unwrap().outcomes[0].0,
+            outcomes
+        );
+        match random.u8(..10) {
+            0 => database.sync().unwrap(),
+            1 | 2 => views.push((database.view().unwrap(), log_id, expected.clone())),
+            _ => assert_eq!(rows_of(&database.view().unwrap()), expected),
+        }
+    }
+    for (view, position, rows) in views {
+        assert_eq!((view.reached().0, rows_of(&view)), (Some(position), rows));
+    }
+    database.close();
+    assert_eq!(rows_of(&open().view().unwrap()), expected);
 }

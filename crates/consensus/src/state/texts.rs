@@ -215,15 +215,13 @@ pub(super) fn finish(state: &WriteTransaction, removed: &[Vec<u8>], batch: &Batc
     Ok(())
 }
 
-/// Notes that the state no longer needs a text, if the text has moved.
+/// Notes that the state no longer needs a text that has moved. The caller has removed its checksum.
 pub(super) fn forget(state: &WriteTransaction, key: &[u8]) -> Result<(), RowsError> {
-    if state.open_table(SUMS)?.remove(key)?.is_some() {
-        state.open_table(UNUSED)?.insert(key, ())?;
-    }
+    state.open_table(UNUSED)?.insert(key, ())?;
     Ok(())
 }
 
-/// The same for all texts.
+/// Notes that the state needs none of the texts that have moved.
 pub(super) fn forget_all(state: &WriteTransaction) -> Result<(), RowsError> {
     let (sums, mut unused) = (state.open_table(SUMS)?, state.open_table(UNUSED)?);
     for row in sums.iter()? {

@@ -29,7 +29,7 @@ use rollcall_core::{MemberId, Millis};
 use rollcall_distro::codec::{self, CodecError};
 use rollcall_distro::message::{Challenge, LinkRefusal, Proof, Seal, Sealed, Verdict, Welcome, check_clocks};
 use rollcall_net::tls::members::SharedSecret;
-use sha2::{Digest, Sha256};
+use sha2::Sha256;
 
 /// Random bytes that are used once.
 pub(crate) type Nonce = [u8; 32];
@@ -266,7 +266,7 @@ pub(crate) fn seal(
         from: from.0,
         to: to.0,
         number,
-        digest: Sha256::digest(body).into(),
+        digest: digest(body),
         mac: [0; 32],
     };
     seal.mac = with_parts(&seal, |parts| key.sign(sent.context(), parts));
@@ -287,7 +287,14 @@ fn with_parts<T>(seal: &Seal, work: impl FnOnce(&[&[u8]]) -> T) -> T {
 
 /// Receiver of a request: returns true when the body is the one that the sender has sealed.
 pub(crate) fn is_sealed(seal: &Seal, body: &[u8]) -> bool {
-    seal.digest == <[u8; 32]>::from(Sha256::digest(body))
+    seal.digest == digest(body)
+}
+
+/// SHA-256 of a body. On processors without SHA instructions, `ring` is faster than `sha2`.
+fn digest(body: &[u8]) -> [u8; 32] {
+    let mut bytes = [0; 32];
+    bytes.copy_from_slice(ring::digest::digest(&ring::digest::SHA256, body).as_ref());
+    bytes
 }
 
 /// Receiver of a probe: adds a proof to the encoded answer.
@@ -567,5 +574,14 @@ mod tests {
         assert!(check_answer(&ours, &question(1), &answer));
         assert!(!check_answer(&ours, &question(2), &answer));
         assert!(!check_answer(&theirs, &question(1), &answer));
+    }
+
+    #[test]
+    fn the_digest_of_a_body_is_that_of_earlier_releases() {
+        let body = [7; 1_000];
+        assert_eq!(
+            digest(&body),
+            <[u8; 32]>::from(<Sha256 as sha2::Digest>::digest(body))
+        );
     }
 }

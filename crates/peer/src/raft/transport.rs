@@ -39,7 +39,7 @@ pub(crate) async fn send(
     let header = to_header(&seal)?;
     let request = Request::post(format!("http://{target}{PATH}")).header(SEAL, header);
     let request = request.body(Full::from(message))?;
-    let answer = peering.http.request(request).await?;
+    let answer = peering.store_http.request(request).await?;
     if answer.status() != StatusCode::OK {
         return Err(RequestError::Status(answer.status()));
     }
