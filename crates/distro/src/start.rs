@@ -250,14 +250,15 @@ impl Start {
         }
         self.loading.lock().restart_if_due(now);
         let members = self.members.others();
-        let progress: Vec<_> = members.iter().filter_map(|m| self.progress(m)).collect();
+        let progress: Vec<_> = members.iter().filter_map(|m| self.progress(m, now)).collect();
         let limit = self.config.gate_limit;
         let (verdict, waited, source) = {
             let mut loading = self.loading.lock();
             let waited = now.since(loading.began);
             let is_loaded = loading.is_complete && loading.again.is_none();
             let verdict = gate::judge(&progress, is_loaded, waited, limit);
-            let is_shut = matches!(verdict, Verdict::Closed | Verdict::LoadAllFrom(_));
+            let is_shut = matches!(verdict, Verdict::Closed | Verdict::LoadAllFrom(_))
+                && !progress.iter().any(|peer| peer.is_arriving);
             if is_shut && waited >= limit && !std::mem::replace(&mut loading.is_barred, true) {
                 turn.push(Effect::Report(Report::Barred));
             }
@@ -276,7 +277,7 @@ impl Start {
         }
     }
 
-    fn progress(&self, member: &Member) -> Option<PeerProgress> {
+    fn progress(&self, member: &Member, now: Millis) -> Option<PeerProgress> {
         let peer = self.peers.get(member.id)?;
         let contact = match (member.death, &member.said) {
             (Some(Death::Gone), _) => Contact::Refused,
@@ -289,14 +290,15 @@ impl Start {
             (None, Some(_)) => Contact::Loading,
         };
         let has_agreed = peer.outbound.lock().is_up();
-        let (is_current, cold) = {
+        let (is_current, cold, last_part) = {
             let inbound = peer.inbound.lock();
-            (inbound.is_current(), inbound.cold())
+            (inbound.is_current(), inbound.cold(), inbound.snapshot_progress())
         };
         Some(PeerProgress {
             id: member.id,
             contact,
             is_loaded: has_agreed && is_current && self.has_followed(&peer),
+            is_arriving: last_part.is_some_and(|at| now.since(at) < gate::SNAPSHOT_SILENCE),
             cold,
         })
     }

@@ -5,7 +5,6 @@ use std::time::Duration;
 use futures_util::future::join;
 use rollcall_api_types::naming::SeriesName;
 use rollcall_core::events::Cause;
-use rollcall_core::registry::RowCounts;
 use rollcall_node::Node;
 use rollcall_node::rights::Scope;
 use rollcall_runtime::executor::Executor;
@@ -118,9 +117,7 @@ fn still_counts(node: &Node, target: &Target, note: &Note) -> bool {
 
 fn sample(app: &Application) {
     let (node, now) = (app.executor().node(), app.executor().now());
-    let mut rows = RowCounts::default();
-    node.registry()
-        .each_service(|service| rows += service.status().rows);
+    let rows = node.registry().row_counts();
     let metrics = node.metrics(now);
     let sum = |names: &[&str]| names.iter().filter_map(|name| metrics.get(name)).sum();
     app.series().sample(now.steady, |name| match name {

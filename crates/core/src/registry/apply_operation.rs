@@ -2,11 +2,40 @@
 
 use crate::member_id::MemberId;
 use crate::registry::operation::{RowOp, Versioned};
-use crate::registry::publish_from_members::Source;
+use crate::registry::publish_from_members::{Publications, Source};
 use crate::registry::state::Registry;
 use crate::registry::turn::Turn;
 
 impl Registry {
+    /// Applies rows of a snapshot. Publications of one service that follow each other make one change.
+    pub fn apply_snapshot(&self, ops: impl Iterator<Item = RowOp>, turn: &mut Turn<'_>) {
+        let mut ops = ops.peekable();
+        while let Some(op) = ops.next() {
+            let RowOp::Publish {
+                client,
+                service,
+                instance,
+                stamp,
+            } = op
+            else {
+                self.apply(op, Source::Log, turn);
+                continue;
+            };
+            let mut rows = Publications::from_iter([(client, instance, stamp)]);
+            let belongs = |op: &RowOp| matches!(op, RowOp::Publish { service: next, .. } if *next == service);
+            while let Some(RowOp::Publish {
+                client,
+                instance,
+                stamp,
+                ..
+            }) = ops.next_if(belongs)
+            {
+                rows.push((client, instance, stamp));
+            }
+            self.apply_publications(Source::Log, &service, rows, turn);
+        }
+    }
+
     /// Applies an operation. `source` matters only for publications.
     pub fn apply(&self, op: RowOp, source: Source, turn: &mut Turn<'_>) {
         match op {

@@ -14,9 +14,13 @@ impl Registry {
 
     /// The services of a bucket that have changed since [`Registry::changes`] had `n_changes` for it, sorted.
     pub fn changed_in(&self, bucket: usize, n_changes: u64) -> Vec<Arc<Service>> {
-        let mut services = self.unsorted_services_in(bucket);
+        let mut services = match self.change_counts.since(bucket, n_changes) {
+            Some(keys) => keys.iter().filter_map(|key| self.service(key)).collect(),
+            None => self.unsorted_services_in(bucket),
+        };
         services.retain(|service| service.rows.lock().last_change > n_changes);
         services.sort_unstable_by(|a, b| a.key.cmp(&b.key));
+        services.dedup_by(|a, b| a.key == b.key);
         services
     }
 

@@ -257,6 +257,7 @@ impl Registry {
             }
             let n_usable = |view: &Option<InstanceView>| view.iter().filter(|view| view.is_usable()).count();
             edit.rows.n_usable = edit.rows.n_usable + n_usable(&after) - n_usable(&before);
+            self.unusable_rows.note(before.as_ref(), after.as_ref());
             had_rows |= before.is_some();
             let listed = after.as_ref().and_then(InstanceView::listed).cloned();
             if let Some(listed) = &listed {
@@ -291,7 +292,7 @@ impl Registry {
 
     fn publish_view(&self, mut edit: Edit<'_>, changes: &mut Changes) {
         if !edit.touched.is_empty() {
-            edit.rows.last_change = self.change_counts.add(edit.service.bucket);
+            edit.rows.last_change = self.change_counts.add(edit.service.bucket, &edit.service.key);
         }
         let visible_changes = self.settle_rows(&mut edit);
         let Edit {

@@ -1,6 +1,5 @@
 //! Shows operators what readers do not see: hidden rows, and registered values beside overridden ones.
 
-use std::ops::AddAssign;
 use std::sync::Arc;
 
 use crate::clock::{Millis, Stamp};
@@ -9,46 +8,10 @@ use crate::model::instance::{Instance, RowKey};
 use crate::model::service_key::ServiceKey;
 use crate::registry::overrides::Override;
 use crate::registry::row::{Publication, overlaid};
+use crate::registry::row_counts::RowCounts;
 use crate::registry::service::{Rows, Service};
 use crate::registry::state::Registry;
 use crate::registry::view::ServiceView;
-
-/// Numbers of rows. Each row counts once, in the last of the first four fields that fits it.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub struct RowCounts {
-    /// Healthy rows.
-    pub healthy: usize,
-    /// Unhealthy rows.
-    pub unhealthy: usize,
-    /// Rows that their publisher or an operator has disabled.
-    pub disabled: usize,
-    /// Rows in quarantine.
-    pub quarantined: usize,
-    /// Those of the healthy rows that have the weight 0.
-    pub weightless: usize,
-}
-
-impl RowCounts {
-    /// The number of all rows.
-    pub fn total(&self) -> usize {
-        self.healthy + self.unhealthy + self.disabled + self.quarantined
-    }
-
-    /// The number of [usable](Instance::is_usable) rows.
-    pub fn usable(&self) -> usize {
-        self.healthy - self.weightless
-    }
-}
-
-impl AddAssign for RowCounts {
-    fn add_assign(&mut self, other: Self) {
-        self.healthy += other.healthy;
-        self.unhealthy += other.unhealthy;
-        self.disabled += other.disabled;
-        self.quarantined += other.quarantined;
-        self.weightless += other.weightless;
-    }
-}
 
 /// The state of a service.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -185,6 +148,11 @@ impl Service {
 }
 
 impl Registry {
+    /// The rows of all services by state. Reads no service.
+    pub fn row_counts(&self) -> RowCounts {
+        self.unusable_rows.among(self.n_rows())
+    }
+
     /// Calls `visit` with each service, listed or not, in no order. Much faster than a walk through the catalogue.
     pub fn each_service(&self, mut visit: impl FnMut(&Arc<Service>)) {
         for bucket in 0..self.shards.len() {

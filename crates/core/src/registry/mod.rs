@@ -3,7 +3,7 @@
 //! | files | contents |
 //! |---|---|
 //! | `client_id`, `row`, `overrides`, `record`, `operation`, `sizes`, `turn`, `selection`, `write_rules` | plain types |
-//! | `service`, `view`, `host_texts`, `clients`, `catalog`, `change_counts`, `listing_observer`, `digest`, `record_table`, `beat_schedule`, `held_lists`, `metadata_pool`, `supersessions` | the parts of the state |
+//! | `service`, `view`, `host_texts`, `clients`, `catalog`, `change_counts`, `row_counts`, `listing_observer`, `digest`, `record_table`, `beat_schedule`, `held_lists`, `metadata_pool`, `supersessions` | the parts of the state |
 //! | `state` | [`Registry`]: all parts together |
 //! | `event_recording` | makes events of changes |
 //! | `edit` | one change of one service; every change of rows uses this file |
@@ -49,6 +49,7 @@ pub(crate) mod record;
 mod record_table;
 mod records;
 mod row;
+mod row_counts;
 mod rows_by_origin;
 mod selection;
 mod service;
@@ -71,7 +72,7 @@ pub use deregistration::RowHolder;
 pub use digest::{Digests, root_of};
 pub use held_lists::GUARD_MAX;
 pub use host_texts::HostTexts;
-pub use inspection::{RowCounts, RowDetails, RowOverride, ServiceStatus};
+pub use inspection::{RowDetails, RowOverride, ServiceStatus};
 pub use listing_observer::ListingObserver;
 pub use mirrored_rows::{BridgedRows, MirrorWrite, NativeRow};
 pub use operation::{RowOp, Versioned, VersionedKind, VersionedValue};
@@ -84,6 +85,7 @@ pub use record::{
     ClusterSettings, Guarded, HiddenRows, NamespaceSettings, Quarantine, Record, RecordKey, ServiceSettings,
 };
 pub use row::{Heard, MirroredRow, Publication, Publisher};
+pub use row_counts::RowCounts;
 pub use rows_by_origin::{Scope, versioned_rows};
 pub use selection::{ClusterFilter, Selected, Selection};
 pub use service::Service;

@@ -2,14 +2,22 @@
 
 use std::sync::Arc;
 
+use smallvec::{SmallVec, smallvec};
+
 use crate::clock::Stamp;
 use crate::model::instance::Instance;
 use crate::model::service_key::ServiceKey;
 use crate::registry::client_id::ClientId;
 use crate::registry::digest::{connection_row_id, contribution};
+use crate::registry::edit::Edit;
 use crate::registry::row::{Publication, Publisher};
 use crate::registry::state::Registry;
 use crate::registry::turn::Turn;
+
+/// What a connection has published, and when.
+type Received = (ClientId, Arc<Instance>, Stamp);
+/// Some publications of one service.
+pub(super) type Publications = SmallVec<[Received; 8]>;
 
 /// Way on which a publication from another member has arrived.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -38,47 +46,76 @@ impl Registry {
         stamp: Stamp,
         turn: &mut Turn<'_>,
     ) {
+        self.apply_publications(source, service, smallvec![(client, instance, stamp)], turn);
+    }
+
+    /// Does the same for several publications of one service. Readers get one new list for all of them.
+    pub(super) fn apply_publications(
+        &self,
+        source: Source,
+        service: &ServiceKey,
+        rows: Publications,
+        turn: &mut Turn<'_>,
+    ) {
+        // Nobody else locks two clients, and this order keeps two such calls from waiting for each other.
+        let mut clients: SmallVec<[_; 8]> = rows.iter().map(|(client, ..)| *client).collect();
+        clients.sort_unstable();
+        clients.dedup();
+        let lock = |client: &ClientId| self.clients.get_or_add(*client).lock_arc();
+        let mut published: SmallVec<[_; 8]> = clients.iter().map(lock).collect();
+        self.edit(service, turn, |edit| {
+            for row in rows {
+                let client = row.0;
+                if let Some(hash) = self.take_publication(edit, source, row)
+                    && let Some(published) = clients
+                        .binary_search(&client)
+                        .ok()
+                        .and_then(|at| published.get_mut(at))
+                {
+                    // The key of the message has a text of its own, which would stay for each publisher.
+                    published.add_row(&edit.service.key, hash);
+                }
+            }
+        });
+    }
+
+    /// Returns the hash of the row, unless the publication is left out.
+    fn take_publication(
+        &self,
+        edit: &mut Edit<'_>,
+        source: Source,
+        (client, instance, stamp): Received,
+    ) -> Option<u64> {
         self.clock.observe(stamp.time);
         let instance = self.pooled_arc(instance);
         let key = instance.row_key();
-        let hash = key.stable_hash(service);
-        let published = self.clients.get_or_add(client);
-        let mut published = published.lock();
-        let publisher = Publisher::Connection(client);
-        // The key of the message has a text of its own, which would stay for each publisher.
-        let mut stored_key = None;
-        let is_known = self.edit(service, turn, |edit| {
-            stored_key = Some(edit.service.key.clone());
-            let publications = edit.rows.find(hash).map(|row| row.publications.as_slice());
-            let publications = publications.unwrap_or_default();
-            let is_newer = |p: &Publication| p.publisher != publisher && p.stamp > stamp;
-            let known = publications.iter().find(|p| p.publisher == publisher);
-            let is_outdated = known.is_some_and(|p| p.stamp > stamp);
-            let mut publication = Publication::new(publisher, stamp, instance);
-            if source == Source::Orphans {
-                let is_live = known.is_some_and(|p| !p.is_orphan);
-                let is_replaced = publications.iter().any(|p| p.is_alive() && is_newer(p));
-                if is_live || is_outdated || is_replaced || edit.rows.is_deregistered(&publication) {
-                    return false;
-                }
-                publication.is_orphan = true;
-                edit.set(hash, &key, publication);
-                return true;
+        let (hash, publisher) = (key.stable_hash(&edit.service.key), Publisher::Connection(client));
+        let publications = edit.rows.find(hash).map(|row| row.publications.as_slice());
+        let publications = publications.unwrap_or_default();
+        let is_newer = |p: &Publication| p.publisher != publisher && p.stamp > stamp;
+        let known = publications.iter().find(|p| p.publisher == publisher);
+        let is_outdated = known.is_some_and(|p| p.stamp > stamp);
+        let mut publication = Publication::new(publisher, stamp, instance);
+        if source == Source::Orphans {
+            let is_live = known.is_some_and(|p| !p.is_orphan);
+            let is_replaced = publications.iter().any(|p| p.is_alive() && is_newer(p));
+            if is_live || is_outdated || is_replaced || edit.rows.is_deregistered(&publication) {
+                return None;
             }
-            if is_outdated {
-                return true;
-            }
-            publication.is_superseded = source == Source::Repair && publications.iter().any(is_newer);
-            let former = edit.set(hash, &key, publication).filter(|p| !p.is_orphan);
-            let id = connection_row_id(hash, client);
-            let less = former.map_or(0, |p| contribution(id, p.stamp));
-            let delta = contribution(id, stamp).wrapping_sub(less);
-            self.digests.add(client.origin, edit.service.bucket, delta);
-            true
-        });
-        if is_known {
-            published.add_row(stored_key.as_ref().unwrap_or(service), hash);
+            publication.is_orphan = true;
+            edit.set(hash, &key, publication);
+            return Some(hash);
         }
+        if is_outdated {
+            return Some(hash);
+        }
+        publication.is_superseded = source == Source::Repair && publications.iter().any(is_newer);
+        let former = edit.set(hash, &key, publication).filter(|p| !p.is_orphan);
+        let id = connection_row_id(hash, client);
+        let less = former.map_or(0, |p| contribution(id, p.stamp));
+        let delta = contribution(id, stamp).wrapping_sub(less);
+        self.digests.add(client.origin, edit.service.bucket, delta);
+        Some(hash)
     }
 
     /// Removes a row that a connection no longer publishes, as its origin reports.

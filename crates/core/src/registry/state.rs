@@ -1,7 +1,7 @@
 //! The registry of one member: all services with their rows, all clients with their publications, and the digests.
 //!
 //! The lock of a service puts the writes of that service in order. Reads use the current view and do not need the
-//! lock. The order of locks is: client, shard, service, records, journal or events. Code with one of these locks must not call
+//! lock. The order of locks is: clients by their ids, shard, service, records, journal or events. Code with one of these locks must not call
 //! back.
 
 use std::collections::BTreeSet;
@@ -30,6 +30,7 @@ use crate::registry::listing_observer::ListingObserver;
 use crate::registry::metadata_pool::MetadataPool;
 use crate::registry::operation::RowOp;
 use crate::registry::record_table::RecordTable;
+use crate::registry::row_counts::UnusableRows;
 use crate::registry::service::Service;
 use crate::registry::supersessions::Supersessions;
 use crate::registry::view::{AnswerBudget, ServiceView};
@@ -51,6 +52,7 @@ pub struct Registry {
     pub(super) stored_digests: Digests,
     pub(super) next_version: AtomicU64,
     pub(super) n_rows: AtomicUsize,
+    pub(super) unusable_rows: UnusableRows,
     pub(super) n_orphans: AtomicUsize,
     pub(super) answers: Arc<AnswerBudget>,
     pub(super) metadata: MetadataPool,
@@ -90,6 +92,7 @@ impl Registry {
             stored_digests: Digests::new(seed),
             next_version: AtomicU64::new(1),
             n_rows: AtomicUsize::new(0),
+            unusable_rows: UnusableRows::default(),
             n_orphans: AtomicUsize::new(0),
             answers: Arc::new(AnswerBudget::new(answer_budget)),
             metadata: MetadataPool::new(seed),

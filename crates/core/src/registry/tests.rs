@@ -210,6 +210,10 @@ impl Fixture {
         let publications = self.registry.publications(&service());
         let orphans = publications.iter().flat_map(|(_, p)| p).filter(|p| p.is_orphan);
         assert_eq!(self.registry.n_orphans(), orphans.count());
+        let mut counted = RowCounts::default();
+        self.registry
+            .each_service(|service| counted += service.status().rows);
+        assert_eq!(self.registry.row_counts(), counted);
     }
 }
 
@@ -1240,6 +1244,25 @@ proptest! {
         prop_assert_eq!(origin.registry.n_rows(), origin.rows().len());
     }
 
+    #[test]
+    fn a_snapshot_brings_all_rows_of_a_service_with_one_change(writes in writes()) {
+        let (origin, follower) = (Fixture::new(A), Fixture::new(B));
+        let (mut next, mut clients) = (0, BTreeMap::new());
+        for write in writes {
+            carry_out(&origin, write, &mut next, &mut clients);
+        }
+        let rows = origin.registry.bucket_rows(service().bucket(), Scope::Origin(A), false);
+        let n_others = rows.iter().filter(|op| !matches!(op, RowOp::Publish { .. })).count();
+        let mut turn = follower.turn();
+        follower.registry.apply_snapshot(rows.into_iter(), &mut turn);
+        prop_assert!(turn.changes.len() <= 1 + 2 * n_others);
+        prop_assert_eq!(origin.rows(), follower.rows());
+        prop_assert_eq!(origin.registry.digests().all(A), follower.registry.digests().all(A));
+        for client in clients.into_values() {
+            prop_assert_eq!(origin.registry.published(client), follower.registry.published(client));
+        }
+    }
+
     /// Versioned rows have the same content after any order of the writes of two members.
     #[test]
     fn versioned_rows_converge_in_any_order(
@@ -1330,4 +1353,25 @@ fn digests_of_persistent_instances_cover_their_content_and_not_their_health() {
     f.registry
         .remove_persistent(&service(), &plain.row_key(), &mut f.turn());
     assert_eq!(f.registry.stored_digests()[service().bucket()], 0);
+}
+
+#[test]
+fn changed_services_are_found_after_few_changes_and_after_many() {
+    let (fixture, bucket) = (Fixture::new(A), service().bucket());
+    let (registry, client) = (&fixture.registry, fixture.client(1));
+    let keys = (0..).map(|number| ServiceKey::new("", "", &format!("s{number}")));
+    let keys: Vec<_> = keys.filter(|key| key.bucket() == bucket).take(20).collect();
+    for key in &keys {
+        for port in [1, 2] {
+            let instances = vec![at(port, 1.0)];
+            registry
+                .publish(client, key, instances, &mut fixture.turn())
+                .unwrap();
+        }
+    }
+    for n_seen in 0..=2 * keys.len() {
+        let found = registry.changed_in(bucket, n_seen as u64);
+        let changed: BTreeSet<_> = keys[n_seen / 2..].iter().collect();
+        assert!(found.iter().map(|service| &service.key).eq(changed), "{n_seen}");
+    }
 }

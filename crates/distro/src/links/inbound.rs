@@ -36,6 +36,8 @@ pub(crate) struct Inbound {
     pub(super) applied: u64,
     /// First bucket of its snapshot that is missing, while it loads.
     pub(super) loading: Option<u16>,
+    /// When the last part of a snapshot came.
+    pub(super) snapshot_heard: Millis,
     /// Its own rows are complete.
     pub(super) is_loaded: bool,
     /// This process stood still. What it holds of the member counts again once a digest agrees.
@@ -103,6 +105,11 @@ impl Inbound {
     /// The link that is in use.
     pub(crate) fn link(&self) -> Option<LinkId> {
         self.link
+    }
+
+    /// When the last part of its snapshot came, while that is incomplete.
+    pub(crate) fn snapshot_progress(&self) -> Option<Millis> {
+        self.loading.map(|_| self.snapshot_heard)
     }
 
     /// Where the log of the member shall go on.

@@ -180,6 +180,7 @@ impl Links {
                 rows,
                 last,
             } => {
+                inbound.snapshot_heard = turn.now.mono;
                 self.take_snapshot_rows(peer.id, rows, turn);
                 if last && all {
                     self.start.note_bucket(bucket);
@@ -260,9 +261,8 @@ impl Links {
     /// Applies rows of a snapshot of a member. They are events only if this member has served without them.
     fn take_snapshot_rows(&self, origin: MemberId, ops: Vec<Op>, turn: &mut Turn<'_>) {
         turn.with_provenance(Provenance::at(origin, Cause::Repair), |turn| {
-            for op in ops {
-                self.registry.apply(row_op(op, origin), Source::Log, turn);
-            }
+            self.registry
+                .apply_snapshot(ops.into_iter().map(|op| row_op(op, origin)), turn);
         });
     }
 

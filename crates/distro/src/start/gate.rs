@@ -4,6 +4,7 @@
 //! none. If some members stay silent, the member serves after a limit with what it has. It does not serve then if it
 //! would show nothing while others serve, or if the members that answer do not take it for one of theirs. One such member
 //! is enough while no other one has sent its data: it will list this member soon, and may be the only one with data.
+//! A snapshot that still arrives is no silence, so the limit need not grow with the cluster.
 
 use rollcall_core::{MemberId, Millis};
 
@@ -12,6 +13,9 @@ use crate::message::ColdStart;
 /// Longest time after the limit of the gate for which a member counts on data that it has not got. Longer than name servers
 /// keep old answers, and than a container waits for its restart or for a new member list.
 pub const UNHEARD_LIMIT: Millis = Millis::secs(300);
+
+/// Time without a further part of a snapshot after which it no longer counts as arriving.
+pub(super) const SNAPSHOT_SILENCE: Millis = Millis::secs(10);
 
 /// What a starting member knows of one peer.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -22,6 +26,8 @@ pub(crate) struct PeerProgress {
     pub(super) contact: Contact,
     /// Its own rows are complete here, and it has taken this member's link.
     pub(super) is_loaded: bool,
+    /// Its snapshot is incomplete here, and makes progress.
+    pub(super) is_arriving: bool,
     /// What it says of its copy on disk.
     pub(super) cold: ColdStart,
 }
@@ -78,10 +84,13 @@ pub(crate) fn judge(peers: &[PeerProgress], all_loaded: bool, waited: Millis, li
     let awaits_list = || {
         !all_loaded && waited < limit + UNHEARD_LIMIT && peers.iter().any(|p| p.contact == Contact::Disowns)
     };
+    let awaits_rows = || waited < limit + UNHEARD_LIMIT && peers.iter().any(|p| p.is_arriving);
     match verdict {
         Verdict::Open => verdict,
         _ if waited < limit => verdict,
-        Verdict::Closed if limit > Millis(0) && (is_stranger(peers) || awaits_list()) => verdict,
+        Verdict::Closed if limit > Millis(0) && (is_stranger(peers) || awaits_list() || awaits_rows()) => {
+            verdict
+        }
         Verdict::LoadAllFrom(_) if limit > Millis(0) => verdict,
         _ => Verdict::OpenByLimit,
     }
@@ -132,6 +141,7 @@ mod tests {
             id: MemberId(id),
             contact,
             is_loaded,
+            is_arriving: false,
             cold: ColdStart::No,
         }
     }
@@ -225,5 +235,15 @@ mod tests {
         assert_eq!(at(&alone, false, 20_000), Verdict::OpenByLimit);
         let two = [peer(1, Contact::Loading, true), peer(2, Contact::Refused, false)];
         assert_eq!(at(&two, false, 0), Verdict::Open);
+    }
+
+    #[test]
+    fn a_snapshot_that_still_arrives_holds_the_gate_beyond_the_limit() {
+        let mut peers = [peer(1, Contact::Ready, true), peer(2, Contact::Ready, false)];
+        assert_eq!(at(&peers, true, 20_000), Verdict::OpenByLimit);
+        peers[1].is_arriving = true;
+        assert_eq!(at(&peers, true, 319_999), Verdict::Closed);
+        assert_eq!(at(&peers, true, 320_000), Verdict::OpenByLimit);
+        assert_eq!(judge(&peers, true, Millis(0), Millis(0)), Verdict::OpenByLimit);
     }
 }

@@ -375,6 +375,15 @@ impl World {
                 );
                 return broken("at rest all nodes hold the same rows", what);
             }
+            let mut counted = rollcall_core::registry::RowCounts::default();
+            node.registry()
+                .each_service(|service| counted += service.status().rows);
+            if node.registry().row_counts() != counted {
+                return broken(
+                    "the numbers of rows equal what is counted",
+                    format!("node {n}: {counted:?}"),
+                );
+            }
             for origin in node.registry().digests().origins() {
                 if node.registry().digests().all(origin) != node.registry().recount_digests(origin) {
                     return broken(
