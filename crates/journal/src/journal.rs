@@ -168,6 +168,12 @@ impl Journal {
                 return intake.history.expire(clocks.cutoff(self.life).0 << 16);
             }
         }
+        recorder.wake_reader(); // The queue is not empty.
+    }
+
+    /// True while events of flapping subjects wait until their time in streams.
+    pub fn holds_back(&self) -> bool {
+        self.intake.lock().for_streams.held().next().is_some()
     }
 
     /// Passes on the events of flapping subjects that are due at `due`.

@@ -117,6 +117,8 @@ pub struct NodeConfig {
     pub faults: Faults,
     /// Longest time that a ready task may wait before the process counts as too far behind; 0 for any. Default 0.
     pub busy_after: Millis,
+    /// Wait up to which such a process still serves reads and writes. Default 0.
+    pub request_wait: Millis,
     /// Time between two beats of an HTTP client, unless the metadata of its instance sets another. Default 5 s.
     pub beat_interval: Millis,
 }
@@ -169,6 +171,7 @@ impl NodeConfig {
             answer_budget: 64 << 20,
             faults: Faults::default(),
             busy_after: Millis(0),
+            request_wait: Millis(0),
             beat_interval: rollcall_core::model::instance::DEFAULT_BEAT_INTERVAL,
         }
     }

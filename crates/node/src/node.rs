@@ -115,7 +115,7 @@ impl Node {
     pub fn new(config: NodeConfig, boot: u64, now: Now) -> Self {
         let seed = config.seed ^ boot;
         let base = Base::new(config, boot, now);
-        let overload = Arc::new(Overload::new(base.config.busy_after));
+        let overload = Arc::new(Overload::new(base.config.busy_after, base.config.request_wait));
         let memory = Arc::new(Memory::new(&base));
         let connections = Arc::new(Connections::new(&base.config));
         let switches = Arc::new(Switches::new(&base));
@@ -332,6 +332,7 @@ impl Node {
     /// Begins to leave. From now on the node is not ready and owns no service. Tells every member at once.
     pub fn start_leaving(&self, turn: &mut Turn<'_>) {
         self.base.engine.start_leaving(turn);
+        self.base.registry.events().wake_reader(); // Streams of events end.
     }
 
     /// The advertised address of this node.

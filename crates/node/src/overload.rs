@@ -23,6 +23,8 @@ const WORK_AFTER: Millis = Millis(2_000);
 pub struct Overload {
     /// Longest wait that is not too long; 0 for no limit.
     limit: Millis,
+    /// Wait up to which reads and writes pass all the same. A refusal costs nearly as much, and its client comes again.
+    request_wait: Millis,
     /// The last wait, in microseconds.
     wait: AtomicU64,
     /// Time since which every wait has been too long; 0 when the last wait was short.
@@ -31,9 +33,10 @@ pub struct Overload {
 }
 
 impl Overload {
-    pub(crate) fn new(limit: Millis) -> Self {
+    pub(crate) fn new(limit: Millis, request_wait: Millis) -> Self {
         Overload {
             limit,
+            request_wait,
             wait: AtomicU64::new(0),
             behind_since: AtomicU64::new(0),
             refused: Count::default(),
@@ -51,6 +54,11 @@ impl Overload {
         }
     }
 
+    /// True when the last wait was too long.
+    pub fn is_behind(&self) -> bool {
+        self.behind_since.load(Ordering::Relaxed) != 0
+    }
+
     /// Refuses new connections first, then reads and writes. Renewals, removals and calls of operators always pass.
     ///
     /// # Errors
@@ -62,6 +70,7 @@ impl Overload {
         }
         let patience = match call.verb {
             Verb::Connect => NEWCOMERS_AFTER,
+            _ if self.wait.load(Ordering::Relaxed) <= self.request_wait.0 * 1_000 => return Ok(()),
             Verb::Read | Verb::Subscribe | Verb::Write | Verb::Propose => WORK_AFTER,
             Verb::Renew | Verb::Unsubscribe | Verb::Remove | Verb::Operate => return Ok(()),
         };
@@ -131,7 +140,7 @@ mod tests {
 
     #[test]
     fn newcomers_are_refused_first_then_work_and_never_signs_of_life() {
-        let overload = Overload::new(Millis(200));
+        let overload = Overload::new(Millis(200), Millis(200));
         let long = Micros(200_001);
         overload.note_wait(long, at(1_000));
         assert_eq!(passing(&overload, Surface::Clients, 1_299).len(), 6);
@@ -156,8 +165,23 @@ mod tests {
 
     #[test]
     fn without_a_limit_nobody_is_refused() {
-        let overload = Overload::new(Millis(0));
+        let overload = Overload::new(Millis(0), Millis(0));
         overload.note_wait(Micros(60_000_000), at(1_000));
         assert_eq!(passing(&overload, Surface::Clients, 90_000).len(), 6);
+    }
+
+    #[test]
+    fn requests_wait_while_their_deadline_allows_it() {
+        let overload = Overload::new(Millis(200), Millis(2_000));
+        overload.note_wait(Micros(2_000_000), at(1_000));
+        assert_eq!(
+            passing(&overload, Surface::Clients, 60_000),
+            ["renew", "read", "write", "remove", "operate"]
+        );
+        overload.note_wait(Micros(2_000_001), at(60_000));
+        assert_eq!(
+            passing(&overload, Surface::Clients, 60_000),
+            ["renew", "remove", "operate"]
+        );
     }
 }

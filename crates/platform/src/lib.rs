@@ -13,4 +13,5 @@ pub mod metrics;
 pub mod printable;
 pub mod root_cause;
 pub mod supervision;
+pub mod wakeup;
 pub mod work_limit;

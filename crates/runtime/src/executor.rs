@@ -10,6 +10,7 @@ use rollcall_core::events::Author;
 use rollcall_core::{ConfigurationKey, Now};
 use rollcall_distro::{Effect, ProbeResult, Report};
 use rollcall_net::client_connection::Transport;
+use rollcall_net::listen::bytes_in_flight::InFlight;
 use rollcall_node::action::{Accepted, Action, Actions, Ticket};
 use rollcall_node::error::NodeError;
 use rollcall_node::request::{ConnectionId, WriteDone};
@@ -43,6 +44,7 @@ pub struct Executor(Arc<Shell>);
 struct Shell {
     node: Arc<Node>,
     clock: Clock,
+    in_flight: InFlight,
     streams: Arc<ClientStreams>,
     ended: Arc<EndedConnections>,
     sources: Sources,
@@ -87,6 +89,7 @@ impl Executor {
         Executor(Arc::new(Shell {
             unusable_addresses: UnusableAddresses::start(&sources),
             ended: EndedConnections::start(&sources),
+            in_flight: InFlight::new(Some(node.memory.clone()), clock.clone()),
             node,
             clock,
             streams,
@@ -180,6 +183,11 @@ impl Executor {
     /// The clock of the process.
     pub fn clock(&self) -> &Clock {
         &self.0.clock
+    }
+
+    /// The budget for the bytes that clients have in flight.
+    pub fn in_flight(&self) -> &InFlight {
+        &self.0.in_flight
     }
 
     /// The gRPC streams of clients.
@@ -390,7 +398,10 @@ impl Executor {
             Effect::Joined(member) => self.with_peers(|peers| peers.join(member)),
             Effect::Left(member) => self.with_peers(|peers| peers.leave(member)),
             Effect::LinkReady(member) => self.with_peers(|peers| peers.link_ready(member)),
-            Effect::RepliesReady(member) => self.with_peers(|peers| peers.replies_ready(member)),
+            Effect::RepliesReady(member) => {
+                self.0.in_flight.traffic().notify(); // What a member has sent takes memory too.
+                self.with_peers(|peers| peers.replies_ready(member));
+            }
             Effect::Redial(member) => self.with_peers(|peers| peers.redial(member)),
             Effect::Probe(to, probe) => match self.0.peers.get() {
                 Some(peers) => peers.probe(to, *probe),

@@ -6,7 +6,7 @@ use rollcall_node::action::Push;
 use rollcall_node::{AskedClient, FuzzyMessage};
 use smol_str::SmolStr;
 
-/// One message for a client.
+/// One message for a client. The queue of each connection has room for 32 from its start, so all contents are boxed.
 #[derive(Debug)]
 pub enum Outgoing {
     /// Acknowledges the set-up, with the abilities of the server.
@@ -25,7 +25,7 @@ pub enum Outgoing {
     /// Tells the client about configurations that match a pattern, with the id that the answer repeats.
     FuzzyConfiguration(Box<(u64, FuzzyMessage<ConfigurationKey>)>),
     /// Asks the client what it holds of a configuration.
-    ConfigurationMetrics(Box<AskedClient>, ConfigurationKey),
+    ConfigurationMetrics(Box<(AskedClient, ConfigurationKey)>),
     /// Tells the client that a configuration has changed.
     Configuration(Box<ChangedConfiguration>),
     /// Ends the stream.

@@ -1,8 +1,8 @@
 //! Measures how long a ready task waits until it runs, and how much memory the process uses, and reports both to the
 //! node.
 //!
-//! A separate thread starts an empty task twenty times a second. So the measured time also rises while the runtime
-//! does not run that task at all. The node decides what to do after long waits.
+//! A separate thread starts an empty task twenty times a second while there is traffic. So the measured time also rises while
+//! the runtime does not run that task at all. The node decides what to do after long waits.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -22,6 +22,8 @@ use crate::executor::Executor;
 
 /// Time between two empty tasks.
 const PULSE: Duration = Duration::from_millis(50);
+/// Further time between them while nothing arrives, and nothing is wrong.
+const REST: Duration = Duration::from_secs(1);
 
 /// Measures the current runtime until `stop`.
 pub fn watch(exec: Executor, stop: CancellationToken) {
@@ -34,12 +36,20 @@ fn measure(exec: &Executor, runtime: &Handle, stop: &CancellationToken) {
     const NONE: u64 = 0;
     let sent = Arc::new(AtomicU64::new(NONE));
     let mut fullness = Fullness::default();
-    while !stop.is_cancelled() {
+    for is_even in [true, false]
+        .into_iter()
+        .cycle()
+        .take_while(|_| !stop.is_cancelled())
+    {
         let (memory, now) = (&exec.node().memory, exec.now());
         if let Some(n_bytes) = memory_use::resident() {
             memory.note_used(n_bytes);
         }
         fullness.log(memory, now.mono);
+        // Closed connections need a moment to give their memory back.
+        if is_even {
+            exec.in_flight().relieve();
+        }
         match sent.load(Ordering::Acquire) {
             NONE => {
                 sent.store(now.fine.0, Ordering::Release);
@@ -55,6 +65,9 @@ fn measure(exec: &Executor, runtime: &Handle, stop: &CancellationToken) {
             at => exec.node().overload.note_wait(Micros(now.fine.0 - at), now),
         }
         thread::sleep(PULSE);
+        if sent.load(Ordering::Acquire) == NONE && !exec.node().overload.is_behind() && !memory.is_short() {
+            exec.in_flight().traffic().wait(REST);
+        }
     }
 }
 

@@ -16,7 +16,6 @@ use rollcall_cli::Signals;
 use rollcall_consensus::Store;
 use rollcall_core::Millis;
 use rollcall_core::registry::RowOp;
-use rollcall_net::listen::bytes_in_flight::InFlight;
 use rollcall_net::listen::newcomers::Newcomers;
 use rollcall_net::listen::{self, Port, sockets_per_address};
 use rollcall_net::sockets::{Listener, n_open_files, raise_file_limit};
@@ -251,10 +250,6 @@ impl Process {
         }
         let mut port = Port::new(app, clock, stop.clone());
         limit_port(&mut port, config, &exec);
-        tasks.spawn(SUPERVISOR.service(
-            "the memory of requests",
-            port.in_flight.clone().watch(stop.clone()),
-        ));
         port.tls = tls.main;
         let serve = |name, serving| drop(tasks.spawn(SUPERVISOR.service(name, serving)));
         if let Some(console) = sockets.console {
@@ -304,7 +299,7 @@ fn log_start(config: &Config, n_members: usize) {
 
 /// Sets the limits on bytes in flight, sockets and newcomers that all ports for clients share.
 fn limit_port(port: &mut Port<ClientApp>, config: &Config, exec: &Executor) {
-    port.in_flight = InFlight::new(Some(exec.node().memory.clone()), exec.clock().clone());
+    port.in_flight = exec.in_flight().clone();
     port.in_flight.add_metrics(exec.sources());
     port.sockets = sockets_per_address::Sockets::new(exec.node().clone(), n_open_files());
     port.newcomers = Newcomers::new(config.newcomer_limit);

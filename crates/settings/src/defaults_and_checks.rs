@@ -218,6 +218,8 @@ fn node(draft: &Draft, advertise: &str, members: &[SmolStr]) -> Result<NodeConfi
     node.login = draft.auth.unwrap_or_default();
     node.push_delay = draft.push_delay;
     node.busy_after = draft.busy_after.unwrap_or(Millis(200));
+    // Clients give up after 3 s.
+    node.request_wait = draft.busy_after.unwrap_or(Millis::secs(2));
     let has_disk = draft.data_dir.as_deref() != Some("none");
     let by_default = if has_disk { COPY_PERIOD } else { Millis(0) };
     node.copy_period = draft.ephemeral_copy.unwrap_or(by_default);

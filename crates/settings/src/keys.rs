@@ -378,7 +378,8 @@ keys! {
         memory;
     busy_after, "time", "200ms",
         "overload limit: when all tasks wait longer than this time, the node refuses new connections, and later also \
-         registrations, subscriptions and queries. 0s never refuses anything",
+         registrations, subscriptions and queries. These may wait for 2s while the setting is not given. 0s never \
+         refuses anything",
         time;
     connection_limit, "connections", "0",
         "largest number of gRPC connections of clients. Further connections are refused. 0 for no limit",

@@ -47,9 +47,10 @@ pub(crate) fn encode(outgoing: Outgoing, transport: &Transport) -> Option<Messag
         ),
         Outgoing::Fuzzy(fuzzy) => fuzzy_body(fuzzy.0, &fuzzy.1),
         Outgoing::FuzzyConfiguration(fuzzy) => fuzzy_body(fuzzy.0, &fuzzy.1),
-        Outgoing::ConfigurationMetrics(asked, key) => {
-            ("ClientConfigMetricRequest", metrics_body(&asked, &key).into())
-        }
+        Outgoing::ConfigurationMetrics(asked) => (
+            "ClientConfigMetricRequest",
+            metrics_body(&asked.0, &asked.1).into(),
+        ),
         Outgoing::Configuration(changed) => ("ConfigChangeNotifyRequest", changed_body(&changed).into()),
         Outgoing::End | Outgoing::Fail(..) => return None,
     };

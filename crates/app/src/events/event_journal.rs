@@ -8,16 +8,18 @@ use std::time::Duration;
 use rollcall_core::events::SET_BACK;
 use rollcall_journal::{Found, Journal, JournalSettings, LiveFeed, Moment, Search};
 use rollcall_platform::supervision::SUPERVISOR;
+use rollcall_platform::wakeup::Wakeup;
 use rollcall_runtime::executor::Executor;
 use rollcall_settings::features::EventSettings;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 
 /// Largest number of streams at a node.
 pub const MAX_STREAMS: usize = 256;
-/// Time between two looks at the queue of events while events come, and while none come. Writes wake nobody, so that they
-/// stay cheap.
-const INTAKE_PAUSES: (Duration, Duration) = (Duration::from_millis(10), Duration::from_millis(50));
-/// Time between two writes of the files.
+/// Shortest time between two looks at the queue of events. Writes in between wake nobody, so that they stay cheap.
+const INTAKE_PAUSE: Duration = Duration::from_millis(10);
+/// Longest time between two looks: while events are held back, and else. Old events expire also while no new ones come.
+const INTAKE_LIMITS: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(1));
+/// Shortest time between two writes of the files.
 const WRITE_PAUSE: Duration = Duration::from_millis(100);
 /// Longest wait for the last write.
 const LAST_WRITE: Duration = Duration::from_secs(2);
@@ -73,22 +75,38 @@ impl EventJournal {
         if !self.is_on() {
             return Ok(());
         }
-        self.repeat("taking events", |events| match events.take_in() {
-            true => INTAKE_PAUSES.0,
-            false => INTAKE_PAUSES.1,
+        let (recorded, taken) = (Arc::new(Wakeup::default()), Arc::new(Wakeup::default()));
+        self.exec
+            .node()
+            .registry()
+            .events()
+            .set_reader(recorded.clone().into());
+        let to_write = taken.clone();
+        self.repeat("taking events", move |events| {
+            let has_news = events.take_in();
+            taken.notify();
+            if has_news || events.journal.holds_back() {
+                std::thread::sleep(INTAKE_PAUSE);
+            }
+            recorded.wait(if events.journal.holds_back() {
+                INTAKE_LIMITS.0
+            } else {
+                INTAKE_LIMITS.1
+            });
         })?;
-        self.repeat("writing events", |events| {
+        self.repeat("writing events", move |events| {
             events.journal.write(events.now());
-            WRITE_PAUSE
+            std::thread::sleep(WRITE_PAUSE);
+            to_write.wait(INTAKE_LIMITS.1);
         })
     }
 
-    /// Runs `step` on a thread of its own until the journal closes. `step` returns the pause after it.
-    fn repeat(self: &Arc<Self>, name: &'static str, step: fn(&Self) -> Duration) -> io::Result<()> {
+    /// Runs `step` on a thread of its own until the journal closes.
+    fn repeat(self: &Arc<Self>, name: &'static str, step: impl Fn(&Self) + Send + 'static) -> io::Result<()> {
         let events = self.clone();
         let work = move || {
             while !events.is_closed.load(Ordering::Relaxed) {
-                std::thread::sleep(step(&events));
+                step(&events);
             }
         };
         let thread = std::thread::Builder::new().name(name.into());
@@ -122,6 +140,7 @@ impl EventJournal {
     /// Notes that this node has missed events since the time `from`.
     pub(crate) fn note_missed(&self, from: u64) {
         self.journal.note_missed(from, self.now());
+        self.exec.node().registry().events().wake_reader();
     }
 
     /// The present time, in the form that events have.

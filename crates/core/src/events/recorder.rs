@@ -3,7 +3,9 @@
 //! All times are those of [`HybridClock::event_time`](crate::clock::HybridClock::event_time).
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering::Relaxed};
+use std::task::Waker;
 
 use parking_lot::Mutex;
 use smol_str::SmolStr;
@@ -87,6 +89,7 @@ pub struct Recorder {
     emptied: Mutex<BTreeSet<u64>>,
     addresses: Mutex<BTreeMap<MemberId, SmolStr>>,
     dropped: Count,
+    reader: OnceLock<Waker>,
 }
 
 impl Default for Recorder {
@@ -99,6 +102,7 @@ impl Default for Recorder {
             emptied: Mutex::default(),
             addresses: Mutex::default(),
             dropped: Count::default(),
+            reader: OnceLock::new(),
         }
     }
 }
@@ -107,6 +111,16 @@ impl Recorder {
     /// Keeps events of up to `n_bytes` bytes from now on. Call [`Recorder::take`] often afterwards.
     pub fn set_capacity(&self, n_bytes: usize) {
         self.capacity.store(n_bytes, Relaxed);
+    }
+
+    /// Wakes `reader` from now on when an event enters the empty queue. Only the first reader is taken.
+    pub fn set_reader(&self, reader: Waker) {
+        let _ = self.reader.set(reader);
+    }
+
+    /// Wakes the reader, also for news that are no event.
+    pub fn wake_reader(&self) {
+        self.reader.get().into_iter().for_each(Waker::wake_by_ref);
     }
 
     /// Notes that this member begins to serve at this time, or begins to load all rows anew. What it loads is no
@@ -125,6 +139,7 @@ impl Recorder {
             (true, false) => queue.paused_since = time,
             _ => {}
         }
+        self.wake_reader();
     }
 
     /// True when changes count as events.
@@ -170,6 +185,10 @@ impl Recorder {
         }
         queue.n_bytes += weight;
         queue.events.push_back(event);
+        if queue.events.len() == 1 {
+            drop(queue);
+            self.wake_reader();
+        }
     }
 
     /// Takes up to `limit` events, and all lapses.

@@ -10,7 +10,6 @@ use std::pin::Pin;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Weak};
 use std::task::{Context, Poll};
-use std::time::Duration;
 
 use bytes::Bytes;
 use http::Request;
@@ -21,8 +20,8 @@ use rollcall_core::{Count, Millis};
 use rollcall_node::memory::Memory;
 use rollcall_platform::clock::Clock;
 use rollcall_platform::metrics::Sources;
+use rollcall_platform::wakeup::Wakeup;
 use tokio::sync::Notify;
-use tokio_util::sync::CancellationToken;
 
 use super::budget_sum::BudgetSum;
 use super::unread_bytes::UnreadBytes;
@@ -43,8 +42,6 @@ const SLOWEST: Millis = Millis(10_000);
 const SEARCH_AGAIN: Millis = Millis(100);
 /// Number of connections without a client that stay open when the process comes close to its memory limit.
 const FEW: usize = 4;
-/// Time between two looks at the memory of the process.
-const WATCH: Duration = Duration::from_millis(100);
 
 /// The budget. Clones share it.
 #[derive(Clone)]
@@ -54,6 +51,7 @@ struct Shared {
     clock: Clock,
     /// `None` for a port that refuses nothing.
     memory: Option<Arc<Memory>>,
+    traffic: Wakeup,
     n_bytes: BudgetSum,
     connections: Mutex<HashMap<u64, Weak<Held>, foldhash::fast::RandomState>>,
     /// Number of answers that keep each long text, by the address and length of the text.
@@ -93,6 +91,7 @@ impl InFlight {
         InFlight(Arc::new(Shared {
             clock,
             memory,
+            traffic: Wakeup::default(),
             n_bytes: BudgetSum::default(),
             connections: Mutex::default(),
             texts: Mutex::default(),
@@ -103,8 +102,14 @@ impl InFlight {
         }))
     }
 
+    /// Is notified whenever a connection takes memory.
+    pub fn traffic(&self) -> &Wakeup {
+        &self.0.traffic
+    }
+
     /// The state of a new connection.
     pub fn connection(&self) -> Arc<Held> {
+        self.0.traffic.notify();
         let number = self.0.next.fetch_add(1, Ordering::Relaxed);
         let held = Arc::new(Held {
             of: self.clone(),
@@ -177,21 +182,10 @@ impl InFlight {
         connections.values().filter_map(Weak::upgrade).collect()
     }
 
-    /// Keeps the process below its memory limit until `stop`.
-    pub async fn watch(self, stop: CancellationToken) {
-        while stop
-            .run_until_cancelled(tokio::time::sleep(WATCH))
-            .await
-            .is_some()
-        {
-            self.relieve();
-        }
-    }
-
     /// While the process comes close to its memory limit, closes connections that no gRPC client uses, and those of
     /// clients that read an answer very slowly: half of them, those that hold most first, and then the oldest. Clients
     /// open another connection. A few always stay, for example that of Prometheus.
-    fn relieve(&self) {
+    pub fn relieve(&self) {
         if !self.0.memory.as_ref().is_some_and(|memory| memory.is_critical()) {
             return;
         }
@@ -261,6 +255,7 @@ impl Held {
 
     /// Counts bytes. Returns false when they are above the budget.
     fn add(&self, n_bytes: usize) -> bool {
+        self.of.0.traffic.notify();
         let before = self.n_bytes.fetch_add(n_bytes, Ordering::Relaxed);
         let more = counted(before + n_bytes) - counted(before);
         if more == 0 {

@@ -189,10 +189,8 @@ pub async fn serve<L: Listener, A: App>(listener: L, port: Port<A>, tasks: TaskT
                 };
                 let place = port.newcomers.silent.place(remote.ip());
                 let serving = connection(stream, remote, local, place, port.clone());
-                tasks.spawn(async move {
-                    serving.await;
-                    drop(socket);
-                });
+                // An async block would have room for the future twice.
+                tasks.spawn(serving.map(|()| drop(socket)));
             }
             Err(error) => {
                 warn!(%error, "cannot accept a connection");
@@ -208,38 +206,49 @@ where
     A: App,
 {
     let lost_place = place.lost();
+    let first_byte = async {
+        let peeked = tokio::time::timeout(port.header_limit, first_byte::peek(stream))
+            .await
+            .ok()?
+            .ok()?;
+        // While memory is short, a request frees no place.
+        Some(match port.in_flight.is_memory_short() {
+            true => (peeked, port.newcomers.sending.place(remote.ip())),
+            false => (peeked, port.newcomers.sending.place_in_turn(remote.ip()).await),
+        })
+    };
     let peeked = tokio::select! {
         biased;
-        peeked = tokio::time::timeout(port.header_limit, first_byte::peek(stream)) => peeked,
+        // The box is free again when the connection is in use.
+        peeked = Box::pin(first_byte) => peeked,
         () = lost_place.notified() => return,
         () = port.stop.cancelled() => return,
     };
     drop(place);
     // Checks of load balancers connect and leave. That is no failure.
-    if let Ok(Ok((first, stream))) = peeked {
+    if let Some(((first, stream), place)) = peeked {
         let accepted = Accepted {
             stream,
             remote,
             local,
         };
         // The box keeps the task of a silent connection small.
-        Box::pin(handshake_and_requests(first, accepted, port)).await;
+        Box::pin(handshake_and_requests(first, accepted, place, port)).await;
     }
 }
 
 /// Serves a connection from its first byte on.
-async fn handshake_and_requests<A: App>(first: u8, accepted: Accepted<Dialed>, port: Port<A>) {
+async fn handshake_and_requests<A: App>(first: u8, accepted: Accepted<Dialed>, place: Place, port: Port<A>) {
     let Accepted {
         stream,
         remote,
         local,
     } = accepted;
-    let place = port.newcomers.sending.place(remote.ip());
     let lost_place = place.lost();
     let opened = match &port.tls {
         None => Some((stream, Protection::ClearText)),
         Some(tls) => tokio::select! {
-            opened = tls.open(first, stream, remote) => opened,
+            opened = Box::pin(tls.open(first, stream, remote)) => opened,
             () = lost_place.notified() => None,
             () = port.stop.cancelled() => None,
         },
@@ -299,6 +308,7 @@ async fn requests<A: App>(stream: Dialed, transport: Arc<Transport>, place: Plac
         if served.is_pending() {
             let _ = sent?;
             paced.end_poll(context)?;
+            shared.unread.end_poll();
         }
         served
     };
@@ -314,7 +324,7 @@ async fn requests<A: App>(stream: Dialed, transport: Arc<Transport>, place: Plac
                 guard.reason = reason;
                 connection.as_mut().graceful_shutdown();
                 let rest = when_woken(|context| serve(connection.as_mut(), context));
-                tokio::time::timeout(CLOSE_GRACE, rest).await.unwrap_or(Ok(()))
+                Box::pin(tokio::time::timeout(CLOSE_GRACE, rest)).await.unwrap_or(Ok(()))
             }
         },
         result = when_woken(|context| serve(connection.as_mut(), context)) => result,
@@ -396,7 +406,7 @@ impl<A: App> Requests<A> {
             () = self.unread.stalled() => Ending::Graceful(Some(CloseReason::Unread)),
             () = async {
                 self.transport.closing().await;
-                tokio::time::sleep(LINGER).await;
+                Box::pin(tokio::time::sleep(LINGER)).await;
             } => Ending::Graceful(None),
         }
     }

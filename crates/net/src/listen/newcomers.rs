@@ -1,29 +1,36 @@
 //! A limited number of places for callers who have connected and not said anything useful yet.
 //!
-//! Nobody waits for a place. When all places are taken, the oldest one of the address with the most places gives way at
-//! once. So idle sockets cannot keep out a new client, and one address cannot push out the clients of others.
+//! When all places are taken, the oldest one of the address with the most places gives way. So idle sockets cannot keep out
+//! a new client, and one address cannot push out the clients of others. In a burst of clients, each would lose its place
+//! before it could use it, and come again. So callers may wait a moment, while the holder has only just come.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashMap};
 use std::net::IpAddr;
 use std::sync::Arc;
+use std::time::Duration;
 
 use parking_lot::Mutex;
 use rollcall_core::Count;
 use rollcall_platform::address_queues::network_of;
 use rollcall_platform::metrics::Sources;
 use tokio::sync::Notify;
+use tokio::time::{Instant, timeout, timeout_at};
 
 use crate::sockets::n_open_files;
 
 /// Number of places for silent connections, for each place of the others.
 pub(super) const SILENT_FACTOR: usize = 8;
+/// Time that a caller gets for its handshake and first request, before those who wait may push it out.
+const GRACE: Duration = Duration::from_secs(1);
+/// Longest wait for a place. Clients give up after 3 s.
+const WAIT_LIMIT: Duration = Duration::from_secs(2);
 
 /// Places for connections without a request. Clones share the places.
 #[derive(Clone, Debug)]
 pub struct Newcomers {
-    /// For connections of which no byte was read. They cost little memory. Each accepted connection begins here, so a burst
-    /// must fit in. Otherwise the burst pushes out clients whose requests wait in the kernel.
+    /// For connections that are silent, or wait for a place of the other kind. They cost little memory. Each accepted connection
+    /// begins here, so a burst must fit in. Otherwise the burst pushes out clients whose requests wait in the kernel.
     pub(super) silent: Places,
     /// For connections that have begun a handshake or a request.
     pub(super) sending: Places,
@@ -67,19 +74,22 @@ impl Newcomers {
 
 /// Places of one kind, also for the handshakes of members. Clones share the places.
 #[derive(Clone, Debug)]
-pub struct Places(Arc<Shared>);
+pub struct Places(Arc<PlaceTable>);
 
 #[derive(Debug)]
-struct Shared {
+struct PlaceTable {
     limit: usize,
     taken: Mutex<Taken>,
+    /// Held by the first of those who wait.
+    queue: tokio::sync::Mutex<()>,
+    freed: Notify,
     gave_way: Arc<Count>,
 }
 
 /// The taken places of each address, by number. Older places have smaller numbers.
 #[derive(Debug, Default)]
 struct Taken {
-    by_address: HashMap<IpAddr, BTreeMap<u64, Arc<Notify>>>,
+    by_address: HashMap<IpAddr, BTreeMap<u64, (Instant, Arc<Notify>)>>,
     n_places: usize,
     next: u64,
 }
@@ -96,9 +106,11 @@ pub struct Place {
 impl Places {
     /// Creates `limit` places. `gave_way` counts the callers who lose theirs.
     pub fn new(limit: usize, gave_way: Arc<Count>) -> Self {
-        Places(Arc::new(Shared {
+        Places(Arc::new(PlaceTable {
             limit,
             taken: Mutex::default(),
+            queue: tokio::sync::Mutex::default(),
+            freed: Notify::new(),
             gave_way,
         }))
     }
@@ -108,13 +120,45 @@ impl Places {
         self.0.taken.lock().n_places
     }
 
+    /// As [`Places::place`], but first waits in turn for a place that is free or has had its grace.
+    pub(super) async fn place_in_turn(&self, from: IpAddr) -> Place {
+        let in_turn = async {
+            let _first = self.0.queue.lock().await;
+            while let Some(end) = self.grace_end(from) {
+                let _ = timeout_at(end, self.0.freed.notified()).await;
+            }
+            self.place(from)
+        };
+        // Few callers wait, so the others need no room for this future.
+        match self.grace_end(from) {
+            Some(_) => Box::pin(timeout(WAIT_LIMIT, in_turn))
+                .await
+                .unwrap_or_else(|_| self.place(from)),
+            None => self.place(from),
+        }
+    }
+
+    /// Until when a caller from this address would push out one that has just come. An address that holds most of all places
+    /// has no grace against others.
+    fn grace_end(&self, from: IpAddr) -> Option<Instant> {
+        let taken = self.0.taken.lock();
+        if taken.n_places < self.0.limit {
+            return None;
+        }
+        let (address, number) = taken.oldest()?;
+        let places = taken.by_address.get(&address)?;
+        let is_greedy = address != network_of(from) && places.len() > self.0.limit / 2;
+        Some(places.get(&number)?.0 + GRACE).filter(|end| !is_greedy && *end > Instant::now())
+    }
+
     /// Takes a place for a caller from this address. If all places are taken, another caller loses its place.
     pub fn place(&self, from: IpAddr) -> Place {
         let address = network_of(from);
         let lost = Arc::new(Notify::new());
         let mut taken = self.0.taken.lock();
         if taken.n_places >= self.0.limit
-            && let Some(oldest) = taken.remove_oldest()
+            && let Some((address, number)) = taken.oldest()
+            && let Some(oldest) = taken.remove(address, number)
         {
             self.0.gave_way.add();
             oldest.notify_one();
@@ -123,7 +167,7 @@ impl Places {
         taken.next += 1;
         taken.n_places += 1;
         let of_address = taken.by_address.entry(address).or_default();
-        of_address.insert(number, lost.clone());
+        of_address.insert(number, (Instant::now(), lost.clone()));
         Place {
             of: self.clone(),
             address,
@@ -134,18 +178,16 @@ impl Places {
 }
 
 impl Taken {
-    /// Removes the oldest place of the address that has the most places.
-    fn remove_oldest(&mut self) -> Option<Arc<Notify>> {
+    /// The oldest place of the address that has the most places.
+    fn oldest(&self) -> Option<(IpAddr, u64)> {
         let places = self.by_address.iter();
         let most = places.max_by_key(|(_, places)| (places.len(), Reverse(places.keys().next().copied())));
-        let (address, number) =
-            most.and_then(|(address, places)| Some((*address, *places.keys().next()?)))?;
-        self.remove(address, number)
+        most.and_then(|(address, places)| Some((*address, *places.keys().next()?)))
     }
 
     fn remove(&mut self, address: IpAddr, number: u64) -> Option<Arc<Notify>> {
         let places = self.by_address.get_mut(&address)?;
-        let removed = places.remove(&number)?;
+        let (_, removed) = places.remove(&number)?;
         if places.is_empty() {
             self.by_address.remove(&address);
         }
@@ -164,6 +206,7 @@ impl Place {
 impl Drop for Place {
     fn drop(&mut self) {
         self.of.0.taken.lock().remove(self.address, self.number);
+        self.of.0.freed.notify_one();
     }
 }
 
@@ -231,5 +274,36 @@ mod tests {
         assert_eq!(of("2001:db8::1"), of("2001:db8::ffff:1"));
         assert_ne!(of("2001:db8::1"), of("2001:db8:0:1::1"));
         assert_eq!(of("::ffff:10.0.0.1"), address(1));
+    }
+
+    /// Callers from these addresses come at once to four places, and each uses its place for `time`. Returns how many lose
+    /// it, and the longest wait.
+    async fn burst(addresses: impl Iterator<Item = u8>, time: Duration) -> (u64, Duration) {
+        let (places, began) = (Places::new(4, Arc::default()), Instant::now());
+        let come = async |last| {
+            let (_place, waited) = (places.place_in_turn(address(last)).await, began.elapsed());
+            tokio::time::sleep(time).await;
+            waited
+        };
+        let waits = futures_util::future::join_all(addresses.map(come)).await;
+        (places.0.gave_way.get(), waits.into_iter().max().unwrap())
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn clients_of_a_burst_do_not_push_each_other_out() {
+        let time = Duration::from_millis(100);
+        assert_eq!(burst(0..40, time).await, (0, 9 * time));
+        assert_eq!(burst([1; 40].into_iter(), time).await, (0, 9 * time));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn slow_callers_delay_others_briefly_and_those_of_one_address_delay_no_other() {
+        let slow = Duration::from_secs(60);
+        assert_eq!(burst(0..5, slow).await, (1, GRACE));
+        assert_eq!(burst(0..40, slow).await, (36, WAIT_LIMIT));
+        assert_eq!(
+            burst([1, 1, 1, 1, 2].into_iter(), slow).await,
+            (1, Duration::ZERO)
+        );
     }
 }

@@ -18,6 +18,7 @@ use axum::body::{Body, Bytes};
 use http::Response;
 use http_body::{Frame, SizeHint};
 use rollcall_wire::document::WrittenWhileSent;
+use tokio::sync::Notify;
 
 use crate::listen::bytes_in_flight::{Hold, SharedText};
 use crate::listen::unread_bytes::Unsent;
@@ -47,6 +48,7 @@ pub struct Unread {
 struct Count {
     period: AtomicUsize,
     open: [AtomicUsize; PERIODS],
+    left_open: Notify,
 }
 
 /// Number of periods in the table.
@@ -154,12 +156,28 @@ impl Unread {
         Some(watched(response, Some(open)))
     }
 
+    /// Each unfinished answer has a clone.
+    fn has_open(&self) -> bool {
+        Arc::strong_count(&self.count) > 1
+    }
+
+    /// Starts the timer if an answer is unfinished. Call this after each poll of the connection. Most answers end within
+    /// their poll, so most connections need no timer.
+    pub fn end_poll(&self) {
+        if self.has_open() {
+            self.count.left_open.notify_one();
+        }
+    }
+
     /// Completes when an answer has made no progress for 30 s, or up to 5 s more.
     ///
     /// # Cancellation
     /// Nothing is lost.
     pub async fn stalled(&self) {
         loop {
+            while !self.has_open() {
+                self.count.left_open.notified().await;
+            }
             tokio::time::sleep(PERIOD).await;
             let now = self.count.period.fetch_add(1, Ordering::Relaxed) + 1;
             if self.count.has_rested(now, PATIENCE) {
@@ -329,5 +347,16 @@ mod tests {
             () = unread.stalled() => panic!("nothing stalls"),
         }
         assert!(timeout(5 * LIMIT, unread.stalled()).await.is_err());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn the_timer_begins_with_the_first_unfinished_answer() {
+        let unread = Unread::default();
+        let mut stalled = std::pin::pin!(unread.stalled());
+        assert!(timeout(LIMIT + PERIOD / 2, &mut stalled).await.is_err());
+        let (_never, began) = (long_answer(&unread), Instant::now());
+        unread.end_poll();
+        timeout(5 * LIMIT, stalled).await.unwrap();
+        assert_eq!(began.elapsed(), LIMIT + PERIOD);
     }
 }

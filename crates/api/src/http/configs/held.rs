@@ -37,7 +37,7 @@ async fn at_address(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure
         questions.push(exec.questions().begin(connection, client.request_id));
         exec.send(
             connection,
-            Outgoing::ConfigurationMetrics(Box::new(client), key.clone()),
+            Outgoing::ConfigurationMetrics(Box::new((client, key.clone()))),
         );
     }
     let (until, mut held) = (Instant::now() + PATIENCE, Map::new());
