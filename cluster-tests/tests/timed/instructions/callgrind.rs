@@ -18,20 +18,32 @@ const COUNTED: [&str; 4] = [
     "Node::answered",
 ];
 
+/// Which instructions count.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Scope {
+    /// Those of [`COUNTED`].
+    Requests,
+    /// Those of all threads.
+    Process,
+}
+
 /// The counter of one node.
 pub(super) struct Callgrind {
     dir: PathBuf,
+    scope: Scope,
 }
 
 impl Callgrind {
     /// Starts the node. It runs without counting until [`Callgrind::begin`], which is several times faster.
-    pub(super) fn start(node: &Node) -> Result<Self> {
+    pub(super) fn start(node: &Node, scope: Scope) -> Result<Self> {
         let (dir, program) = (node.dir().to_owned(), node.dir().join("callgrind.sh"));
-        let counted = COUNTED
-            .map(|name| format!("'--toggle-collect=*{name}'"))
-            .join(" ");
+        let toggles = COUNTED.map(|name| format!("'--toggle-collect=*{name}'"));
+        let counted = match scope {
+            Scope::Requests => format!("--collect-atstart=no {}", toggles.join(" ")),
+            Scope::Process => String::new(),
+        };
         let script = format!(
-            "#!/bin/sh\nexec valgrind --tool=callgrind --quiet --instr-atstart=no --collect-atstart=no {counted} \
+            "#!/bin/sh\nexec valgrind --tool=callgrind --quiet --instr-atstart=no {counted} \
              --compress-strings=no --callgrind-out-file=counts --vgdb-prefix=\"$PWD/vgdb\" --vgdb-poll=200 \
              --fair-sched=yes ./rollcall \"$@\"\n"
         );
@@ -42,7 +54,7 @@ impl Callgrind {
         std::fs::set_permissions(&program, Permissions::from_mode(0o755))?;
         node.use_program(&program);
         node.start();
-        Ok(Callgrind { dir })
+        Ok(Callgrind { dir, scope })
     }
 
     async fn tell(&self, order: &str) -> Result<()> {
@@ -70,7 +82,7 @@ impl Callgrind {
                 .lines()
                 .any(|line| line.starts_with("fn=") && line.ends_with(name));
             ensure!(
-                has_run,
+                has_run || self.scope == Scope::Process,
                 "no function `{name}` has run: was it renamed or inlined?"
             );
         }

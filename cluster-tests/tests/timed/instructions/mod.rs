@@ -4,6 +4,7 @@
 
 mod callgrind;
 mod raw_clients;
+mod whole_process;
 
 use std::collections::BTreeMap;
 
@@ -13,7 +14,7 @@ use cluster_tests::wait::try_eventually;
 use cluster_tests::{Cluster, binary};
 use serde_json::{Value, json};
 
-use self::callgrind::Callgrind;
+use self::callgrind::{Callgrind, Scope};
 use self::raw_clients::{Grpc, Http1};
 
 const BASELINE: &str = concat!(
@@ -22,9 +23,11 @@ const BASELINE: &str = concat!(
 );
 /// Largest allowed growth of a count, in percent.
 const TOLERANCE: u64 = 5;
+/// The same for counts of the whole process, which depend on when its timers run.
+const PROCESS_TOLERANCE: u64 = 30;
 /// Number of requests, or of pushes, whose mean is the count of a path.
 const N_COUNTED: usize = 100;
-/// Number of counts of a path. The least one is taken, because each connection has a timer that runs every 5 s.
+/// Number of counts of a path. The least one is taken, because a table may grow or a timer run meanwhile.
 const N_ROUNDS: usize = 3;
 /// Number of requests before the first count. They fill tables and caches.
 const N_WARMING: usize = 20;
@@ -161,7 +164,8 @@ impl Clients {
     }
 }
 
-async fn count(paths: &[(&str, Path)], has_login: bool) -> Result<Counts> {
+/// One node, which does not run yet.
+fn cluster(has_login: bool) -> Cluster {
     // One thread sees the events of its sockets only between two polls, so each request takes the same way.
     let builder = Cluster::builder(1)
         .hold_back(0)
@@ -172,9 +176,13 @@ async fn count(paths: &[(&str, Path)], has_login: bool) -> Result<Counts> {
         .flag("--detect-after", "10m")
         .flag("--drop-after", "11m")
         .flag("--push-timeout", "1m");
-    let cluster = if has_login { builder.with_login() } else { builder }.launch();
+    if has_login { builder.with_login() } else { builder }.launch()
+}
+
+async fn count(paths: &[(&str, Path)], has_login: bool) -> Result<Counts> {
+    let cluster = cluster(has_login);
     let node = cluster.node(0);
-    let callgrind = Callgrind::start(node)?;
+    let callgrind = Callgrind::start(node, Scope::Requests)?;
     node.ready().await;
     let mut token = None;
     if has_login {
@@ -234,9 +242,16 @@ fn obstacle() -> Option<&'static str> {
 
 /// A line for each path that has no baseline, or is too far above it.
 fn regressions(baseline: &Counts, counts: &Counts) -> Vec<String> {
+    let tolerance = |path: &str| {
+        if whole_process::PATHS.contains(&path) {
+            PROCESS_TOLERANCE
+        } else {
+            TOLERANCE
+        }
+    };
     let regression = |(path, count): (&String, &u64)| match baseline.get(path) {
         None => Some(format!("{path}: no baseline")),
-        Some(before) if count * 100 > before * (100 + TOLERANCE) => {
+        Some(before) if count * 100 > before * (100 + tolerance(path)) => {
             Some(format!("{path}: {count} instructions instead of {before}"))
         }
         Some(_) => None,
@@ -254,6 +269,13 @@ async fn no_hot_path_needs_more_instructions_than_its_baseline() -> Result<()> {
     }
     let (mut counts, with_login) = tokio::try_join!(count(WITHOUT_LOGIN, false), count(WITH_LOGIN, true))?;
     counts.extend(with_login);
+    let of_process = whole_process::count(cluster(false)).await?;
+    counts.extend(
+        whole_process::PATHS
+            .map(str::to_owned)
+            .into_iter()
+            .zip(of_process),
+    );
     let text = serde_json::to_string_pretty(&counts)? + "\n";
     print!("{text}");
     if renews {
@@ -262,7 +284,7 @@ async fn no_hot_path_needs_more_instructions_than_its_baseline() -> Result<()> {
     let regressions = regressions(&serde_json::from_slice(&std::fs::read(BASELINE)?)?, &counts);
     ensure!(
         regressions.is_empty(),
-        "more than {TOLERANCE} % above the baseline:\n{}\nIf that is the price of a change, commit the result of \
+        "too far above the baseline:\n{}\nIf that is the price of a change, commit the result of \
          `scripts/test.sh --only renew-instructions`.",
         regressions.join("\n")
     );
