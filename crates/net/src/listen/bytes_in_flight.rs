@@ -487,6 +487,8 @@ impl http_body::Body for RequestBody {
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use futures_util::FutureExt;
     use rollcall_node::{Node, NodeConfig};
 
