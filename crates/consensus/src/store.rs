@@ -149,6 +149,7 @@ impl Store {
                 "the progress of members",
                 monitor::watch_members(group.clone()).boxed(),
             ),
+            ("syncing the state", group.state.clone().sync_backlog().boxed()),
             ("moving texts", group.state.clone().move_texts().boxed()),
             (
                 "checking texts",

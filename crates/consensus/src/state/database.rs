@@ -1,7 +1,7 @@
 //! The rows on disk, in one redb file, together with the position up to which the log is applied.
 //!
-//! Most changes stay in a buffer at first, because the log has them: the file is written and synced once a second at most,
-//! before a snapshot, and at the end. After a crash, the Raft library applies the rest of the log again.
+//! Most changes stay in a buffer at first, because the log has them: the file is written and synced after a second or
+//! some megabytes, before a snapshot, and at the end. After a crash, the Raft library applies the rest of the log again.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -16,7 +16,7 @@ use tokio::time::Instant;
 use crate::damage::OpenError;
 use crate::parts::Change;
 use crate::raft_types::{Applied, Entry, StoredMembership, size_of};
-use crate::state::disk_rows::{DiskRows, Moment, Reached, Unwritten};
+use crate::state::disk_rows::{Buffers, DiskRows, Moment, Reached, Unwritten};
 use crate::state::redb_file::{RedbFile, WriteError, begin};
 use crate::state::texts::{self, TextFile};
 use crate::state::write_buffer::{BufferedRows, WriteBuffer};
@@ -33,7 +33,9 @@ const APPLIED_WITH_TEXTS: &str = "applied, with a file of texts";
 const CACHE: usize = 32 << 20;
 
 /// Largest size of the entries that are applied and not synced, in bytes.
-const UNSYNCED: usize = 4 << 20;
+const UNSYNCED: usize = 8 << 20;
+/// Size from which they are synced in the background, so that further entries need not wait.
+const BACKLOG: usize = 2 << 20;
 /// Time after which the next change is synced.
 const SYNC_AFTER: Duration = Duration::from_secs(1);
 
@@ -62,7 +64,8 @@ impl Unsynced {
 
     /// True when the next change must be synced.
     fn is_due(&self, size: usize) -> bool {
-        self.size + size > UNSYNCED || self.since.is_some_and(|since| since.elapsed() > SYNC_AFTER)
+        let is_old = self.since.is_some_and(|since| since.elapsed() > SYNC_AFTER);
+        self.size + size > UNSYNCED || (is_old && self.size < BACKLOG)
     }
 }
 
@@ -72,8 +75,12 @@ pub(super) struct Database {
     file: RedbFile,
     /// What the file has only in memory, and must get again when it is opened again.
     unsynced: Mutex<Unsynced>,
-    /// Counts only while it is ahead of the file. So any thread may write it there, or open the file again.
-    unwritten: Mutex<Arc<Unwritten>>,
+    /// Each counts only while it is ahead of the file. So any thread may write it there, or open the file again.
+    unwritten: Mutex<Buffers>,
+    /// Held while entries go to the newer buffer.
+    buffering: Mutex<()>,
+    /// Held while the older one is written.
+    flushing: Mutex<()>,
     texts: Arc<TextFile>,
     /// Size of the texts that move to their own file at a time, in bytes.
     batch: u64,
@@ -100,6 +107,8 @@ impl Database {
             file,
             unsynced: Mutex::default(),
             unwritten: Mutex::default(),
+            buffering: Mutex::default(),
+            flushing: Mutex::default(),
             texts: Arc::new(texts),
             batch,
             grown: AtomicU64::new(batch),
@@ -117,7 +126,7 @@ impl Database {
     fn restore(&self, open: &redb::Database) -> Result<(), RowsError> {
         match self.unsynced.lock().entries.as_slice() {
             [] => Ok(()),
-            entries => self.write(open, &Unwritten::default(), entries, true).map(drop),
+            entries => self.write(open, &[], entries, true).map(drop),
         }
     }
 
@@ -141,8 +150,8 @@ impl Database {
     /// Moves some texts to their own file, and removes unused ones there. False when there was nothing to do.
     pub(super) fn move_texts(&self) -> Result<bool, RowsError> {
         let _moving = self.moving.lock();
-        if self.unwritten().reached.0.is_some() {
-            self.work(|open| self.write(open, &self.unwritten(), &[], false))?;
+        if self.unsynced.lock().size > 0 {
+            self.flush(false)?;
         }
         let Some(batch) = self.work(|open| texts::gather(&open.begin_read()?, self.batch))? else {
             return Ok(false);
@@ -165,7 +174,7 @@ impl Database {
         Ok(true)
     }
 
-    fn unwritten(&self) -> Arc<Unwritten> {
+    fn unwritten(&self) -> Buffers {
         self.unwritten.lock().clone()
     }
 
@@ -173,10 +182,13 @@ impl Database {
         let _viewing = self.viewing.read();
         // In this order, the file has all that came before the buffer.
         let (mut unwritten, state) = (self.unwritten(), open.begin_read()?);
-        let reached = reached(&state)?;
-        if unwritten.reached.0 <= reached.0 {
-            let rows = WriteBuffer::default();
-            unwritten = Arc::new(Unwritten { rows, reached });
+        let mut reached = reached(&state)?;
+        for buffer in &mut unwritten {
+            if buffer.reached.0 <= reached.0 {
+                let rows = WriteBuffer::default();
+                *buffer = Arc::new(Unwritten { rows, reached });
+            }
+            reached = buffer.reached.clone();
         }
         let texts = self.texts.view();
         Ok(Moment {
@@ -225,7 +237,7 @@ impl Database {
                 Some(done) => done,
                 None => {
                     let done = self.write(open, &self.unwritten(), entries, is_synced)?;
-                    *self.unwritten.lock() = Arc::default();
+                    *self.unwritten.lock() = Buffers::default();
                     done
                 }
             };
@@ -243,6 +255,7 @@ impl Database {
 
     /// Applies entries to the buffer. `None`: a view still reads the buffer, and nothing has changed.
     fn buffer(&self, open: &redb::Database, entries: &[Entry]) -> Result<Option<Done>, RowsError> {
+        let _buffering = self.buffering.lock();
         let moment = self.moment(open)?;
         let mut reached = moment.reached();
         let (done, changed) = {
@@ -253,19 +266,45 @@ impl Database {
             (apply(&mut rows, &mut reached, entries)?, rows.buffer)
         };
         let mut unwritten = self.unwritten.lock();
-        *unwritten = moment.unwritten;
-        Ok(Arc::get_mut(&mut unwritten).map(|unwritten| {
+        let [_, newer] = moment.unwritten;
+        unwritten[1] = newer;
+        Ok(Arc::get_mut(&mut unwritten[1]).map(|unwritten| {
             unwritten.rows.extend(changed);
             unwritten.reached = reached;
             done
         }))
     }
 
-    /// Writes a buffer and applies the entries after it, in one transaction. With `is_synced`, the disk then has everything.
+    /// Writes all that is applied to the file. Entries go to a new buffer meanwhile.
+    fn flush(&self, is_synced: bool) -> Result<(), WriteError> {
+        let _flushing = self.flushing.lock();
+        self.work(|open| {
+            let due = {
+                let (_buffering, mut buffers) = (self.buffering.lock(), self.unwritten.lock());
+                match buffers[0].reached.0 {
+                    Some(_) => buffers.to_vec(), // The last attempt has failed.
+                    None => {
+                        buffers.swap(0, 1);
+                        vec![buffers[0].clone()]
+                    }
+                }
+            };
+            self.write(open, &due, &[], is_synced)?;
+            self.unwritten.lock()[0] = Arc::default();
+            Ok(())
+        })
+    }
+
+    /// True when it is time for [`Database::sync`] in the background.
+    pub(super) fn has_backlog(&self) -> bool {
+        self.unsynced.lock().size >= BACKLOG
+    }
+
+    /// Writes buffers and applies the entries after them, in one transaction. With `is_synced`, the disk then has everything.
     fn write(
         &self,
         open: &redb::Database,
-        unwritten: &Unwritten,
+        buffers: &[Arc<Unwritten>],
         entries: &[Entry],
         is_synced: bool,
     ) -> Result<Done, RowsError> {
@@ -274,9 +313,11 @@ impl Database {
             reached_in(&transaction)?,
             DiskRows::of(&transaction, &self.texts)?,
         );
-        if unwritten.reached.0 > reached.0 {
-            unwritten.rows.write_to(&mut rows)?;
-            reached = unwritten.reached.clone();
+        for buffer in buffers {
+            if buffer.reached.0 > reached.0 {
+                buffer.rows.write_to(&mut rows)?;
+                reached = buffer.reached.clone();
+            }
         }
         let done = apply(&mut rows, &mut reached, entries)?;
         drop(rows);
@@ -301,7 +342,7 @@ impl Database {
             .last()
             .map(|entry| entry.log_id.index);
         // Also without any: an entry is applied a moment before it is noted.
-        self.work(|open| self.write(open, &self.unwritten(), &[], true))?;
+        self.flush(true)?;
         let mut unsynced = self.unsynced.lock();
         // Meanwhile further entries may have come.
         unsynced.entries.retain(|entry| Some(entry.log_id.index) > last);

@@ -23,24 +23,32 @@ pub(super) struct Unwritten {
     pub(super) reached: Reached,
 }
 
+/// The buffer that is on its way to the file, and the one that takes the entries after it.
+pub(super) type Buffers = [Arc<Unwritten>; 2];
+
 /// A view of both files, and of what they lack.
 pub(super) struct Moment {
     pub(super) state: ReadTransaction,
     pub(super) texts: Texts,
-    pub(super) unwritten: Arc<Unwritten>,
+    pub(super) unwritten: Buffers,
 }
 
 impl Moment {
     /// How far the log is applied in this view.
     pub(super) fn reached(&self) -> Reached {
-        self.unwritten.reached.clone()
+        self.unwritten[1].reached.clone()
     }
 
     /// The rows of this view.
     pub(super) fn rows(&self) -> Result<impl ReadRows, RowsError> {
-        Ok(BufferedRows {
-            buffer: &self.unwritten.rows,
+        let [older, newer] = &self.unwritten;
+        let stored = BufferedRows {
+            buffer: &older.rows,
             stored: ViewRows::of(self)?,
+        };
+        Ok(BufferedRows {
+            buffer: &newer.rows,
+            stored,
         })
     }
 
@@ -52,7 +60,9 @@ impl Moment {
     ) -> Result<ControlFlow<()>, RowsError> {
         let table = ViewRows::of(self)?.rows;
         let stored = |visit: Visit<'_>| table.map_or(Ok(()), |table| visit_range(&table, range, visit));
-        self.unwritten.rows.visit_range(range, stored, visit)
+        let [older, newer] = &self.unwritten;
+        let stored = |visit: Visit<'_>| older.rows.visit_range(range, stored, visit).map(drop);
+        newer.rows.visit_range(range, stored, visit)
     }
 }
 
@@ -71,7 +81,7 @@ pub(super) fn moved_texts_after(view: &Moment, after: &[u8], visit: Visit<'_>) -
     };
     for row in sums.range::<&[u8]>((Bound::Excluded(after), Bound::Unbounded))? {
         let (key, sum) = row?;
-        if !view.unwritten.rows.has(key.value())
+        if !view.unwritten.iter().any(|buffer| buffer.rows.has(key.value()))
             && visit(key.value(), &view.texts.get(key.value(), sum.value())?).is_break()
         {
             break;

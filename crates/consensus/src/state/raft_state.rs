@@ -130,6 +130,17 @@ impl RaftState {
         self.0.snapshots.size()
     }
 
+    /// Syncs the state as long as the store runs, whenever much was applied.
+    pub(crate) async fn sync_backlog(self) {
+        let mut applied = self.0.feed.watch_applied();
+        while applied.changed().await.is_ok() {
+            if self.0.database.has_backlog() {
+                // A later entry runs into the same error, and reports it.
+                let _ = self.blocking(|shared| shared.database.sync()).await;
+            }
+        }
+    }
+
     /// Moves texts to their own file as long as the store runs.
     pub(crate) async fn move_texts(self) {
         let (mut has_work, mut applied) = (false, self.0.feed.watch_applied());

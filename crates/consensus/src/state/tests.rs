@@ -192,7 +192,17 @@ fn rows_of(view: &Moment) -> MemoryRows {
 fn each_view_keeps_its_moment_whether_its_rows_are_buffered_or_written() {
     let dir = tempfile::tempdir().unwrap();
     let open = || Database::open(&dir.path().join("state.redb"), 1 << 20, Default::default()).unwrap();
-    let (database, mut random) = (open(), fastrand::Rng::with_seed(1));
+    let database = open();
+    let expected = std::thread::scope(|scope| {
+        apply_and_view(&database, || drop(scope.spawn(|| database.sync().unwrap())))
+    });
+    database.close();
+    assert_eq!(rows_of(&open().view().unwrap()), expected);
+}
+
+/// Applies random entries, and compares views with rows in memory. Returns these.
+fn apply_and_view(database: &Database, begin_sync: impl Fn()) -> MemoryRows {
+    let mut random = fastrand::Rng::with_seed(1);
     let (mut expected, mut views) = (MemoryRows::new(), Vec::new());
     for index in 0..200 {
         let port = random.u16(..8);
@@ -210,7 +220,7 @@ fn each_view_keeps_its_moment_whether_its_rows_are_buffered_or_written() {
             outcomes
         );
         match random.u8(..10) {
-            0 => database.sync().unwrap(),
+            0 => begin_sync(),
             1 | 2 => views.push((database.view().unwrap(), log_id, expected.clone())),
             _ => assert_eq!(rows_of(&database.view().unwrap()), expected),
         }
@@ -218,6 +228,5 @@ fn each_view_keeps_its_moment_whether_its_rows_are_buffered_or_written() {
     for (view, position, rows) in views {
         assert_eq!((view.reached().0, rows_of(&view)), (Some(position), rows));
     }
-    database.close();
-    assert_eq!(rows_of(&open().view().unwrap()), expected);
+    expected
 }
