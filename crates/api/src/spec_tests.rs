@@ -54,6 +54,18 @@ fn grouped() -> impl Strategy<Value = String> {
 
 // === the models ===
 
+/// An error repeats the text, as far as it fits into 2 KiB.
+fn metadata_error(text: &str) -> String {
+    let whole = format!("metadata format incorrect:{text}");
+    match whole
+        .char_indices()
+        .find(|(at, letter)| at + letter.len_utf8() > 2048)
+    {
+        Some((at, _)) => format!("{}...", &whole[..at]),
+        None => whole,
+    }
+}
+
 fn units(text: &str) -> usize {
     text.encode_utf16().count()
 }
@@ -414,7 +426,7 @@ proptest! {
                 let ours: BTreeMap<_, _> = ours.iter().map(|(k, v)| (k.to_string(), v.to_string())).collect();
                 prop_assert_eq!(&ours, wanted);
             }
-            (Err(failure), None) => prop_assert!(failure.text.ends_with(&text)),
+            (Err(failure), None) => prop_assert_eq!(&failure.text, &metadata_error(&text)),
             _ => prop_assert!(false, "{:?} is not {:?}", ours, wanted),
         }
     }
@@ -439,7 +451,7 @@ proptest! {
             }
             (Err(failure), wanted) => {
                 prop_assert_eq!(wanted, None);
-                prop_assert_eq!(failure.text, format!("metadata format incorrect:{text}"));
+                prop_assert_eq!(failure.text, metadata_error(&text));
             }
         }
     }
