@@ -22,7 +22,7 @@ struct head {
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static int journal = -1;
-static int has_acknowledged, n_writes, n_syncs;
+static int has_acknowledged;
 
 /* The part of a path below DISK_DIR, or NULL. */
 static const char *below(const char *path)
@@ -69,9 +69,12 @@ static void note(char kind, const char *path, uint64_t offset, const void *bytes
     put(bytes, length);
 }
 
-static int is_due(int *count, int every)
+/* True once in `every` calls on average. At a fixed distance, a repeated task could fail at the same step for ever. */
+static int is_due(int every)
 {
-    return has_acknowledged && getenv("DISK_FAULTS") && ++*count % every == 0;
+    static unsigned seed = 1;
+
+    return has_acknowledged && getenv("DISK_FAULTS") && rand_r(&seed) % every == 0;
 }
 
 static ssize_t write_by(long call, int file, const void *bytes, size_t length, off64_t offset)
@@ -85,11 +88,11 @@ static ssize_t write_by(long call, int file, const void *bytes, size_t length, o
     pthread_mutex_lock(&lock);
     if (strcmp(path, "acknowledged") == 0) {
         has_acknowledged = 1;
-    } else if (is_due(&n_writes, 61)) {
+    } else if (is_due(61)) {
         pthread_mutex_unlock(&lock);
         errno = EIO;
         return -1;
-    } else if (n_writes % 7 == 1 && length > 1) {
+    } else if (is_due(7) && length > 1) {
         length /= 2;
     }
     if (call == SYS_write)
@@ -121,7 +124,7 @@ static int sync_by(long call, int file)
         return (int)syscall(call, file);
     pthread_mutex_lock(&lock);
     /* The real disk need not have the data. The journal says what a disk would have. */
-    result = is_due(&n_syncs, 13) ? -1 : 0;
+    result = is_due(13) ? -1 : 0;
     note(result == 0 ? 's' : 'f', path, 0, "", 0);
     pthread_mutex_unlock(&lock);
     if (result != 0)
