@@ -3,6 +3,7 @@
 use anyhow::{Result, ensure};
 use cluster_tests::cluster::SOON;
 use cluster_tests::{Cluster, Instance, Node, Service, eventually};
+use futures_util::future::try_join_all;
 
 use crate::api::Api;
 
@@ -113,13 +114,13 @@ async fn a_full_disk_is_told_once_naming_goes_on_and_all_recovers() -> Result<()
 async fn a_node_that_starts_on_a_full_disk_after_a_crash_serves_all_its_data() -> Result<()> {
     let cluster = start().await?;
     let node = cluster.node(0);
-    // The log takes this write and the state does not, so the start must apply it again.
+    // The log takes these writes and the state does not, so the start must apply them again. They do not fit into the 8 MiB of
+    // the write buffer.
     node.disk().leave_no_room_for("state.redb")?;
-    let large = "x".repeat(5 << 20);
+    let (http, large) = (node.http(), "x".repeat(1 << 20));
     eventually("the state lacks a write", 3 * SOON, || async {
-        node.http()
-            .send(node.http().publication("G", "large", &large))
-            .await?;
+        try_join_all((0..16).map(|_| http.send(http.publication("G", "large", &large)))).await?;
+        ensure!(http.metric("rollcall_replicated_log_bytes").await? > 12e6);
         ensure!(node.log().contains("cannot write the state of the store"));
         Ok(())
     })
