@@ -258,7 +258,7 @@ impl Start {
             let is_loaded = loading.is_complete && loading.again.is_none();
             let verdict = gate::judge(&progress, is_loaded, waited, limit);
             let is_shut = matches!(verdict, Verdict::Closed | Verdict::LoadAllFrom(_))
-                && !progress.iter().any(|peer| peer.is_arriving);
+                && !gate::makes_progress(&progress);
             if is_shut && waited >= limit && !std::mem::replace(&mut loading.is_barred, true) {
                 turn.push(Effect::Report(Report::Barred));
             }
@@ -292,13 +292,13 @@ impl Start {
         let has_agreed = peer.outbound.lock().is_up();
         let (is_current, cold, last_part) = {
             let inbound = peer.inbound.lock();
-            (inbound.is_current(), inbound.cold(), inbound.snapshot_progress())
+            (inbound.is_current(), inbound.cold(), inbound.snapshot_heard())
         };
         Some(PeerProgress {
             id: member.id,
             contact,
             is_loaded: has_agreed && is_current && self.has_followed(&peer),
-            is_arriving: last_part.is_some_and(|at| now.since(at) < gate::SNAPSHOT_SILENCE),
+            has_sent_lately: last_part.is_some_and(|at| now.since(at) < gate::SNAPSHOT_SILENCE),
             cold,
         })
     }

@@ -37,7 +37,7 @@ pub(crate) struct Inbound {
     /// First bucket of its snapshot that is missing, while it loads.
     pub(super) loading: Option<u16>,
     /// When the last part of a snapshot came.
-    pub(super) snapshot_heard: Millis,
+    pub(super) snapshot_heard: Option<Millis>,
     /// Its own rows are complete.
     pub(super) is_loaded: bool,
     /// This process stood still. What it holds of the member counts again once a digest agrees.
@@ -107,9 +107,9 @@ impl Inbound {
         self.link
     }
 
-    /// When the last part of its snapshot came, while that is incomplete.
-    pub(crate) fn snapshot_progress(&self) -> Option<Millis> {
-        self.loading.map(|_| self.snapshot_heard)
+    /// When the last part of its snapshot came.
+    pub(crate) fn snapshot_heard(&self) -> Option<Millis> {
+        self.snapshot_heard
     }
 
     /// Where the log of the member shall go on.

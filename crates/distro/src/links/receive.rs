@@ -180,7 +180,7 @@ impl Links {
                 rows,
                 last,
             } => {
-                inbound.snapshot_heard = turn.now.mono;
+                inbound.snapshot_heard = Some(turn.now.mono);
                 self.take_snapshot_rows(peer.id, rows, turn);
                 if last && all {
                     self.start.note_bucket(bucket);

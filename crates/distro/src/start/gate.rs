@@ -26,13 +26,17 @@ pub(crate) struct PeerProgress {
     pub(super) contact: Contact,
     /// Its own rows are complete here, and it has taken this member's link.
     pub(super) is_loaded: bool,
-    /// Its snapshot is incomplete here, and makes progress.
-    pub(super) is_arriving: bool,
+    /// A part of its snapshot came within [`SNAPSHOT_SILENCE`].
+    pub(super) has_sent_lately: bool,
     /// What it says of its copy on disk.
     pub(super) cold: ColdStart,
 }
 
 impl PeerProgress {
+    fn is_reachable(&self) -> bool {
+        matches!(self.contact, Contact::Loading | Contact::Ready)
+    }
+
     /// True when it says that its data begins with a cold start.
     pub(super) fn has_started_cold(&self) -> bool {
         matches!(self.cold, ColdStart::Read(_))
@@ -84,7 +88,7 @@ pub(crate) fn judge(peers: &[PeerProgress], all_loaded: bool, waited: Millis, li
     let awaits_list = || {
         !all_loaded && waited < limit + UNHEARD_LIMIT && peers.iter().any(|p| p.contact == Contact::Disowns)
     };
-    let awaits_rows = || waited < limit + UNHEARD_LIMIT && peers.iter().any(|p| p.is_arriving);
+    let awaits_rows = || waited < limit + UNHEARD_LIMIT && makes_progress(peers);
     match verdict {
         Verdict::Open => verdict,
         _ if waited < limit => verdict,
@@ -96,6 +100,11 @@ pub(crate) fn judge(peers: &[PeerProgress], all_loaded: bool, waited: Millis, li
     }
 }
 
+/// True while snapshots arrive, and while this member catches up with the logs after them.
+pub(super) fn makes_progress(peers: &[PeerProgress]) -> bool {
+    peers.iter().any(|p| p.has_sent_lately) && peers.iter().any(|p| p.is_reachable() && !p.is_loaded)
+}
+
 /// True when at least as many members differ from this one, or do not list it, as agree with it. It counts itself.
 fn is_stranger(peers: &[PeerProgress]) -> bool {
     let count = |is_so: fn(Contact) -> bool| peers.iter().filter(|p| is_so(p.contact)).count();
@@ -104,11 +113,7 @@ fn is_stranger(peers: &[PeerProgress]) -> bool {
 }
 
 fn judge_progress(peers: &[PeerProgress], all_loaded: bool) -> Verdict {
-    let reachable = || {
-        peers
-            .iter()
-            .filter(|p| matches!(p.contact, Contact::Loading | Contact::Ready))
-    };
+    let reachable = || peers.iter().filter(|p| p.is_reachable());
     if let Some(source) = reachable().find(|p| p.contact == Contact::Ready)
         && !all_loaded
     {
@@ -141,7 +146,7 @@ mod tests {
             id: MemberId(id),
             contact,
             is_loaded,
-            is_arriving: false,
+            has_sent_lately: false,
             cold: ColdStart::No,
         }
     }
@@ -238,10 +243,19 @@ mod tests {
     }
 
     #[test]
+    fn after_a_late_snapshot_the_gate_waits_for_the_logs_but_for_no_silent_member() {
+        let mut peers = [peer(1, Contact::Ready, true), peer(2, Contact::Ready, false)];
+        peers[0].has_sent_lately = true;
+        assert_eq!(at(&peers, true, 20_000), Verdict::Closed);
+        peers[1].contact = Contact::Unknown;
+        assert_eq!(at(&peers, true, 20_000), Verdict::OpenByLimit);
+    }
+
+    #[test]
     fn a_snapshot_that_still_arrives_holds_the_gate_beyond_the_limit() {
         let mut peers = [peer(1, Contact::Ready, true), peer(2, Contact::Ready, false)];
         assert_eq!(at(&peers, true, 20_000), Verdict::OpenByLimit);
-        peers[1].is_arriving = true;
+        peers[1].has_sent_lately = true;
         assert_eq!(at(&peers, true, 319_999), Verdict::Closed);
         assert_eq!(at(&peers, true, 320_000), Verdict::OpenByLimit);
         assert_eq!(judge(&peers, true, Millis(0), Millis(0)), Verdict::OpenByLimit);
