@@ -189,20 +189,11 @@ impl Nacos {
                 .any(LIST_HEDGE, |at| self.nodes[at].services(namespace))
                 .await?;
             for name in listed {
-                if !self.refuses_name(&name).await {
+                if self.read(|node| node.refused_name(&name)).await?.is_none() {
                     all.push(name);
                 }
             }
         }
         Ok(all)
-    }
-
-    /// Nacos 3 makes such a service for an MCP server with a blank in its name.
-    async fn refuses_name(&self, name: &ServiceName) -> bool {
-        if rollcall_core::limits::check_service_name(&name.name).is_ok() {
-            return false;
-        }
-        let detail = self.read(|node| node.service(name)).await;
-        matches!(detail, Err(BridgeError::Http(error)) if error.is_refusal())
     }
 }

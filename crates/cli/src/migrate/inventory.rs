@@ -150,10 +150,7 @@ async fn services(
     }
     let (mut shown, mut refused) = (Vec::new(), Vec::new());
     for name in names {
-        // Nacos 3 makes such a service for an MCP server with a blank in its name.
-        if let Err(rule) = rollcall_core::limits::check_service_name(&name.name)
-            && nacos.service(&name).await.is_err_and(|error| error.is_refusal())
-        {
+        if let Some(rule) = nacos.refused_name(&name).await? {
             refused.push(format!("service {name}: {rule}"));
         } else {
             shown.push(name);

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use reqwest::Method;
+use rollcall_core::limits::{Violation, check_service_name};
 use serde::{Deserialize, Deserializer};
 use serde_json::{Value, json};
 
@@ -240,6 +241,18 @@ impl AdminClient {
         match self.get::<ServiceDetail>(paths, &name.parameters()).await {
             Err(error) if error.says(&MISSING) => Ok(None),
             detail => Ok(Some(detail?.into())),
+        }
+    }
+
+    /// The rule that the name of a listed service breaks, if Nacos itself refuses to show it. Nacos 3 makes such a service
+    /// for an MCP server with a blank in its name.
+    pub async fn refused_name(&self, name: &ServiceName) -> Result<Option<Violation>, NacosError> {
+        let Err(rule) = check_service_name(&name.name) else {
+            return Ok(None);
+        };
+        match self.service(name).await {
+            Err(error) if error.is_refusal() => Ok(Some(rule)),
+            shown => shown.map(|_| None),
         }
     }
 
