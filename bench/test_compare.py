@@ -7,7 +7,7 @@ import sys
 import pytest
 from compare import servers, tables
 from compare.loads import STEPS, Figure, Kind, Load, loads
-from compare.results import Results, Spread
+from compare.results import Results, Spread, has_settled
 
 QUERY = Load("query", "", (Figure("query", Kind.RATE),))
 
@@ -89,3 +89,9 @@ def test_a_server_that_a_script_starts_is_found_and_ended(port, tmp_path, monkey
 def test_a_server_that_fails_is_named(port, tmp_path):
     with pytest.raises(servers.ServerError, match="other does not serve"):
         servers.running(servers.Server("other", "exit 3"), tmp_path).__enter__()
+
+
+def test_a_warm_up_lasts_while_the_server_gets_faster_but_not_for_ever():
+    rates = [10, 20, 19, 20, 30, 31, 28, 30]
+    assert [has_settled(rates[:n]) for n in range(9)] == [False] * 8 + [True]
+    assert [has_settled([2**run for run in range(n)]) for n in (19, 20)] == [False, True]

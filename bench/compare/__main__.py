@@ -15,7 +15,7 @@ from typing import Any, TextIO
 
 from . import plot, restart, servers, tables
 from .loads import DEFAULT_STEPS, STEPS, Kind, Load, loads
-from .results import Results
+from .results import Results, has_settled
 from .servers import Server, ServerError
 
 PAGE = Path("docs/performance.md")
@@ -89,14 +89,16 @@ def given(name: str, command: str, is_warm: bool) -> Server:
 
 
 def warm_up(options: argparse.Namespace, chosen: list[Load], stack: contextlib.ExitStack) -> None:
-    """Starts each server of `--server` for the whole run, and gives it each load once."""
+    """Starts each server of `--server` for the whole run, and repeats each load until the server gets no faster."""
     for number, (name, command) in enumerate(options.server, FIRST_WARM):
         server = given(name, command, is_warm=True)
         options.staying[name] = stack.enter_context(servers.running(server, options.scratch, first=number))
         for load in filter(server.takes, chosen):
-            print(f"warm-up: {load.name}: {name}", file=sys.stderr)
+            rates: list[float] = []
             with contextlib.suppress(subprocess.SubprocessError):
-                run_load(options, load, server)
+                while not has_settled(rates):
+                    print(f"warm-up {len(rates) + 1}: {load.name}: {name}", file=sys.stderr)
+                    rates.append(sum(row.get(Kind.RATE.value, 0) for row in run_load(options, load, server)["rows"]))
 
 
 def run_load(options: argparse.Namespace, load: Load, server: Server) -> dict[str, Any]:

@@ -56,3 +56,8 @@ class Results:
     def _by_round(self, figure: Figure, server: str, name: str) -> dict[int, float]:
         rows = self._rows[figure].get(server, {})
         return {number: float(row[name]) for number, row in rows.items() if row.get(name) is not None}
+
+
+def has_settled(rates: list[float]) -> bool:
+    """True when none of the last three runs was over 5 % faster than all before them, and after twenty runs."""
+    return len(rates) >= 20 or (len(rates) > 3 and max(rates[-3:]) <= 1.05 * max(rates[:-3]))
