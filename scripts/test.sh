@@ -506,6 +506,9 @@ finish() {
     say "failed: $name (output in .cache/logs/$name.log)"
     grep -a -E -A 6 '^(Error|error|FAILED)|FAILED$|panicked at' "$logs/$name.log" | cut -c 1-300 | tail -n 60 || true
   done
+  for name in $(failed_layers); do
+    { grep -a 'FAILED$' "$logs/$name.log" || tail -n 3 "$logs/$name.log"; } | cut -c 1-300 | sed -n "1,10s/^/failed in $name: /p"
+  done
   [ ! -f "$work/skipped" ] || cat "$work/skipped"
   awk '{ printf "%-14s %5d s, %5d s of CPU time\n", $1, $4, $5; passed += $2; failed += $3 }
        END { print passed + 0 " passed, " failed + 0 " failed"; exit failed > 0 }' "$work/results"
