@@ -26,7 +26,7 @@ impl RowCounts {
         self.healthy + self.unhealthy + self.disabled + self.quarantined
     }
 
-    /// The number of [usable](Instance::is_usable) rows.
+    /// The number of [usable](crate::Instance::is_usable) rows.
     pub fn usable(&self) -> usize {
         self.healthy - self.weightless
     }
