@@ -288,7 +288,7 @@ mod tests {
     /// One peer in this state, and an absent one.
     fn peers(contact: Contact, cold: ColdStart) -> [PeerProgress; 2] {
         [(1, contact), (2, Contact::Refused)].map(|(id, contact)| PeerProgress {
-            is_arriving: false,
+            has_sent_lately: false,
             id: MemberId(id),
             contact,
             is_loaded: true,
