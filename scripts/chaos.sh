@@ -6,7 +6,7 @@
 #                                           Needs root, because the nodes run in network namespaces
 #   scripts/chaos.sh --quick                100 providers, without network cuts, the Rust SDK and root; about four minutes
 #   scripts/chaos.sh --scenario NAME        only this one (repeatable): quiet rolling kill restart drop loss stop partition
-#                                           one-way flapping
+#                                           one-way flapping slow-start
 #   scripts/chaos.sh --providers GRPC HTTP  another load
 #   scripts/chaos.sh --without-gate         nodes serve before they have loaded their data; the checker must report faults
 #   scripts/chaos.sh --figures              measures large clusters, prints a table; about four minutes, without root

@@ -312,7 +312,7 @@ run_migration() {
 run_chaos() {
   with_binary scripts/chaos.sh --quick --scenario rolling --scenario kill
   local log=$logs/chaos-without-gate.log
-  if scripts/chaos.sh --quick --without-gate --scenario rolling >"$log" 2>&1 || ! grep -q '^rolling: .*lists: ' "$log"; then
+  if scripts/chaos.sh --quick --without-gate --scenario slow-start >"$log" 2>&1 || ! grep -q '^slow-start: short lists: ' "$log"; then
     echo "chaos: 0 passed, 1 failed; nodes served too early, and the checker did not find it"
     return 1
   fi

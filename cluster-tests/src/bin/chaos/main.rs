@@ -184,8 +184,8 @@ async fn perform(options: &Options, scenario: Scenario) -> Result<Vec<Outcome>> 
             .flag("--cluster-secret", "of the chaos run");
     }
     if !options.has_gate {
-        // With this limit a node serves at once, without loading data.
-        builder = builder.flag("--gate-limit", "0s");
+        // With this limit a node serves at once, without loading data. Its disk snapshot would hide that.
+        builder = builder.flag("--gate-limit", "0s").flag("--ephemeral-copy", "0s");
     }
     let cluster = builder.start().await;
 

@@ -60,6 +60,8 @@ pub(crate) enum Scenario {
     Loss,
     /// A node is frozen and continues.
     Stop,
+    /// A node is killed, and starts again while another one is frozen. So it has only a part of the data for a while.
+    SlowStart,
     /// One node is cut off from the two others.
     Partition,
     /// All packets from one node to another are lost.
@@ -69,7 +71,7 @@ pub(crate) enum Scenario {
 }
 
 /// All scenarios, in the order in which they run.
-pub(crate) const SCENARIOS: [Scenario; 10] = [
+pub(crate) const SCENARIOS: [Scenario; 11] = [
     Scenario::Quiet,
     Scenario::Rolling,
     Scenario::Kill,
@@ -77,6 +79,7 @@ pub(crate) const SCENARIOS: [Scenario; 10] = [
     Scenario::Drop,
     Scenario::Loss,
     Scenario::Stop,
+    Scenario::SlowStart,
     Scenario::Partition,
     Scenario::OneWay,
     Scenario::Flapping,
@@ -93,6 +96,7 @@ impl Scenario {
             Scenario::Drop => "drop",
             Scenario::Loss => "loss",
             Scenario::Stop => "stop",
+            Scenario::SlowStart => "slow-start",
             Scenario::Partition => "partition",
             Scenario::OneWay => "one-way",
             Scenario::Flapping => "flapping",
@@ -111,7 +115,7 @@ impl Scenario {
             // The provider dies among others that come back.
             Scenario::Drop => 5,
             Scenario::Loss => 14,
-            Scenario::Rolling | Scenario::Kill | Scenario::Stop => 15,
+            Scenario::Rolling | Scenario::Kill | Scenario::Stop | Scenario::SlowStart => 15,
             Scenario::Restart | Scenario::Partition | Scenario::OneWay | Scenario::Flapping => 30,
         })
     }
@@ -252,6 +256,7 @@ impl Stage<'_> {
                 let within = if self.is_quick { QUICKLY_GONE } else { USUALLY_GONE };
                 exact_everywhere(&self.world, within).await;
             }
+            Scenario::SlowStart => self.start_beside_a_frozen_node().await,
             Scenario::Stop => {
                 let node = self.cluster.node(1);
                 let stopped = Instant::now();
@@ -309,6 +314,20 @@ impl Stage<'_> {
                 Wish::Vanish
             });
         }
+    }
+
+    async fn start_beside_a_frozen_node(&self) {
+        let (starting, frozen) = (self.cluster.node(0), self.cluster.node(1));
+        starting.kill();
+        frozen.freeze();
+        for node in [0, 1] {
+            self.world.departures.node_failed(node, REPLICATED);
+        }
+        let thaw = async {
+            self.detect(1, Instant::now()).await;
+            frozen.thaw();
+        };
+        tokio::join!(self.start(starting), thaw);
     }
 
     /// Starts a node and waits until it is ready and has the data of the others.
