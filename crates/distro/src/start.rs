@@ -257,9 +257,8 @@ impl Start {
             let waited = now.since(loading.began);
             let is_loaded = loading.is_complete && loading.again.is_none();
             let verdict = gate::judge(&progress, is_loaded, waited, limit);
-            let is_shut = matches!(verdict, Verdict::Closed | Verdict::LoadAllFrom(_))
-                && !gate::makes_progress(&progress);
-            if is_shut && waited >= limit && !std::mem::replace(&mut loading.is_barred, true) {
+            let is_stalled = gate::is_stalled(verdict, &progress);
+            if is_stalled && waited >= limit && !std::mem::replace(&mut loading.is_barred, true) {
                 turn.push(Effect::Report(Report::Barred));
             }
             (verdict, waited, loading.from.filter(|_| loading.is_complete))

@@ -100,8 +100,13 @@ pub(crate) fn judge(peers: &[PeerProgress], all_loaded: bool, waited: Millis, li
     }
 }
 
+/// True when the member waits, and no data comes.
+pub(super) fn is_stalled(verdict: Verdict, peers: &[PeerProgress]) -> bool {
+    matches!(verdict, Verdict::Closed | Verdict::LoadAllFrom(_)) && !peers.iter().any(|p| p.has_sent_lately)
+}
+
 /// True while snapshots arrive, and while this member catches up with the logs after them.
-pub(super) fn makes_progress(peers: &[PeerProgress]) -> bool {
+fn makes_progress(peers: &[PeerProgress]) -> bool {
     peers.iter().any(|p| p.has_sent_lately) && peers.iter().any(|p| p.is_reachable() && !p.is_loaded)
 }
 
@@ -240,6 +245,14 @@ mod tests {
         assert_eq!(at(&alone, false, 20_000), Verdict::OpenByLimit);
         let two = [peer(1, Contact::Loading, true), peer(2, Contact::Refused, false)];
         assert_eq!(at(&two, false, 0), Verdict::Open);
+    }
+
+    #[test]
+    fn a_start_is_not_stalled_while_the_versioned_rows_arrive() {
+        let mut peers = [peer(1, Contact::Ready, true)];
+        assert!(is_stalled(at(&peers, false, 20_000), &peers));
+        peers[0].has_sent_lately = true;
+        assert!(!is_stalled(at(&peers, false, 20_000), &peers));
     }
 
     #[test]
