@@ -2,7 +2,7 @@
 # Starts three real nodes, puts them under load, breaks them in turn and checks every list that they return.
 # docs/reliability.md has the rules and the results.
 #
-#   scripts/chaos.sh                        all scenarios: 2,000 gRPC and 500 HTTP providers; about ten minutes.
+#   scripts/chaos.sh                        all scenarios: 2,000 gRPC and 500 HTTP providers; about 15 minutes.
 #                                           Needs root, because the nodes run in network namespaces
 #   scripts/chaos.sh --quick                100 providers, without network cuts, the Rust SDK and root; about four minutes
 #   scripts/chaos.sh --scenario NAME        only this one (repeatable): quiet rolling kill restart drop loss stop partition
