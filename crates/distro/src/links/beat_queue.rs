@@ -1,9 +1,10 @@
 //! Beats that wait on one link.
 //!
 //! Nobody acknowledges a beat. So the beats that may have been lost with a broken link are told again on the next one.
-//! This is harmless: a silent row counts as silent a moment later.
+//! This is harmless: a silent row counts as silent a moment later. That moment counts from the first telling, or a link that
+//! breaks again and again would keep a dead instance alive.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 
 use rollcall_core::{MemberId, Millis, RowKey, ServiceKey};
 
@@ -22,16 +23,19 @@ const IN_DOUBT: Millis = Millis::secs(2);
 /// The service of a row, and its owner if that is another member than the peer.
 type Target = (Option<MemberId>, ServiceKey);
 
+/// The rows of one service. A beat that is told again has the time when it was first told.
+type Beats = BTreeMap<RowKey, Option<Millis>>;
+
 /// The beats of one link. Without a link they wait for the next one.
 #[derive(Debug, Default)]
 pub(crate) struct BeatQueue {
-    rows: BTreeMap<Target, BTreeSet<RowKey>>,
+    rows: BTreeMap<Target, Beats>,
     n_rows: usize,
     n_bytes: usize,
     /// When the first beat came.
     since: Option<Millis>,
     /// Beats that were told a moment ago, each with that time.
-    told: VecDeque<(Millis, Target, BTreeSet<RowKey>)>,
+    told: VecDeque<(Millis, Target, Beats)>,
     n_told: usize,
 }
 
@@ -48,15 +52,27 @@ impl BeatQueue {
 
     /// Adds the beat of a row. False when too many wait.
     pub(crate) fn add(&mut self, target: Target, row: RowKey, now: Millis) -> bool {
+        self.enqueue(target, row, None, now)
+    }
+
+    fn enqueue(&mut self, target: Target, row: RowKey, first_told: Option<Millis>, now: Millis) -> bool {
         if self.n_rows >= MAX_BEATS || self.n_bytes >= MAX_BYTES {
             return false;
         }
         self.since.get_or_insert(now);
         let n_bytes = row.size();
-        if self.rows.entry(target).or_default().insert(row) {
-            self.n_rows += 1;
-            self.n_bytes += n_bytes;
-        }
+        let waiting = self
+            .rows
+            .entry(target)
+            .or_default()
+            .entry(row)
+            .or_insert_with(|| {
+                self.n_rows += 1;
+                self.n_bytes += n_bytes;
+                first_told
+            });
+        // The newer beat counts.
+        *waiting = waiting.zip(first_told).map(|(one, other)| one.max(other));
         true
     }
 
@@ -72,8 +88,8 @@ impl BeatQueue {
             && entry.key().0 == owner
         {
             let n_service = entry.key().1.size();
-            let mut keys = BTreeSet::new();
-            while let Some(key) = entry.get().first()
+            let mut keys = Beats::new();
+            while let Some((key, _)) = entry.get().first_key_value()
                 && batch.add(key.size() + if keys.is_empty() { n_service } else { 0 })
             {
                 self.n_bytes -= key.size();
@@ -88,7 +104,7 @@ impl BeatQueue {
             };
             self.n_rows -= keys.len();
             self.n_told += keys.len();
-            rows.push(((&target.1).into(), keys.iter().map(Into::into).collect()));
+            rows.push(((&target.1).into(), keys.keys().map(Into::into).collect()));
             self.told.push_back((now, target, keys));
         }
         self.forget_told(now);
@@ -103,18 +119,20 @@ impl BeatQueue {
     pub(crate) fn tell_again(&mut self, now: Millis) {
         self.forget_told(now);
         self.n_told = 0;
-        for (_, target, keys) in std::mem::take(&mut self.told) {
-            for row in keys {
-                self.add(target.clone(), row, now);
+        for (told, target, keys) in std::mem::take(&mut self.told) {
+            for (row, first_told) in keys {
+                let first_told = first_told.unwrap_or(told);
+                if now.since(first_told) <= IN_DOUBT {
+                    self.enqueue(target.clone(), row, Some(first_told), now);
+                }
             }
         }
     }
 
     /// Forgets beats that have arrived by now, and the oldest when there are too many.
     fn forget_told(&mut self, now: Millis) {
-        let is_over = |told: &(Millis, Target, BTreeSet<RowKey>), n: usize| {
-            now.since(told.0) > IN_DOUBT || n > MAX_BEATS
-        };
+        let is_over =
+            |told: &(Millis, Target, Beats), n: usize| now.since(told.0) > IN_DOUBT || n > MAX_BEATS;
         while self.told.front().is_some_and(|told| is_over(told, self.n_told))
             && let Some((.., keys)) = self.told.pop_front()
         {
@@ -162,6 +180,19 @@ mod tests {
         assert_eq!(ports(queue.next(Millis(3_300))), [2, 4, 3]);
         queue.tell_again(Millis(9_000));
         assert_eq!((queue.len(), queue.due()), (0, None));
+    }
+
+    #[test]
+    fn a_link_that_keeps_breaking_repeats_only_recent_beats() {
+        let mut queue = BeatQueue::default();
+        queue.add(target("s"), row(1), Millis(0));
+        queue.add(target("s"), row(2), Millis(0));
+        assert_eq!(ports(queue.next(Millis(100))), [1, 2]);
+        queue.add(target("s"), row(2), Millis(1_500));
+        for (broken, told) in [(1_500, vec![1, 2]), (3_000, vec![2]), (4_500, vec![])] {
+            queue.tell_again(Millis(broken));
+            assert_eq!(ports(queue.next(Millis(broken + 100))), told);
+        }
     }
 
     #[test]
