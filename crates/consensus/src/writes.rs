@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::future::join_all;
+use futures_util::stream::{FuturesUnordered, StreamExt};
 use openraft::error::{ClientWriteError, RaftError};
 use tokio::sync::mpsc::error::TrySendError;
 use tokio::sync::{Semaphore, mpsc, oneshot};
@@ -265,35 +266,43 @@ fn pieces(write: &Write, parcel: WriteId) -> Vec<Piece> {
 
 /// Puts writes together into entries, as long as the store runs.
 async fn run(group: Arc<Group>, mut queue: mpsc::Receiver<Waiting>) {
-    let places = Arc::new(Semaphore::new(UNDER_WAY));
-    let mut next = None;
+    // Tasks of their own would begin in any order, and so would the writes of one import.
+    let (mut under_way, mut left_over) = (FuturesUnordered::new(), None);
     loop {
-        let Ok(place) = places.clone().acquire_owned().await else {
-            return; // Never closed.
-        };
-        let first = match next.take() {
-            Some(first) => first,
-            None => match queue.recv().await {
-                Some(first) => first,
+        tokio::select! {
+            biased;
+            Some(()) = under_way.next() => {}
+            batch = next_batch(&mut queue, &mut left_over), if under_way.len() < UNDER_WAY => match batch {
+                Some(batch) => under_way.push(send(&group, batch)),
                 None => return,
             },
-        };
-        let mut size = size_of(&first);
-        let mut batch = vec![first];
-        while let Ok(waiting) = queue.try_recv() {
-            size += size_of(&waiting);
-            if size > ENTRY_MAX - ROOM {
-                next = Some(waiting);
-                break;
-            }
-            batch.push(waiting);
         }
-        let group = group.clone();
-        tokio::spawn(async move {
-            send(&group, batch).await;
-            drop(place);
-        });
     }
+}
+
+/// Waits for writes, and takes as many as fit into an entry. `left_over` keeps the first one that does not fit.
+///
+/// # Cancellation
+/// Nothing is lost.
+async fn next_batch(
+    queue: &mut mpsc::Receiver<Waiting>,
+    left_over: &mut Option<Waiting>,
+) -> Option<Vec<Waiting>> {
+    let first = match left_over.take() {
+        Some(first) => first,
+        None => queue.recv().await?,
+    };
+    let mut size = size_of(&first);
+    let mut batch = vec![first];
+    while let Ok(waiting) = queue.try_recv() {
+        size += size_of(&waiting);
+        if size > ENTRY_MAX - ROOM {
+            *left_over = Some(waiting);
+            break;
+        }
+        batch.push(waiting);
+    }
+    Some(batch)
 }
 
 /// Size of a write in an entry, in bytes.
