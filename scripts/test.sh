@@ -250,8 +250,8 @@ run_renew-instructions() {
   RENEW_INSTRUCTIONS=1 with_binary run_tests 'cluster-tests/timed' --nocapture instructions::
 }
 
-# Attacks run one after the other. The other tests of this layer run beside them.
-run_hostile() { with_binary run_tests 'cluster-tests/hostile' --show-output --test-threads 3; }
+# An attack compares response times with those before it, so no other test may begin beside it.
+run_hostile() { with_binary run_tests 'cluster-tests/hostile' --show-output --test-threads 1; }
 
 run_hostile-full() { with_fast_binary run_tests 'cluster-tests/hostile' --ignored --nocapture --test-threads 1; }
 
