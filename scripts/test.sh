@@ -507,7 +507,7 @@ finish() {
     grep -a -E -A 6 '^(Error|error|FAILED)|FAILED$|panicked at' "$logs/$name.log" | cut -c 1-300 | tail -n 60 || true
   done
   for name in $(failed_layers); do
-    { grep -a 'FAILED$' "$logs/$name.log" || tail -n 3 "$logs/$name.log"; } | cut -c 1-300 | sed -n "1,10s/^/failed in $name: /p"
+    { grep -a -E '. FAILED$|panicked at' "$logs/$name.log" || tail -n 3 "$logs/$name.log"; } | cut -c 1-300 | sed -n "1,10s/^/failed in $name: /p"
   done
   [ ! -f "$work/skipped" ] || cat "$work/skipped"
   awk '{ printf "%-14s %5d s, %5d s of CPU time\n", $1, $4, $5; passed += $2; failed += $3 }

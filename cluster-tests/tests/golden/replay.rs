@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
-use cluster_tests::Cluster;
-use cluster_tests::wait::PAUSE;
+use cluster_tests::wait::{PAUSE, try_eventually};
+use cluster_tests::{Cluster, ClusterBuilder};
+use reqwest::Method;
 use serde_json::{Value, json};
 
 use crate::case::{Call, Case};
@@ -43,6 +44,11 @@ const BEFORE_OR_AFTER_CHECK: [&str; 3] = [
     "/response/body/healthy",
 ];
 
+/// The nodes of all files share the processors, and a recorded client does not try again. So no node may refuse as overloaded.
+fn nodes(n_nodes: usize) -> ClusterBuilder {
+    Cluster::builder(n_nodes).flag("--busy-after", "0s")
+}
+
 /// Returns the answers to all cases of a file, with the recorded ones.
 ///
 /// # Errors
@@ -50,7 +56,7 @@ const BEFORE_OR_AFTER_CHECK: [&str; 3] = [
 pub(crate) async fn replay(file: &'static str) -> Result<Vec<(Case, Comparison)>> {
     let cases = files::load(file)?;
     let is_about_configurations = files::is_about_configurations(file);
-    let mut cluster = Cluster::builder(if file == "http_cluster_of_three" { 3 } else { 1 });
+    let mut cluster = nodes(if file == "http_cluster_of_three" { 3 } else { 1 });
     if is_about_configurations {
         cluster = cluster.flag("--trusted-proxies", &PROXY.to_string());
     }
@@ -86,7 +92,7 @@ pub(crate) async fn replay(file: &'static str) -> Result<Vec<(Case, Comparison)>
         if (file, case.name.as_str()) == (OTHER_SERVER.0, OTHER_SERVER.1) {
             let [flag, value] = OTHER_SERVER.2;
             run.connections.clear();
-            run.cluster = Cluster::builder(1).flag(flag, value).start().await;
+            run.cluster = nodes(1).flag(flag, value).start().await;
             run.http = Replayer::new(run.cluster.nodes(), is_about_configurations)?;
         }
         tokio::time::sleep(case.wait).await;
@@ -114,7 +120,7 @@ struct Run {
     cluster: Cluster,
     /// Values of earlier answers.
     captured: Ids,
-    /// Until this time the server may not have noticed a closed connection.
+    /// Until this time the lists may still have the rows of a closed connection.
     settles_until: Instant,
 }
 
@@ -262,12 +268,23 @@ impl Run {
             Before::Open => {}
             Before::AcknowledgePushes(is_on) => connection.acknowledge_pushes(is_on),
             Before::AnswerResets(is_on) => connection.answer_resets(is_on),
-            Before::Close => {
-                self.connections.remove(letter);
-                self.settles_until = Instant::now() + SETTLED_WITHIN;
-            }
+            Before::Close => self.close(letter).await?,
         }
         Ok(())
+    }
+
+    /// Closes a connection, and waits until the node has noticed it.
+    async fn close(&mut self, letter: &str) -> Result<()> {
+        let id = self.connections.remove(letter).context("no connection")?.id;
+        self.settles_until = Instant::now() + SETTLED_WITHIN;
+        let http = self.cluster.node(0).http();
+        try_eventually(SETTLED_WITHIN, || async {
+            let request = http.request(Method::GET, "/nacos/v2/core/loader/current");
+            let open = http.send(request).await?.with_status(200)?;
+            ensure!(!open.text.contains(&id), "the node still has {id}");
+            Ok(())
+        })
+        .await
     }
 
     /// Replaces `<connectionId of X>` in parameters by the id of our connection X.
