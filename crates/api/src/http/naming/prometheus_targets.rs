@@ -106,26 +106,28 @@ impl<'a> Target<'a> {
         ];
         let mut labels: BTreeMap<_, _> = own.map(|(name, value)| (name.to_owned(), value)).into();
         let pairs = instance.metadata.iter();
-        let mut pairs: Vec<_> = pairs.filter(|(key, _)| !is_reserved(&label(key))).collect();
+        let mut named: Vec<_> = pairs
+            .map(|(key, value)| (!is_label(key), key, label(key), value.as_str()))
+            .filter(|(_, _, name, _)| !is_reserved(name))
+            .collect();
         // Handle keys that are legal names first, so that `a.b` cannot take the label `a_b`. So the result does not
         // depend on the order of the metadata.
-        pairs.sort_unstable_by_key(|(key, _)| (!is_label(key), key));
+        named.sort_unstable();
         // The last number of each label that several keys need. Counting from the start each time would take a time with
         // the square of their number.
         let mut numbers = HashMap::new();
-        for (key, value) in pairs {
-            if is_label(key) {
-                labels.entry(key.to_string()).or_insert(value);
+        for (is_renamed, _, name, value) in &named {
+            if !is_renamed {
+                labels.entry(name.clone()).or_insert(*value);
                 continue;
             }
-            let name = label(key);
             let mut free = name.clone();
             let number = numbers.entry(name).or_insert(1);
             while labels.contains_key(&free) {
                 *number += 1;
-                free = format!("{}_{number}", label(key));
+                free = format!("{name}_{number}");
             }
-            labels.insert(free, value);
+            labels.insert(free, *value);
         }
         let Instance { ip, port, .. } = instance;
         let is_bare_v6 = ip.contains(':') && !ip.starts_with('[');
@@ -153,7 +155,7 @@ fn is_label(text: &str) -> bool {
         && text.chars().all(|c| c.is_ascii_alphanumeric() || c == '_')
 }
 
-/// The label for a key that is not a legal name. Other characters become underscores.
+/// The label for a key. Characters that a name cannot have become underscores.
 fn label(key: &str) -> String {
     let underscored = |c: char| if c.is_ascii_alphanumeric() { c } else { '_' };
     let mut name: String = key.chars().map(underscored).collect();
