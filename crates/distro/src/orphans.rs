@@ -3,13 +3,13 @@
 
 pub(crate) mod grace_periods;
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
 use rollcall_core::events::{Cause, Provenance};
 use rollcall_core::registry::{ClientId, RowOp, Source};
-use rollcall_core::{Count, MemberId, Metrics, Millis, Registry, RowKey, ServiceKey};
+use rollcall_core::{Count, MemberId, Metrics, Millis, Registry, RowKey, ServiceKey, Stamp};
 
 use crate::config::DistroConfig;
 use crate::epoch::Process;
@@ -33,7 +33,7 @@ pub(crate) struct Orphans {
     graces: Graces,
     /// Orphans from the copy on disk that no other member has shown, each with the hash of its row. Empty once this
     /// member serves.
-    only_in_copy: Mutex<BTreeSet<(ClientId, ServiceKey, u64)>>,
+    only_in_copy: Mutex<BTreeMap<(ClientId, ServiceKey, u64), Stamp>>,
     dropped: Count,
 }
 
@@ -149,7 +149,7 @@ impl Orphans {
                 // A member that has lost sight of this one may still show what this one has withdrawn meanwhile.
                 && !self.has_opened(client)
             {
-                self.note_shown(by, client, &service, &instance.row_key());
+                self.note_shown(by, client, &service, &instance.row_key(), stamp);
                 turn.with_provenance(Provenance::at(origin, Cause::Repair), |turn| {
                     self.registry
                         .apply_publish(Source::Orphans, client, &service, instance, stamp, turn);
@@ -158,7 +158,7 @@ impl Orphans {
         }
     }
 
-    fn note_shown(&self, by: ShownBy, client: ClientId, service: &ServiceKey, row: &RowKey) {
+    fn note_shown(&self, by: ShownBy, client: ClientId, service: &ServiceKey, row: &RowKey, stamp: Stamp) {
         let key = (client, service.clone(), row.stable_hash(service));
         let mut only_in_copy = self.only_in_copy.lock();
         if by == ShownBy::Member {
@@ -169,16 +169,16 @@ impl Orphans {
             .iter()
             .all(|holder| holder.client != client)
         {
-            only_in_copy.insert(key);
+            only_in_copy.insert(key, stamp);
         }
     }
 
-    /// Ends the start from a copy on disk. `has_loaded`: a member that serves, and whose copy was newer, has shown all its
-    /// orphans. So the orphans that only the copy of this member has were removed after this copy was written.
-    pub(crate) fn end_copy(&self, has_loaded: bool, turn: &mut Turn<'_>) {
+    /// Ends the start from a copy on disk. Of the orphans that only this copy has, drops those that were removed after it
+    /// was written. `was_removed` gets the member of the connection, and the hybrid time of the registration.
+    pub(crate) fn end_copy(&self, was_removed: impl Fn(MemberId, Millis) -> bool, turn: &mut Turn<'_>) {
         let only_in_copy = std::mem::take(&mut *self.only_in_copy.lock());
-        if has_loaded {
-            for (client, service, hash) in only_in_copy {
+        for ((client, service, hash), stamp) in only_in_copy {
+            if was_removed(client.origin, Millis(stamp.time >> 16)) {
                 self.registry.drop_orphan(client, &service, hash, turn);
             }
         }

@@ -38,6 +38,8 @@ const READ_LIMIT: Millis = Millis::secs(30);
 /// A copy is older than this many of the longest waits only if its disk hangs or nothing has changed: one until the next
 /// copy is begun, one in which it is written, and one more.
 const COPIES_APART: u64 = 3;
+/// A copy may lack what was registered at another member so shortly before it was begun.
+const REPLICATION_LAG: Millis = Millis::secs(5);
 
 /// The copy of this member, and what the others say of theirs.
 pub(crate) struct Copies {
@@ -258,8 +260,17 @@ impl Copies {
         let lacks_rows = |peer: &PeerProgress| !peer.is_loaded && peer.contact != Contact::Refused;
         let keeps_all =
             read.is_apart || peers.iter().any(lacks_rows) || self.config.faults.has(Fault::CopyBesideLive);
-        self.orphans
-            .end_copy(source.is_some_and(has_newer) && !keeps_all, turn);
+        let newer_source = source.filter(|source| has_newer(source) && !keeps_all);
+        // That a member lacks a row shows its removal only if the registration had reached that member.
+        let was_removed = |origin: MemberId, registered: Millis| {
+            let is_newer_origin = |peer: &PeerProgress| peer.id == origin && peer.copy_rank() >= read.begun;
+            newer_source.is_some_and(|source| {
+                !source.has_started_cold()
+                    || source.copy_rank() >= Some(registered + REPLICATION_LAG)
+                    || peers.iter().any(is_newer_origin)
+            })
+        };
+        self.orphans.end_copy(was_removed, turn);
         for origin in read.told_of {
             let graces = self.orphans.graces();
             graces.grant_rest(origin, self.config.longest_grace(), turn.now.mono);
