@@ -10,7 +10,7 @@ use super::Broken;
 use super::invariants::BEAT_GRACE;
 use super::names::OldAnswer;
 use super::network::SETTLED;
-use super::oracle::State;
+use super::oracle::{Home, State};
 use super::world::World;
 
 /// Rows that live, each with the time since when it does.
@@ -20,6 +20,10 @@ pub(super) type LiveRows = BTreeMap<(ServiceKey, RowKey), u64>;
 #[derive(Clone, Debug, Default)]
 pub(super) struct Floor {
     rows: LiveRows,
+    /// When all nodes ended.
+    laid_at: u64,
+    /// The rows that a connection has registered since, each with the first such time.
+    returned: LiveRows,
     /// The time in the snapshot.
     written: u64,
     /// When the node was first seen serving.
@@ -52,6 +56,7 @@ impl World {
     pub(super) fn lay_floor(&mut self, n: usize) {
         let floor = self.slots[n].copy.as_ref().map(|copy| Floor {
             rows: copy.live_rows.clone(),
+            laid_at: self.now,
             written: copy.begun.wall.0,
             ..Floor::default()
         });
@@ -100,9 +105,14 @@ impl World {
         floor.serves_since = floor.serves_since.or(serves.then_some(now));
         floor.met_at = floor.met_at.or(has_met.then_some(now));
         let promises = &self.oracle.rows;
-        floor
-            .rows
-            .retain(|row, since| promises[row].state == State::Alive { since: *since });
+        floor.rows.retain(|row, since| {
+            let promise = &promises[row];
+            // The row of a client that returns replaces that of the snapshot, and ends with its connection.
+            let has_moved_on = matches!(promise.home, Home::Connection(_))
+                && promise.home_since > floor.laid_at
+                && *floor.returned.entry(row.clone()).or_insert(promise.home_since) != promise.home_since;
+            promise.state == State::Alive { since: *since } && !has_moved_on
+        });
         // From then on the rules for cut networks say what the node must list.
         let begun = floor.serves_since.zip(floor.met_at).map(|(a, b)| a.max(b));
         if begun.is_some_and(|begun| now > begun + BEAT_GRACE) {

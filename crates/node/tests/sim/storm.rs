@@ -1,6 +1,7 @@
 //! Faults that overlap: all nodes restart with new addresses while links are cut, clocks step, and a process starves.
 
 use super::network::Cuts;
+use super::oracle::{Home, State};
 use super::world::{Event, World};
 
 /// All faults of a storm are over so long after its begin.
@@ -84,8 +85,13 @@ impl World {
         let (down, spread) = (self.rng.u64(500..15_000), [4_000, 40_000][self.rng.usize(0..2)]);
         self.lose_power(down, spread);
         // What the snapshots must bring back is for `snapshot_floor` to say.
-        for promise in self.oracle.rows.values_mut() {
+        for (row, promise) in &mut self.oracle.rows {
             promise.replicated_at = None;
+            let copies = self.slots.iter().filter_map(|slot| slot.copy.as_ref());
+            let mut versions = copies.filter_map(|copy| copy.live_rows.get(row));
+            let is_on_a_disk = versions.any(|since| promise.state == State::Alive { since: *since });
+            // Heartbeats do not repeat a change that no disk has. They keep the earlier version.
+            promise.is_contested |= !is_on_a_disk && !matches!(promise.home, Home::Connection(_));
         }
         self.clients_die(self.now + down, false);
     }
