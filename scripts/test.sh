@@ -402,7 +402,7 @@ run_release() {
   dir=$(mktemp -d)
   trap 'rm -rf "$dir"' EXIT
   scripts/release.sh --into "$dir"
-  (cd "$dir" && sha256sum --check --quiet SHA256SUMS && tar -xzf rollcall-*-linux-*.tar.gz --strip-components 1)
+  (cd "$dir" && sha256sum --check --quiet SHA256SUMS && tar -xzf rollcall-[0-9]*-linux-*.tar.gz --strip-components 1)
   unshare --net python3 cluster-tests/deploy/archive.py "$dir/rollcall"
   test_package "$dir/rollcall"
   RELEASE_FILES=$dir in_docker "$dir/rollcall" - release
