@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds the program of a release, and prints its path. It has its own C library (musl), so it runs on every Linux
-# with this kind of processor. Needs rustup and Python, and about an hour of CPU time.
+# with this kind of processor. Needs rustup and Python, and one to two hours of CPU time.
 #
 # The build has profile-guided optimisation: a first program counts its branches under the loads of bench/compare/train.py,
 # and the second one is compiled with these counts. The loads use ports of loopback from 23848 on.

@@ -20,7 +20,7 @@
 #   scripts/test.sh --rnacos       also rnacos: builds r-nacos, and runs the scenarios of the Rust client against it
 #   scripts/test.sh --migration    also migration: applications move from your Nacos, and back. --all has it only with
 #                                  NACOS_ADDRESSES (cluster-tests/ecosystem/README.md)
-#   scripts/test.sh --sim          also sim: many seeds of the simulations and a million inputs for each decoder; an hour
+#   scripts/test.sh --sim          also sim: many seeds of the simulations and a million inputs for each decoder; hours
 #   scripts/test.sh --only NAME    one layer (repeatable)
 #
 # The script installs everything that it needs besides Rust (packages of Python and Node, Chromium; a JDK and
