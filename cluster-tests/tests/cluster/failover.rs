@@ -674,6 +674,16 @@ async fn a_client_deregisters_instances_that_came_from_the_disk() -> Result<()> 
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_deregistered_instance_does_not_come_back_from_an_older_copy_on_disk() -> Result<()> {
+    restart_after_a_deregistration(3).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_deregistered_instance_does_not_come_back_while_its_member_stays_down() -> Result<()> {
+    restart_after_a_deregistration(2).await
+}
+
+/// Only the snapshot of the first node has an instance of the third. Then the first `n_nodes` start again.
+async fn restart_after_a_deregistration(n_nodes: usize) -> Result<()> {
     let (cluster, service) = (with_long_grace().await, Service::unique("left"));
     let (client, instance) = (cluster.node(2).client().await?, Instance::at("10.9.0.3", 1));
     client.register(&service, &instance).await?;
@@ -686,8 +696,9 @@ async fn a_deregistered_instance_does_not_come_back_from_an_older_copy_on_disk()
             cluster.eventually_listed(&service, &NO_ADDRESS).await;
         }
     }
-    cluster.nodes().iter().for_each(Node::start);
-    for node in cluster.nodes() {
+    let nodes = &cluster.nodes()[..n_nodes];
+    nodes.iter().for_each(Node::start);
+    for node in nodes {
         node.ready().await;
         node.http().list(&service).await?.expect(&NO_ADDRESS)?;
     }

@@ -261,13 +261,12 @@ impl Copies {
         let keeps_all =
             read.is_apart || peers.iter().any(lacks_rows) || self.config.faults.has(Fault::CopyBesideLive);
         let newer_source = source.filter(|source| has_newer(source) && !keeps_all);
-        // That a member lacks a row shows its removal only if the registration had reached that member.
+        // The last registrations at this member may not have reached the source, so their absence there shows no removal.
         let was_removed = |origin: MemberId, registered: Millis| {
-            let is_newer_origin = |peer: &PeerProgress| peer.id == origin && peer.copy_rank() >= read.begun;
             newer_source.is_some_and(|source| {
                 !source.has_started_cold()
                     || source.copy_rank() >= Some(registered + REPLICATION_LAG)
-                    || peers.iter().any(is_newer_origin)
+                    || origin != self.registry.me()
             })
         };
         self.orphans.end_copy(was_removed, turn);
