@@ -21,7 +21,7 @@ pub const LONG: usize = 64 << 10;
 /// Size from which on a shared text is a piece of its own, in bytes. A shorter one costs less to copy.
 pub(crate) const SHARED: usize = 8 << 10;
 /// Number of bytes of a long text after which other tasks run.
-const PAUSE_AFTER: usize = LONG;
+const PAUSE_AFTER: usize = 256 << 10;
 
 /// A JSON text. Write to it as to a vector of bytes.
 #[derive(Default)]
