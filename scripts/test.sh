@@ -196,7 +196,7 @@ with_program() { "$@" "$ROLLCALL_BIN"; }
 
 # As with_binary, for layers that measure: the program is fully optimised.
 with_fast_binary() {
-  build_soak
+  [ -n "${ROLLCALL_BIN:-}" ] || build_soak
   export ROLLCALL_BIN=${ROLLCALL_BIN:-$target/soak/rollcall}
   "$@"
 }
