@@ -107,7 +107,7 @@ def run_load(options: argparse.Namespace, load: Load, server: Server) -> dict[st
         row = restart.measure(server, options.regload, load, options.scratch)
         return {"cmd": load.step, "label": server.name, "params": load.name, "rows": [row]}
     # The baseline keeps nothing that could be verified.
-    extra = ["--verify", "0"] if server.name == servers.BASELINE and load.step == "register" else []
+    extra = ["--verify", "0"] if server.name == servers.BASELINE and load.step in ("register", "hold") else []
     extra += ["--etcd"] if server.name == servers.ETCD else []
     staying = options.staying.get(server.name)
     with contextlib.nullcontext(staying) if staying else servers.running(server, options.scratch, load.nodes) as target:

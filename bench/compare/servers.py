@@ -55,7 +55,8 @@ def rollcall_with_logins(program: Path) -> Server:
 
 
 def baseline(regload: Path) -> Server:
-    return Server(BASELINE, f"{shlex.quote(str(regload))} null-server --port $PORT", frozenset({Kind.RATE, Kind.PUSH}))
+    command = f"{shlex.quote(str(regload))} null-server --port $PORT"
+    return Server(BASELINE, command, frozenset({Kind.RATE, Kind.PUSH, Kind.CONNECTION}))
 
 
 def rnacos(program: Path) -> Server:
