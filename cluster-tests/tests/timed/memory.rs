@@ -178,11 +178,12 @@ async fn long_lists_for_many_readers_need_little_memory() -> Result<()> {
     const LIMIT: u64 = 128 * MIB;
     let cluster = node_with(LIMIT).await;
     let (node, long) = (cluster.node(0), Service::unique("long"));
-    let (http, providers) = (node.http(), try_join_all((0..4).map(|_| node.client())).await?);
+    let (http, providers) = (node.http(), try_join_all((0..8).map(|_| node.client())).await?);
     // They connect first: with its program and the list, the node is near the share at which it refuses new clients.
     let readers = try_join_all((0..12).map(|_| node.client())).await?;
     for (at, provider) in providers.iter().enumerate() {
-        let mut hosts = heavy(4_000, &long);
+        // With this limit, a request may have 4 MiB.
+        let mut hosts = heavy(2_000, &long);
         for host in &mut hosts {
             host.ip = format!("10.19.2.{at}");
         }
