@@ -205,3 +205,33 @@ async fn a_damaged_copy_does_not_stop_the_start() -> Result<()> {
     );
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_late_snapshot_brings_back_nothing_that_was_deregistered_meanwhile() -> Result<()> {
+    let (cluster, service) = (Cluster::start(3).await, Service::unique("late"));
+    let [staying, connected, beating] = [1, 2, 3].map(|port| Instance::at("10.9.0.4", port));
+    let (early, late) = (&cluster.nodes()[..2], cluster.node(2));
+    let provider = late.client().await?;
+    for node in early {
+        node.terminate();
+        node.wait_exit(30 * SECOND).await;
+    }
+    provider
+        .batch(&service, &[staying.clone(), connected.clone()])
+        .await?;
+    late.http().register(&service, &beating).await?;
+    late.terminate();
+    late.wait_exit(30 * SECOND).await;
+
+    early.iter().for_each(Node::start);
+    for node in early {
+        node.ready().await;
+    }
+    early[0].client().await?.deregister(&service, &connected).await?;
+    early[1].http().deregister(&service, &beating).await?;
+    late.start();
+    late.ready().await;
+    late.http().list(&service).await?.expect(&[staying.address()])?;
+    cluster.eventually_listed(&service, &[staying.address()]).await;
+    Ok(())
+}

@@ -47,7 +47,10 @@ async fn one_writer(cluster: &Cluster, slower: Duration) -> Result<()> {
     let [write, sync] = [writes, syncs].map(|times| times.quantile(0.5).unwrap_or_default());
     let ratio = write.div_duration_f64(sync);
     println!("one writer: median {write:?}, {ratio:.1} times that of a sync ({sync:?})");
-    ensure!(write > slower, "a write is faster than its fsync; LD_PRELOAD cannot slow a static program down");
+    ensure!(
+        write > slower,
+        "a write is faster than its fsync; LD_PRELOAD cannot slow a static program down"
+    );
     Ok(())
 }
 

@@ -176,6 +176,11 @@ impl Engine {
         self.this.life.basis()
     }
 
+    /// True after a cold start, while the copy of a missing member may still bring rows.
+    pub fn awaits_copies(&self) -> bool {
+        self.unheard.awaits_any()
+    }
+
     /// True when this member serves at this very moment.
     pub fn is_ready_at(&self, now: Now) -> bool {
         self.stage(now) == Stage::Serving

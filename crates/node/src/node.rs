@@ -126,7 +126,7 @@ impl Node {
         let moves = Arc::new(MoveRequests::new(&base, &connections));
         let minority = Arc::new(Minority::new(&base, &connections, &moves));
         let departures = Arc::new(Departures::new(&base, &connections, &minority));
-        let deregistrations = Arc::new(Deregistrations::new(&base, &connections));
+        let deregistrations = Arc::new(Deregistrations::new(&base, &connections, &memory));
         let watches = Watches::new(&base, &connections);
         watches.set_names(base.registry.clone());
         Node {

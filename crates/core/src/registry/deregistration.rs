@@ -65,7 +65,7 @@ impl Registry {
 
     /// Writes the tombstone of a row. It removes the instance with beats too, if the row has one.
     pub fn write_tombstone(&self, service: &ServiceKey, row: &RowKey, cause: Cause, turn: &mut Turn<'_>) {
-        self.edit_existing(service, turn, |edit| {
+        self.edit(service, turn, |edit| {
             edit.because(cause);
             self.write_newest(edit, row, VersionedValue::NoBeat { expired: false });
         });

@@ -118,6 +118,11 @@ impl Unheard {
         self.set_basis(Basis::Cluster, turn);
     }
 
+    /// True while a member may still bring rows.
+    pub(crate) fn awaits_any(&self) -> bool {
+        !self.awaited.lock().members.is_empty()
+    }
+
     /// The rank of the newest copy whose rows are here.
     pub(super) fn copy_rank(&self) -> Option<Millis> {
         self.awaited.lock().copy_rank
@@ -145,7 +150,7 @@ impl Unheard {
 
     /// Asks the members that serve by now for their data, and keeps the rows of the copy from expiring.
     pub(crate) fn tick(&self, turn: &mut Turn<'_>) {
-        if self.life.basis() == Basis::Cluster && self.awaited.lock().members.is_empty() {
+        if self.life.basis() == Basis::Cluster && !self.awaits_any() {
             return;
         }
         let (now, awaited) = (turn.now.mono, self.awaited.lock().clone());

@@ -11,14 +11,16 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 use rollcall_core::events::Cause;
+use rollcall_core::model::service_key::DEFAULT_CLUSTER;
 use rollcall_core::registry::ClientId;
-use rollcall_core::{Count, MemberId, Metrics, Millis, Now, RowKey, ServiceKey};
+use rollcall_core::{Count, Limit, MemberId, Metrics, Millis, Now, RowAddress, RowKey, ServiceKey};
 use rollcall_distro::Fault;
 
 use crate::action::{Action, Ticket};
 use crate::base::Base;
 use crate::clients::connection::{Awaited, Connection};
 use crate::clients::connections::Connections;
+use crate::memory::Memory;
 use crate::request::WriteDone;
 use crate::room::Room;
 use crate::turn::Turn;
@@ -51,16 +53,18 @@ struct Waiting {
 pub(crate) struct Deregistrations {
     base: Arc<Base>,
     connections: Arc<Connections>,
+    memory: Arc<Memory>,
     waiting: Mutex<BTreeMap<PendingRemoval, Waiting>>,
     next_number: AtomicU64,
     evictions: Count,
 }
 
 impl Deregistrations {
-    pub(crate) fn new(base: &Arc<Base>, connections: &Arc<Connections>) -> Self {
+    pub(crate) fn new(base: &Arc<Base>, connections: &Arc<Connections>, memory: &Arc<Memory>) -> Self {
         Deregistrations {
             base: base.clone(),
             connections: connections.clone(),
+            memory: memory.clone(),
             waiting: Mutex::default(),
             next_number: AtomicU64::new(0),
             evictions: Count::default(),
@@ -123,6 +127,36 @@ impl Deregistrations {
         }
         rows.retain(|row| !self.base.registry.has_beats(service, row));
         self.begin(service, rows, Cause::Deregistered, turn)
+    }
+
+    /// Writes the tombstone of a deregistered row that is not here, if the disk snapshot of a missing member may bring it.
+    pub(crate) fn cover_late_snapshots(
+        &self,
+        service: &ServiceKey,
+        address: RowAddress<'_>,
+        turn: &mut Turn<'_>,
+    ) {
+        let Base {
+            registry,
+            engine,
+            limits,
+            ..
+        } = &*self.base;
+        if !engine.awaits_copies()
+            || !engine.is_ready_at(turn.now)
+            || registry.target(service, address).is_some()
+        {
+            return;
+        }
+        let row = RowKey {
+            ip: address.ip.into(),
+            port: address.port,
+            cluster: address.cluster.unwrap_or(DEFAULT_CLUSTER).into(),
+        };
+        // Removals pass the limits that bound registrations.
+        if !self.memory.is_short() && service.size() + row.size() <= limits.max(Limit::RowBytes) {
+            registry.write_tombstone(service, &row, Cause::Deregistered, turn);
+        }
     }
 
     /// Answers `ticket` when a deregistration is complete: at once if `pending` is `None`.

@@ -7,8 +7,8 @@ use rollcall_distro::codec::FORMAT;
 use rollcall_distro::disk_format::CopyPart;
 use rollcall_distro::{CopyTime, UNHEARD_LIMIT};
 use rollcall_node::{
-    Action, Actions, Basis, Call, Effect, HttpWrite, Node, NodeConfig, NodeError, ProbeResult, Subject,
-    Ticket, Verb, Who,
+    Action, Actions, Basis, Call, Effect, HttpWrite, Node, NodeConfig, NodeError, ProbeResult, RowTarget,
+    Subject, Ticket, Verb, Who,
 };
 
 use crate::trio::{ADDRESSES, Trio};
@@ -118,6 +118,35 @@ fn without_a_snapshot_it_says_empty_only_after_five_minutes() {
     assert_eq!(survivor.read(), Err(NodeError::Uninformed));
     survivor.run(2_000);
     assert_eq!(survivor.read(), Ok(0));
+}
+
+#[test]
+fn deregistrations_of_unknown_rows_are_kept_only_while_members_are_awaited() {
+    let mut survivor = Survivor::start(None, ProbeResult::Refused);
+    let is_kept = |Survivor { node, now, .. }: &Survivor, name: &str, ip: &str| {
+        let target = RowTarget {
+            ip: ip.into(),
+            port: 80,
+            cluster: None,
+        };
+        let service = ServiceKey::new("public", "DEFAULT_GROUP", name);
+        node.run(at(*now), &mut Actions::default(), |turn| {
+            node.writes.take(
+                Ticket(1),
+                HttpWrite::Deregister {
+                    service: service.clone(),
+                    target,
+                },
+                turn,
+            )
+        });
+        assert!(!node.registry().is_listed(&service));
+        node.registry().service(&service).is_some()
+    };
+    assert!(is_kept(&survivor, "early", "10.1.0.1"));
+    assert!(!is_kept(&survivor, "long", &"x".repeat(1 << 20)));
+    survivor.run(60_000);
+    assert!(!is_kept(&survivor, "late", "10.1.0.1"));
 }
 
 #[test]
