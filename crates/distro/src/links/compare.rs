@@ -108,7 +108,9 @@ impl Links {
             return;
         }
         let rows = self.registry.rows_with_ids(at, id, &extra);
-        let speaks_for_it = id == peer.id || self.members.relay_of(id) == Some(peer.id);
+        // The peer may have become the relay while these ids were on their way.
+        let is_relayed = self.members.relay_of(id) == Some(peer.id) && !inbound.absent.contains(&id);
+        let speaks_for_it = id == peer.id || is_relayed;
         // Rows that are asked for may be the same instances, published by another connection. No list may lack them
         // meanwhile, so the next digest removes these.
         if speaks_for_it && !is_replaced_later && !self.config.faults.has(Fault::LostRemoval) {

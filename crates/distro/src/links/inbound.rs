@@ -28,6 +28,8 @@ pub(crate) struct Inbound {
     pub(super) link: Option<LinkId>,
     /// How the member starts. It is expected to tell from its first link on.
     pub(super) cold: ColdStart,
+    /// The members that its last digest named as dead. Its ids of their rows lack the orphans.
+    pub(super) absent: Vec<MemberId>,
     /// The member has left. If it comes back, it has another `Inbound`.
     pub(super) is_retired: bool,
     /// The process whose rows are held.

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use rollcall_core::{Latencies, Micros, Millis, Now};
+use rollcall_core::{Latencies, MemberId, Micros, Millis, Now};
 
 use crate::codec::Message;
 use crate::links::beat_queue::BeatQueue;
@@ -42,6 +42,8 @@ pub(crate) struct Outbound {
     pub(super) last_digest: Option<Millis>,
     /// The peer has found a difference. The next digest comes early, to tell whether that is repaired.
     pub(super) has_differed: bool,
+    /// The members that the last digest named as dead.
+    pub(super) absent: Vec<MemberId>,
     pub(super) beats: BeatQueue,
     /// Last sequence number that the peer has acknowledged.
     pub(super) acked: u64,

@@ -205,6 +205,7 @@ impl Links {
                 inbound.is_ack_due = true;
             }
             Frame::Digest { seq, root, absent } => {
+                inbound.absent = absent.iter().map(|(id, _)| MemberId((*id).into())).collect();
                 // While rows of the member become orphans or live again, digests cannot be compared.
                 let is_whole = inbound.loading.is_none() && !self.orphans.graces().is_marking(peer.id);
                 if u64::from(seq) == inbound.applied && is_whole {

@@ -36,13 +36,18 @@ impl Links {
 
     /// True when this member knows the rows of that process of another one, and they differ from `root`.
     pub(super) fn can_correct(&self, origin: MemberId, boot: u64, root: u64, now: Now) -> bool {
-        let Some(peer) = self.peers.get(origin) else {
-            return false;
-        };
-        let is_known = peer.followed().boot == boot
-            && peer.has_agreed(now.mono, self.recent())
-            && !self.orphans.graces().is_marking(origin);
-        is_known && self.registry.digests().root(origin) != root
+        let is_followed = self
+            .peers
+            .get(origin)
+            .is_some_and(|peer| peer.followed().boot == boot);
+        is_followed && self.can_relay(origin, now) && self.registry.digests().root(origin) != root
+    }
+
+    /// True when the rows of another member live here, and were lately the same as there.
+    pub(super) fn can_relay(&self, origin: MemberId, now: Now) -> bool {
+        let peer = self.peers.get(origin);
+        peer.is_some_and(|peer| peer.has_agreed(now.mono, self.recent()))
+            && !self.orphans.graces().is_marking(origin)
     }
 
     /// A relay answers only if it has compared the rows within this time, and only members ask that have heard nothing

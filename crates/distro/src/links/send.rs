@@ -87,7 +87,7 @@ impl Links {
             return Some(frame);
         }
         if let Some(want) = outbound.wants.pop_front() {
-            self.answer(outbound, want);
+            self.answer(outbound, want, now);
         } else if let Some(bucket) = outbound.own_bucket {
             outbound.own_bucket = self.stage_bucket(outbound, bucket, false, now);
         } else if let Some(bucket) = outbound.all_bucket {
@@ -206,14 +206,15 @@ impl Links {
         outbound.has_differed = false;
         let digests = self.registry.digests();
         // Leave out members without a row here: the other side tells if it has some.
-        let absent = digests
+        let (ids, absent) = digests
             .origins()
             .into_iter()
             .filter(|origin| !self.members.has_alive(*origin) && !self.orphans.graces().is_marking(*origin))
             .map(|origin| (origin, digests.root(origin)))
             .filter(|(_, root)| *root != 0)
-            .map(|(origin, root)| (origin.0.into(), root.into()))
-            .collect();
+            .map(|(origin, root)| (origin, (origin.0.into(), root.into())))
+            .unzip();
+        outbound.absent = ids;
         Some(Frame::Digest {
             seq: outbound.sent.into(),
             root: root.into(),
@@ -283,7 +284,7 @@ impl Links {
     }
 
     /// Queues the answer to a question of the peer.
-    fn answer(&self, outbound: &mut Outbound, want: Reply) {
+    fn answer(&self, outbound: &mut Outbound, want: Reply, now: Now) {
         match want {
             Reply::WantBuckets { origin } => {
                 let digests = self.registry.digests().all(MemberId(origin));
@@ -292,14 +293,20 @@ impl Links {
             Reply::WantIds { origin, mut buckets } => {
                 // One bucket at a time, so that the ids of all rows never wait together.
                 let Some(bucket) = buckets.pop() else { return };
-                if !buckets.is_empty() {
-                    outbound.wants.push_front(Reply::WantIds { origin, buckets });
-                }
                 if usize::from(bucket) < N_BUCKETS {
-                    let rows = self.registry.bucket_ids(usize::from(bucket), MemberId(origin));
+                    let id = MemberId(origin);
+                    let rows = self.registry.bucket_ids(usize::from(bucket), id);
+                    // Rows may have become orphans since the question. The peer would take them for removed.
+                    if id != self.registry.me() && !outbound.absent.contains(&id) && !self.can_relay(id, now)
+                    {
+                        return;
+                    }
                     // Of a larger bucket only a part is compared.
                     let rows = rows.into_iter().take(MAX_IDS).collect();
                     outbound.staged.frame(Frame::Ids { origin, bucket, rows });
+                }
+                if !buckets.is_empty() {
+                    outbound.wants.push_front(Reply::WantIds { origin, buckets });
                 }
             }
             Reply::WantRows { origin, bucket, rows } => {
