@@ -264,10 +264,13 @@ impl Start {
             (verdict, waited, loading.from.filter(|_| loading.is_complete))
         };
         let source = source.and_then(|link| progress.iter().find(|peer| peer.id == link.member));
+        // The source sends no orphans of a member that it reaches.
+        let may_lack_rows = source.is_some() && members.iter().any(|m| m.is_death_unconfirmed(now));
         match verdict {
             Verdict::Closed => {}
             Verdict::LoadAllFrom(source) => self.load_from(source, turn),
-            Verdict::Open if self.reads_disk.load(Ordering::Acquire) && waited < limit => {}
+            Verdict::Open if (may_lack_rows || self.reads_disk.load(Ordering::Acquire)) && waited < limit => {
+            }
             Verdict::Open | Verdict::OpenByLimit => {
                 if self.copies.are_settled(&progress, source, waited, turn) {
                     self.open(verdict == Verdict::Open, &progress, source, turn);

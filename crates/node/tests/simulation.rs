@@ -50,7 +50,7 @@ const DARK_FAILED_ONCE: &[u64] = &[
 const DEFAULT_DARK: u64 = 15;
 
 /// The same, of seeds in which faults overlap.
-const STORMY_FAILED_ONCE: &[u64] = &[66, 106, 177, 179, 295, 298, 48, 244, 433];
+const STORMY_FAILED_ONCE: &[u64] = &[66, 106, 177, 179, 295, 298, 48, 244, 433, 229, 249];
 
 const DEFAULT_STORMY: u64 = 15;
 

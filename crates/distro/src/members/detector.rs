@@ -290,11 +290,23 @@ impl MemberTable {
             self.detector.counts.asked.add();
         }
         if let Some(member) = self.peers.get_mut(at) {
+            let answered = (!helpers.is_empty()).then_some(now + self.detector.pace.slow_help());
+            member.watch.witnessed = member.watch.witnessed.or(answered);
             member.watch.asked = Some(Asked {
                 at: now,
                 waiting: helpers,
                 reached_by: None,
             });
+        }
+    }
+
+    /// Asks others about the members that were found dead while nobody could be asked.
+    pub(super) fn ask_witnesses(&mut self, now: Millis) {
+        let is_unasked = |m: &Member| m.is_death_unconfirmed(now) && m.watch.witnessed.is_none();
+        for at in 0..self.peers.len() {
+            if self.peers.get(at).is_some_and(is_unasked) {
+                self.ask_for(at, HELPERS, now);
+            }
         }
     }
 

@@ -124,6 +124,11 @@ impl Member {
         self.death.is_none() && self.said.is_some() && !self.disowns
     }
 
+    /// It has never answered and counts as dead, but others may reach it: its name may lead to an old address here.
+    pub(crate) fn is_death_unconfirmed(&self, now: Millis) -> bool {
+        self.death.is_some() && self.said.is_none() && self.watch.witnessed.is_none_or(|since| now < since)
+    }
+
     /// Clients may be sent to it, also when it does not list this member.
     pub fn takes_clients(&self) -> bool {
         self.death.is_none() && self.said.as_ref().is_some_and(|s| s.ready && !s.leaving)

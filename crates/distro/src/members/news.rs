@@ -24,6 +24,7 @@ impl MemberTable {
                 }
                 self.note_answered(at, now);
                 self.take_words(at, probe, now);
+                self.ask_witnesses(now);
             }
             ProbeResult::Refused => self.note_failed(at, true, now),
             ProbeResult::Missed => self.note_failed(at, false, now),
@@ -83,8 +84,11 @@ impl MemberTable {
             return;
         };
         let Some(state) = found.state else {
-            if let Some(asked) = self.peers.get_mut(at).and_then(|m| m.watch.asked.as_mut()) {
-                asked.waiting.retain(|id| *id != helper);
+            if let Some(Member { watch, .. }) = self.peers.get_mut(at) {
+                watch.witnessed = Some(Millis(0));
+                if let Some(asked) = &mut watch.asked {
+                    asked.waiting.retain(|id| *id != helper);
+                }
             }
             return self.judge(at, now);
         };

@@ -37,6 +37,11 @@ impl Pace {
         Millis(self.interval.0 / 2)
     }
 
+    /// The same if they cannot dial this member, and so answer with its next probes.
+    pub(super) fn slow_help(&self) -> Millis {
+        Millis(self.interval.0 * 2) + self.help()
+    }
+
     /// How long a suspected member has to show that it lives.
     pub(super) fn suspicion(&self) -> Millis {
         Millis(self.interval.0 * u64::from(self.misses.saturating_sub(1)))
@@ -62,6 +67,8 @@ pub(super) struct Watch {
     pub(super) is_refused: bool,
     /// Set while others probe it for this member.
     pub(super) asked: Option<Asked>,
+    /// From this time on, others have had their say on whether it lives. `None` while nobody could be asked.
+    pub(super) witnessed: Option<Millis>,
     /// Since when it may be dead.
     pub(super) suspected: Option<Millis>,
     /// Another member says that the same process refused its connection too.
