@@ -91,7 +91,7 @@ function Service({ service }: { service: Name }) {
                 {t.keptList} <Time value={summary.keptUntil} exact />
               </Banner>
             )}
-            <ServiceWarnings service={service} />
+            <ServiceWarnings service={service} instances={summary?.instances.total ?? 0} />
             <Tabs label={list.title} tabs={tabs} value={tab} onChange={(tab) => setParams({ tab }, 'push')}>
               {tab === 'instances' && <Instances service={service} detail={summary && detail.data} />}
               {tab === 'timeline' && (

@@ -10,12 +10,15 @@ import { Banner } from '@/ui/states';
 import { Time } from '@/ui/Time';
 
 const MOST_REFUSALS = 3;
+/** `why` reads each instance of a service. Above this number, changes of instances wait for the next poll. */
+const MOST_LIVE_INSTANCES = 200;
 
-export function ServiceWarnings({ service }: { service: Schema['Name'] }) {
+export function ServiceWarnings({ service, instances }: { service: Schema['Name']; instances: number }) {
   const t = useMessages(whyMessages);
   // Refusals and subscriptions make no events.
   const { data } = useApi(call('GET', 'why', { query: { ...service, limit: 1 } }), {
-    live: ofService(service),
+    live: (event) =>
+      ofService(service)(event) && (instances <= MOST_LIVE_INSTANCES || event.subject.type !== 'instance'),
     pollMs: 15_000,
   });
   const { protectThreshold, waiting = [], clusters = [] } = data?.services[0] ?? {};
