@@ -40,6 +40,8 @@ pub(crate) struct Unheard {
 #[derive(Clone, Debug, Default)]
 struct Awaited {
     members: BTreeMap<MemberId, AwaitedMember>,
+    /// The random numbers of the processes that were starting when this member began to serve.
+    starting: Vec<u64>,
     /// The rank of the newest copy whose rows are here.
     copy_rank: Option<Millis>,
     /// When this member began to serve.
@@ -103,6 +105,12 @@ impl Unheard {
         };
         let awaited = Awaited {
             members: peers.iter().filter_map(await_member).collect(),
+            starting: self
+                .members
+                .others()
+                .iter()
+                .filter_map(starting_process)
+                .collect(),
             copy_rank,
             since: turn.now.mono,
             until: turn.now.mono + self.config.longest_grace(),
@@ -128,10 +136,14 @@ impl Unheard {
         self.awaited.lock().copy_rank
     }
 
-    /// What this member tells another one of its cold start, while that one may have a better copy, or lacks the same.
+    /// What this member tells another one of its cold start, while that one may have a better copy, lacks the same, or
+    /// still takes part in that start.
     pub(super) fn told_to(&self, id: MemberId) -> Option<ColdStart> {
+        let process = self.members.table().peer(id).and_then(starting_process);
         let awaited = self.awaited.lock();
-        let is_open = awaited.members.contains_key(&id) || self.life.basis() != Basis::Cluster;
+        let is_open = awaited.members.contains_key(&id)
+            || process.is_some_and(|boot| awaited.starting.contains(&boot))
+            || self.life.basis() != Basis::Cluster;
         is_open.then(|| told_rank(awaited.copy_rank))
     }
 
@@ -197,6 +209,14 @@ impl Unheard {
             turn.push(Effect::Report(Report::Basis(basis)));
         }
     }
+}
+
+/// The random number of a member's process, unless it serves.
+fn starting_process(member: &Member) -> Option<u64> {
+    member
+        .said
+        .filter(|said| !said.ready && !said.leaving)
+        .map(|said| said.boot)
 }
 
 fn told_rank(copy_rank: Option<Millis>) -> ColdStart {
