@@ -89,7 +89,7 @@ impl Engine {
                 orphans.clone(),
                 start.clone(),
             ),
-            copy_writer: CopyWriter::new(&this, unheard.clone()),
+            copy_writer: CopyWriter::new(&this, members.clone(), unheard.clone()),
             this,
             members,
             peers,
@@ -179,6 +179,12 @@ impl Engine {
     /// True after a cold start, while the copy of a missing member may still bring rows.
     pub fn awaits_copies(&self) -> bool {
         self.unheard.awaits_any()
+    }
+
+    /// True for some seconds after a member has died. Its copy may have rows that are too young to count as removed only
+    /// because a newer copy lacks them.
+    pub fn has_just_lost_member(&self, now: Now) -> bool {
+        self.copies.has_just_lost_member(now.mono)
     }
 
     /// True when this member serves at this very moment.

@@ -43,6 +43,7 @@ pub use links::inbound::LinkId;
 pub use links::repair_reports::Repair;
 pub use members::member::{Member, MemberState, ProbeResult};
 pub use members::service_owner::OwnershipView;
+pub use members::sides::Sides;
 pub use members::table::MAX_MEMBERS;
 pub use members::watch::Death;
 pub use replication_log::Log;

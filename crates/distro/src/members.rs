@@ -8,11 +8,13 @@
 //! | `detector` | which members to probe, and when one counts as dead |
 //! | `news` | what probes tell of other members |
 //! | `service_owner` | who owns which service |
+//! | `sides` | the two sides of a cut network |
 
 pub(crate) mod detector;
 pub(crate) mod member;
 pub(crate) mod news;
 pub(crate) mod service_owner;
+pub(crate) mod sides;
 pub(crate) mod table;
 #[cfg(test)]
 mod tests;

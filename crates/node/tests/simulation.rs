@@ -20,7 +20,7 @@ const FAILED_ONCE: &[u64] = &[
 /// The same, of seeds in which the member list changes.
 const CHANGING_FAILED_ONCE: &[u64] = &[
     16, 30, 52, 57, 73, 91, 102, 114, 181, 191, 62, 82, 95, 824, 982, 1089, 1096, 1224, 1233, 1613, 1989,
-    2336,
+    2336, 957,
 ];
 
 const DEFAULT_CHANGING: u64 = 10;
@@ -45,13 +45,15 @@ const DEFAULT_PARTITIONED: u64 = 27;
 /// The same, of seeds in which all nodes lose power.
 const DARK_FAILED_ONCE: &[u64] = &[
     2, 4, 21, 46, 74, 10284, 10290, 10403, 10537, 258, 312, 936, 1110, 1382, 2465, 2582, 212, 449, 497, 582,
-    1457, 1774, 1986,
+    1457, 1774, 1986, 1982,
 ];
 
 const DEFAULT_DARK: u64 = 15;
 
 /// The same, of seeds in which faults overlap.
-const STORMY_FAILED_ONCE: &[u64] = &[66, 106, 177, 179, 295, 298, 48, 244, 433, 229, 249];
+const STORMY_FAILED_ONCE: &[u64] = &[
+    66, 106, 177, 179, 295, 298, 48, 244, 433, 229, 249, 1515, 1524, 1730,
+];
 
 const DEFAULT_STORMY: u64 = 15;
 

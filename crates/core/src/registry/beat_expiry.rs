@@ -255,10 +255,11 @@ impl Registry {
             beats.last = beats.last.max(at);
             beats.held = Millis(0);
             let alive = match heard {
-                Heard::Direct => at,
-                Heard::Relayed => at - RELAY_LATE,
+                Heard::Direct => Some(at),
+                Heard::Relayed => Some(at - RELAY_LATE),
+                Heard::Delayed => None,
             };
-            beats.alive = beats.alive.max(Some(alive));
+            beats.alive = beats.alive.max(alive);
         }
     }
 
@@ -271,6 +272,7 @@ impl Registry {
         };
         let own = row.publication(Publisher::Beats);
         let is_heard_elsewhere = own.is_some_and(|own| own.stamp.member != self.me && own.instance.healthy);
+        let is_unhealthy = own.is_some_and(|own| !own.instance.healthy);
         let times = own.map(|own| own.instance.beat_times());
         if let Some(beats) = row.beats.as_deref_mut() {
             if is_heard_elsewhere {
@@ -283,7 +285,8 @@ impl Registry {
         let look = now + times.map_or(Millis(0), |t| nearly_over(t.timeout.min(t.delete)));
         let watch = self.next_version();
         row.beats = Some(Box::new(BeatsHeard {
-            last: now,
+            // An unhealthy row fell silent before now, also for a member that becomes its owner at this moment.
+            last: now - Millis(is_unhealthy.into()),
             alive: None,
             watch,
             look,

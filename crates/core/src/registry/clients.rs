@@ -1,6 +1,7 @@
 //! The rows that each connection publishes, of this member and of all others.
 
-use std::collections::VecDeque;
+use std::cmp::Reverse;
+use std::collections::{BinaryHeap, VecDeque};
 use std::sync::Arc;
 
 use dashmap::DashMap;
@@ -125,6 +126,15 @@ impl Published {
                 .map(|(service, rows)| (service.clone(), rows.rows()))
                 .collect(),
         )
+    }
+
+    /// The same, for readers that may stop early. A heap sorts only as far as they read.
+    pub(crate) fn in_order(&self) -> impl Iterator<Item = (ServiceKey, RowHashes)> + use<> {
+        let services = self.services.iter();
+        let mut heap: BinaryHeap<_> = services
+            .map(|(service, rows)| Reverse((service.clone(), rows.rows())))
+            .collect();
+        std::iter::from_fn(move || Some(heap.pop()?.0))
     }
 
     pub(crate) fn take_all(&mut self) -> Vec<(ServiceKey, RowHashes)> {

@@ -52,8 +52,8 @@ impl Registry {
         &self,
         client: ClientId,
     ) -> Option<impl Iterator<Item = (ServiceKey, Arc<Instance>)>> {
-        let published = self.clients.get(client)?.lock().all();
-        Some(published.into_iter().flat_map(move |(key, hashes)| {
+        let published = self.clients.get(client)?.lock().in_order();
+        Some(published.flat_map(move |(key, hashes)| {
             let mut instances = Vec::new();
             if let Some(service) = self.service(&key) {
                 let rows = service.rows.lock();

@@ -90,6 +90,8 @@ pub enum Heard {
     Direct,
     /// From another member.
     Relayed,
+    /// From another member, after a wait of unknown length. Such a beat cannot show that the owner is wrong.
+    Delayed,
 }
 
 /// The beats of a row at this member, and the next check of the row.

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use rollcall_core::registry::RowOp;
+use rollcall_core::registry::{Heard, RowOp};
 use rollcall_core::{MemberId, Millis};
 
 use crate::batches::next_batch;
@@ -13,6 +13,11 @@ use crate::message::{ColdStart, Reply, Resume};
 const MAX_REPLIES: usize = 4096;
 /// Rows that may wait to be offered on one link.
 const MAX_OFFERS: usize = 65_536;
+
+/// Time without a frame after which the link, or this process, has stood still. A digest comes each second.
+const STANDSTILL: Millis = Millis::secs(2);
+/// Time in which the frames arrive that have waited for a new link, or during a standstill.
+const BACKLOG: Millis = Millis::secs(2);
 
 /// Identity of one link; a link that comes later has a greater one.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -51,6 +56,8 @@ pub(crate) struct Inbound {
     pub(super) is_ack_due: bool,
     /// When the last frame came, or the link was taken.
     pub(super) heard: Millis,
+    /// Frames that come before this time may be old.
+    backlog_until: Millis,
     replies: VecDeque<Reply>,
     /// Rows for the member, as the registry holds them.
     offers: VecDeque<RowOp>,
@@ -100,8 +107,25 @@ impl Inbound {
         self.link = Some(link);
         self.cold = ColdStart::Reading;
         self.heard = now;
+        self.backlog_until = now + BACKLOG;
         self.forget_replies();
         self.is_ack_due = false;
+    }
+
+    /// Notes that a frame has come.
+    pub(super) fn note_frame(&mut self, now: Millis) {
+        if now.since(self.heard) > STANDSTILL {
+            self.backlog_until = now + BACKLOG;
+        }
+        self.heard = now;
+    }
+
+    /// How the beats in the last frame were heard.
+    pub(super) fn beats_heard(&self) -> Heard {
+        match self.heard < self.backlog_until {
+            true => Heard::Delayed,
+            false => Heard::Relayed,
+        }
     }
 
     /// The link that is in use.

@@ -130,7 +130,7 @@ impl Links {
         if inbound.link() != Some(link) {
             return Err(LinkError::Closed);
         }
-        inbound.heard = turn.now.mono;
+        inbound.note_frame(turn.now.mono);
         if let Frame::Beats {
             owner: Some(owner),
             rows,
@@ -228,7 +228,7 @@ impl Links {
             Frame::Nothing => {}
             Frame::Starting(cold) => inbound.cold = cold,
             // Beats for another owner were passed on already.
-            Frame::Beats { rows, .. } => self.hear_beats(rows, turn),
+            Frame::Beats { rows, .. } => self.hear_beats(rows, inbound.beats_heard(), turn),
         }
         Ok(())
     }
@@ -271,12 +271,12 @@ impl Links {
         self.orphans.take(ShownBy::Member, origin, rest, rows, turn);
     }
 
-    fn hear_beats(&self, rows: Vec<(WireService, Vec<WireRow>)>, turn: &mut Turn<'_>) {
+    fn hear_beats(&self, rows: Vec<(WireService, Vec<WireRow>)>, heard: Heard, turn: &mut Turn<'_>) {
         for (service, keys) in rows {
             let service = ServiceKey::from(&service);
             for key in keys {
                 let key = RowKey::from(key);
-                self.registry.beat(&service, (&key).into(), Heard::Relayed, turn);
+                self.registry.beat(&service, (&key).into(), heard, turn);
             }
         }
     }

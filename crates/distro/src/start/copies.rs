@@ -13,6 +13,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 use rollcall_core::registry::Source;
@@ -49,6 +50,8 @@ pub(crate) struct Copies {
     peers: Arc<Peers>,
     orphans: Arc<Orphans>,
     progress: Mutex<Progress>,
+    /// [`REPLICATION_LAG`] after the last death of a member.
+    just_lost_until: AtomicU64,
 }
 
 /// How far the reading of the copy is.
@@ -60,7 +63,7 @@ struct Progress {
     asked: Option<Millis>,
     /// The rank of the copy that is used: see [`CopyTime::hybrid`].
     begun: Option<Millis>,
-    /// The copy was written without contact to the others, so it may have rows that no newer one has.
+    /// The copy was written without contact to a majority, so it may have rows that no newer one has.
     is_apart: bool,
     /// All of the copy was read, or none is used.
     is_read: bool,
@@ -87,11 +90,24 @@ impl Copies {
             peers,
             orphans,
             progress: Mutex::default(),
+            just_lost_until: AtomicU64::new(0),
         }
     }
 
     pub(super) fn has_copies(&self) -> bool {
         self.config.copy_period > Millis(0)
+    }
+
+    /// Notes that a member has died, so that its copy stays as it is.
+    pub(super) fn note_lost(&self, now: Millis) {
+        if self.has_copies() && self.life.is_complete() {
+            self.just_lost_until
+                .store((now + REPLICATION_LAG).0, Ordering::Relaxed);
+        }
+    }
+
+    pub(crate) fn has_just_lost_member(&self, now: Millis) -> bool {
+        now.0 < self.just_lost_until.load(Ordering::Relaxed)
     }
 
     /// Notes whether a process serves that is heard of for the first time.
@@ -261,12 +277,13 @@ impl Copies {
         let keeps_all =
             read.is_apart || peers.iter().any(lacks_rows) || self.config.faults.has(Fault::CopyBesideLive);
         let newer_source = source.filter(|source| has_newer(source) && !keeps_all);
-        // The last registrations at this member may not have reached the source, so their absence there shows no removal.
+        // The last registrations at other members may not have reached the source, so their absence there shows no removal.
+        // Nor does that of rows that are newer than the rank of this copy: they were registered in a minority.
         let was_removed = |origin: MemberId, registered: Millis| {
             newer_source.is_some_and(|source| {
-                !source.has_started_cold()
-                    || source.copy_rank() >= Some(registered + REPLICATION_LAG)
-                    || origin != self.registry.me()
+                let has_arrived = read.begun >= Some(registered)
+                    && source.copy_rank() >= Some(registered + REPLICATION_LAG);
+                !source.has_started_cold() || origin == source.id || has_arrived
             })
         };
         self.orphans.end_copy(was_removed, turn);

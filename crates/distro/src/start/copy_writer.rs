@@ -13,6 +13,8 @@ use crate::batches::next_batch;
 use crate::config::DistroConfig;
 use crate::disk_format::CopyPart;
 use crate::life::{Basis, Life};
+use crate::members::Members;
+use crate::members::sides::Sides;
 use crate::start::unheard::Unheard;
 use crate::this_member::ThisMember;
 use crate::turn::{Effect, Turn};
@@ -33,7 +35,7 @@ pub struct CopyTime {
     pub wall: Millis,
     /// The *rank* of the copy: the hybrid time up to which it has what the cluster held. That is its begin, unless the
     /// member had no contact to the others since a cold start. Then it is earlier than `wall`: the rank of the copy from
-    /// which the member started, or 0 without one.
+    /// which the member started, or 0 without one. In a minority it is the time at which the member noticed the cut.
     pub hybrid: Millis,
 }
 
@@ -52,6 +54,7 @@ pub(crate) struct CopyWriter {
     config: Arc<DistroConfig>,
     registry: Arc<Registry>,
     life: Arc<Life>,
+    members: Arc<Members>,
     unheard: Arc<Unheard>,
     progress: Mutex<Progress>,
 }
@@ -59,6 +62,8 @@ pub(crate) struct CopyWriter {
 #[derive(Debug, Default)]
 struct Progress {
     is_writing: bool,
+    /// The hybrid time since which this member is in a minority.
+    in_minority_since: Option<Millis>,
     last: Option<Last>,
 }
 
@@ -74,11 +79,12 @@ struct Last {
 }
 
 impl CopyWriter {
-    pub(crate) fn new(this: &ThisMember, unheard: Arc<Unheard>) -> Self {
+    pub(crate) fn new(this: &ThisMember, members: Arc<Members>, unheard: Arc<Unheard>) -> Self {
         CopyWriter {
             config: this.config.clone(),
             registry: this.registry.clone(),
             life: this.life.clone(),
+            members,
             unheard,
             progress: Mutex::default(),
         }
@@ -89,7 +95,14 @@ impl CopyWriter {
         if self.config.copy_period == Millis(0) || !self.life.is_serving() {
             return;
         }
+        let is_in_minority = Sides::of(&self.config.address, self.members.table().peers()).is_minority_here();
         let mut progress = self.progress.lock();
+        let since = || {
+            progress
+                .in_minority_since
+                .unwrap_or_else(|| self.registry.clock().wall(turn.now))
+        };
+        progress.in_minority_since = is_in_minority.then(since);
         if progress.is_writing {
             return;
         }
@@ -112,8 +125,9 @@ impl CopyWriter {
             return None;
         }
         let basis = self.life.basis();
+        let in_minority_since = self.progress.lock().in_minority_since;
         let hybrid = match basis {
-            Basis::Cluster => self.registry.clock().wall(now),
+            Basis::Cluster => in_minority_since.unwrap_or_else(|| self.registry.clock().wall(now)),
             Basis::Copy | Basis::Nothing => self
                 .unheard
                 .copy_rank()

@@ -26,6 +26,10 @@ use crate::start::gate::{Contact, PeerProgress, UNHEARD_LIMIT};
 use crate::this_member::ThisMember;
 use crate::turn::{Effect, Report, Turn};
 
+/// Longest wait for the rows of all members that serve, before one is asked for its orphans. Their tombstones keep
+/// deregistered orphans out.
+const TOMBSTONES_WAIT: Millis = Millis(1_500);
+
 /// What a cold start has left open.
 pub(crate) struct Unheard {
     config: Arc<DistroConfig>,
@@ -55,6 +59,8 @@ struct Awaited {
 struct AwaitedMember {
     /// Its own rows were here at the start, and it has no better copy. So it counts for the majority.
     is_heard: bool,
+    /// When it was first seen serving.
+    serves_since: Option<Millis>,
     /// The link over which its data was asked for.
     asked: Option<LinkId>,
 }
@@ -99,23 +105,20 @@ impl Unheard {
                 peer.id,
                 AwaitedMember {
                     is_heard,
+                    serves_since: None,
                     asked: None,
                 },
             ))
         };
+        let others = self.members.others();
         let awaited = Awaited {
             members: peers.iter().filter_map(await_member).collect(),
-            starting: self
-                .members
-                .others()
-                .iter()
-                .filter_map(starting_process)
-                .collect(),
+            starting: others.iter().filter_map(starting_process).collect(),
             copy_rank,
             since: turn.now.mono,
             until: turn.now.mono + self.config.longest_grace(),
         };
-        self.set_basis(basis_of(&awaited, &self.members.others(), turn.now.mono), turn);
+        self.set_basis(basis_of(&awaited, &others, turn.now.mono), turn);
         *self.awaited.lock() = awaited;
         self.peers.tell_start(told_rank(copy_rank), turn);
     }
@@ -180,12 +183,25 @@ impl Unheard {
             return self.end(turn);
         }
         if self.life.is_serving() && !self.config.faults.has(Fault::NoLateLoad) {
-            for member in others.iter().filter(|member| member.is_serving()) {
-                if let Some(awaited) = awaited.members.get(&member.id) {
+            let serving = || others.iter().filter(|member| member.is_serving());
+            let mut peers = serving().filter_map(|member| self.peers.get(member.id));
+            let has_tombstones = peers.all(|peer| peer.inbound.lock().is_current());
+            for member in serving() {
+                if let Some(awaited) = self.note_serving(member.id, now)
+                    && (has_tombstones || awaited.serves_since <= Some(now - TOMBSTONES_WAIT))
+                {
                     self.ask(member.id, awaited.asked, turn);
                 }
             }
         }
+    }
+
+    /// Notes that a member serves, and returns it if it is awaited.
+    fn note_serving(&self, id: MemberId, now: Millis) -> Option<AwaitedMember> {
+        let mut awaited = self.awaited.lock();
+        let member = awaited.members.get_mut(&id)?;
+        member.serves_since.get_or_insert(now);
+        Some(*member)
     }
 
     /// Asks a member for all versioned rows and orphans, unless that is under way over the link `asked`.

@@ -142,7 +142,7 @@ impl Deregistrations {
             limits,
             ..
         } = &*self.base;
-        if !engine.awaits_copies()
+        if !(engine.has_just_lost_member(turn.now) || engine.awaits_copies())
             || !engine.is_ready_at(turn.now)
             || registry.target(service, address).is_some()
         {

@@ -10,8 +10,7 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use rollcall_core::{Count, Metrics, Millis, Now};
-use rollcall_distro::{Death, Member};
-use smol_str::SmolStr;
+use rollcall_distro::Sides;
 
 use crate::action::MovingReport;
 use crate::base::Base;
@@ -48,35 +47,6 @@ struct State {
     /// Number of clients to ask in one step, so that all are asked in time.
     n_in_step: usize,
     n_asked: usize,
-}
-
-/// The members on both sides of a cut, by address.
-#[derive(Debug, Default)]
-struct Sides<'a> {
-    /// This member, and the members that it reaches.
-    here: Vec<&'a SmolStr>,
-    beyond: Vec<&'a SmolStr>,
-}
-
-impl<'a> Sides<'a> {
-    fn of(me: &'a SmolStr, members: &'a [Member]) -> Self {
-        let listed = || members.iter().filter(|m| m.is_listed);
-        let is_cut_off = |m: &&Member| m.death == Some(Death::Unreachable);
-        let reached = listed().filter(|m| m.is_reachable());
-        Sides {
-            here: reached.map(|m| &m.address).chain([me]).collect(),
-            beyond: listed().filter(is_cut_off).map(|m| &m.address).collect(),
-        }
-    }
-
-    /// True when this side has fewer members. Of two equal sides, the one with the lowest address is the majority.
-    fn is_minority_here(&self) -> bool {
-        match self.here.len().cmp(&self.beyond.len()) {
-            std::cmp::Ordering::Less => true,
-            std::cmp::Ordering::Equal => self.beyond.iter().min() < self.here.iter().min(),
-            std::cmp::Ordering::Greater => false,
-        }
-    }
 }
 
 impl Minority {

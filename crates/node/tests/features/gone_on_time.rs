@@ -398,6 +398,22 @@ fn a_third_of_all_instances_goes_on_schedule_although_one_member_owns_them_all()
     }
 }
 
+/// The deputy gets the last beat seconds after the owner, and must not take it for a newer one.
+#[test]
+fn a_beat_that_waited_for_a_link_does_not_revive_a_dead_instance() {
+    for away in [0, 2] {
+        let (mut trio, services) = Trio::with_fleets();
+        let [first, dying, third] = services.clone();
+        let living = [first, third];
+        trio.dead = Some(away);
+        trio.beat(SECOND, &services);
+        trio.beat(3 * SECOND, &living);
+        trio.dead = None;
+        trio.beat(28 * SECOND, &living);
+        assert_eq!(trio.ports(1, &dying), [], "node {away} was away");
+    }
+}
+
 #[test]
 fn instances_of_most_owners_that_fall_silent_together_stay_healthy() {
     for n_silent in [2, 3] {
