@@ -13,7 +13,7 @@ use rollcall_core::{Count, Metrics, Millis};
 pub(crate) const STALL: Millis = Millis(2_000);
 /// After standing still for this long the others may have counted this member as dead, and its clients may have moved.
 /// It serves no list before it has caught up.
-const LONG_STALL: Millis = Millis(4_000);
+const LONG_STALL: Millis = Millis(2_900);
 
 /// How far a member is in its life.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -275,14 +275,14 @@ mod tests {
         assert!(life.is_collecting(Millis(0)));
         life.note_first_write(7);
         life.complete();
-        assert_eq!(life.stage(Millis(4_000)), Stage::Serving);
-        assert_eq!(life.stage(Millis(4_001)), Stage::CatchingUp, "before it notices");
-        assert_eq!(life.tick(Millis(4_001)), Stall::Long);
+        assert_eq!(life.stage(Millis(2_900)), Stage::Serving);
+        assert_eq!(life.stage(Millis(2_901)), Stage::CatchingUp, "before it notices");
+        assert_eq!(life.tick(Millis(2_901)), Stall::Long);
         life.catch_up();
-        assert_eq!(life.stage(Millis(4_001)), Stage::CatchingUp);
-        assert_eq!(life.tick(Millis(6_002)), Stall::Short);
-        assert!(life.has_stood_still(Millis(6_002), Millis(3_000)));
-        assert!(!life.has_stood_still(Millis(8_002), Millis(3_000)));
+        assert_eq!(life.stage(Millis(2_901)), Stage::CatchingUp);
+        assert_eq!(life.tick(Millis(4_902)), Stall::Short);
+        assert!(life.has_stood_still(Millis(4_902), Millis(3_000)));
+        assert!(!life.has_stood_still(Millis(6_902), Millis(3_000)));
     }
 
     #[test]

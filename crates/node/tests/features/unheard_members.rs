@@ -183,3 +183,17 @@ fn what_it_writes_meanwhile_ranks_no_higher_than_what_it_has_read() {
         snapshot().0.hybrid
     );
 }
+
+/// Otherwise a restart of all nodes would lose what the majority has registered during a partition.
+#[test]
+fn the_rank_of_its_snapshots_stands_still_in_a_minority() {
+    for (probed, growth) in [(ProbeResult::Missed, 0), (ProbeResult::Refused, 10_000)] {
+        let mut survivor = Survivor::start(Some(snapshot()), probed);
+        survivor.run(UNHEARD_LIMIT.0);
+        assert_eq!(survivor.node.basis(), Basis::Cluster);
+        let rank = |survivor: &Survivor| snapshot_of(&survivor.node, survivor.now).0.hybrid;
+        let before = rank(&survivor);
+        survivor.run(10_000);
+        assert_eq!(rank(&survivor), before + Millis(growth));
+    }
+}
