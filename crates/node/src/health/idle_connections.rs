@@ -17,6 +17,8 @@ use crate::turn::Turn;
 
 /// Time between two questions to an idle client.
 const ASK_AGAIN: Millis = Millis(2_000);
+/// A check that comes so long after a question shows that the node stood still. The answer may be unread.
+const QUESTION_LIFE: Millis = Millis(3_000);
 /// Time until the first check of a connection that stays open because many others are silent too.
 const HELD_LOOK: Millis = Millis(500);
 /// Largest number of connections to check in one call.
@@ -35,8 +37,8 @@ pub(super) struct IdleWatch {
 #[derive(Debug)]
 struct Look {
     id: ConnectionId,
-    /// The client has been asked whether it lives.
-    was_asked: bool,
+    /// When the client was last asked whether it lives.
+    asked: Option<Millis>,
     /// The connection has been idle for too long, but stays open because many others are silent too.
     is_held: bool,
 }
@@ -54,7 +56,7 @@ impl IdleWatch {
 
     /// Begins to watch a connection that has just been opened.
     pub(super) fn watch(&self, id: ConnectionId, now: Millis) {
-        self.look_again(now + self.detect_after, id, false, false);
+        self.look_again(now + self.detect_after, id, None, false);
     }
 
     pub(super) fn silence(&self) -> Silence {
@@ -79,7 +81,7 @@ impl IdleWatch {
             let was_held = usize::from(look.is_held);
             self.n_held.fetch_sub(was_held, Ordering::Relaxed);
             if let Some(connection) = self.connections.get(look.id)
-                && !self.look_at(&connection, look.was_asked, is_suspect, turn)
+                && !self.look_at(&connection, look.asked, is_suspect, turn)
             {
                 dead.push(look.id);
             }
@@ -91,17 +93,18 @@ impl IdleWatch {
     fn look_at(
         &self,
         connection: &Connection,
-        was_asked: bool,
+        asked: Option<Millis>,
         is_suspect: bool,
         turn: &mut Turn<'_>,
     ) -> bool {
         let (id, now) = (connection.id, turn.now.mono);
         let idle = connection.idle(now);
+        let was_asked = asked.is_some_and(|at| now.since(at) <= QUESTION_LIFE);
         let is_over = was_asked && idle >= self.drop_after;
         let may_be_held = connection.is_regular() && idle < self.drop_after + self.drop_after;
         let is_held = is_over && is_suspect && may_be_held;
         if idle < self.detect_after {
-            self.look_again(now + (self.detect_after - idle), id, false, is_held);
+            self.look_again(now + (self.detect_after - idle), id, None, is_held);
             return true;
         }
         if is_over && !is_held {
@@ -116,19 +119,17 @@ impl IdleWatch {
             // The first hold may be over at once.
             true if idle < self.drop_after + HELD_LOOK => HELD_LOOK,
             true => ASK_AGAIN,
-            false => self.drop_after.since(idle).max(Millis(1)),
+            false if was_asked => self.drop_after.since(idle),
+            // However late the first question is, the client gets time to answer.
+            false => self.drop_after.since(self.detect_after).max(Millis(1)),
         };
-        self.look_again(now + left.min(ASK_AGAIN), id, true, is_held);
+        self.look_again(now + left.min(ASK_AGAIN), id, Some(now), is_held);
         true
     }
 
-    fn look_again(&self, at: Millis, id: ConnectionId, was_asked: bool, is_held: bool) {
+    fn look_again(&self, at: Millis, id: ConnectionId, asked: Option<Millis>, is_held: bool) {
         self.n_held.fetch_add(usize::from(is_held), Ordering::Relaxed);
-        let look = Look {
-            id,
-            was_asked,
-            is_held,
-        };
+        let look = Look { id, asked, is_held };
         self.looks.lock().add(at, look);
     }
 }

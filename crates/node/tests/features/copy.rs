@@ -167,8 +167,8 @@ fn a_copy_has_what_has_changed_since_the_last_one() {
             written_at.push((mono, written(&node, mono).unwrap().len()));
         }
     }
-    // The instance of the silent connection goes after 47 s. Beats change nothing, so only the time is renewed then.
-    assert_eq!(written_at, [(47_000, 1), (167_000, 0), (287_000, 0)]);
+    // The instance of the silent connection goes after 49 s. Beats change nothing, so only the time is renewed then.
+    assert_eq!(written_at, [(49_000, 1), (169_000, 0), (289_000, 0)]);
 }
 
 /// A node that has written its first copy, and a function that registers an instance with beats.

@@ -5,9 +5,9 @@
 
 use crate::trio::{ADDRESSES, STEP, Trio};
 use rollcall_core::registry::{Override, OverrideEdit};
-use rollcall_core::{Instance, Metadata, ServiceKey};
+use rollcall_core::{Instance, Metadata, Millis, Now, ServiceKey};
 use rollcall_distro::codec::FORMAT;
-use rollcall_node::{Action, ConnectionId, HttpWrite, RowTarget, Ticket};
+use rollcall_node::{Action, Actions, ConnectionId, HttpWrite, RowTarget, Ticket};
 
 const SECOND: u64 = 1_000;
 /// Time until a node has the answer of another one, and has looked at it.
@@ -440,4 +440,24 @@ fn a_third_of_the_connections_goes_on_schedule_although_the_others_are_idle() {
     trio.run(15 * SECOND);
     trio.assert_ports(&(100..300).collect::<Vec<_>>(), "the silent ones are gone");
     assert_eq!(trio.metric(0, "rollcall_expiry_brakes"), 0);
+}
+
+#[test]
+fn a_node_that_stood_still_gives_its_clients_time_to_answer() {
+    // It stops before its first question, or with that question open.
+    for idle in [SECOND, 11 * SECOND] {
+        let trio = Trio::new([FORMAT; 3]);
+        let (node, opened) = (&trio.nodes[0], trio.now);
+        trio.open(0);
+        let n_open_after = |times: std::ops::Range<u64>| {
+            for time in times.step_by(STEP as usize) {
+                let now = Now::at(Millis(opened + time), trio.clock().wall + Millis(time));
+                node.run(now, &mut Actions::default(), |turn| node.tick(turn));
+            }
+            node.clients.n_connections()
+        };
+        assert_eq!(n_open_after(0..idle), 1);
+        assert_eq!(n_open_after(20 * SECOND..22 * SECOND), 1, "after {idle} ms");
+        assert_eq!(n_open_after(22 * SECOND..23 * SECOND), 0);
+    }
 }
