@@ -1,6 +1,6 @@
 // A provider of OpenID Connect on loopback: `provider.js PORT REDIRECT_URL...`. Prints its issuer when it listens.
 // Each name logs in with the password NAME-password. The pages load nothing from other hosts.
-import { generateKeyPairSync, randomUUID } from "node:crypto";
+import { createPrivateKey, generateKeyPairSync, randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { text } from "node:stream/consumers";
@@ -20,6 +20,9 @@ const showForm = (id) => (context, form) => {
   context.body = page(`${form}<button form="${id}">Continue</button>`);
 };
 
+// As PEM, because Node 20 deadlocks if it collects garbage during the export of a generated key object.
+const { privateKey } = generateKeyPairSync("rsa", { modulusLength: 2048, privateKeyEncoding: { type: "pkcs8", format: "pem" } });
+
 const provider = new Provider(issuer, {
   clients: [
     {
@@ -30,7 +33,7 @@ const provider = new Provider(issuer, {
     },
     { client_id: "orders", client_secret: "orders-secret", response_types: [], grant_types: ["client_credentials"] },
   ],
-  jwks: { keys: [generateKeyPairSync("rsa", { modulusLength: 2048 }).privateKey.export({ format: "jwk" })] },
+  jwks: { keys: [createPrivateKey(privateKey).export({ format: "jwk" })] },
   cookies: { keys: [randomUUID()] },
   claims: { openid: ["sub"], profile: ["preferred_username", "groups"], email: ["email"] },
   pkce: { required: () => true },
