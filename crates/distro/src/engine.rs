@@ -181,8 +181,8 @@ impl Engine {
         self.unheard.awaits_any()
     }
 
-    /// True for some seconds after a member has died. Its copy may have rows that are too young to count as removed only
-    /// because a newer copy lacks them.
+    /// True while a member leaves, and for some seconds after one has died. Its copy may have rows that are too young to
+    /// count as removed only because a newer copy lacks them.
     pub fn has_just_lost_member(&self, now: Now) -> bool {
         self.copies.has_just_lost_member(now.mono)
     }

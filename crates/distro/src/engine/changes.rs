@@ -282,6 +282,10 @@ impl Engine {
         for (id, death) in &steps.died {
             self.start.note_lost(*id, *death, turn.now.mono);
         }
+        // Its process ends before it counts as dead.
+        if self.members.table().peers().iter().any(Member::is_leaving) {
+            self.copies.note_lost(turn.now.mono);
+        }
         let has_changed =
             steps.is_news || !steps.died.is_empty() || !steps.back.is_empty() || !steps.cut.is_empty();
         if may_have_others || has_changed {

@@ -134,6 +134,11 @@ impl Member {
         self.death.is_none() && self.said.as_ref().is_some_and(|s| s.ready && !s.leaving)
     }
 
+    /// It says that it leaves, and does not count as dead yet.
+    pub(crate) fn is_leaving(&self) -> bool {
+        self.death.is_none() && self.said.as_ref().is_some_and(|s| s.leaving)
+    }
+
     /// It may own services.
     pub fn is_serving(&self) -> bool {
         self.is_reachable() && self.said.as_ref().is_some_and(|s| s.ready && !s.leaving)

@@ -50,7 +50,7 @@ pub(crate) struct Copies {
     peers: Arc<Peers>,
     orphans: Arc<Orphans>,
     progress: Mutex<Progress>,
-    /// [`REPLICATION_LAG`] after the last death of a member.
+    /// [`REPLICATION_LAG`] after a member last left or died.
     just_lost_until: AtomicU64,
 }
 
@@ -98,8 +98,8 @@ impl Copies {
         self.config.copy_period > Millis(0)
     }
 
-    /// Notes that a member has died, so that its copy stays as it is.
-    pub(super) fn note_lost(&self, now: Millis) {
+    /// Notes that a member leaves or has died, so that its copy stays as it is.
+    pub(crate) fn note_lost(&self, now: Millis) {
         if self.has_copies() && self.life.is_complete() {
             self.just_lost_until
                 .store((now + REPLICATION_LAG).0, Ordering::Relaxed);
