@@ -58,6 +58,8 @@ struct Loading {
     /// First bucket that is missing.
     bucket: u16,
     is_complete: bool,
+    /// What the source said of its start at the end of the load. On a later link it may not have said that yet.
+    source_cold: ColdStart,
     /// How far the logs of all members have to be followed, to hold what the load left out.
     must_follow: Vec<Followed>,
     /// The load begins again at this time, as it lacks rows that will have become orphans elsewhere by then.
@@ -74,6 +76,15 @@ impl Loading {
             is_barred: self.is_barred,
             ..Loading::default()
         };
+    }
+
+    /// The member from which the load has come, once it is complete.
+    fn source(&self, peers: &[PeerProgress]) -> Option<PeerProgress> {
+        let link = self.from.filter(|_| self.is_complete)?;
+        Some(PeerProgress {
+            cold: self.source_cold,
+            ..*peers.iter().find(|peer| peer.id == link.member)?
+        })
     }
 
     fn restart_if_due(&mut self, now: Millis) {
@@ -181,6 +192,7 @@ impl Start {
         {
             let mut loading = self.loading.lock();
             loading.is_complete = true;
+            loading.source_cold = over.cold();
             loading.must_follow = followed;
         }
         for peer in self.peers.all().values() {
@@ -262,9 +274,9 @@ impl Start {
             if is_stalled && waited >= limit && !std::mem::replace(&mut loading.is_barred, true) {
                 turn.push(Effect::Report(Report::Barred));
             }
-            (verdict, waited, loading.from.filter(|_| loading.is_complete))
+            (verdict, waited, loading.source(&progress))
         };
-        let source = source.and_then(|link| progress.iter().find(|peer| peer.id == link.member));
+        let source = source.as_ref();
         // The source sends no orphans of a member that it reaches.
         let may_lack_rows = source.is_some() && members.iter().any(|m| m.is_death_unconfirmed(now));
         match verdict {

@@ -45,7 +45,7 @@ const DEFAULT_PARTITIONED: u64 = 27;
 /// The same, of seeds in which all nodes lose power.
 const DARK_FAILED_ONCE: &[u64] = &[
     2, 4, 21, 46, 74, 10284, 10290, 10403, 10537, 258, 312, 936, 1110, 1382, 2465, 2582, 212, 449, 497, 582,
-    1457, 1774, 1986, 1982,
+    1457, 1774, 1986, 1982, 2048,
 ];
 
 const DEFAULT_DARK: u64 = 15;
