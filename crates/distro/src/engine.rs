@@ -182,7 +182,7 @@ impl Engine {
     }
 
     /// True while a member leaves, and for some seconds after one has died. Its copy may have rows that are too young to
-    /// count as removed only because a newer copy lacks them.
+    /// count as removed only because a newer copy lacks them. And it may have told its last rows only to some members.
     pub fn has_just_lost_member(&self, now: Now) -> bool {
         self.copies.has_just_lost_member(now.mono)
     }

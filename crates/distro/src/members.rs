@@ -391,7 +391,8 @@ impl Members {
         let mut table = self.table();
         let changes = table.renew_peers();
         let exchanged = exchange(&changes);
-        let is_unlisted = table.is_unlisted();
+        // That the others have stopped does not make a dropped member the cluster.
+        let is_unlisted = table.is_unlisted() || (self.life.is_unlisted() && table.awaits_listing());
         let change = match (self.life.set_unlisted(is_unlisted), is_unlisted) {
             (false, true) => ListedChange::Unlisted,
             (true, false) => ListedChange::Listed,

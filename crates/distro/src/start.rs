@@ -87,6 +87,17 @@ impl Loading {
         })
     }
 
+    /// True when a member may run whose rows are not here. An address that refuses connections may be an old one, if the
+    /// source has heard from the member since its own cold start.
+    fn may_lack_rows_of(&self, peer: &PeerProgress) -> bool {
+        let has_run = matches!(self.source_cold, ColdStart::Read(_))
+            && self
+                .must_follow
+                .iter()
+                .any(|f| f.member == peer.id.0 && f.boot != 0);
+        !peer.is_loaded && (peer.contact != Contact::Refused || has_run)
+    }
+
     fn restart_if_due(&mut self, now: Millis) {
         if self.again.is_some_and(|due| due <= now) {
             self.restart();
@@ -341,7 +352,10 @@ impl Start {
         source: Option<&PeerProgress>,
         turn: &mut Turn<'_>,
     ) {
-        let copy_rank = self.copies.begin_serving(peers, source, turn);
+        let lacks_rows = peers
+            .iter()
+            .any(|peer| self.loading.lock().may_lack_rows_of(peer));
+        let copy_rank = self.copies.begin_serving(lacks_rows, source, turn);
         if source.is_some_and(|source| !source.has_started_cold()) {
             self.unheard.end(turn);
         } else if self.life.is_new() {

@@ -14,7 +14,7 @@ const DEFAULT_SEEDS: u64 = 33;
 
 /// Seeds that once failed; each stays.
 const FAILED_ONCE: &[u64] = &[
-    90, 97, 123, 159, 168, 306, 329, 358, 477, 149, 1080, 3084, 3305, 3437, 3868, 4132, 1664,
+    90, 97, 123, 159, 168, 306, 329, 358, 477, 149, 1080, 3084, 3305, 3437, 3868, 4132, 1664, 3896,
 ];
 
 /// The same, of seeds in which the member list changes.
@@ -29,7 +29,7 @@ const DEFAULT_CHANGING: u64 = 10;
 const DISTURBED_FAILED_ONCE: &[u64] = &[
     5, 41, 56, 70, 108, 137, 149, 168, 174, 182, 221, 383, 477, 583, 719, 756, 1071, 1241, 1296, 1319, 1414,
     1730, 1898, 1948, 2012, 2167, 3130, 742, 3481, 4160, 4425, 4621, 4711, 10008, 10092, 10115, 10291, 10325,
-    10476,
+    10476, 3496,
 ];
 
 const DEFAULT_DISTURBED: u64 = 15;
@@ -52,7 +52,7 @@ const DEFAULT_DARK: u64 = 15;
 
 /// The same, of seeds in which faults overlap.
 const STORMY_FAILED_ONCE: &[u64] = &[
-    66, 106, 177, 179, 295, 298, 48, 244, 433, 229, 249, 1515, 1524, 1730,
+    66, 106, 177, 179, 295, 298, 48, 244, 433, 229, 249, 1515, 1524, 1730, 3389,
 ];
 
 const DEFAULT_STORMY: u64 = 15;

@@ -147,6 +147,11 @@ impl MemberTable {
         n_drop > 0 && (n_list == 0 || n_drop > n_list)
     }
 
+    /// True while no member that answers lists this one, and the last word of another one was that it does not.
+    pub(crate) fn awaits_listing(&self) -> bool {
+        self.peers.iter().any(|m| m.disowns) && !self.peers.iter().any(Member::is_reachable)
+    }
+
     /// Takes the member list that a member sends along.
     pub(super) fn note_list(&mut self, at: usize, members: &[String]) {
         let hash = hash_of(members);

@@ -98,9 +98,9 @@ impl Copies {
         self.config.copy_period > Millis(0)
     }
 
-    /// Notes that a member leaves or has died, so that its copy stays as it is.
+    /// Notes that a member leaves or has died. Its copy, and what it has told each member, stay as they are.
     pub(crate) fn note_lost(&self, now: Millis) {
-        if self.has_copies() && self.life.is_complete() {
+        if self.life.is_complete() {
             self.just_lost_until
                 .store((now + REPLICATION_LAG).0, Ordering::Relaxed);
         }
@@ -258,10 +258,10 @@ impl Copies {
     }
 
     /// Begins the graces of rows from the copy, as clients see them from now on. `source`: the member from which this one
-    /// has loaded all orphans. Returns the rank of the copy that was used.
+    /// has loaded all orphans. `lacks_rows`: a member may run whose rows are not here. Returns the rank of the copy that was used.
     pub(super) fn begin_serving(
         &self,
-        peers: &[PeerProgress],
+        lacks_rows: bool,
         source: Option<&PeerProgress>,
         turn: &mut Turn<'_>,
     ) -> Option<Millis> {
@@ -273,9 +273,7 @@ impl Copies {
         let has_newer =
             |source: &PeerProgress| !source.has_started_cold() || source.copy_rank() >= read.begun;
         // An orphan that the source lacks may live again at a member whose rows are not here.
-        let lacks_rows = |peer: &PeerProgress| !peer.is_loaded && peer.contact != Contact::Refused;
-        let keeps_all =
-            read.is_apart || peers.iter().any(lacks_rows) || self.config.faults.has(Fault::CopyBesideLive);
+        let keeps_all = read.is_apart || lacks_rows || self.config.faults.has(Fault::CopyBesideLive);
         let newer_source = source.filter(|source| has_newer(source) && !keeps_all);
         // The last registrations at other members may not have reached the source, so their absence there shows no removal.
         // Nor does that of rows that are newer than the rank of this copy: they were registered in a minority.

@@ -129,8 +129,9 @@ impl Deregistrations {
         self.begin(service, rows, Cause::Deregistered, turn)
     }
 
-    /// Writes the tombstone of a deregistered row that is not here, if the disk snapshot of a missing member may bring it.
-    pub(crate) fn cover_late_snapshots(
+    /// Writes the tombstone of a deregistered row that is not here, if a missing member may have left it elsewhere: in its
+    /// disk snapshot, or at other members.
+    pub(crate) fn cover_unknown_row(
         &self,
         service: &ServiceKey,
         address: RowAddress<'_>,

@@ -74,7 +74,7 @@ impl Writes {
         }
         if let HttpWrite::Deregister { service, target } = &write {
             self.deregistrations
-                .cover_late_snapshots(service, target.address(), turn);
+                .cover_unknown_row(service, target.address(), turn);
         }
         // The owner cannot decide about a row that connections publish, so such a deregistration is not forwarded.
         if let HttpWrite::Deregister { service, target } = &write

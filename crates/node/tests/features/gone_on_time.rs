@@ -461,3 +461,19 @@ fn a_node_that_stood_still_gives_its_clients_time_to_answer() {
         assert_eq!(n_open_after(22 * SECOND..23 * SECOND), 0);
     }
 }
+
+#[test]
+fn a_row_that_a_dead_member_told_only_to_some_is_deregistered_at_any() {
+    for way in [Way::Grpc, Way::Http] {
+        let mut trio = Trio::new([FORMAT; 3]);
+        let provider = trio.open(0);
+        trio.cut = Some((0, 2));
+        trio.register(0, provider, &service(), 1);
+        trio.run(ROUND_TRIP);
+        (trio.cut, trio.dead) = (None, Some(0));
+        trio.run(4 * SECOND);
+        assert_eq!([1, 2].map(|n| trio.ports(n, &service())), [vec![1], vec![]]);
+        trio.deregister(2, way);
+        trio.assert_ports(&[], way);
+    }
+}

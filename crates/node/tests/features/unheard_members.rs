@@ -2,9 +2,10 @@
 
 #![allow(clippy::unwrap_used)]
 
-use rollcall_core::{Instance, Millis, Now, ServiceKey};
+use rollcall_core::{Instance, MemberId, Millis, Now, ServiceKey};
 use rollcall_distro::codec::FORMAT;
 use rollcall_distro::disk_format::CopyPart;
+use rollcall_distro::message::LinkRefusal;
 use rollcall_distro::{CopyTime, UNHEARD_LIMIT};
 use rollcall_node::{
     Action, Actions, Basis, Call, Effect, HttpWrite, Node, NodeConfig, NodeError, ProbeResult, RowTarget,
@@ -118,6 +119,21 @@ fn without_a_snapshot_it_says_empty_only_after_five_minutes() {
     assert_eq!(survivor.read(), Err(NodeError::Uninformed));
     survivor.run(2_000);
     assert_eq!(survivor.read(), Ok(0));
+}
+
+#[test]
+fn a_dropped_member_does_not_take_over_when_the_others_stop() {
+    let mut survivor = Survivor::start(None, ProbeResult::Refused);
+    let refusal = LinkRefusal::NotAMember {
+        member: ADDRESSES[0].into(),
+    };
+    let node = &survivor.node;
+    node.run(at(survivor.now), &mut Actions::default(), |turn| {
+        node.peers
+            .link_refused(MemberId::of(ADDRESSES[1]), &refusal, turn);
+    });
+    survivor.run(2 * GATE_LIMIT);
+    assert!(survivor.node.is_unlisted() && !survivor.node.is_ready());
 }
 
 #[test]
