@@ -15,7 +15,8 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 
 /// Largest number of streams at a node.
 pub const MAX_STREAMS: usize = 256;
-/// Shortest time between two looks at the queue of events. Writes in between wake nobody, so that they stay cheap.
+/// Time from the first event in the queue until it is taken. Its pushes go out before streams and webhooks need the
+/// processors, and further writes in this time wake nobody.
 const INTAKE_PAUSE: Duration = Duration::from_millis(10);
 /// Longest time between two looks: while events are held back, and else. Old events expire also while no new ones come.
 const INTAKE_LIMITS: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(1));
@@ -83,16 +84,15 @@ impl EventJournal {
             .set_reader(recorded.clone().into());
         let to_write = taken.clone();
         self.repeat("taking events", move |events| {
-            let has_news = events.take_in();
+            events.take_in();
             taken.notify();
-            if has_news || events.journal.holds_back() {
+            let limit = match events.journal.holds_back() {
+                true => INTAKE_LIMITS.0,
+                false => INTAKE_LIMITS.1,
+            };
+            if recorded.wait(limit) {
                 std::thread::sleep(INTAKE_PAUSE);
             }
-            recorded.wait(if events.journal.holds_back() {
-                INTAKE_LIMITS.0
-            } else {
-                INTAKE_LIMITS.1
-            });
         })?;
         self.repeat("writing events", move |events| {
             events.journal.write(events.now());
@@ -127,14 +127,14 @@ impl EventJournal {
         let _ = tokio::time::timeout(LAST_WRITE, tokio::task::spawn_blocking(close)).await;
     }
 
-    /// Takes the events that wait. Returns true when there is news for subscribers.
-    fn take_in(&self) -> bool {
+    /// Takes the events that wait, and tells subscribers.
+    fn take_in(&self) {
         let node = self.exec.node();
         self.journal.take_in(node.registry().events(), self.moment());
         self.news.send_if_modified(|told| {
             let news = (self.journal.live().head(), node.is_leaving());
             std::mem::replace(told, news) != news
-        })
+        });
     }
 
     /// Notes that this node has missed events since the time `from`.
