@@ -155,10 +155,13 @@ skip_for() {
   exit "$cannot_run"
 }
 
-# The checks of scripts/check but rustdoc. clippy uses the build of the tests. Also runs the examples in the documentation.
+# The checks of scripts/check but rustdoc and the console's unit tests. clippy uses the build of the tests. Also runs the
+# examples in the documentation.
 run_check() {
   local findings
-  scripts/check fmt tidy scripts console deny
+  scripts/check fmt tidy scripts deny
+  scripts/console lint
+  scripts/console verify
   compile all
   say "check: clippy"
   # The build has run clippy (see rustc-for-tests), and cargo repeats its findings.
@@ -173,6 +176,7 @@ run_unit() {
   needs pytest python3-pytest
   unit_tests --show-output --skip _in_time
   PYTHONDONTWRITEBYTECODE=1 pytest -q -p no:cacheprovider bench/test_compare.py | sed -E 's/^([0-9]+ (passed|failed))/bench: \1/'
+  scripts/console unit
 }
 unit_tests() { run_tests "(?!($in_virtual_time|crates/client/servers)\$)(crates/.*|cluster-tests/(lib|bin))" "$@"; }
 
@@ -479,7 +483,8 @@ side_by_side() {
   cat "$work/second.log"
 }
 
-# when_idle NAME...: starts layers that only get the processor time which the others leave while they wait
+# when_idle NAME...: starts layers that only get the processor time which the others leave while they wait. They may stall
+# for many seconds, so tests with a short timeout do not belong in them.
 when_idle() {
   set -m # Gives them their own process group, which ends with this script.
   (
@@ -499,15 +504,19 @@ wait_for_idle() {
 touch "$work/results"
 failed_layers() { awk '$3 > 0 { print $1 }' "$work/results"; }
 
+# plain_log NAME: the output of a layer without colours, which some tools write in CI also to a pipe
+plain_log() { sed 's/\x1b\[[0-9;]*m//g' "$logs/$1.log"; }
+
 # Ends the script. Repeats the reasons of failures, because CI may show only the end of the output.
 finish() {
-  local name
+  local name failure='. FAILED$|^ FAIL |panicked at'
   for name in $(failed_layers); do
     say "failed: $name (output in .cache/logs/$name.log)"
-    grep -a -E -A 6 '^(Error|error|FAILED)|FAILED$|panicked at' "$logs/$name.log" | cut -c 1-300 | tail -n 60 || true
+    plain_log "$name" | grep -a -E -A 6 "^(Error|error|FAILED)|$failure" | cut -c 1-300 | tail -n 60 || true
   done
   for name in $(failed_layers); do
-    { grep -a -E '. FAILED$|panicked at' "$logs/$name.log" || tail -n 3 "$logs/$name.log"; } | cut -c 1-300 | sed -n "1,10s/^/failed in $name: /p"
+    { plain_log "$name" | grep -a -E "$failure" || plain_log "$name" | tail -n 3; } |
+      cut -c 1-300 | sed -n "1,10s/^/failed in $name: /p"
   done
   [ ! -f "$work/skipped" ] || cat "$work/skipped"
   awk '{ printf "%-14s %5d s, %5d s of CPU time\n", $1, $4, $5; passed += $2; failed += $3 }
