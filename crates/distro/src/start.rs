@@ -90,7 +90,7 @@ impl Loading {
     /// True when a member may run whose rows are not here. An address that refuses connections may be an old one, if the
     /// source has heard from the member since its own cold start.
     fn may_lack_rows_of(&self, peer: &PeerProgress) -> bool {
-        let has_run = matches!(self.source_cold, ColdStart::Read(_))
+        let has_run = self.source_cold.is_read()
             && self
                 .must_follow
                 .iter()
@@ -352,9 +352,10 @@ impl Start {
         source: Option<&PeerProgress>,
         turn: &mut Turn<'_>,
     ) {
-        let lacks_rows = peers
-            .iter()
-            .any(|peer| self.loading.lock().may_lack_rows_of(peer));
+        let lacks_rows = {
+            let loading = self.loading.lock();
+            peers.iter().any(|peer| loading.may_lack_rows_of(peer))
+        };
         let copy_rank = self.copies.begin_serving(lacks_rows, source, turn);
         if source.is_some_and(|source| !source.has_started_cold()) {
             self.unheard.end(turn);

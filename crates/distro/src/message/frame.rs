@@ -49,6 +49,11 @@ pub enum ColdStart {
 }
 
 impl ColdStart {
+    /// True when the member's data begins with a cold start.
+    pub(crate) fn is_read(self) -> bool {
+        matches!(self, ColdStart::Read(_))
+    }
+
     /// The time of the copy that was read.
     pub(crate) fn copy_rank(self) -> Option<Millis> {
         match self {

@@ -39,7 +39,7 @@ impl PeerProgress {
 
     /// True when it says that its data begins with a cold start.
     pub(super) fn has_started_cold(&self) -> bool {
-        matches!(self.cold, ColdStart::Read(_))
+        self.cold.is_read()
     }
 
     /// The rank of the copy that it has read.
