@@ -2,7 +2,7 @@
 #
 #   docker build -t rollcall .
 #
-# The image takes the place of a Nacos image: it reads the same variables, files and volumes (docs/settings.md).
+# The image takes the place of a Nacos image: it reads the same variables, files and volumes (docs/reference/settings.md).
 
 # Has cargo, in the version of rust-toolchain.toml, a C compiler, make and the public CAs. The slim variant has no make.
 ARG BUILD_BASE=rust:1.95-bookworm

@@ -14,7 +14,7 @@ x-node: &node
     # Without a secret, only the members of the list can connect to the port for members, and only from private
     # addresses. Set a secret when others can use the network of the containers.
     ROLLCALL_CLUSTER_SECRET: ${ROLLCALL_CLUSTER_SECRET:-}
-    # With a port such as 8600, the nodes answer DNS queries of other containers (docs/dns.md). For this machine, also
+    # With a port such as 8600, the nodes answer DNS queries of other containers (docs/use/dns.md). For this machine, also
     # publish "8600:8600/udp" and "8600:8600".
     ROLLCALL_DNS_PORT: ${ROLLCALL_DNS_PORT:-none}
 

@@ -25,7 +25,7 @@
 #   --server NAME=COMMAND    also measures any server (repeatable). The shell runs the command in an empty directory. The
 #                            server must listen on 127.0.0.1, for HTTP on $PORT and for gRPC 1000 above
 #   --warm                   keeps the servers of --server running, and first repeats each load until they get no faster: for a JVM
-#   --docs                   writes the tables and the chart into docs/performance.md
+#   --docs                   writes the tables and the chart into docs/reference/performance.md
 #
 # It measures the program of build-release.sh, on ports from 23848 on. ROLLCALL_BIN, RNACOS_BIN, ETCD_BIN and REGLOAD_BIN
 # name programs that need no build. .cache/bench.jsonl has the raw results, one JSON object a line, and .cache/bench.svg the chart.

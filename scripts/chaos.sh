@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Starts three real nodes, puts them under load, breaks them in turn and checks every list that they return.
-# docs/reliability.md has the rules and the results.
+# docs/internals/reliability.md has the rules and the results.
 #
 #   scripts/chaos.sh                        all scenarios: 2,000 gRPC and 500 HTTP providers; about 15 minutes.
 #                                           Needs root, because the nodes run in network namespaces

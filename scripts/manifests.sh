@@ -9,7 +9,7 @@ file=deploy/kubernetes/rollcall.yaml
 
 manifests() {
   cat <<'END'
-# Three nodes of Rollcall, made from the Helm chart by scripts/manifests.sh. docs/kubernetes.md says more.
+# Three nodes of Rollcall, made from the Helm chart by scripts/manifests.sh. docs/operate/kubernetes.md says more.
 #
 #   kubectl create namespace rollcall
 #   kubectl -n rollcall create secret generic rollcall \

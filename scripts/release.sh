@@ -29,7 +29,7 @@ done
 # documents DIR: what a packed program must have beside it
 documents() {
   mkdir -p "$1"
-  cp docs/*.md LICENSE "$1"
+  cp -r docs/. LICENSE "$1"
   cp "$work/third-party.txt" "$1"
 }
 

@@ -176,8 +176,8 @@ done
 echo "logs: $logs"
 echo "try:  curl -X POST '$url:$first$context/v1/ns/instance?serviceName=demo&ip=10.0.0.1&port=8080' && curl '$url:$((first + 10 * (nodes - 1)))$context/v1/ns/instance/list?serviceName=demo'"
 case "$response" in
-    400) echo "      The nodes take only TLS: see docs/tls.md." ;;
-    403) echo "      Each call needs a token: see docs/users.md." ;;
+    400) echo "      The nodes take only TLS: see docs/operate/tls.md." ;;
+    403) echo "      Each call needs a token: see docs/operate/users.md." ;;
 esac
 echo "Ctrl-C ends all nodes. When you kill one of them, the others go on, and it starts again after $pause s."
 

@@ -18,7 +18,7 @@ from .loads import DEFAULT_STEPS, STEPS, Kind, Load, loads
 from .results import Results, has_settled
 from .servers import Server, ServerError
 
-PAGE = Path("docs/performance.md")
+PAGE = Path("docs/reference/performance.md")
 PAGE_CHART = Path("docs/images/performance.svg")
 LOAD_SECONDS = 900
 # Number of the port of the first server that stays. Clusters take the ports before it.
@@ -146,7 +146,7 @@ def write_page(text: str, chart: Path | None) -> None:
         sys.exit(f"error: {PAGE} lacks the two comments between which the results go")
     if chart:
         shutil.copyfile(chart, PAGE_CHART)
-        text = f"![Rates as a share of the baseline]({PAGE_CHART.relative_to(PAGE.parent)})\n\n{text}"
+        text = f"![Rates as a share of the baseline](../{PAGE_CHART.relative_to(PAGE.parent.parent)})\n\n{text}"
     PAGE.write_text(f"{before}{begin}\n{text}\n{end}{after}")
 
 

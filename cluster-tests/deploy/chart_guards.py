@@ -120,7 +120,8 @@ def is_installed_again_on_what_it_has_left() -> None:
 def fits_the_limits_into_the_volume() -> None:
     defaults = {"history_size": "1GiB", "audit_size": "256MiB", "events_size": "256MiB"}
     for key, default in defaults.items():
-        assert f"| `{key}` | size | {default} |" in (ROOT / "docs/settings.md").read_text(), f"{key} has another default"
+        page = (ROOT / "docs/reference/settings.md").read_text()
+        assert f"| `{key}` | size | {default} |" in page, f"{key} has another default"
     for persistence, mebibytes in [({}, 1024), ({"size": "500M"}, 476), ({"size": "4Gi"}, 4096), ({"size": "5Gi"}, 5120)]:
         found = defaults | settings({"persistence": persistence})
         history, audit, events = (int(found[key][:-3]) << (10 if "G" in found[key] else 0) for key in defaults)

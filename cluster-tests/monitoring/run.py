@@ -98,7 +98,7 @@ def nodes_serve(prometheus: Prometheus, query: str, shown_labels: list[str]) -> 
     served: set[str] = set()
     for metric in re.findall(r"\b(?:up|rollcall_\w+)\b", unquoted):
         if metric == NOT_ON_LOOPBACK:
-            assert f"`{metric}`" in (ROOT / "docs/metrics.md").read_text()
+            assert f"`{metric}`" in (ROOT / "docs/reference/metrics.md").read_text()
         series = prometheus.query("up" if metric == NOT_ON_LOOPBACK else metric)
         assert series, f"no node serves {metric}"
         served.update(*series)

@@ -102,7 +102,7 @@ test('task 8: each node shows the same subscribers, and names a dead node @long'
   await expect(rows).toHaveText([/cart/, /checkout/]);
 });
 
-// A quick restart of all nodes sets the clock of a cluster ahead (docs/events.md), which other tests must not inherit.
+// A quick restart of all nodes sets the clock of a cluster ahead (docs/use/events.md), which other tests must not inherit.
 const apart = test.extend({
   // biome-ignore lint/correctness/noEmptyPattern: Playwright reads the needed fixtures from this pattern
   cluster: async ({}, use) => {

@@ -1,4 +1,4 @@
-# Three nodes of Rollcall, made from the Helm chart by scripts/manifests.sh. docs/kubernetes.md says more.
+# Three nodes of Rollcall, made from the Helm chart by scripts/manifests.sh. docs/operate/kubernetes.md says more.
 #
 #   kubectl create namespace rollcall
 #   kubectl -n rollcall create secret generic rollcall \

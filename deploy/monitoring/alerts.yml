@@ -151,7 +151,7 @@ groups:
           summary: The store of {{ $labels.job }} has no leader. Configurations, persistent instances and users cannot change.
           action: >-
             Run `rollcall store`, and start the members that it misses. If their disks are lost, follow "Most disks are lost"
-            in docs/operating.md.
+            in docs/operate/recovery.md.
 
       - alert: RollcallStoreProblem
         expr: rollcall_replicated_problems > 0
@@ -227,7 +227,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} keeps refusing calls above the limit `{{ $labels.limit }}`."
-          action: Look the limit up in docs/limits.md. Mend the caller, or raise the limit if it is a setting.
+          action: Look the limit up in docs/reference/limits.md. Mend the caller, or raise the limit if it is a setting.
 
   # Only the leader of the store has these gauges above 0, and the leader changes.
   - name: rollcall-webhooks
@@ -317,7 +317,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} accepts members without a cluster secret."
-          action: Set `cluster_secret_file` on all nodes. See "Ports" in docs/security.md.
+          action: Set `cluster_secret_file` on all nodes. See "Ports" in docs/operate/security.md.
 
       - alert: RollcallAuditLogFailing
         expr: increase(rollcall_audit_diverted_total[15m]) > 0

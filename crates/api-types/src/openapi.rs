@@ -55,7 +55,7 @@ pub fn document() -> Value {
         "info": {
             "title": "Rollcall",
             "version": "1",
-            "description": "The native API. docs/api.md has the rules that hold for all paths.",
+            "description": "The native API. docs/reference/api.md has the rules that hold for all paths.",
             "license": {"name": "Apache-2.0", "identifier": "Apache-2.0"},
         },
         "security": [{}, {"token": []}],

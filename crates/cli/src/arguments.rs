@@ -223,13 +223,13 @@ mod tests {
 
     #[test]
     fn the_overview_and_the_manual_name_each_command() {
-        let manual = include_str!("../../../docs/cli.md");
+        let manual = include_str!("../../../docs/reference/cli.md");
         let words: Vec<_> = OVERVIEW.split([' ', ',', '\n']).collect();
         for path in paths(&for_completion()).iter().skip(1) {
             assert!(words.contains(&path[0]), "{path:?}");
             assert!(
                 manual.contains(&format!("`{}", path.join(" "))),
-                "docs/cli.md lacks {path:?}"
+                "docs/reference/cli.md lacks {path:?}"
             );
         }
     }

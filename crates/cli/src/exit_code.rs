@@ -1,4 +1,4 @@
-//! The exit codes. `docs/cli.md` lists them.
+//! The exit codes. `docs/reference/cli.md` lists them.
 
 /// The command has done its work.
 pub(crate) const SUCCESS: u8 = 0;

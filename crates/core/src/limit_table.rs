@@ -1,7 +1,7 @@
 //! The table of limits: for each thing that a caller can send or make the node keep, the largest size, number or rate.
 //!
 //! Every protocol asks the same [`Limits`], so that a limit holds on every way in. A refusal is counted, and its text
-//! names the limit and its value. `docs/limits.md` shows the table to operators; a test compares both.
+//! names the limit and its value. `docs/reference/limits.md` shows the table to operators; a test compares both.
 
 use std::fmt;
 
@@ -230,7 +230,7 @@ impl Limits {
         let counts = LIMITS.iter().zip(&self.refused);
         out.labelled(
             "rollcall_above_limit",
-            "Requests, connections and data refused because of a limit (docs/limits.md)",
+            "Requests, connections and data refused because of a limit (docs/reference/limits.md)",
             "limit",
             counts.map(|(row, count)| (row.name.into(), Value::Counter(count.get()))),
         );
@@ -255,17 +255,17 @@ mod tests {
 
     #[test]
     fn every_limit_is_documented() {
-        let text = include_str!("../../../docs/limits.md");
+        let text = include_str!("../../../docs/reference/limits.md");
         for row in LIMITS {
             let kind = if row.is_setting { "setting" } else { "constant" };
             let line = format!("| `{}` | {} {} | {kind} |", row.name, row.default, row.unit);
-            assert!(text.contains(&line), "docs/limits.md lacks {line}");
+            assert!(text.contains(&line), "docs/reference/limits.md lacks {line}");
         }
         let lines = text.lines().filter(|line| line.starts_with("| `")).count();
         assert_eq!(
             lines,
             LIMITS.len(),
-            "docs/limits.md has a limit that does not exist"
+            "docs/reference/limits.md has a limit that does not exist"
         );
     }
 }

@@ -1,4 +1,4 @@
-//! An authoritative DNS server for the services of a node, as `docs/dns.md` describes it. It never asks another server.
+//! An authoritative DNS server for the services of a node, as `docs/use/dns.md` describes it. It never asks another server.
 //!
 //! | files | contents |
 //! |---|---|

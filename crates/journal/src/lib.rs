@@ -1,4 +1,4 @@
-//! The event journal: what changed, when and why. `docs/events.md` describes it for operators.
+//! The event journal: what changed, when and why. `docs/use/events.md` describes it for operators.
 //!
 //! ```text
 //! queue of the registry -> merge each second -> live feed

@@ -1,4 +1,4 @@
-//! The naming half of a bridge to Nacos as a state machine, without I/O and without a clock. See `docs/mirroring.md`.
+//! The naming half of a bridge to Nacos as a state machine, without I/O and without a clock. See `docs/internals/mirroring.md`.
 //!
 //! | file | decides |
 //! | --- | --- |

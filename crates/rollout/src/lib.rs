@@ -1,4 +1,4 @@
-//! The decisions of a rollout, which `docs/rollouts.md` describes for users. The crate has no I/O and reads no clock.
+//! The decisions of a rollout, which `docs/use/rollouts.md` describes for users. The crate has no I/O and reads no clock.
 //!
 //! ```text
 //! events of instances -> signs \

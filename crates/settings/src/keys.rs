@@ -510,16 +510,16 @@ mod tests {
 
     #[test]
     fn every_key_is_documented_with_its_unit_and_default() {
-        let text = include_str!("../../../docs/settings.md");
+        let text = include_str!("../../../docs/reference/settings.md");
         for key in KEYS {
             let row = format!("| `{}` | {} | {} |", key.name, key.unit, key.default);
-            assert!(text.contains(&row), "docs/settings.md lacks {row}");
+            assert!(text.contains(&row), "docs/reference/settings.md lacks {row}");
         }
         let rows = text.lines().filter(|line| line.starts_with("| `")).count();
         assert_eq!(
             rows,
             KEYS.len(),
-            "docs/settings.md has a row for a key that does not exist"
+            "docs/reference/settings.md has a row for a key that does not exist"
         );
     }
 

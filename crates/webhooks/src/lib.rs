@@ -1,4 +1,4 @@
-//! What webhooks send, and when. `docs/webhooks.md` describes it for operators.
+//! What webhooks send, and when. `docs/use/webhooks.md` describes it for operators.
 //!
 //! The crate does no I/O and reads no clock. `rollcall_app::webhooks` runs it.
 //!

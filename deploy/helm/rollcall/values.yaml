@@ -1,4 +1,4 @@
-# Settings of the chart. docs/kubernetes.md says how to install, scale and upgrade a cluster.
+# Settings of the chart. docs/operate/kubernetes.md says how to install, scale and upgrade a cluster.
 
 # Number of nodes. Change it here, not with `kubectl scale`: the member list follows this number. One step may double the
 # nodes, or remove fewer than half of them. The chart refuses other steps, and says what to do.
@@ -15,11 +15,11 @@ image:
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# Further settings of the nodes, by the keys of docs/settings.md. A change restarts the nodes one after the other.
+# Further settings of the nodes, by the keys of docs/reference/settings.md. A change restarts the nodes one after the other.
 #   settings:
 #     log_format: json
 #     expiry_brake: 50
-# For logins set `auth: "on"`, and create the first administrator (docs/users.md):
+# For logins set `auth: "on"`, and create the first administrator (docs/operate/users.md):
 #   kubectl exec -i POD -- rollcall users add nacos --roles ROLE_ADMIN --password-file -
 settings: {}
 
@@ -41,7 +41,7 @@ extraEnvFrom: []
 extraVolumes: []
 extraVolumeMounts: []
 
-# Names of secrets with certificates (docs/tls.md). The modes are settings: `tls`, `tls_client_certificates`, `peer_tls`.
+# Names of secrets with certificates (docs/operate/tls.md). The modes are settings: `tls`, `tls_client_certificates`, `peer_tls`.
 tls:
   # `tls.crt` and `tls.key` of the ports for clients.
   secret: ""
@@ -51,11 +51,11 @@ tls:
   peerSecret: ""
   # `ca.crt` with a private CA of receivers of webhooks. The image has the public ones.
   webhookAuthoritySecret: ""
-  # The same for LDAP servers, and for the OIDC provider. Their other values go into `settings` (docs/logins.md).
+  # The same for LDAP servers, and for the OIDC provider. Their other values go into `settings` (docs/operate/logins.md).
   ldapAuthoritySecret: ""
   oidcAuthoritySecret: ""
 
-# Prepares a move from a running Nacos (docs/bridge.md). The notes of the release have the command that starts the bridge.
+# Prepares a move from a running Nacos (docs/migrate/bridge.md). The notes of the release have the command that starts the bridge.
 # Until its first copy, the nodes tell no client that a configuration does not exist.
 bridge:
   # The URL of one Nacos node, or of each.
@@ -68,7 +68,7 @@ bridge:
 persistence:
   enabled: true
   # Below 5Gi the chart lowers the defaults of `history_size`, `audit_size` and `events_size` in proportion, so that they fit.
-  # Kubernetes refuses a later change: see docs/kubernetes.md.
+  # Kubernetes refuses a later change: see docs/operate/kubernetes.md.
   size: 1Gi
   # The default class of the cluster, if empty.
   storageClass: ""
@@ -86,7 +86,7 @@ service:
   type: ClusterIP
   annotations: {}
 
-# DNS for programs without an SDK (docs/dns.md), at port 53 of a service of its own. Its other settings are in `settings`.
+# DNS for programs without an SDK (docs/use/dns.md), at port 53 of a service of its own. Its other settings are in `settings`.
 dns:
   enabled: false
   # The address to which CoreDNS forwards the zone. Kubernetes chooses one, if empty.

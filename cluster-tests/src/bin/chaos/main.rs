@@ -1,5 +1,5 @@
 //! Puts three real nodes under load, breaks them, and checks the lists of every node all the time. `scripts/chaos.sh`
-//! starts this program. `docs/reliability.md` has the rules and the results.
+//! starts this program. `docs/internals/reliability.md` has the rules and the results.
 //!
 //! - `chaos [--quick] [--scenario NAME]... [--providers GRPC HTTP] [--namespaces NAME=A.B.C] [--without-gate]
 //!   [--consumer NAME=PROGRAM...]... [--table FILE]`

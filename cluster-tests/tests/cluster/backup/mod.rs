@@ -281,7 +281,7 @@ async fn what_cannot_be_restored_is_refused_in_one_line_and_changes_nothing() ->
     Ok(())
 }
 
-/// The way out that `docs/operating.md` describes, step by step as the messages say.
+/// The way out that `docs/operate/recovery.md` describes, step by step as the messages say.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_store_that_has_lost_most_disks_begins_anew_with_the_data_of_one_node() -> Result<()> {
     let cluster = settings(3).flag("--awaits-import", "true").start().await;

@@ -113,13 +113,13 @@ async fn each_documented_backup_brings_back_passwords_and_machine_tokens() -> Re
     let old = with_login(1).await;
     let token = fill(old.node(0)).await?;
     let daily = [
-        recipe("operating.md", "Back up")?,
-        recipe("backup.md", "To lose everything but the backup")?,
+        recipe("operate/backup.md", "Back up")?,
+        recipe("operate/backup.md", "To lose everything but the backup")?,
     ];
     let recipes = [
         daily.concat(),
-        recipe("backup.md", "Backups")?,
-        recipe("backup.md", "Pipes")?,
+        recipe("operate/backup.md", "Backups")?,
+        recipe("operate/backup.md", "Pipes")?,
     ];
     let empty = join_all(recipes.iter().map(|_| with_login(1))).await;
     for (commands, new) in recipes.iter().zip(empty) {
@@ -141,7 +141,7 @@ async fn each_documented_backup_brings_back_passwords_and_machine_tokens() -> Re
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_recipe_for_lost_disks_brings_back_passwords_and_machine_tokens() -> Result<()> {
-    let commands = recipe("operating.md", "Most disks are lost")?;
+    let commands = recipe("operate/recovery.md", "Most disks are lost")?;
     let (save, rest) = commands.split_first().context("no command")?;
     let (cluster, backups) = (with_login(3).await, tempfile::tempdir()?);
     let survivor = cluster.node(0);

@@ -178,7 +178,8 @@ async fn all_metrics_are_served_with_their_labels() -> Result<()> {
 /// Only some nodes have these metrics. `scripts/tidy` checks that each metric of the manual exists.
 #[test]
 fn all_other_metrics_are_still_in_the_manual() -> Result<()> {
-    let manual = fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/metrics.md"))?;
+    let manual =
+        fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/reference/metrics.md"))?;
     let words: BTreeSet<_> = manual.split(|c: char| !c.is_alphanumeric() && c != '_').collect();
     let released = of_all_releases("documented-metric")?.into_iter().flatten();
     nothing_is(

@@ -1,4 +1,4 @@
-//! TLS with real nodes: for clients, for the commands of `rollcall`, and between members. `docs/tls.md` says what is
+//! TLS with real nodes: for clients, for the commands of `rollcall`, and between members. `docs/operate/tls.md` says what is
 //! promised. The official clients are in `tests/clients/`.
 
 mod caller;

@@ -1,4 +1,4 @@
-//! Attacks that have worked against other servers. `docs/security.md` lists them, also those that other layers test.
+//! Attacks that have worked against other servers. `docs/operate/security.md` lists them, also those that other layers test.
 
 use anyhow::{Result, ensure};
 use cluster_tests::Cluster;

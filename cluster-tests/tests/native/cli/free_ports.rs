@@ -83,7 +83,7 @@ async fn the_fixture_for_pytest_works() -> Result<()> {
     let shell = Shell::new()?;
     fs::write(
         shell.home().join("conftest.py"),
-        blocks("docs/cli.md", "python")?.concat(),
+        blocks("docs/reference/cli.md", "python")?.concat(),
     )?;
     let test = "import subprocess\ndef test_it(rollcall):\n    subprocess.run(['rollcall', 'health', '--node', rollcall], check=True)\n";
     fs::write(shell.home().join("test_it.py"), test)?;

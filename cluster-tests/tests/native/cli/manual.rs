@@ -95,7 +95,7 @@ async fn the_examples_of_readme_and_manual_print_what_they_show() -> Result<()> 
         .await;
     cluster.all_vote().await;
     let n_examples =
-        run_examples("README.md", &cluster).await? + run_examples("docs/cli.md", &cluster).await?;
+        run_examples("README.md", &cluster).await? + run_examples("docs/reference/cli.md", &cluster).await?;
     ensure!(n_examples >= 20, "only {n_examples} examples were found");
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! Runs dig, resolvers and proxies, with the settings in `docs/dns.md`. All addresses in their settings are on loopback.
+//! Runs dig, resolvers and proxies, with the settings in `docs/use/dns.md`. All addresses in their settings are on loopback.
 
 use std::fs::{self, File};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -103,9 +103,9 @@ pub(super) async fn dig(server: SocketAddr, question: &str) -> Result<Dug> {
     })
 }
 
-/// The settings of a program in `docs/dns.md`, for the nodes of this cluster and with these replacements.
+/// The settings of a program in `docs/use/dns.md`, for the nodes of this cluster and with these replacements.
 pub(super) fn documented(language: &str, cluster: &Cluster, replacements: &[(&str, &str)]) -> Result<String> {
-    let mut text = blocks("docs/dns.md", language)?.concat();
+    let mut text = blocks("docs/use/dns.md", language)?.concat();
     for (number, node) in (1..=3).zip(cluster.nodes().iter().cycle()) {
         text = text.replace(&format!("10.0.0.{number}"), &dns_address(node).ip().to_string());
     }

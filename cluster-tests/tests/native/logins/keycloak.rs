@@ -1,4 +1,4 @@
-//! Keycloak, set up as `docs/logins.md` says.
+//! Keycloak, set up as `docs/operate/logins.md` says.
 
 use std::process::Command;
 

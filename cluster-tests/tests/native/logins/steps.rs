@@ -27,9 +27,9 @@ pub(super) fn shell_at(node: &Node) -> Result<Shell> {
     Ok(Shell::new()?.with("ROLLCALL_NODE", &node.address()))
 }
 
-/// Nodes with the settings of the example in `docs/logins.md` that has `mark`. `own` replaces those that name hosts and files.
+/// Nodes with the settings of the example in `docs/operate/logins.md` that has `mark`. `own` replaces those that name hosts and files.
 pub(super) fn documented(n_nodes: usize, mark: &str, own: &[(&str, &str)]) -> Result<ClusterBuilder> {
-    let example = blocks("docs/logins.md", "toml")?
+    let example = blocks("docs/operate/logins.md", "toml")?
         .into_iter()
         .find(|block| block.contains(mark));
     let mut nodes = Cluster::builder(n_nodes).with_login();

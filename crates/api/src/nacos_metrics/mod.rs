@@ -1,4 +1,4 @@
-//! Metrics with the names of Nacos 2.5.1, for its dashboards and alert rules. `docs/metrics.md` lists the names that
+//! Metrics with the names of Nacos 2.5.1, for its dashboards and alert rules. `docs/reference/metrics.md` lists the names that
 //! this server does not have.
 
 mod configurations;

@@ -1,4 +1,4 @@
-//! The switches of Nacos: their names, values and rules. Only some have an effect, see `docs/http.md`.
+//! The switches of Nacos: their names, values and rules. Only some have an effect, see `docs/reference/http.md`.
 
 mod error;
 pub mod push_versions;

@@ -1,4 +1,4 @@
-//! Events: the changes that readers see, each with its time, cause and author. `docs/events.md` describes them.
+//! Events: the changes that readers see, each with its time, cause and author. `docs/use/events.md` describes them.
 //!
 //! | file | contents |
 //! |---|---|

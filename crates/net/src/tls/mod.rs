@@ -1,4 +1,4 @@
-//! TLS for clients, between members, and for the commands of `rollcall`. `docs/tls.md` describes it for operators.
+//! TLS for clients, between members, and for the commands of `rollcall`. `docs/operate/tls.md` describes it for operators.
 //!
 //! | file | contents |
 //! |---|---|

@@ -207,7 +207,7 @@ impl World {
                 views = ready.iter().map(|(_, node)| view(node)).collect();
                 of_service = Some(service.clone());
             }
-            // What a node brings back that was away for long goes after its time-out (`docs/distro.md`, “How do
+            // What a node brings back that was away for long goes after its time-out (`docs/internals/distro.md`, “How do
             // members join and leave?”).
             let outdated_until = match promise.home {
                 Home::Connection(_) => 0,

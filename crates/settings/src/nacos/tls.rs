@@ -40,7 +40,7 @@ pub(super) fn take(taken_over: &mut TakenOver, home: &Path, given: &[Given]) -> 
     let names: Vec<_> = rest.given.into_values().map(|given| given.name).collect();
     if !names.is_empty() {
         let note = format!(
-            "settings without an effect here: {} (see docs/tls.md)",
+            "settings without an effect here: {} (see docs/operate/tls.md)",
             names.join(", ")
         );
         taken_over.notes.push(note);

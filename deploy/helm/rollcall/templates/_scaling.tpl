@@ -1,4 +1,4 @@
-{{/* Which changes of the number of nodes are safe. docs/kubernetes.md gives the reasons. */}}
+{{/* Which changes of the number of nodes are safe. docs/operate/kubernetes.md gives the reasons. */}}
 
 {{/* The length of the member list. */}}
 {{- define "rollcall.memberCount" -}}

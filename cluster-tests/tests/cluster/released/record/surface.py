@@ -77,7 +77,8 @@ def metrics(node: Node, sources: Path) -> Iterator[str]:
         labels.setdefault(name, set()).update(re.findall(r'[{,](\w+)="', pairs))
     for name, known in sorted(labels.items()):
         yield " ".join(["metric", name, *sorted(known)])
-    documented = set(re.findall(r"`(rollcall_\w+)", (sources / "docs/metrics.md").read_text(encoding="utf-8")))
+    page = next((sources / "docs").rglob("metrics.md"))  # Its folder differs between releases.
+    documented = set(re.findall(r"`(rollcall_\w+)", page.read_text(encoding="utf-8")))
     for name in sorted(documented):
         if not {name, name + "_count", name + "_total"} & labels.keys():
             yield f"documented-metric {name}"
