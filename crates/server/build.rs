@@ -4,8 +4,10 @@ fn main() {
     println!("cargo::rerun-if-changed=src/malloc_conf.c");
     // Nothing refers to the file's one symbol but jemalloc, which has a weak default for it.
     #[cfg(feature = "jemalloc")]
-    cc::Build::new()
-        .file("src/malloc_conf.c")
-        .link_lib_modifier("+whole-archive")
-        .compile("malloc_conf");
+    if std::env::var("CARGO_CFG_TARGET_OS").is_ok_and(|system| system == "linux") {
+        cc::Build::new()
+            .file("src/malloc_conf.c")
+            .link_lib_modifier("+whole-archive")
+            .compile("malloc_conf");
+    }
 }

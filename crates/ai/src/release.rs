@@ -1,6 +1,7 @@
 //! A checked version that somebody wants to store, and the configurations that it becomes.
 
 use jiff::Timestamp;
+use rollcall_api_types::ColdSort;
 use rollcall_api_types::ai::AiKind;
 use rollcall_core::{ConfigurationKey, Instance, Millis, ServiceKey};
 use serde_json::Value;
@@ -70,7 +71,7 @@ impl NewVersion {
             Some(specification.to_string()),
         ));
         writes.push((location.manifest(), Some(manifest.stored().to_string())));
-        writes.sort_by_key(|(_, content)| content.is_none());
+        writes.cold_sort_by_key(|(_, content)| content.is_none());
         for (key, content) in &writes {
             // The added fields must not make it unreadable.
             json::check_limits(key.data_id(), content.as_deref().unwrap_or_default().as_bytes())?;

@@ -72,7 +72,8 @@ pub struct AiResourceQuery {
 }
 
 /// An MCP server or an agent, at one version. Lists have the latest.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct AiResourceSummary {
     /// Its name.
@@ -101,7 +102,8 @@ pub struct AiResourceSummary {
 }
 
 /// One version of an MCP server or an agent.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 pub struct AiResource {
     /// What lists show.
     pub summary: AiResourceSummary,
@@ -118,7 +120,8 @@ pub struct AiResource {
 }
 
 /// A version in a manifest.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 pub struct AiVersion {
     /// Its name.
     pub version: String,
@@ -130,7 +133,8 @@ pub struct AiVersion {
 }
 
 /// A tool or a skill.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 pub struct AiTool {
     /// Its name.
     pub name: String,

@@ -29,7 +29,8 @@ crate::endpoints! {
 }
 
 /// Whether a bridge runs.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 pub struct BridgeState {
     /// The running bridge.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -37,7 +38,8 @@ pub struct BridgeState {
 }
 
 /// A running bridge.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Bridge {
     /// The URL of each Nacos node.
@@ -52,7 +54,8 @@ pub struct Bridge {
 }
 
 /// The Nacos to bridge to.
-#[derive(Clone, PartialEq, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct NewBridge {
     /// The URL of one Nacos node, which names the others, or of each. At most 32.
@@ -86,7 +89,8 @@ pub struct BridgeStatusQuery {
 }
 
 /// How far the move is.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct BridgeStatus {
     /// The bridge.
@@ -111,7 +115,8 @@ pub struct BridgeStatus {
 }
 
 /// Whether Nacos can be switched off.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum BridgeVerdict {
     /// Nothing that can be seen needs it.
@@ -123,7 +128,8 @@ pub enum BridgeVerdict {
 }
 
 /// Things of one kind that an operator should know.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 pub struct BridgeFinding {
     /// The kind.
     pub kind: BridgeFindingKind,
@@ -140,7 +146,8 @@ pub struct BridgeFinding {
 }
 
 /// A kind of finding.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum BridgeFindingKind {
     /// Requests to Nacos fail.
@@ -174,7 +181,8 @@ pub enum BridgeFindingKind {
 }
 
 /// A node of Nacos.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 pub struct BridgeNode {
     /// Its URL.
     pub url: String,
@@ -187,7 +195,8 @@ pub struct BridgeNode {
 }
 
 /// Where the clients of an application are. Clients count by IP address.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct BridgeApplication {
     /// The name that its clients give, or else a service that their address provides. Empty if there is neither.
@@ -201,7 +210,8 @@ pub struct BridgeApplication {
 }
 
 /// The instances of a service on both sides.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct BridgeService {
     /// The service.
@@ -223,7 +233,8 @@ pub struct BridgeService {
 }
 
 /// The removals that were confirmed.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 pub struct BridgePruned {
     /// Number of configurations that were removed here.
     pub removed: usize,
@@ -238,7 +249,8 @@ pub struct FinishBridgeQuery {
 }
 
 /// What the end of the bridge has taken over.
-#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct BridgeFinished {
     /// Number of persistent instances that have become native.

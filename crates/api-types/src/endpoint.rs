@@ -15,7 +15,7 @@ pub const REQUEST_HEADER: &str = "x-rollcall-request";
 /// A method of a path. Implement it with [`endpoints!`](crate::endpoints).
 pub trait Endpoint: 'static {
     /// The parameters in the query: a struct whose fields are scalars, or lists of scalars.
-    type Query: Data + Clone;
+    type Query: Data + JsonSchema + Clone;
     /// The body of the request.
     type Body: Payload;
     /// The body of a successful response.
@@ -29,9 +29,19 @@ pub trait Endpoint: 'static {
 }
 
 /// A type that travels as JSON or in a query.
-pub trait Data: Serialize + DeserializeOwned + JsonSchema + Send + Sync + 'static {}
+pub trait Data: Serialize + DeserializeOwned + BodySchema + Send + Sync + 'static {}
 
-impl<T: Serialize + DeserializeOwned + JsonSchema + Send + Sync + 'static> Data for T {}
+impl<T: Serialize + DeserializeOwned + BodySchema + Send + Sync + 'static> Data for T {}
+
+/// Only the test that writes `docs/openapi.json` needs the schemas of bodies, so other builds do not compile them.
+#[cfg(not(test))]
+pub trait BodySchema {}
+
+#[cfg(not(test))]
+impl<T> BodySchema for T {}
+
+#[cfg(test)]
+pub use JsonSchema as BodySchema;
 
 /// An endpoint as a value, for tables.
 #[derive(Clone, Copy, Debug)]
@@ -61,6 +71,7 @@ pub struct Content {
     /// The value of `Content-Type`.
     pub media_type: &'static str,
     /// Makes the schema of the document, or of each event of a stream. A file has none.
+    #[cfg(test)]
     pub schema: Option<SchemaOf>,
 }
 
@@ -89,6 +100,7 @@ pub struct Json<T>(PhantomData<T>);
 impl<T: Data> Payload for Json<T> {
     const CONTENT: Option<Content> = Some(Content {
         media_type: "application/json",
+        #[cfg(test)]
         schema: Some(SchemaGenerator::subschema_for::<T>),
     });
 }
@@ -100,6 +112,7 @@ pub struct EventStream<T>(PhantomData<T>);
 impl<T: Data> Payload for EventStream<T> {
     const CONTENT: Option<Content> = Some(Content {
         media_type: "text/event-stream",
+        #[cfg(test)]
         schema: Some(SchemaGenerator::subschema_for::<T>),
     });
 }
@@ -111,6 +124,7 @@ pub struct Zip;
 impl Payload for Zip {
     const CONTENT: Option<Content> = Some(Content {
         media_type: "application/zip",
+        #[cfg(test)]
         schema: None,
     });
 }
@@ -122,6 +136,7 @@ pub struct JsonLines;
 impl Payload for JsonLines {
     const CONTENT: Option<Content> = Some(Content {
         media_type: "application/x-ndjson",
+        #[cfg(test)]
         schema: None,
     });
 }

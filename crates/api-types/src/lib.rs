@@ -6,6 +6,7 @@
 pub mod administration;
 pub mod ai;
 pub mod bridge;
+mod cold_sort;
 pub mod configurations;
 pub mod endpoint;
 mod error;
@@ -23,6 +24,7 @@ mod short_list;
 mod sorting;
 pub mod webhooks;
 
+pub use cold_sort::ColdSort;
 pub use endpoint::{Endpoint, EventStream, Json, JsonLines, NoQuery, Nothing, Zip};
 pub use error::{ApiError, ErrorCode};
 pub use may::May;

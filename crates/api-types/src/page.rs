@@ -8,12 +8,14 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
+use crate::cold_sort::ColdSort;
 use crate::error::ApiError;
 use crate::scalars::ValueError;
 
 /// One page of a list.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
-#[schemars(rename = "{T}Page")]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+#[cfg_attr(test, schemars(rename = "{T}Page"))]
 pub struct Page<T> {
     /// The items. A page may be short, or even empty, although more follow.
     pub items: Vec<T>,
@@ -50,7 +52,7 @@ impl<T> Page<T> {
         if let Some(after) = paging.after::<K>()? {
             all.retain(|item| key(item) > after);
         }
-        all.sort_by_cached_key(&key);
+        all.cold_sort_by_key(&key);
         let page = Page::first(all, paging.limit, key);
         Ok(Page { total, ..page })
     }
@@ -96,7 +98,8 @@ impl<T> Page<T> {
 }
 
 /// A member that has not given its part of a response.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 pub struct MissingMember {
     /// Its address, as `host:port`.
     pub node: String,
@@ -105,7 +108,8 @@ pub struct MissingMember {
 }
 
 /// Why the part of a member is missing.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum MissingReason {
     /// It is down, does not serve, or has not responded in time.

@@ -95,7 +95,8 @@ pub fn from_pairs<'a, Q: DeserializeOwned>(
     pairs: impl IntoIterator<Item = (&'a str, &'a str)>,
 ) -> Result<Q, ApiError> {
     let fields = fields(known, &mut pairs.into_iter())?;
-    Q::deserialize(&fields).map_err(|error| blame::<Q>(&fields, &error.to_string()))
+    let error_of = |fields: &Map<String, Value>| Q::deserialize(fields).err();
+    Q::deserialize(&fields).map_err(|error| blame(&fields, &error, &error_of))
 }
 
 /// The pairs as a JSON object. Not generic, so that it is not compiled for each endpoint.
@@ -154,11 +155,16 @@ fn scalar(name: &str, schema: &Value, text: &str) -> Result<Value, ApiError> {
 
 /// Finds the parameter that has caused `error`. Serde forgets the names of flattened fields, so this tries each alone,
 /// and then the query without each.
-fn blame<Q: DeserializeOwned>(fields: &Map<String, Value>, error: &str) -> ApiError {
+fn blame(
+    fields: &Map<String, Value>,
+    error: &serde_json::Error,
+    error_of: &dyn Fn(&Map<String, Value>) -> Option<serde_json::Error>,
+) -> ApiError {
+    let error = error.to_string();
     let fails_alike = |keep: &dyn Fn(&String) -> bool| {
         let kept = fields.iter().filter(|(name, _)| keep(name));
         let kept: Map<_, _> = kept.map(|(name, value)| (name.clone(), value.clone())).collect();
-        Q::deserialize(&kept).is_err_and(|other| other.to_string() == error)
+        error_of(&kept).is_some_and(|other| other.to_string() == error)
     };
     let alone = fields.keys().find(|name| fails_alike(&|other| other == *name));
     match alone.or_else(|| fields.keys().find(|name| !fails_alike(&|other| other != *name))) {

@@ -49,7 +49,8 @@ pub struct RuleQuery {
 }
 
 /// What a rule asks for: a review, a rollout, or both.
-#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct RuleBody {
     /// True when a second user must approve each change. Needs `auth = "on"`.
@@ -63,7 +64,8 @@ pub struct RuleBody {
 }
 
 /// A rule for changes of configurations.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct ChangeRule {
     /// Its configurations, as `namespace:group:config/name`.
@@ -77,7 +79,8 @@ pub struct ChangeRule {
 }
 
 /// Whom a rule would concern.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct RulePreview {
     /// The pattern in its full form.
@@ -91,7 +94,8 @@ pub struct RulePreview {
 }
 
 /// An author in the history. Anonymous ones differ by their addresses.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct RecentWriter {
     /// The name; null for an anonymous caller.
@@ -109,7 +113,8 @@ pub struct RecentWriter {
 }
 
 /// What the rules ask of a caller.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Requirements {
     /// The rules that hold for the caller. With any, a removal needs a proposal.
@@ -147,7 +152,8 @@ pub struct ProposalQuery {
 }
 
 /// A change to propose. Attributes that are left out stay as they are.
-#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct ProposalBody {
     /// The content, of at most 1 MiB. Required, except for a removal.
@@ -168,7 +174,7 @@ pub struct ProposalBody {
     pub application: Option<String>,
     /// The tags for searches.
     #[serde(default, deserialize_with = "crate::short_list::optional")]
-    #[schemars(!default)]
+    #[cfg_attr(test, schemars(!default))]
     pub tags: Option<Vec<String>>,
     /// The approval starts a rollout with this plan. Without one, it does so only where a rule asks for it.
     pub plan: Option<RolloutPlan>,
@@ -177,7 +183,8 @@ pub struct ProposalBody {
 }
 
 /// What a proposal has beside its content. Null leaves an attribute as it is.
-#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct ProposalDetails {
     /// Why.
@@ -211,7 +218,8 @@ impl ProposalDetails {
 }
 
 /// An open proposal.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Proposal {
     /// Its id, which no other proposal of the cluster has.
@@ -245,7 +253,8 @@ pub struct Proposal {
 }
 
 /// An open proposal with its content.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 pub struct ProposalWithContent {
     /// The proposal.
     #[serde(flatten)]
@@ -255,7 +264,8 @@ pub struct ProposalWithContent {
 }
 
 /// The approval of a proposal.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct ApprovalBody {
     /// The digest of the proposal that the caller has read.
@@ -265,7 +275,8 @@ pub struct ApprovalBody {
 }
 
 /// The rejection of a proposal.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct RejectionBody {
     /// Why, in at most 1,000 characters.
@@ -273,7 +284,8 @@ pub struct RejectionBody {
 }
 
 /// What an approval has done. Both are null after a removal.
-#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 pub struct Approved {
     /// The version that is published.
     pub version: Option<U64>,

@@ -41,7 +41,8 @@ pub struct RolloutsQuery {
 }
 
 /// How a rollout proceeds. What is left out comes from the rule for the configuration, or else has its default.
-#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct RolloutPlan {
     /// How many addresses have the content at each step: rising counts such as `3`, then rising shares such as `10%`. At most
@@ -70,7 +71,8 @@ pub struct RolloutPlan {
 }
 
 /// A new version of a configuration, to be published in steps. Attributes that are left out stay as they are.
-#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct RolloutBody {
     /// The content.
@@ -91,7 +93,7 @@ pub struct RolloutBody {
     pub application: Option<String>,
     /// The tags for searches.
     #[serde(default, deserialize_with = "crate::short_list::optional")]
-    #[schemars(!default)]
+    #[cfg_attr(test, schemars(!default))]
     pub tags: Option<Vec<String>>,
 }
 
@@ -112,7 +114,8 @@ impl RolloutBody {
 }
 
 /// What a rollout publishes, or would have published.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 pub struct RolloutContent {
     /// The rollout.
     pub id: U64,
@@ -121,7 +124,8 @@ pub struct RolloutContent {
 }
 
 /// What a plan would do now.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct RolloutPreview {
     /// The plan with its defaults.
@@ -137,7 +141,8 @@ pub struct RolloutPreview {
 }
 
 /// What a person does to a rollout.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct RolloutControl {
     /// The rollout that the caller has seen.
@@ -147,7 +152,8 @@ pub struct RolloutControl {
 }
 
 /// An act of a person.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum RolloutAction {
     /// Begins no further step. A bad sign still withdraws the content.
@@ -162,7 +168,8 @@ pub enum RolloutAction {
 }
 
 /// How far a rollout is.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum RolloutState {
     /// Chosen addresses have the content, and are watched.
@@ -194,7 +201,8 @@ impl RolloutState {
 }
 
 /// Why a rollout waits, or has stopped.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum RolloutCause {
     /// The connection of an instance was closed.
@@ -233,12 +241,13 @@ pub enum RolloutCause {
     Operator,
     /// A cause of a later version.
     #[serde(other)]
-    #[schemars(skip)]
+    #[cfg_attr(test, schemars(skip))]
     Other,
 }
 
 /// A cause with its place and time.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 pub struct RolloutFinding {
     /// The cause.
     pub cause: RolloutCause,
@@ -251,7 +260,8 @@ pub struct RolloutFinding {
 }
 
 /// A step of a rollout.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct RolloutStep {
     /// As in the plan; `all` for the publication, which is the last step.
@@ -263,7 +273,8 @@ pub struct RolloutStep {
 }
 
 /// A rollout.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Rollout {
     /// The configuration.
@@ -304,7 +315,8 @@ pub struct Rollout {
 }
 
 /// A rollout with its live view.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 pub struct RolloutStatus {
     /// The rollout.
     #[serde(flatten)]
@@ -315,7 +327,8 @@ pub struct RolloutStatus {
 }
 
 /// What the leader sees of a rollout.
-#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct RolloutProgress {
     /// What keeps the step from ending, beside its wait.
@@ -329,7 +342,8 @@ pub struct RolloutProgress {
 }
 
 /// An address that was given the content.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 pub struct RolloutAddress {
     /// The IP address.
     pub ip: String,
@@ -342,7 +356,8 @@ pub struct RolloutAddress {
 }
 
 /// How a chosen address is.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum RolloutAddressState {
     /// It shows a bad sign, or its health path has just failed.

@@ -50,7 +50,8 @@ pub struct WebhookAttemptsQuery {
 }
 
 /// The form of the requests to a receiver.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "lowercase")]
 pub enum WebhookFormat {
     /// JSON with the signature of Standard Webhooks, one event in each request.
@@ -67,7 +68,8 @@ pub enum WebhookFormat {
 }
 
 /// The language of the messages to a chat.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 pub enum WebhookLanguage {
     /// English.
     #[default]
@@ -86,7 +88,8 @@ impl WebhookLanguage {
 }
 
 /// A type of events that a webhook can ask for.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 pub enum WebhookEventType {
     /// The instances of a service have changed.
     #[serde(rename = "service.changed")]
@@ -147,7 +150,8 @@ impl WebhookEventType {
 
 /// Which events a webhook gets. Each list has at most 32 patterns, in which `*` stands for any text. An empty list of patterns
 /// matches everything. Only `types` applies to the events of members.
-#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct WebhookFilter {
     /// The types. Without any: all, but for a chat not `service.changed`. A list with all types of configurations and members,
@@ -166,7 +170,8 @@ pub struct WebhookFilter {
 }
 
 /// A new webhook.
-#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct NewWebhook {
     /// The URL of the receiver, with `http` or `https`. No response has it.
@@ -190,7 +195,8 @@ pub struct NewWebhook {
 }
 
 /// Changes of a webhook. What is left out stays.
-#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct WebhookChange {
     /// Another URL.
@@ -211,7 +217,8 @@ pub struct WebhookChange {
 }
 
 /// Another secret for a webhook.
-#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct SecretRotation {
     /// The secret, as for a new webhook.
@@ -223,14 +230,16 @@ pub struct SecretRotation {
 }
 
 /// A webhook has its secret.
-#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 pub struct WebhookSecret {
     /// The secret, if the node has made it. No later response has it.
     pub secret: Option<String>,
 }
 
 /// A receiver of events.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Webhook {
     /// The name.
@@ -265,7 +274,8 @@ pub struct Webhook {
 }
 
 /// One request to a receiver.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct WebhookAttempt {
     /// When it began.
@@ -290,7 +300,8 @@ pub struct WebhookAttempt {
 }
 
 /// An event that an administrator has dropped.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct SkippedEvent {
     /// Its id.
@@ -300,14 +311,16 @@ pub struct SkippedEvent {
 }
 
 /// All that is probably wrong with a webhook.
-#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 pub struct WebhookWarnings {
     /// At most one for the format, and one for each pattern.
     pub warnings: Vec<WebhookWarning>,
 }
 
 /// A value of a webhook that is probably wrong.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 pub struct WebhookWarning {
     /// What the value is.
     pub kind: WebhookWarningKind,
@@ -320,7 +333,8 @@ pub struct WebhookWarning {
 }
 
 /// What a warning about a webhook is about.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "lowercase")]
 pub enum WebhookWarningKind {
     /// The URL looks like one of a chat with another format.

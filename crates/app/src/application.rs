@@ -10,6 +10,7 @@ use rollcall_peer::Peers;
 use rollcall_platform::log::levels::LogLevels;
 use rollcall_platform::machine_load::Machine;
 use rollcall_platform::metrics::Sources;
+use rollcall_platform::opaque_arc::OpaqueArc;
 use rollcall_platform::work_limit::WorkLimit;
 use rollcall_runtime::executor::Executor;
 use rollcall_settings::features::{AuditPlace, EventSettings, Rules, UserSettings};
@@ -61,7 +62,7 @@ pub struct Process {
 
 /// A node with its configurations, users and audit log. Clones are cheap.
 #[derive(Clone)]
-pub struct Application(Arc<Features>);
+pub struct Application(OpaqueArc<Features>);
 
 struct Features {
     executor: Executor,
@@ -109,7 +110,7 @@ impl Application {
             .set_names(configurations.table().clone());
         let scans = Scans::new(node.clone());
         add_slow_requests(sources, scans.clone(), configurations.clone());
-        Application(Arc::new(Features {
+        Application(OpaqueArc::new(Features {
             ai: AiIndex::new(configurations.clone(), sources),
             configurations,
             proposals: OpenProposals::new(store.clone(), &executor),

@@ -2,6 +2,7 @@
 //!
 //! The store answers a write only after this file has passed the change on. So the next read of a client shows the write.
 
+use futures_util::future::BoxFuture;
 use rollcall_consensus::parts::configurations::Change as ConfigurationChange;
 use rollcall_consensus::{Change, Changes, Update};
 use rollcall_platform::supervision::SUPERVISOR;
@@ -13,62 +14,65 @@ use crate::leader_wait::{LEADER, RETRY};
 use crate::{bridge, events, persistent_instances};
 
 /// Passes on all changes of the store, beginning with everything that the store holds. Ends with the store.
-pub async fn follow(app: Application, mut changes: Changes) {
-    let (exec, configurations, users) = (app.executor(), app.configurations(), app.users());
-    let (mut is_caught_up, mut last_update) = (false, 0);
-    while let Some(update) = changes.next().await {
-        let is_first = update == Update::Complete && !std::mem::replace(&mut is_caught_up, true);
-        if is_caught_up && update == Update::Anew {
-            // A snapshot has the newest configurations, but not the changes that have led to them.
-            app.events().note_missed(last_update);
-        }
-        last_update = app.events().now();
-        exec.with_node(|node, turn| match update {
-            Update::Anew => {
-                node.persistent.begin_anew();
-                configurations.begin_anew();
-                app.rollouts().begin_anew();
-                app.proposals().begin_anew();
-                users.begin_anew();
+#[inline(never)]
+pub fn follow(app: Application, mut changes: Changes) -> BoxFuture<'static, ()> {
+    Box::pin(async move {
+        let (exec, configurations, users) = (app.executor(), app.configurations(), app.users());
+        let (mut is_caught_up, mut last_update) = (false, 0);
+        while let Some(update) = changes.next().await {
+            let is_first = update == Update::Complete && !std::mem::replace(&mut is_caught_up, true);
+            if is_caught_up && update == Update::Anew {
+                // A snapshot has the newest configurations, but not the changes that have led to them.
+                app.events().note_missed(last_update);
             }
-            Update::Changes(changes) => {
-                for change in changes {
-                    match change {
-                        Change::Bridge(state) => bridge::take(&app, *state),
-                        Change::Instance(change) => persistent_instances::tell(node, change, turn),
-                        Change::Configuration(ConfigurationChange::Recorded(entry)) => {
-                            events::configurations::record(node, &entry)
-                        }
-                        Change::Configuration(change) => configurations.take(change, node, turn),
-                        Change::Proposal(change) => app.proposals().take(change),
-                        Change::Users(change) => users.take(*change),
-                        Change::Rollout(change) => app.rollouts().take(change),
-                        Change::Notice(number, notice) => {
-                            events::configurations::record_notice(node, number, *notice)
+            last_update = app.events().now();
+            exec.with_node(|node, turn| match update {
+                Update::Anew => {
+                    node.persistent.begin_anew();
+                    configurations.begin_anew();
+                    app.rollouts().begin_anew();
+                    app.proposals().begin_anew();
+                    users.begin_anew();
+                }
+                Update::Changes(changes) => {
+                    for change in changes {
+                        match change {
+                            Change::Bridge(state) => bridge::take(&app, *state),
+                            Change::Instance(change) => persistent_instances::tell(node, change, turn),
+                            Change::Configuration(ConfigurationChange::Recorded(entry)) => {
+                                events::configurations::record(node, &entry)
+                            }
+                            Change::Configuration(change) => configurations.take(change, node, turn),
+                            Change::Proposal(change) => app.proposals().take(change),
+                            Change::Users(change) => users.take(*change),
+                            Change::Rollout(change) => app.rollouts().take(change),
+                            Change::Notice(number, notice) => {
+                                events::configurations::record_notice(node, number, *notice)
+                            }
                         }
                     }
                 }
+                Update::Complete => {
+                    node.persistent.complete(turn);
+                    configurations.complete(node, turn);
+                    app.rollouts().complete();
+                    app.proposals().complete();
+                    users.complete();
+                }
+            });
+            users.publish();
+            if is_first {
+                tokio::spawn(SUPERVISOR.service("catching up with the store", keep_up(app.clone())));
+                tokio::spawn(SUPERVISOR.service(
+                    "expiry of proposals",
+                    app.proposals().clone().expire(exec.clone()),
+                ));
+                // Without a store, this task has nothing to follow.
+                let app = app.clone();
+                tokio::spawn(SUPERVISOR.job("users", async move { app.users().keep_up(app.audit()).await }));
             }
-            Update::Complete => {
-                node.persistent.complete(turn);
-                configurations.complete(node, turn);
-                app.rollouts().complete();
-                app.proposals().complete();
-                users.complete();
-            }
-        });
-        users.publish();
-        if is_first {
-            tokio::spawn(SUPERVISOR.service("catching up with the store", keep_up(app.clone())));
-            tokio::spawn(SUPERVISOR.service(
-                "expiry of proposals",
-                app.proposals().clone().expire(exec.clone()),
-            ));
-            // Without a store, this task has nothing to follow.
-            let app = app.clone();
-            tokio::spawn(SUPERVISOR.job("users", async move { app.users().keep_up(app.audit()).await }));
         }
-    }
+    })
 }
 
 /// Tells the node whenever its copy of the store is old, and when it has caught up.

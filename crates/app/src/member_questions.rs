@@ -11,7 +11,7 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use bytes::Bytes;
 use futures_util::future::{BoxFuture, join, join_all};
-use rollcall_api_types::{MissingMember, MissingReason};
+use rollcall_api_types::{ColdSort, MissingMember, MissingReason};
 use rollcall_node::rights::{Identity, Scope, Session};
 use rollcall_node::{MemberState, MemberStatus};
 use rollcall_peer::Unanswered;
@@ -91,7 +91,7 @@ pub async fn ask_all<Q: Question>(app: &Application, sender: &Sender, question: 
     )
     .await;
     all.answers.push((app.executor().node().address().into(), own));
-    all.answers.sort_by(|a, b| a.0.cmp(&b.0));
+    all.answers.cold_sort_by(|a, b| a.0.cmp(&b.0));
     all
 }
 

@@ -42,7 +42,7 @@ impl Connector {
         settings.network.namespace = namespace.into();
         let settings = Arc::new(settings);
         let (inputs, pushes) = mpsc::channel(MAX_PUSHES);
-        let opening = Box::pin(Link::open(settings.clone(), LinkId(0), server, inputs));
+        let opening = Link::open(settings.clone(), LinkId(0), server, inputs);
         let link = timeout(settings.request_timeout * 2, opening)
             .await
             .map_err(|_| Error::Timeout)??;

@@ -14,6 +14,7 @@ use openraft::BasicNode;
 use tokio::time::sleep;
 use tracing::{error, info, warn};
 
+use crate::blocking_work::run_blocking;
 use crate::group::Group;
 use crate::identity::GroupId;
 use crate::messages::{Answer, Hello, Question};
@@ -80,7 +81,7 @@ pub(crate) async fn save_levels(group: Arc<Group>) {
         // Right after the start the Raft library may not have told the members yet.
         if !levels.is_empty() && levels != group.saved_levels.get() {
             let saving = group.clone();
-            let saved = tokio::task::spawn_blocking(move || saving.saved_levels.save(levels)).await;
+            let saved = run_blocking(move || saving.saved_levels.save(levels)).await;
             // The log and the state report a disk that takes nothing.
             if !matches!(saved, Ok(Ok(()))) {
                 sleep(PAUSE).await;

@@ -8,6 +8,7 @@ use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
+use crate::blocking_work::run_blocking;
 use crate::damage::OpenError;
 use crate::frames;
 use crate::raft_types::NodeId;
@@ -80,7 +81,7 @@ impl Identity {
             }
             Ok(())
         };
-        let done = tokio::task::spawn_blocking(set).await;
+        let done = run_blocking(set).await;
         done.unwrap_or_else(|panic| Err(io::Error::other(panic)))
     }
 }

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::FutureExt;
+use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 use tokio::sync::{SetOnce, watch};
 use tokio::task::JoinSet;
@@ -94,97 +95,110 @@ impl Store {
     ///
     /// # Errors
     /// [`OpenError`], with the file and the way out.
-    pub async fn start(&self, settings: Settings, transport: Arc<dyn Transport>) -> Result<(), OpenError> {
-        let mut random = fastrand::Rng::with_seed(settings.seed);
-        let new_id = random.u64(1..);
-        let trouble = Trouble::default();
-        let opened = directory::open(&settings, new_id, &trouble).await;
-        *self.0.open_error.lock() = opened.as_ref().err().map(OpenError::to_string);
-        let (identity, log, state, levels) = opened?;
-        let identity = Arc::new(identity);
-        let replication = Replication {
-            peers: Peers::new(transport, identity.clone()),
-            state: state.clone(),
-            trouble,
-            progress: Progress::default(),
-            leaving: Arc::default(),
-        };
-        let config = Arc::new(raft_config());
-        let raft = Raft::new(identity.id(), config, replication.clone(), log.clone(), state).await;
-        let raft = raft.map_err(|error| OpenError::Raft(error.to_string()))?;
-        replication.state.note_started();
-        info!(id = format!("{:016x}", identity.id()), dir = %settings.dir.display(), "store");
-        // The list may have changed while the files were opened.
-        self.0.listed.send_if_modified(|listed| {
-            let is_unset = listed.members.is_empty();
-            if is_unset {
-                *listed = settings.listed;
+    #[inline(never)]
+    pub fn start(
+        &self,
+        settings: Settings,
+        transport: Arc<dyn Transport>,
+    ) -> BoxFuture<'_, Result<(), OpenError>> {
+        Box::pin(async move {
+            let mut random = fastrand::Rng::with_seed(settings.seed);
+            let new_id = random.u64(1..);
+            let trouble = Trouble::default();
+            let opened = directory::open(&settings, new_id, &trouble).await;
+            *self.0.open_error.lock() = opened.as_ref().err().map(OpenError::to_string);
+            let (identity, log, state, levels) = opened?;
+            let identity = Arc::new(identity);
+            let replication = Replication {
+                peers: Peers::new(transport, identity.clone()),
+                state: state.clone(),
+                trouble,
+                progress: Progress::default(),
+                leaving: Arc::default(),
+            };
+            let config = Arc::new(raft_config());
+            let raft = Raft::new(identity.id(), config, replication.clone(), log.clone(), state).await;
+            let raft = raft.map_err(|error| OpenError::Raft(error.to_string()))?;
+            replication.state.note_started();
+            info!(id = format!("{:016x}", identity.id()), dir = %settings.dir.display(), "store");
+            // The list may have changed while the files were opened.
+            self.0.listed.send_if_modified(|listed| {
+                let is_unset = listed.members.is_empty();
+                if is_unset {
+                    *listed = settings.listed;
+                }
+                is_unset
+            });
+            let group = Arc::new(Group::new(
+                (settings.address, self.0.listed.clone()),
+                (identity, raft, log),
+                replication,
+                levels,
+            ));
+            let (writes, writing) = Writes::start(group.clone(), random.u64(..));
+            let mut tasks = JoinSet::new();
+            let check_texts = group.state.clone().check_texts();
+            for (name, task) in [
+                ("writes", writing.boxed()),
+                ("elections", elections::run(group.clone(), random.fork()).boxed()),
+                (
+                    "introductions",
+                    founding::run(group.clone(), random.fork()).boxed(),
+                ),
+                ("command levels", founding::save_levels(group.clone()).boxed()),
+                ("membership", membership::run(group.clone()).boxed()),
+                (
+                    "compaction",
+                    compaction::run(group.clone(), settings.log_growth).boxed(),
+                ),
+                ("its own progress", monitor::watch_self(group.clone()).boxed()),
+                (
+                    "the progress of members",
+                    monitor::watch_members(group.clone()).boxed(),
+                ),
+                ("syncing the state", group.state.clone().sync_backlog().boxed()),
+                ("moving texts", group.state.clone().move_texts().boxed()),
+                (
+                    "checking texts",
+                    check_texts.then(|()| std::future::pending()).boxed(),
+                ),
+            ] {
+                tasks.spawn(supervise(name, task, group.trouble.clone()));
             }
-            is_unset
-        });
-        let group = Arc::new(Group::new(
-            (settings.address, self.0.listed.clone()),
-            (identity, raft, log),
-            replication,
-            levels,
-        ));
-        let (writes, writing) = Writes::start(group.clone(), random.u64(..));
-        let mut tasks = JoinSet::new();
-        let check_texts = group.state.clone().check_texts();
-        for (name, task) in [
-            ("writes", writing.boxed()),
-            ("elections", elections::run(group.clone(), random.fork()).boxed()),
-            (
-                "introductions",
-                founding::run(group.clone(), random.fork()).boxed(),
-            ),
-            ("command levels", founding::save_levels(group.clone()).boxed()),
-            ("membership", membership::run(group.clone()).boxed()),
-            (
-                "compaction",
-                compaction::run(group.clone(), settings.log_growth).boxed(),
-            ),
-            ("its own progress", monitor::watch_self(group.clone()).boxed()),
-            (
-                "the progress of members",
-                monitor::watch_members(group.clone()).boxed(),
-            ),
-            ("syncing the state", group.state.clone().sync_backlog().boxed()),
-            ("moving texts", group.state.clone().move_texts().boxed()),
-            (
-                "checking texts",
-                check_texts.then(|()| std::future::pending()).boxed(),
-            ),
-        ] {
-            tasks.spawn(supervise(name, task, group.trouble.clone()));
-        }
-        tasks.spawn(watch_raft(group.raft.clone(), group.trouble.clone()));
-        let tasks = Mutex::new(tasks);
-        let set = self.0.running.set(Some(Running {
-            group,
-            catching_up: CatchingUp::default(),
-            writes,
-            tasks,
-        }));
-        set.map_err(|_| OpenError::Raft("it runs already".into()))
+            tasks.spawn(watch_raft(group.raft.clone(), group.trouble.clone()));
+            let tasks = Mutex::new(tasks);
+            let set = self.0.running.set(Some(Running {
+                group,
+                catching_up: CatchingUp::default(),
+                writes,
+                tasks,
+            }));
+            set.map_err(|_| OpenError::Raft("it runs already".into()))
+        })
     }
 
     /// Completes when the store has stopped by itself, for good. Then the node must stop to serve, because its data get
     /// old. A full or hanging disk is no such failure.
-    pub async fn failed(&self) -> Failure {
-        match self.0.running.wait().await {
-            Some(running) => running.group.trouble.failed().await.clone(),
-            None => std::future::pending().await,
-        }
+    #[inline(never)]
+    pub fn failed(&self) -> BoxFuture<'_, Failure> {
+        Box::pin(async move {
+            match self.0.running.wait().await {
+                Some(running) => running.group.trouble.failed().await.clone(),
+                None => std::future::pending().await,
+            }
+        })
     }
 
     /// Completes when [`Status::behind`] has this value while the store runs.
-    pub async fn wait_until_behind(&self, is_behind: bool) {
-        let Some(running) = self.0.running.wait().await else {
-            return std::future::pending().await;
-        };
-        let mut state = running.group.is_behind.subscribe();
-        let _ = state.wait_for(|state| *state == is_behind).await; // The sender lives as long as the store.
+    #[inline(never)]
+    pub fn wait_until_behind(&self, is_behind: bool) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            let Some(running) = self.0.running.wait().await else {
+                return std::future::pending().await;
+            };
+            let mut state = running.group.is_behind.subscribe();
+            let _ = state.wait_for(|state| *state == is_behind).await; // The sender lives as long as the store.
+        })
     }
 
     /// Does `command` at all nodes. Answers when this node has applied it and all readers of [`Store::changes`] have
@@ -196,14 +210,21 @@ impl Store {
     /// # Cancellation
     /// The write may still take effect.
     pub async fn write(&self, command: impl Borrow<Command>) -> Result<Outcome, StoreError> {
-        match timeout(OPENING, self.0.running.wait()).await {
-            Ok(Some(running)) => match running.writes.write(command.borrow()).await? {
-                Outcome::Bridge(bridge::Outcome::Running) => Err(StoreError::Bridged),
-                outcome => Ok(outcome),
-            },
-            Ok(None) => Err(StoreError::Off),
-            Err(_) => Err(StoreError::NoLeader(self.why_unopened())),
-        }
+        self.write_borrowed(command.borrow()).await
+    }
+
+    #[inline(never)]
+    fn write_borrowed<'a>(&'a self, command: &'a Command) -> BoxFuture<'a, Result<Outcome, StoreError>> {
+        Box::pin(async move {
+            match timeout(OPENING, self.0.running.wait()).await {
+                Ok(Some(running)) => match running.writes.write(command).await? {
+                    Outcome::Bridge(bridge::Outcome::Running) => Err(StoreError::Bridged),
+                    outcome => Ok(outcome),
+                },
+                Ok(None) => Err(StoreError::Off),
+                Err(_) => Err(StoreError::NoLeader(self.why_unopened())),
+            }
+        })
     }
 
     /// Waits until this node has applied everything that was acknowledged before, and all readers of
@@ -211,12 +232,15 @@ impl Store {
     ///
     /// # Errors
     /// [`StoreError`].
-    pub async fn catch_up(&self) -> Result<(), StoreError> {
-        match timeout(OPENING, self.0.running.wait()).await {
-            Ok(Some(running)) => running.catching_up.run(&running.group).await,
-            Ok(None) => Err(StoreError::Off),
-            Err(_) => Err(StoreError::NoLeader(self.why_unopened())),
-        }
+    #[inline(never)]
+    pub fn catch_up(&self) -> BoxFuture<'_, Result<(), StoreError>> {
+        Box::pin(async move {
+            match timeout(OPENING, self.0.running.wait()).await {
+                Ok(Some(running)) => running.catching_up.run(&running.group).await,
+                Ok(None) => Err(StoreError::Off),
+                Err(_) => Err(StoreError::NoLeader(self.why_unopened())),
+            }
+        })
     }
 
     /// Reads rows of this moment, on a thread for blocking work. [`parts`](crate::parts) has the functions for `read`.
@@ -257,12 +281,15 @@ impl Store {
     ///
     /// # Errors
     /// The reason why the file cannot be read, or is not open yet.
-    pub async fn contents(&self) -> Result<Contents, ReadError> {
-        match self.0.running.get() {
-            Some(Some(running)) => running.group.state.contents().await.map_err(ReadError::Rows),
-            Some(None) => Ok(Contents::empty()),
-            None => Err(ReadError::Opening),
-        }
+    #[inline(never)]
+    pub fn contents(&self) -> BoxFuture<'_, Result<Contents, ReadError>> {
+        Box::pin(async move {
+            match self.0.running.get() {
+                Some(Some(running)) => running.group.state.contents().await.map_err(ReadError::Rows),
+                Some(None) => Ok(Contents::empty()),
+                None => Err(ReadError::Opening),
+            }
+        })
     }
 
     /// False when nobody has data that this node lacks: it was never in a group, and no member that answers is in one.
@@ -281,8 +308,9 @@ impl Store {
     }
 
     /// All rows about users of another member, if one has a newer version than `known`. Needs no leader.
-    pub async fn newer_users(&self, known: u64) -> Option<Vec<users::Row>> {
-        newer_users::fetch(&self.running()?.group, known).await
+    #[inline(never)]
+    pub fn newer_users(&self, known: u64) -> BoxFuture<'_, Option<Vec<users::Row>>> {
+        Box::pin(async move { newer_users::fetch(&self.running()?.group, known).await })
     }
 
     /// The levels of commands that the other members have said last, as far as they are on the disk, sorted.
@@ -314,48 +342,62 @@ impl Store {
     }
 
     /// Answers a message of another member. See [`Transport::send`].
-    pub async fn receive(&self, message: &[u8]) -> Bytes {
-        let answer = match (self.running(), decode(message)) {
-            (Some(running), Ok(envelope)) => answers::answer(&running.group, &running.writes, envelope).await,
-            (None, _) => Answer::Refused("this member has no store, or is still opening it".into()),
-            (_, Err(reason)) => Answer::refused(reason),
-        };
-        encode(&answer).unwrap_or_default()
+    #[inline(never)]
+    pub fn receive<'a>(&'a self, message: &'a [u8]) -> BoxFuture<'a, Bytes> {
+        Box::pin(async move {
+            let answer = match (self.running(), decode(message)) {
+                (Some(running), Ok(envelope)) => {
+                    answers::answer(&running.group, &running.writes, envelope).await
+                }
+                (None, _) => Answer::Refused("this member has no store, or is still opening it".into()),
+                (_, Err(reason)) => Answer::refused(reason),
+            };
+            encode(&answer).unwrap_or_default()
+        })
     }
 
     /// Removes the member with this id from the group, for ever.
     ///
     /// # Errors
     /// [`MembershipError`].
-    pub async fn remove(&self, id: NodeId) -> Result<(), MembershipError> {
-        let group = &self.running().ok_or(MembershipError::Off)?.group;
-        let leader = group.leader().ok_or(MembershipError::NoLeader)?;
-        if leader == group.id() {
-            return membership::remove(group, id).await;
-        }
-        match group.ask_leader(leader, Question::Remove(id), REMOVE_LIMIT).await {
-            Ok(Answer::Yes) => Ok(()),
-            Ok(_) => Err(MembershipError::LeaderChanged),
-            Err(error) => Err(MembershipError::Unanswered(error)),
-        }
+    #[inline(never)]
+    pub fn remove(&self, id: NodeId) -> BoxFuture<'_, Result<(), MembershipError>> {
+        Box::pin(async move {
+            let group = &self.running().ok_or(MembershipError::Off)?.group;
+            let leader = group.leader().ok_or(MembershipError::NoLeader)?;
+            if leader == group.id() {
+                return membership::remove(group, id).await;
+            }
+            match group.ask_leader(leader, Question::Remove(id), REMOVE_LIMIT).await {
+                Ok(Answer::Yes) => Ok(()),
+                Ok(_) => Err(MembershipError::LeaderChanged),
+                Err(error) => Err(MembershipError::Unanswered(error)),
+            }
+        })
     }
 
     /// Gives up the lead, if this node has it, and waits until another member leads. The node still takes writes.
-    pub async fn hand_over(&self) {
-        if let Some(running) = self.running() {
-            elections::hand_over(&running.group).await;
-        }
+    #[inline(never)]
+    pub fn hand_over(&self) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            if let Some(running) = self.running() {
+                elections::hand_over(&running.group).await;
+            }
+        })
     }
 
     /// Ends all tasks, and closes the files.
-    pub async fn stop(&self) {
-        let Some(running) = self.running() else {
-            return;
-        };
-        let mut tasks = std::mem::take(&mut *running.tasks.lock());
-        tasks.shutdown().await;
-        let _ = running.group.raft.shutdown().await; // Fails only when a task has panicked, which is in the log.
-        running.group.state.close().await;
+    #[inline(never)]
+    pub fn stop(&self) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            let Some(running) = self.running() else {
+                return;
+            };
+            let mut tasks = std::mem::take(&mut *running.tasks.lock());
+            tasks.shutdown().await;
+            let _ = running.group.raft.shutdown().await; // Fails only when a task has panicked, which is in the log.
+            running.group.state.close().await;
+        })
     }
 
     fn running(&self) -> Option<&Running> {

@@ -269,7 +269,7 @@ mod tests {
         assert_eq!(waiting.await.ok().flatten(), Some(established()));
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn a_call_without_a_stream_does_not_wait() {
         let started = tokio::time::Instant::now();
         assert_eq!(transport().wait_established().await, None);

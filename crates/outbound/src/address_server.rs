@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::BoxFuture;
 use http::header::CONNECTION;
 use http::{HeaderMap, HeaderValue, Method, StatusCode, Uri};
 use hyper_rustls::ConfigBuilderExt;
@@ -101,10 +102,13 @@ impl AddressServer {
     ///
     /// # Errors
     /// [`AskError`].
-    pub async fn ask(&self) -> Result<String, AskError> {
-        let late = || self.failed(format!("no answer within {} s", ANSWER_LIMIT.as_secs()));
-        let answer = timeout(ANSWER_LIMIT, self.answer()).await;
-        answer.unwrap_or_else(|_| Err(late()))
+    #[inline(never)]
+    pub fn ask(&self) -> BoxFuture<'_, Result<String, AskError>> {
+        Box::pin(async move {
+            let late = || self.failed(format!("no answer within {} s", ANSWER_LIMIT.as_secs()));
+            let answer = timeout(ANSWER_LIMIT, self.answer()).await;
+            answer.unwrap_or_else(|_| Err(late()))
+        })
     }
 
     async fn answer(&self) -> Result<String, AskError> {

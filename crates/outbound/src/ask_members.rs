@@ -74,24 +74,31 @@ impl Asker {
         serde_json::from_slice(&body).map_err(RequestError::NotANode)
     }
 
-    async fn body(&self, address: &str, question: &Question<'_>) -> Result<Bytes, RequestError> {
-        let Question { method, path, params } = question;
-        let (client, token) = match &self.port {
-            AskedPort::Main(client, token) => (client, token),
-            AskedPort::Peer(member) => {
-                let query = serde_urlencoded::to_string(params).unwrap_or_default(); // Pairs of texts cannot fail.
-                return member.ask(address, method, &format!("{path}?{query}")).await;
+    #[inline(never)]
+    fn body<'a>(
+        &'a self,
+        address: &'a str,
+        question: &'a Question<'a>,
+    ) -> BoxFuture<'a, Result<Bytes, RequestError>> {
+        Box::pin(async move {
+            let Question { method, path, params } = question;
+            let (client, token) = match &self.port {
+                AskedPort::Main(client, token) => (client, token),
+                AskedPort::Peer(member) => {
+                    let query = serde_urlencoded::to_string(params).unwrap_or_default(); // Pairs of texts cannot fail.
+                    return member.ask(address, method, &format!("{path}?{query}")).await;
+                }
+            };
+            let request = client.request(method.clone(), &(base_url("http", address) + path));
+            let request = token
+                .iter()
+                .fold(request.query(params), RequestBuilder::bearer_auth);
+            let answer = client.send(request).await?;
+            if answer.status() == StatusCode::FORBIDDEN {
+                return Err(RequestError::NeedsToken);
             }
-        };
-        let request = client.request(method.clone(), &(base_url("http", address) + path));
-        let request = token
-            .iter()
-            .fold(request.query(params), RequestBuilder::bearer_auth);
-        let answer = client.send(request).await?;
-        if answer.status() == StatusCode::FORBIDDEN {
-            return Err(RequestError::NeedsToken);
-        }
-        Ok(answer.error_for_status()?.bytes().await?)
+            Ok(answer.error_for_status()?.bytes().await?)
+        })
     }
 
     /// Sends a request to several nodes at the same time. The answers have the order of `addresses`.

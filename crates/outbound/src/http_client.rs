@@ -6,6 +6,7 @@
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use futures_util::future::BoxFuture;
 use http_body_util::{BodyStream, StreamBody};
 use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
 use hyper_util::client::legacy;
@@ -97,29 +98,33 @@ impl HttpClient {
     ///
     /// # Errors
     /// The reason why there is no response.
-    pub async fn send(&self, request: RequestBuilder) -> Result<Response, RequestError> {
-        self.execute(request.build()?).await
+    #[inline(never)]
+    pub fn send(&self, request: RequestBuilder) -> BoxFuture<'_, Result<Response, RequestError>> {
+        Box::pin(async move { self.execute(request.build()?).await })
     }
 
     /// As [`HttpClient::send`], for a request that is built.
     ///
     /// # Errors
     /// The reason why there is no response.
-    pub async fn execute(&self, request: Request) -> Result<Response, RequestError> {
-        let answer = match request.url().scheme() {
-            "https" => self.send_with_tls(request).await,
-            _ => self.clear.execute(request).await.map_err(Failure::from),
-        };
-        answer.map_err(|error| {
-            let cause = root_cause(&*error).to_string();
-            let is_unsent = error.downcast_ref().is_some_and(reqwest::Error::is_connect)
-                || error.downcast_ref().is_some_and(legacy::Error::is_connect)
-                || error.is::<TlsFilesError>();
-            match UNTRUSTED.iter().any(|name| cause.contains(name)) {
-                true => RequestError::UntrustedServer(cause),
-                false if is_unsent => RequestError::Connect(cause),
-                false => RequestError::Transport(cause),
-            }
+    #[inline(never)]
+    pub fn execute(&self, request: Request) -> BoxFuture<'_, Result<Response, RequestError>> {
+        Box::pin(async move {
+            let answer = match request.url().scheme() {
+                "https" => self.send_with_tls(request).await,
+                _ => self.clear.execute(request).await.map_err(Failure::from),
+            };
+            answer.map_err(|error| {
+                let cause = root_cause(&*error).to_string();
+                let is_unsent = error.downcast_ref().is_some_and(reqwest::Error::is_connect)
+                    || error.downcast_ref().is_some_and(legacy::Error::is_connect)
+                    || error.is::<TlsFilesError>();
+                match UNTRUSTED.iter().any(|name| cause.contains(name)) {
+                    true => RequestError::UntrustedServer(cause),
+                    false if is_unsent => RequestError::Connect(cause),
+                    false => RequestError::Transport(cause),
+                }
+            })
         })
     }
 

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use futures_util::future::BoxFuture;
 use http::header::{AUTHORIZATION, CONTENT_TYPE, HOST, PROXY_AUTHORIZATION, RETRY_AFTER, USER_AGENT};
 use http::request::Builder;
 use http::{Request, StatusCode};
@@ -134,34 +135,45 @@ impl WebhookClient {
     ///
     /// # Errors
     /// The reason why there is no whole response within `webhook_timeout`.
-    pub async fn post(
-        &self,
-        url: &Url,
-        headers: &[(&str, String)],
+    #[inline(never)]
+    pub fn post<'a>(
+        &'a self,
+        url: &'a Url,
+        headers: &'a [(&'a str, String)],
         body: String,
-    ) -> Result<Reply, DeliveryError> {
-        let mut request = Request::builder()
-            .method("POST")
-            .header(CONTENT_TYPE, "application/json; charset=utf-8");
-        for (name, value) in headers {
-            request = request.header(*name, value);
-        }
-        self.request(url, with_credentials(request, AUTHORIZATION, url), body)
-            .await
+    ) -> BoxFuture<'a, Result<Reply, DeliveryError>> {
+        Box::pin(async move {
+            let mut request = Request::builder()
+                .method("POST")
+                .header(CONTENT_TYPE, "application/json; charset=utf-8");
+            for (name, value) in headers {
+                request = request.header(*name, value);
+            }
+            self.request(url, with_credentials(request, AUTHORIZATION, url), body)
+                .await
+        })
     }
 
     /// Sends a request with the method and the headers of `request`.
     ///
     /// # Errors
     /// As [`WebhookClient::post`].
-    pub async fn request(&self, url: &Url, request: Builder, body: String) -> Result<Reply, DeliveryError> {
-        let request = request
-            .uri(&url[Position::BeforePath..Position::AfterQuery])
-            .header(HOST, &url[Position::BeforeHost..Position::AfterPort])
-            .header(USER_AGENT, "Rollcall");
-        let limit = duration(self.settings.timeout);
-        let sent = timeout(limit, Box::pin(self.send(url, request, body))).await;
-        sent.unwrap_or(Err(DeliveryError::Timeout(limit)))
+    #[inline(never)]
+    pub fn request<'a>(
+        &'a self,
+        url: &'a Url,
+        request: Builder,
+        body: String,
+    ) -> BoxFuture<'a, Result<Reply, DeliveryError>> {
+        Box::pin(async move {
+            let request = request
+                .uri(&url[Position::BeforePath..Position::AfterQuery])
+                .header(HOST, &url[Position::BeforeHost..Position::AfterPort])
+                .header(USER_AGENT, "Rollcall");
+            let limit = duration(self.settings.timeout);
+            let sent = timeout(limit, Box::pin(self.send(url, request, body))).await;
+            sent.unwrap_or(Err(DeliveryError::Timeout(limit)))
+        })
     }
 
     async fn send(&self, url: &Url, request: Builder, body: String) -> Result<Reply, DeliveryError> {
@@ -194,11 +206,14 @@ impl WebhookClient {
     }
 
     /// True when a GET of the URL gives 200.
-    pub async fn responds_with_ok(&self, url: &str) -> bool {
-        let Ok(url) = Url::parse(url) else { return false };
-        self.request(&url, Request::builder(), String::new())
-            .await
-            .is_ok_and(|reply| reply.status == 200)
+    #[inline(never)]
+    pub fn responds_with_ok<'a>(&'a self, url: &'a str) -> BoxFuture<'a, bool> {
+        Box::pin(async move {
+            let Ok(url) = Url::parse(url) else { return false };
+            self.request(&url, Request::builder(), String::new())
+                .await
+                .is_ok_and(|reply| reply.status == 200)
+        })
     }
 
     /// The allowed addresses of the receiver, or the proxy that leads to it.

@@ -181,8 +181,9 @@ impl Peers {
     }
 
     /// Completes when another process answers at the advertised address, and this process must end.
-    pub async fn taken(&self) -> AddressTaken {
-        self.0.taken.wait().await.clone()
+    #[inline(never)]
+    pub fn taken(&self) -> BoxFuture<'_, AddressTaken> {
+        Box::pin(async move { self.0.taken.wait().await.clone() })
     }
 
     /// The current problem with the advertised address of this node, if this node knows one.
@@ -226,12 +227,15 @@ impl Peers {
     ///
     /// # Errors
     /// [`Unanswered`].
-    pub async fn ask(&self, to: &str, query: &str) -> Result<Bytes, Unanswered> {
-        let asked = format!("{}?{query}", questions::TYPED);
-        let answer = questions::ask(&self.0, to, &Method::GET, &asked).await;
-        answer.map_err(|error| match error {
-            crate::error::RequestError::Status(StatusCode::NOT_FOUND) => Unanswered::NotKnown,
-            error => Unanswered::Failed(error.to_string()),
+    #[inline(never)]
+    pub fn ask<'a>(&'a self, to: &'a str, query: &'a str) -> BoxFuture<'a, Result<Bytes, Unanswered>> {
+        Box::pin(async move {
+            let asked = format!("{}?{query}", questions::TYPED);
+            let answer = questions::ask(&self.0, to, &Method::GET, &asked).await;
+            answer.map_err(|error| match error {
+                crate::error::RequestError::Status(StatusCode::NOT_FOUND) => Unanswered::NotKnown,
+                error => Unanswered::Failed(error.to_string()),
+            })
         })
     }
 

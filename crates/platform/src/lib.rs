@@ -10,6 +10,7 @@ pub mod log;
 pub mod machine_load;
 pub mod memory_use;
 pub mod metrics;
+pub mod opaque_arc;
 pub mod printable;
 pub mod root_cause;
 pub mod supervision;

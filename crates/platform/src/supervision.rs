@@ -8,6 +8,7 @@ use std::any::Any;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use futures_util::FutureExt;
+use futures_util::future::BoxFuture;
 use tokio::sync::SetOnce;
 
 /// The supervisor of this process. There is one, as there is one log and one exit code.
@@ -40,17 +41,31 @@ impl Supervisor {
     }
 
     /// Runs a task that must last as long as the node serves. `name` completes "the task for".
-    pub async fn service(&self, name: &'static str, task: impl Future) {
-        self.job(name, task).await;
-        self.fail(TaskFailure::Ended(name));
+    pub fn service<'a>(&'a self, name: &'static str, task: impl Future + Send + 'a) -> BoxFuture<'a, ()> {
+        self.watch(name, task.map(drop).boxed(), Some(TaskFailure::Ended(name)))
     }
 
     /// Runs a task that may end, but must not panic.
-    pub async fn job(&self, name: &'static str, task: impl Future) {
-        // Nobody uses what a panic leaves behind for long, because the process ends.
-        if let Err(panic) = AssertUnwindSafe(task).catch_unwind().await {
-            self.panicked(name, &*panic);
-        }
+    pub fn job<'a>(&'a self, name: &'static str, task: impl Future + Send + 'a) -> BoxFuture<'a, ()> {
+        self.watch(name, task.map(drop).boxed(), None)
+    }
+
+    /// `at_end` is the failure when the task returns.
+    #[inline(never)]
+    fn watch<'a>(
+        &'a self,
+        name: &'static str,
+        task: BoxFuture<'a, ()>,
+        at_end: Option<TaskFailure>,
+    ) -> BoxFuture<'a, ()> {
+        Box::pin(async move {
+            // Nobody uses what a panic leaves behind for long, because the process ends.
+            match (AssertUnwindSafe(task).catch_unwind().await, at_end) {
+                (Err(panic), _) => self.panicked(name, &*panic),
+                (Ok(()), Some(failure)) => self.fail(failure),
+                (Ok(()), None) => {}
+            }
+        })
     }
 
     /// Runs the work of a thread that may end, but must not panic.

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rollcall_api_types::ColdSort;
 use smol_str::SmolStr;
 
 use crate::plan::Plan;
@@ -105,7 +106,7 @@ impl Survey {
                 ));
             }
         }
-        ranked.sort_by_key(|(rank, _)| *rank);
+        ranked.cold_sort_by_key(|(rank, _)| *rank);
         ranked.into_iter().map(|(_, candidate)| candidate).collect()
     }
 }

@@ -17,6 +17,7 @@ use rollcall_node::request::{ConnectionId, WriteDone};
 use rollcall_node::{CloseReason, Node, Turn};
 use rollcall_platform::clock::Clock;
 use rollcall_platform::metrics::Sources;
+use rollcall_platform::opaque_arc::OpaqueArc;
 use rollcall_platform::supervision::SUPERVISOR;
 use tokio::sync::{Notify, oneshot};
 use tracing::debug;
@@ -39,7 +40,7 @@ pub type Answer = (Result<WriteDone, NodeError>, Option<Accepted>);
 
 /// The node, and everything that its actions need. Clones are cheap.
 #[derive(Clone)]
-pub struct Executor(Arc<Shell>);
+pub struct Executor(OpaqueArc<Shell>);
 
 struct Shell {
     node: Arc<Node>,
@@ -86,7 +87,7 @@ impl Executor {
         if let Some(store) = &store {
             store.add_metrics(&sources);
         }
-        Executor(Arc::new(Shell {
+        Executor(OpaqueArc::new(Shell {
             unusable_addresses: UnusableAddresses::start(&sources),
             ended: EndedConnections::start(&sources),
             in_flight: InFlight::new(Some(node.memory.clone()), clock.clone()),

@@ -7,6 +7,7 @@ use std::net::{IpAddr, SocketAddr, ToSocketAddrs};
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::BoxFuture;
 use http::header::{HOST, HeaderMap, HeaderName, HeaderValue};
 use reqwest::redirect::Policy;
 use rollcall_core::limits;
@@ -86,13 +87,16 @@ impl Prober {
     }
 
     /// Whether an HTTP path responds with 200. `None` for a host name, and for an address that may not be probed.
-    pub async fn passes(&self, ip: &str, port: u16, path: &str) -> Option<bool> {
-        let address = SocketAddr::new(as_ip(ip).filter(|ip| self.destinations.allow(*ip))?, port);
-        let checker = Checker {
-            path: Some(path.into()),
-            ..Checker::default()
-        };
-        Some(self.ask(address, &checker, ip).await == Verdict::Healthy)
+    #[inline(never)]
+    pub fn passes<'a>(&'a self, ip: &'a str, port: u16, path: &'a str) -> BoxFuture<'a, Option<bool>> {
+        Box::pin(async move {
+            let address = SocketAddr::new(as_ip(ip).filter(|ip| self.destinations.allow(*ip))?, port);
+            let checker = Checker {
+                path: Some(path.into()),
+                ..Checker::default()
+            };
+            Some(self.ask(address, &checker, ip).await == Verdict::Healthy)
+        })
     }
 
     async fn probe(&self, probe: &Probe) -> Verdict {

@@ -5,6 +5,7 @@ pub mod log;
 mod metrics_tests;
 mod ports;
 pub mod process;
+pub mod program;
 pub mod service_manager;
 pub mod shutdown;
 pub mod start_error;

@@ -248,12 +248,13 @@ impl Process {
             peers.answer_questions_with(app.http().clone());
             member_answers::serve(&application, peers);
         }
+        let for_consoles = app.http().for_consoles();
         let mut port = Port::new(app, clock, stop.clone());
         limit_port(&mut port, config, &exec);
         port.tls = tls.main;
         let serve = |name, serving| drop(tasks.spawn(SUPERVISOR.service(name, serving)));
         if let Some(console) = sockets.console {
-            let port = port.with_app(port.app.http().for_consoles());
+            let port = port.with_app(for_consoles);
             tasks.spawn(SUPERVISOR.service(
                 "the port for consoles",
                 listen::serve(console, port, tasks.clone()),
@@ -298,7 +299,7 @@ fn log_start(config: &Config, n_members: usize) {
 }
 
 /// Sets the limits on bytes in flight, sockets and newcomers that all ports for clients share.
-fn limit_port(port: &mut Port<ClientApp>, config: &Config, exec: &Executor) {
+fn limit_port(port: &mut Port, config: &Config, exec: &Executor) {
     port.in_flight = exec.in_flight().clone();
     port.in_flight.add_metrics(exec.sources());
     port.sockets = sockets_per_address::Sockets::new(exec.node().clone(), n_open_files());

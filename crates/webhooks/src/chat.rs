@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use rollcall_api_types::ColdSort;
 use rollcall_api_types::webhooks::WebhookFormat;
 use rollcall_core::Millis;
 use rollcall_platform::printable::Printable;
@@ -43,7 +44,7 @@ pub(crate) fn digest(
         format!("\n- {}{}", wording.line(&payload.event), time.unwrap_or_default())
     };
     let mut ranked: Vec<_> = payloads.iter().enumerate().rev().collect();
-    ranked.sort_by_key(|(_, payload)| match payload.event {
+    ranked.cold_sort_by_key(|(_, payload)| match payload.event {
         Event::Dropped { .. } => 0,
         Event::ConfigChanged(_) | Event::ConfigRemoved(_) => 2,
         Event::ServiceChanged(_) => 3,

@@ -29,7 +29,8 @@ pub struct AuditQuery {
 }
 
 /// A change, a login or a refusal. It has no secret, and no text of a configuration.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct AuditEntry {
     /// When the call has ended.
@@ -73,7 +74,8 @@ pub enum AuditVerdict {
 }
 
 /// Something before and after a change.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct AuditChange {
     /// Before; null if it did not exist.

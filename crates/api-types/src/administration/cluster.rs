@@ -17,7 +17,8 @@ pub struct AtNode {
 }
 
 /// A member of the cluster.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct ClusterNode {
     /// Its address, as `host:port`.
@@ -43,7 +44,8 @@ pub struct ClusterNode {
 }
 
 /// The state of a member.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum NodeState {
     /// It loads data, or has not responded yet.
@@ -59,7 +61,8 @@ pub enum NodeState {
 }
 
 /// What a member says about itself.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct NodeReport {
     /// Its version.
@@ -79,7 +82,8 @@ pub struct NodeReport {
 }
 
 /// What a node does in the replicated store.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum StoreRole {
     /// It has no store, because `data_dir` is `none`.
@@ -97,7 +101,8 @@ pub enum StoreRole {
 }
 
 /// The replicated store, as one node sees it.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct StoreStatus {
     /// The node whose view this is.
@@ -123,7 +128,8 @@ pub struct StoreStatus {
 }
 
 /// A member of the replicated store.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct StoreMember {
     /// The id of its data directory, in hexadecimal digits.
@@ -149,7 +155,8 @@ pub struct StoreMemberId {
 }
 
 /// Whether all members hold the same data.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Agreement {
     /// The result for instances, operator data and the stores together.
@@ -165,7 +172,8 @@ pub struct Agreement {
 }
 
 /// The result of a comparison of the members.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum AgreementVerdict {
     /// All serve, and hold the same data.
@@ -177,7 +185,8 @@ pub enum AgreementVerdict {
 }
 
 /// A member in a comparison.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct ComparedNode {
     /// Its address.
@@ -189,7 +198,8 @@ pub struct ComparedNode {
 }
 
 /// Data that differ between members.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct DataDifference {
     /// The service, namespace or switch, or the part of the store.
@@ -203,7 +213,8 @@ pub struct DataDifference {
 }
 
 /// Rows that a member had to take from another, because its own differed.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Repair {
     /// When.
@@ -221,7 +232,8 @@ pub struct Repair {
 }
 
 /// A setting that operators change while the nodes run.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Switch {
     /// Its name.
@@ -243,7 +255,8 @@ pub struct SwitchName {
 }
 
 /// A new value for a switch.
-#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct SwitchValue {
     /// The value, such as `false` or `5000`.
@@ -251,7 +264,8 @@ pub struct SwitchValue {
 }
 
 /// The settings of a node.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct NodeSettings {
     /// Its address.
@@ -261,7 +275,8 @@ pub struct NodeSettings {
 }
 
 /// One setting.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct NodeSetting {
     /// Its key.
@@ -279,7 +294,8 @@ pub struct NodeSetting {
 }
 
 /// What a node writes to its log.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct LogFilter {
     /// Its address.
@@ -289,7 +305,8 @@ pub struct LogFilter {
 }
 
 /// A new level for the log.
-#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct LogLevelChange {
     /// The level.
@@ -300,7 +317,8 @@ pub struct LogLevelChange {
 }
 
 /// How much a log has.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum LogLevel {
     /// Nothing.
@@ -319,7 +337,8 @@ pub enum LogLevel {
 }
 
 /// Which clients of a node are to move: give `connection` or `keep`.
-#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct ClientMove {
     /// The id of one connection.
@@ -334,7 +353,8 @@ pub struct ClientMove {
 }
 
 /// Clients that are asked to move. They do so within seconds.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct MovedClients {
     /// Their number.

@@ -49,7 +49,8 @@ pub struct NewNamespaceId {
 }
 
 /// What people read about a namespace.
-#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct NamespaceTexts {
     /// The name. Without it, a new namespace is named by its id, and another keeps its name.

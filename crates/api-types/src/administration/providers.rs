@@ -38,7 +38,8 @@ pub struct GroupRole {
 }
 
 /// A row of the table of groups and roles.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct ListedGroupRole {
     /// The group and its role.
@@ -51,7 +52,8 @@ pub struct ListedGroupRole {
 }
 
 /// Where a browser signs in.
-#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct OidcRedirect {
     /// A page of the provider. It sends the browser back to the console.
@@ -59,7 +61,8 @@ pub struct OidcRedirect {
 }
 
 /// The parameters with which the provider has sent a browser back.
-#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct OidcCallback {
     /// The authorization code.
@@ -69,7 +72,8 @@ pub struct OidcCallback {
 }
 
 /// A login that the user confirms in any browser.
-#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct DeviceLogin {
     /// The secret with which the caller asks for the result.
@@ -85,7 +89,8 @@ pub struct DeviceLogin {
 }
 
 /// Names a device login.
-#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct DeviceCode {
     /// From the response that began it.
@@ -93,7 +98,8 @@ pub struct DeviceCode {
 }
 
 /// How far a device login is.
-#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct DeviceProgress {
     /// A token for `Authorization: Bearer`, valid for `token_life`; null until the user has confirmed.
@@ -103,7 +109,8 @@ pub struct DeviceProgress {
 }
 
 /// Whom a check of the logins tries. Without anything, it tries only the servers.
-#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct LoginCheckRequest {
     /// A user of LDAP.
@@ -118,7 +125,8 @@ pub struct LoginCheckRequest {
 }
 
 /// The result of a check of the logins.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct LoginCheck {
     /// For each server its steps, up to the first that fails. Empty when no provider is set.
@@ -126,7 +134,8 @@ pub struct LoginCheck {
 }
 
 /// One step of a login.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct LoginStep {
     /// The URL of the LDAP server, or the issuer.

@@ -1,5 +1,6 @@
 //! Who the caller is, and how to sign in.
 
+#[cfg(test)]
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -9,7 +10,8 @@ use crate::may::May;
 use crate::scalars::Span;
 
 /// The caller, and the node that responds.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Session {
     /// Who has signed in; null for an anonymous caller.
@@ -38,7 +40,8 @@ pub struct Session {
 }
 
 /// Somebody who has shown valid credentials.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Caller {
     /// The kind of the credentials.
@@ -55,7 +58,8 @@ pub struct Caller {
 }
 
 /// A kind of credentials.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum CallerKind {
     /// A user.
@@ -67,7 +71,8 @@ pub enum CallerKind {
 }
 
 /// The setting `auth`.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum AuthMode {
     /// Only operators need credentials.
@@ -79,7 +84,8 @@ pub enum AuthMode {
 }
 
 /// A name with its password, a token, or the result of a login at the OIDC provider.
-#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct SignInRequest {
     /// The name of a user.
@@ -97,7 +103,8 @@ pub struct SignInRequest {
 }
 
 /// A name with its password, or else a refresh token.
-#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct TokenRequest {
     /// The name of a user.
@@ -112,7 +119,8 @@ pub struct TokenRequest {
 }
 
 /// A token for `Authorization: Bearer`, and the means to get the next one.
-#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct IssuedTokens {
     /// The token.
@@ -125,7 +133,8 @@ pub struct IssuedTokens {
 }
 
 /// A new password, with the proof of the present one.
-#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct PasswordChange {
     /// The present password.
@@ -135,7 +144,8 @@ pub struct PasswordChange {
 }
 
 /// The password of the first administrator.
-#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct FirstPassword {
     /// 1 to 72 bytes.

@@ -16,7 +16,8 @@ pub struct AccountName {
 }
 
 /// A user.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct User {
     /// The name.
@@ -41,7 +42,8 @@ pub struct User {
 }
 
 /// A new user.
-#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct NewUser {
     /// 1 to 72 bytes. Without it, the user needs a client certificate.
@@ -53,7 +55,8 @@ pub struct NewUser {
 }
 
 /// Changes of a user. What is left out stays.
-#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct UserChange {
     /// A new password.
@@ -71,7 +74,8 @@ pub struct UserChange {
 }
 
 /// A change is done.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Warnings {
     /// What it probably was not meant to do, in words.
@@ -79,7 +83,8 @@ pub struct Warnings {
 }
 
 /// A role. It exists while somebody has it, or while it has a permission.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Role {
     /// The name.
@@ -133,7 +138,8 @@ pub struct WhoCanQuery {
 }
 
 /// A user or a machine token.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Account {
     /// Which of the two.
@@ -152,7 +158,8 @@ pub struct Account {
 }
 
 /// A kind of account.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum AccountKind {
     /// A user.
@@ -162,7 +169,8 @@ pub enum AccountKind {
 }
 
 /// The credentials of a program.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct MachineToken {
     /// The name.
@@ -178,7 +186,8 @@ pub struct MachineToken {
 }
 
 /// A new machine token.
-#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct NewMachineToken {
     /// At least one role.
@@ -192,7 +201,8 @@ pub struct NewMachineToken {
 }
 
 /// A machine token that has just been created.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct CreatedToken {
     /// The token. No later response has it.

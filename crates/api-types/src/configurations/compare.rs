@@ -44,7 +44,8 @@ impl Default for CompareQuery {
 }
 
 /// One of two compared configurations.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct ComparedSide {
     /// Its name.
@@ -57,7 +58,8 @@ pub struct ComparedSide {
 }
 
 /// How two configurations differ.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum ComparisonResult {
     /// Only the left one exists.
@@ -71,7 +73,8 @@ pub enum ComparisonResult {
 }
 
 /// What the differences of a comparison are.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum ComparedBy {
     /// Key paths: both contents are valid YAML, JSON, properties or TOML.
@@ -83,7 +86,8 @@ pub enum ComparedBy {
 }
 
 /// Two configurations that differ.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Comparison {
     /// The left one.
@@ -101,7 +105,8 @@ pub struct Comparison {
 }
 
 /// A key or a line that differs. Values and lines are cut after 1,000 characters, with `…`.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Difference {
     /// The key path, such as `servers[0].port`; null in a comparison by line. Keys of a second YAML document begin with `#2.`.
@@ -117,7 +122,8 @@ pub struct Difference {
 }
 
 /// Two contents of one format, and the keys to bring from the second into the first.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct TakeOverBody {
     /// The content that gets the keys.
@@ -133,7 +139,8 @@ pub struct TakeOverBody {
 }
 
 /// What can be taken over, and what comes of the chosen keys.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct TakeOverResult {
     /// The first 1,000 keys that differ, with `source` on the left. None if the contents have no keys.

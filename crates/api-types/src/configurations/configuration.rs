@@ -75,7 +75,8 @@ pub struct GrayRelease {
 }
 
 /// A gray release with its content.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct GrayReleaseWithContent {
     /// The release.
@@ -150,7 +151,8 @@ pub struct VersionsQuery {
 }
 
 /// What a change has done to a configuration.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum VersionChange {
     /// It has created it, or brought it back.
@@ -162,7 +164,8 @@ pub enum VersionChange {
 }
 
 /// A configuration after a change. `GET configuration` with its `version` has the content.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct ConfigurationVersion {
     /// The version, and who has made the change.

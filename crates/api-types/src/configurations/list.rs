@@ -39,7 +39,8 @@ pub struct ConfigurationsQuery {
 }
 
 /// A configuration without its content. One that has only gray releases has the version 0.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct ConfigurationSummary {
     /// Its name.
@@ -65,7 +66,8 @@ pub struct ConfigurationSummary {
 }
 
 /// A line that has what a search looks for.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct MatchingLine {
     /// The version of the content with this line: that of the configuration, or that of a gray release.
@@ -79,7 +81,8 @@ pub struct MatchingLine {
 }
 
 /// What the configurations of a namespace can be filtered by. Each list is sorted, and has at most 1,000 values.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 pub struct ConfigurationFilters {
     /// The groups.
     pub groups: Vec<String>,

@@ -34,7 +34,8 @@ pub enum ListenerState {
 }
 
 /// How a client listens.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum ListenerProtocol {
     /// Over its connection.
@@ -44,7 +45,8 @@ pub enum ListenerProtocol {
 }
 
 /// A client that listens to a configuration.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct ConfigurationListener {
     /// Tells it from the other listeners at its node.
@@ -68,7 +70,8 @@ pub struct ConfigurationListener {
 }
 
 /// The number of listeners in each state, at the members that have responded.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct ListenerCounts {
     /// Those that have the formal release.
@@ -82,7 +85,8 @@ pub struct ListenerCounts {
 }
 
 /// A page of listeners, in the order of IP address and node.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct ListenersPage {
     /// The page.

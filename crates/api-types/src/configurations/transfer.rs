@@ -56,7 +56,8 @@ pub struct ImportQuery {
 }
 
 /// The configurations to copy.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct CloneBody {
     /// 1 to 10,000 configurations.
@@ -64,7 +65,8 @@ pub struct CloneBody {
 }
 
 /// A configuration to copy.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct ClonedName {
     /// The original.
@@ -76,7 +78,8 @@ pub struct ClonedName {
 }
 
 /// What has become of a configuration, or would in a dry run.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum TransferOutcome {
     /// It is new.
@@ -92,7 +95,8 @@ pub enum TransferOutcome {
 }
 
 /// One configuration of an import or a copy.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct TransferredItem {
     /// Its group.
@@ -106,7 +110,8 @@ pub struct TransferredItem {
 }
 
 /// What an import or a copy has done. An item that is refused keeps no other one out.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct TransferReport {
     /// True when nothing was written.

@@ -10,7 +10,8 @@ use crate::{Name, U64};
 pub const AUTHOR: &str = "rollcall-author";
 
 /// A new version of a configuration. Attributes that are left out stay as they are.
-#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct PublishBody {
     /// The content: not blank, and at most `message_limit` bytes, by default 10 MiB.
@@ -28,12 +29,13 @@ pub struct PublishBody {
     pub application: Option<String>,
     /// At most 5 tags for searches, each of at most 64 characters, without a comma.
     #[serde(default, deserialize_with = "crate::short_list::optional")]
-    #[schemars(!default)]
+    #[cfg_attr(test, schemars(!default))]
     pub tags: Option<Vec<String>>,
 }
 
 /// A version that is published.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Published {
     /// The new version.
@@ -54,7 +56,8 @@ pub struct RemoveQuery {
 }
 
 /// A former version to publish anew.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct RestoreBody {
     /// The former version.
@@ -66,7 +69,8 @@ pub struct RestoreBody {
 }
 
 /// A new version of a gray release.
-#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct GrayBody {
     /// The content.
@@ -94,7 +98,8 @@ pub struct WithdrawQuery {
 }
 
 /// The promotion of a gray release. After a 409, `field` says which version is old.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct PromoteBody {
     /// The version of the configuration that the caller has seen, and that is replaced.
@@ -106,7 +111,8 @@ pub struct PromoteBody {
 }
 
 /// A content to check.
-#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct CheckBody {
     /// The content.
@@ -117,7 +123,8 @@ pub struct CheckBody {
 }
 
 /// What the check of a content has found.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct CheckResult {
     /// The format by which the content was checked.
@@ -133,7 +140,8 @@ pub struct CheckResult {
 }
 
 /// A mistake in a content.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct SyntaxMistake {
     /// The line, from 1.

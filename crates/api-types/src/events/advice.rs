@@ -1,10 +1,12 @@
 //! What to do about an instance that clients cannot call. The command line and the console have the words.
 
+#[cfg(test)]
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// What to do about an instance that clients cannot call.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum Advice {
     /// Enable it, if it may take traffic again.
@@ -49,6 +51,6 @@ pub enum Advice {
     MoveClient,
     /// Advice of a later version.
     #[serde(other)]
-    #[schemars(skip)]
+    #[cfg_attr(test, schemars(skip))]
     Other,
 }

@@ -8,7 +8,8 @@ use serde::{Deserialize, Serialize};
 use crate::{Span, Time, U64};
 
 /// One change that readers see.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Event {
     /// Names the event. Ids sort like times.
@@ -121,7 +122,8 @@ impl EventKind {
 }
 
 /// Why something has happened.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum Cause {
     /// A client has registered the instance, or a member has come up.
@@ -168,7 +170,8 @@ pub enum Cause {
 }
 
 /// The sender of a request.
-#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 pub struct EventAuthor {
     /// The user or the token; absent without a login.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -179,7 +182,8 @@ pub struct EventAuthor {
 }
 
 /// What an event is about.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(tag = "type", rename_all = "camelCase")]
 pub enum EventSubject {
     /// An instance, or its override or quarantine.
@@ -230,12 +234,13 @@ pub enum EventSubject {
     },
     /// A subject of a later version.
     #[serde(other)]
-    #[schemars(skip)]
+    #[cfg_attr(test, schemars(skip))]
     Other,
 }
 
 /// The values of a subject before or after an event. Each kind of subject has some of them.
-#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct EventValues {
     /// Of an instance.

@@ -55,7 +55,8 @@ pub struct EventsQuery {
 }
 
 /// One page of events.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct EventPage {
     /// The events, the newest first. A page may be short, or even empty, although more follow.
@@ -72,7 +73,8 @@ pub struct EventPage {
 }
 
 /// A time of which events may be missing.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 pub struct Gap {
     /// Its begin.
     pub from: Time,
@@ -83,7 +85,8 @@ pub struct Gap {
 }
 
 /// Why a node lacks events.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum GapReason {
     /// It did not run, or did not serve yet.

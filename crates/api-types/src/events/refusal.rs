@@ -1,12 +1,14 @@
 //! Registrations and heartbeats that a member has refused.
 
+#[cfg(test)]
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{Name, Time};
 
 /// The last refusal of one sender's requests about one instance. Names and address are as they were sent.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct RefusalInfo {
     /// The service.
@@ -37,7 +39,8 @@ pub struct RefusalInfo {
 }
 
 /// A kind of request that keeps an instance from being listed when it is refused.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum RefusedRequest {
     /// A registration.
@@ -46,6 +49,6 @@ pub enum RefusedRequest {
     Heartbeat,
     /// A kind of a later version.
     #[serde(other)]
-    #[schemars(skip)]
+    #[cfg_attr(test, schemars(skip))]
     Other,
 }

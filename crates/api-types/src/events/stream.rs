@@ -1,5 +1,6 @@
 //! The messages of the live stream.
 
+#[cfg(test)]
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -9,7 +10,8 @@ use super::event::Event;
 pub const LAST_EVENT_ID: &str = "last-event-id";
 
 /// The data of one server-sent event.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(tag = "type", rename_all = "camelCase")]
 pub enum StreamMessage {
     /// The first message. All changes from now on follow.
@@ -26,7 +28,7 @@ pub enum StreamMessage {
     Reset,
     /// A message of a later version.
     #[serde(other)]
-    #[schemars(skip)]
+    #[cfg_attr(test, schemars(skip))]
     Other,
 }
 

@@ -22,7 +22,8 @@ pub struct WhyQuery {
 }
 
 /// Why instances are in their states.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Explanation {
     /// The instances: first those that clients cannot call, and among equals the latest change first. Empty when
@@ -52,7 +53,8 @@ pub struct Explanation {
 }
 
 /// The state of a service.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct ServiceExplanation {
     /// The service.
@@ -87,7 +89,8 @@ pub struct ServiceExplanation {
 }
 
 /// A subscriber whose list has no instance to call.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 pub struct WaitingSubscriber {
     /// The client.
     #[serde(flatten)]
@@ -98,7 +101,8 @@ pub struct WaitingSubscriber {
 }
 
 /// Why one instance is in its state.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct InstanceExplanation {
     /// Its service.
@@ -142,7 +146,8 @@ pub struct InstanceExplanation {
 }
 
 /// A change of a configuration that a listener has fetched.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 pub struct FetchedConfiguration {
     /// The configuration.
     #[serde(flatten)]
@@ -156,7 +161,8 @@ pub struct FetchedConfiguration {
 }
 
 /// The state of an instance. Of several that hold, the first one counts.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum ExplainedState {
     /// It is not registered any more.
@@ -175,7 +181,7 @@ pub enum ExplainedState {
     Up,
     /// A state of a later version.
     #[serde(other)]
-    #[schemars(skip)]
+    #[cfg_attr(test, schemars(skip))]
     Other,
 }
 

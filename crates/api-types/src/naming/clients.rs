@@ -26,7 +26,8 @@ pub struct SubscribersQuery {
 }
 
 /// Who a client is, as it says itself.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 pub struct ClientIdentity {
     /// The id of the client at its node.
     pub client: String,
@@ -43,7 +44,8 @@ pub struct ClientIdentity {
 }
 
 /// How a node tells a client of changes.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum ClientTransport {
     /// Over its gRPC connection.
@@ -55,7 +57,8 @@ pub enum ClientTransport {
 }
 
 /// A subscription of a client to a service.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 pub struct SubscriberInfo {
     /// The client.
     #[serde(flatten)]
@@ -69,7 +72,8 @@ pub struct SubscriberInfo {
 }
 
 /// The last push to a subscriber.
-#[derive(Clone, Copy, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct LastPush {
     /// Whether the subscriber has the current list.
@@ -115,7 +119,8 @@ pub struct ClientsQuery {
 }
 
 /// A client with what it uses. Each list has at most 1,000 items.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct ClientInfo {
     /// The client.

@@ -21,7 +21,8 @@ pub struct GraphQuery {
 }
 
 /// Who subscribes to whom.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 pub struct Graph {
     /// At most 5,000 edges. Those nearest to the named service come first.
     pub edges: Vec<GraphEdge>,
@@ -32,7 +33,8 @@ pub struct Graph {
 }
 
 /// The subscriptions of one caller to one service.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 pub struct GraphEdge {
     /// Who subscribes.
     pub from: GraphCaller,
@@ -45,7 +47,8 @@ pub struct GraphEdge {
 }
 
 /// Who subscribes.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(tag = "kind", rename_all = "camelCase")]
 pub enum GraphCaller {
     /// A service.
@@ -66,7 +69,8 @@ pub enum GraphCaller {
 }
 
 /// How a caller is known. The first that fits counts.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum GraphBasis {
     /// The subscribing connection registers this service.

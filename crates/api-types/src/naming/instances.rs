@@ -49,7 +49,8 @@ pub struct InstanceQuery {
 }
 
 /// Service, address and cluster of an instance.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 pub struct InstanceKey {
     /// The service.
     #[serde(flatten)]
@@ -77,7 +78,8 @@ pub enum InstanceStatus {
 }
 
 /// An instance.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 pub struct InstanceInfo {
     /// Service, address and cluster.
     #[serde(flatten)]
@@ -106,7 +108,8 @@ pub struct InstanceInfo {
 }
 
 /// The values of an instance that operators can override.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 pub struct InstanceAttributes {
     /// Its share of the traffic.
     pub weight: f64,
@@ -117,7 +120,8 @@ pub struct InstanceAttributes {
 }
 
 /// Who has registered an instance.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct InstancePublisher {
     /// What keeps the instance registered.
@@ -131,7 +135,8 @@ pub struct InstancePublisher {
 }
 
 /// What keeps an instance registered.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum PublisherKind {
     /// A gRPC connection.
@@ -145,7 +150,8 @@ pub enum PublisherKind {
 }
 
 /// A persistent instance to register.
-#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct NewInstance {
     /// The IP address or host name.
@@ -155,7 +161,7 @@ pub struct NewInstance {
     /// The cluster; by default `DEFAULT`.
     pub cluster: Option<String>,
     /// Its share of the traffic; by default 1.
-    #[schemars(range(min = 0, max = 10_000))]
+    #[cfg_attr(test, schemars(range(min = 0, max = 10_000)))]
     pub weight: Option<f64>,
     /// False hides it from clients; by default true.
     pub enabled: Option<bool>,
@@ -179,7 +185,8 @@ pub struct InstanceSelector {
 }
 
 /// What to do with instances.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum InstanceAction {
     /// Hides them from clients. This also ends when an instance deregisters over HTTP, or has been gone for a day.
@@ -200,13 +207,14 @@ pub enum InstanceAction {
 }
 
 /// A change of instances.
-#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct InstanceChange {
     /// What to do.
     pub action: InstanceAction,
     /// For `weight`: the share of the traffic.
-    #[schemars(range(min = 0, max = 10_000))]
+    #[cfg_attr(test, schemars(range(min = 0, max = 10_000)))]
     pub weight: Option<f64>,
     /// For `metadata`: the pairs to set.
     #[serde(default)]
@@ -228,7 +236,8 @@ pub struct InstanceChange {
 }
 
 /// The instances that a change has touched.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 pub struct TouchedInstances {
     /// How many have matched: at least 1, at most 10,000.
     pub touched: usize,

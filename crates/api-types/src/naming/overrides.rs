@@ -67,7 +67,8 @@ pub struct OverrideKey {
 }
 
 /// An override.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct OverrideInfo {
     /// What it is about. `DELETE overrides` takes these fields.
@@ -104,7 +105,8 @@ pub struct GuardQuery {
 }
 
 /// A guard against empty lists.
-#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct NewGuard {
     /// How long clients keep the last list, at most 60s. 0s switches the guard of the namespace off for one service.

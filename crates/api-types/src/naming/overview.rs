@@ -17,7 +17,8 @@ pub struct OverviewQuery {
 }
 
 /// Counts, problems and the last 24 hours.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Overview {
     /// How much there is of what the caller may read.
@@ -34,7 +35,8 @@ pub struct Overview {
 }
 
 /// How much there is of what the caller may read.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct OverviewCounts {
     /// Services.
@@ -56,7 +58,8 @@ pub struct OverviewCounts {
 }
 
 /// Something that needs attention.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 pub struct Problem {
     /// What is wrong.
     pub kind: ProblemKind,
@@ -78,7 +81,8 @@ pub struct Problem {
 }
 
 /// What is special about a service without a usable instance.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum ProblemDetail {
     /// Its last instance went without a deregistration. It stays a problem for a day, or until it is dismissed.
@@ -89,12 +93,13 @@ pub enum ProblemDetail {
     Protected,
     /// A detail of a later version.
     #[serde(other)]
-    #[schemars(skip)]
+    #[cfg_attr(test, schemars(skip))]
     Other,
 }
 
 /// A kind of problem.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum ProblemKind {
     /// The member is cut off from most others.
@@ -120,12 +125,13 @@ pub enum ProblemKind {
     ListenersBehind,
     /// A kind of a later version.
     #[serde(other)]
-    #[schemars(skip)]
+    #[cfg_attr(test, schemars(skip))]
     Other,
 }
 
 /// Values by minute, for the whole cluster. Members keep them in memory, so a restart loses the share of that member.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 pub struct OverviewSeries {
     /// The start of the first minute. The last minute is the current one.
     pub start: Time,
@@ -134,7 +140,8 @@ pub struct OverviewSeries {
 }
 
 /// One series.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 pub struct SeriesLine {
     /// What it counts.
     pub name: SeriesName,
@@ -143,7 +150,8 @@ pub struct SeriesLine {
 }
 
 /// What a series counts.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum SeriesName {
     /// Services.

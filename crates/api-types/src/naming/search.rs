@@ -46,7 +46,8 @@ pub enum SearchKind {
 }
 
 /// What a search has found.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 pub struct SearchResult {
     /// The hits, by kind.
     pub items: Vec<SearchHit>,
@@ -57,7 +58,8 @@ pub struct SearchResult {
 }
 
 /// A hit.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(tag = "kind", rename_all = "camelCase")]
 pub enum SearchHit {
     /// A service, by its name.

@@ -29,7 +29,8 @@ pub struct ServicesQuery {
 }
 
 /// What the services of a namespace can be filtered by.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 pub struct ServiceFilters {
     /// The first 1,000 groups, sorted.
     pub groups: Vec<String>,
@@ -50,7 +51,8 @@ pub enum ServiceState {
 }
 
 /// Numbers of instances. The four states add up to `total`.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 pub struct InstanceCounts {
     /// All instances.
     pub total: usize,
@@ -72,7 +74,8 @@ fn is_zero(count: &usize) -> bool {
 }
 
 /// A service in a list.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct ServiceSummary {
     /// Its name.
@@ -95,7 +98,8 @@ pub struct ServiceSummary {
 }
 
 /// A service with its clusters and settings.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct ServiceDetail {
     /// What lists show.
@@ -116,9 +120,10 @@ pub struct ServiceDetail {
 }
 
 /// The result of a write. A caller who may not read the service gets only its name.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(untagged)]
-#[schemars(inline)]
+#[cfg_attr(test, schemars(inline))]
 pub enum Written<T> {
     /// For a caller with the permission `r`.
     Shown(T),
@@ -127,7 +132,8 @@ pub enum Written<T> {
 }
 
 /// A service that the caller may change, but not read.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 pub struct HiddenService {
     /// Its name.
     #[serde(flatten)]
@@ -137,7 +143,8 @@ pub struct HiddenService {
 }
 
 /// The DNS names of a service.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct ServiceDns {
     /// The shortest name that stands for it now. A new service whose name has the same label may take it.
@@ -151,7 +158,8 @@ pub struct ServiceDns {
 }
 
 /// A cluster of a service.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 pub struct ServiceCluster {
     /// Its name.
     pub name: String,
@@ -172,7 +180,8 @@ pub struct ServiceClusterQuery {
 }
 
 /// How the persistent instances of a cluster are probed.
-#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct HealthCheck {
     /// The kind of probe.
@@ -184,12 +193,13 @@ pub struct HealthCheck {
     /// For `http`: headers as `name:value|name:value`.
     pub headers: Option<String>,
     /// For `http`: the status of a healthy instance; by default 200.
-    #[schemars(range(min = 100, max = 599))]
+    #[cfg_attr(test, schemars(range(min = 100, max = 599)))]
     pub expected_status: Option<u16>,
 }
 
 /// A kind of probe.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum HealthCheckKind {
     /// Opens a connection.
@@ -204,24 +214,26 @@ pub enum HealthCheckKind {
 }
 
 /// The settings of a new service.
-#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 pub struct NewService {
     /// True for a service of persistent instances. This cannot be changed later.
     pub persistent: bool,
     /// If the share of healthy instances is not above this number, clients see all as healthy.
-    #[schemars(range(min = 0, max = 1))]
+    #[cfg_attr(test, schemars(range(min = 0, max = 1)))]
     pub protect_threshold: f64,
     /// Its metadata.
     pub metadata: BTreeMap<String, String>,
 }
 
 /// New settings of a service.
-#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct ServiceChange {
     /// If the share of healthy instances is not above this number, clients see all as healthy.
-    #[schemars(range(min = 0, max = 1))]
+    #[cfg_attr(test, schemars(range(min = 0, max = 1)))]
     pub protect_threshold: Option<f64>,
     /// All of its metadata.
     pub metadata: Option<BTreeMap<String, String>>,

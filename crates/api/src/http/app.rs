@@ -7,6 +7,7 @@ use rollcall_app::auth::Users;
 use rollcall_app::configs::Configurations;
 use rollcall_platform::ip_network::Network;
 use rollcall_platform::log::levels::LogLevels;
+use rollcall_platform::opaque_arc::OpaqueArc;
 use rollcall_runtime::executor::Executor;
 
 use crate::http::request::cors_and_csrf::BrowserRules;
@@ -18,7 +19,7 @@ use crate::status_codes::HttpFailure;
 /// The HTTP service. Clones are cheap.
 #[derive(Clone)]
 pub struct HttpApp {
-    service: Arc<Service>,
+    service: OpaqueArc<Service>,
     entrance: Entrance,
 }
 
@@ -66,7 +67,7 @@ impl HttpApp {
     /// Creates the HTTP service.
     pub fn new(application: Application, settings: HttpSettings) -> Self {
         HttpApp {
-            service: Arc::new(Service {
+            service: OpaqueArc::new(Service {
                 calls: HttpCalls::start(application.executor().sources()),
                 application,
                 settings,

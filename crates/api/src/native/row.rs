@@ -1,5 +1,6 @@
 //! A row of the table: an endpoint with its verb, its subject and its handler.
 
+use std::future::ready;
 use std::sync::Arc;
 
 use axum::body::Body;
@@ -27,21 +28,22 @@ pub struct Row {
 }
 
 type Decode = Box<dyn Fn(&[Parameter], &Params) -> Result<Box<dyn Decoded>, ApiError> + Send + Sync>;
-type Pending<T> = BoxFuture<'static, Result<T, Failure>>;
+type Pending = BoxFuture<'static, Result<Response<Body>, Failure>>;
 
 /// A request whose query has been read.
 pub(crate) trait Decoded: Send + Sync {
     /// What the door judges.
     fn subject(&self) -> Subject<'_>;
     /// Decodes the body, calls the handler, and encodes its result.
-    fn serve(&self, admitted: Admitted, body: Bytes) -> Pending<Response<Body>>;
+    fn serve(&self, admitted: Admitted, body: Bytes) -> Pending;
 }
 
 /// What the response of `E` is made from.
 type Output<E> = <<E as Endpoint>::Response as Outgoing>::Value;
 
-/// A handler with a boxed future. A trait for handlers would make the compiler prove again and again that each future is `Send`.
-type Handler<E> = Arc<dyn Fn(Request<E>) -> Pending<Output<E>> + Send + Sync>;
+/// A handler with a boxed future, which also encodes the result. A trait for handlers would make the compiler prove again and
+/// again that each future is `Send`.
+type Handler<E> = Arc<dyn Fn(Request<E>) -> Pending + Send + Sync>;
 
 /// Finds the subject in a query.
 pub type SubjectOf<Q> = fn(&Q) -> Subject<'_>;
@@ -57,13 +59,11 @@ impl<E: Endpoint<Body: Incoming, Response: Outgoing>> Decoded for Typed<E> {
         (self.subject)(&self.query)
     }
 
-    fn serve(&self, admitted: Admitted, body: Bytes) -> Pending<Response<Body>> {
-        let (query, handler) = (self.query.clone(), Arc::clone(&self.handler));
-        Box::pin(async move {
-            let request = admitted.with::<E>(query, <E::Body as Incoming>::decode(body)?);
-            let value = handler(request).await?;
-            <E::Response as Outgoing>::encode(value)
-        })
+    fn serve(&self, admitted: Admitted, body: Bytes) -> Pending {
+        match <E::Body as Incoming>::decode(body) {
+            Ok(body) => (self.handler)(admitted.with::<E>(self.query.clone(), body)),
+            Err(error) => Box::pin(ready(Err(error.into()))),
+        }
     }
 }
 
@@ -73,7 +73,9 @@ where
     E: Endpoint<Body: Incoming, Response: Outgoing>,
     F: Future<Output = Result<Output<E>, Failure>> + Send + 'static,
 {
-    let handler: Handler<E> = Arc::new(move |request| Box::pin(handler(request)));
+    let handler: Handler<E> = Arc::new(move |request| {
+        Box::pin(async move { <E::Response as Outgoing>::encode(handler(request).await?) })
+    });
     Row {
         declaration: E::DECLARATION,
         parameters: query::parameters(E::DECLARATION.query),

@@ -12,6 +12,7 @@ use rollcall_ai::definition::Definition;
 use rollcall_ai::layout::{Location, manifest_group};
 use rollcall_ai::manifest::Manifest;
 use rollcall_ai::{AiKind, SpecError};
+use rollcall_api_types::ColdSort;
 use rollcall_consensus::parts::configurations::Release;
 use rollcall_core::ConfigurationKey;
 use rollcall_platform::metrics::{Sources, counters};
@@ -168,7 +169,7 @@ impl AiIndex {
                 None => entries.extend(self.read_entry(kind, &key).await?.map(Arc::new)),
             }
         }
-        entries.sort_by(|a, b| (&a.name, a.error.is_some()).cmp(&(&b.name, b.error.is_some())));
+        entries.cold_sort_by(|a, b| (&a.name, a.error.is_some()).cmp(&(&b.name, b.error.is_some())));
         Ok(Catalog { generation, entries })
     }
 

@@ -6,8 +6,8 @@ use std::path::Path;
 
 use md5::{Digest, Md5};
 use memchr::memmem;
-use rollcall_api_types::Time;
 use rollcall_api_types::administration::{AuditChange, AuditEntry, AuditQuery, AuditVerdict};
+use rollcall_api_types::{ColdSort, Time};
 use rollcall_domain::audit_entry::{Entry, Verdict};
 use serde::{Deserialize, Serialize};
 
@@ -68,7 +68,7 @@ pub(super) fn newest(
                 }
             }
             // Parse from the newest line on, and only as far as the page needs.
-            candidates.sort_by_key(|(time, _)| *time);
+            candidates.cold_sort_by_key(|(time, _)| *time);
             for (time, line) in candidates.into_iter().rev() {
                 if found.len() == n_wanted
                     && found

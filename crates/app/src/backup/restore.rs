@@ -70,7 +70,7 @@ impl Restore<'_> {
     pub fn check(&self, line: &str) -> Result<Known, RestoreError> {
         let (exec, node) = (self.0.executor(), self.0.executor().node());
         let metadata_limit = node.records.write_rules().metadata_limit;
-        let known = serde_json::from_str::<Item>(line)?.known(node.limits(), metadata_limit)?;
+        let known = Item::from_line(line.as_bytes())?.known(node.limits(), metadata_limit)?;
         match &known {
             Known::Access(item) => rules::row(&item.clone().into_row(exec.now().wall), node.limits())?,
             Known::Instance(service, instance) => {

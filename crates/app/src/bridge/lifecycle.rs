@@ -5,6 +5,7 @@ use std::future::pending;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::BoxFuture;
 use rollcall_consensus::parts::bridge::{Bridge, State};
 use tokio::sync::{mpsc, watch};
 use tokio::time::sleep;
@@ -38,29 +39,32 @@ pub(crate) fn take(app: &Application, state: State) {
 }
 
 /// Runs the bridge whenever there is one, until it is dropped.
-pub async fn run(app: Application) {
-    let mut states = app.bridging().state.subscribe();
-    loop {
-        // The mirror outlives changes of the settings, so that no exported instance goes with them.
-        let (sources, received) = mpsc::channel(1);
-        let has_ended = tokio::select! {
-            has_ended = follow(&app, &mut states, &sources) => has_ended,
-            never = Box::pin(mirror::run(app.clone(), received)) => match never {},
-        };
-        *app.bridging().shared.lock() = None;
-        let cleaning = async {
-            if has_ended {
-                Box::pin(mirror::remove_all(&app)).await;
+#[inline(never)]
+pub fn run(app: Application) -> BoxFuture<'static, ()> {
+    Box::pin(async move {
+        let mut states = app.bridging().state.subscribe();
+        loop {
+            // The mirror outlives changes of the settings, so that no exported instance goes with them.
+            let (sources, received) = mpsc::channel(1);
+            let has_ended = tokio::select! {
+                has_ended = follow(&app, &mut states, &sources) => has_ended,
+                never = Box::pin(mirror::run(app.clone(), received)) => match never {},
+            };
+            *app.bridging().shared.lock() = None;
+            let cleaning = async {
+                if has_ended {
+                    Box::pin(mirror::remove_all(&app)).await;
+                }
+                pending().await
+            };
+            tokio::select! {
+                // The cleaning must not go on after it has learnt of the next bridge.
+                biased;
+                _ = states.changed() => {}
+                () = cleaning => {}
             }
-            pending().await
-        };
-        tokio::select! {
-            // The cleaning must not go on after it has learnt of the next bridge.
-            biased;
-            _ = states.changed() => {}
-            () = cleaning => {}
         }
-    }
+    })
 }
 
 /// Serves each state that has a bridge. Returns whether there has ever been one.

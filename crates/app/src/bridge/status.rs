@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use rollcall_api_types::bridge::{BridgeFindingKind as Kind, BridgeService, BridgeState, BridgeStatus};
-use rollcall_api_types::{ApiError, Name, Time};
+use rollcall_api_types::{ApiError, ColdSort, Name, Time};
 use rollcall_core::ServiceKey;
 use tokio::time::Instant;
 
@@ -80,7 +80,7 @@ async fn make(link: &Link, sender: &Sender) -> BridgeStatus {
     }
     // No member has found these yet.
     survey.findings.add(Kind::ListsDiffer, survey.provided);
-    services.sort_by(|a, b| a.name.cmp(&b.name));
+    services.cold_sort_by(|a, b| a.name.cmp(&b.name));
     BridgeStatus {
         bridge: shown(&link.bridge),
         checked_at,

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 
 use rollcall_api_types::administration::{AuditEntry, AuditQuery};
-use rollcall_api_types::{ApiError, MissingMember, MissingReason, Page};
+use rollcall_api_types::{ApiError, ColdSort, MissingMember, MissingReason, Page};
 use rollcall_node::rights::Scope;
 use serde::{Deserialize, Serialize};
 
@@ -71,7 +71,7 @@ pub async fn page(
             }),
         }
     }
-    all.sort_by_key(|(place, _)| Reverse(*place));
+    all.cold_sort_by_key(|(place, _)| Reverse(*place));
     let page = Page::first(all, limit, |(place, _)| *place).map(|(_, entry)| entry);
     Ok(Page { missing, ..page })
 }

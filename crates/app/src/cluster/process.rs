@@ -1,7 +1,7 @@
 //! The process of a node: its start, its settings and its log.
 
 use rollcall_api_types::administration::{LogLevel, LogLevelChange, NodeSetting};
-use rollcall_api_types::{ApiError, ErrorCode};
+use rollcall_api_types::{ApiError, ColdSort, ErrorCode};
 use rollcall_node::rights::Scope;
 use rollcall_platform::log::levels::LevelError;
 use rollcall_settings::keys::{KEYS, Key, is_secret};
@@ -34,7 +34,7 @@ impl Question for Settings {
             }
         };
         let mut all: Vec<_> = KEYS.iter().map(shown).collect();
-        all.sort_by(|a, b| a.key.cmp(&b.key));
+        all.cold_sort_by(|a, b| a.key.cmp(&b.key));
         all
     }
 }

@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use parking_lot::Mutex;
+use rollcall_api_types::ColdSort;
 use rollcall_core::metrics::Value;
 use rollcall_core::{ConfigurationKey, Metrics};
 use smol_str::format_smolstr;
@@ -42,7 +43,7 @@ impl ChangeCounts {
 
 fn busiest(counts: &BTreeMap<ConfigurationKey, u64>, most: usize) -> Vec<(ConfigurationKey, u64)> {
     let mut all: Vec<_> = counts.iter().collect();
-    all.sort_by_key(|(_, n)| Reverse(**n));
+    all.cold_sort_by_key(|(_, n)| Reverse(**n));
     all.into_iter()
         .take(most)
         .map(|(key, n)| (key.clone(), *n))

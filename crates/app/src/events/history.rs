@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rollcall_api_types::events::{Event, EventFilter, EventSubject, Gap};
-use rollcall_api_types::{MissingMember, Time};
+use rollcall_api_types::{ColdSort, MissingMember, Time};
 use rollcall_core::Millis;
 use rollcall_journal::{EventId, Record, Search};
 use rollcall_node::rights::Scope;
@@ -132,7 +132,7 @@ pub(crate) async fn search(app: &Application, sender: &Sender, search: EventSear
     }
     excerpt.keep_gaps_within(since, until);
     let (before, mut gaps): (Vec<_>, Vec<_>) = excerpt.gaps.into_iter().partition(|gap| gap.from == Time(0));
-    gaps.sort_by_key(|gap| std::cmp::Reverse((gap.from, gap.to)));
+    gaps.cold_sort_by_key(|gap| std::cmp::Reverse((gap.from, gap.to)));
     gaps.dedup();
     ClusterHistory {
         begins: before
@@ -193,7 +193,7 @@ impl Excerpt {
         };
         let new: Vec<_> = other.events.iter().filter(is_new).cloned().collect();
         self.events.extend(new);
-        self.events.sort_by(|a, b| b.id.cmp(&a.id));
+        self.events.cold_sort_by(|a, b| b.id.cmp(&a.id));
         self.reached = self.reached.take().max(other.reached);
         if let Some(reached) = &self.reached {
             self.events.retain(|event| event.id >= *reached);

@@ -1,7 +1,7 @@
 //! Lists events, page by page.
 
 use rollcall_api_types::events::{EventPage, EventsQuery};
-use rollcall_api_types::{ApiError, Cursor, Time};
+use rollcall_api_types::{ApiError, ColdSort, Cursor, Time};
 use rollcall_journal::EventId;
 
 use crate::application::Application;
@@ -25,7 +25,7 @@ pub async fn page(app: &Application, sender: &Sender, query: EventsQuery) -> Res
     let before = query.paging.after::<(u64, u32)>()?;
     let mut filter = query.filter;
     // The question to other members stays small.
-    filter.kind.sort_by_key(|kind| *kind as u8);
+    filter.kind.cold_sort_by_key(|kind| *kind as u8);
     filter.kind.dedup();
     let search = EventSearch {
         filter,

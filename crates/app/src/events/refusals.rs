@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use quick_cache::sync::Cache;
 use rollcall_api_types::events::{RefusalInfo, RefusedRequest, SubjectFilter};
-use rollcall_api_types::{Name, Time};
+use rollcall_api_types::{ColdSort, Name, Time};
 use rollcall_core::model::configuration_key::namespace_of;
 use rollcall_core::model::host;
 use rollcall_core::{Millis, ServiceKey};
@@ -150,7 +150,7 @@ impl Refusals {
             now.mono.since(series.last) <= LIFE && key.matches(filter) && scope.shows(&key.service)
         };
         let mut found: Vec<_> = self.kept.iter().filter(is_meant).collect();
-        found.sort_by_key(|(_, series)| Reverse(series.last));
+        found.cold_sort_by_key(|(_, series)| Reverse(series.last));
         let date = |time: Millis| Time((now.wall - now.mono.since(time)).0);
         let shows_accounts = scope.shows(Subject::Users);
         let info = |(key, series): (Key, Series)| RefusalInfo {

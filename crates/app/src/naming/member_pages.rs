@@ -1,6 +1,6 @@
 //! Makes one page from the parts that members have of a list.
 
-use rollcall_api_types::{Cursor, Limit, Page};
+use rollcall_api_types::{ColdSort, Cursor, Limit, Page};
 use serde::{Deserialize, Serialize};
 
 use crate::member_questions::Answers;
@@ -29,7 +29,7 @@ pub(super) fn merge<T, K: Ord + Serialize>(
     }
     let cut = cuts.into_iter().min();
     items.retain(|item| cut.as_ref().is_none_or(|cut| key(item) <= *cut));
-    items.sort_by_cached_key(&key);
+    items.cold_sort_by_key(&key);
     let page = Page::first(items, limit, key);
     let next = page.next.or_else(|| cut.as_ref().map(Cursor::of));
     Page {

@@ -9,7 +9,7 @@ use futures_util::future::join;
 use rollcall_api_types::naming::{
     Overview, OverviewCounts, OverviewQuery, Problem, ProblemDetail, ProblemKind,
 };
-use rollcall_api_types::{ApiError, Name, Time};
+use rollcall_api_types::{ApiError, ColdSort, Name, Time};
 use rollcall_consensus::Role;
 use rollcall_core::registry::{RowCounts, ServiceStatus};
 use rollcall_core::{ConfigurationKey, Now, Selection, ServiceKey};
@@ -133,7 +133,7 @@ fn shows(scope: &Scope, problem: &Problem) -> bool {
 fn fold(mut reported: Vec<Problem>) -> (Vec<Problem>, usize) {
     // The first report counts. One of a loss says more than one of waiting subscribers.
     let is_loss = |problem: &Problem| problem.detail == Some(ProblemDetail::Lost);
-    reported.sort_by_key(|problem| !is_loss(problem));
+    reported.cold_sort_by_key(|problem| !is_loss(problem));
     let acute = reported
         .iter()
         .filter(|problem| problem.kind == ProblemKind::NoHealthyInstance && !is_loss(problem));
@@ -160,7 +160,7 @@ fn fold(mut reported: Vec<Problem>) -> (Vec<Problem>, usize) {
     }
     let mut all: Vec<_> = all.into_values().collect();
     // The newest first, so that old problems do not hide them.
-    all.sort_by_key(|problem| (rank(problem), Reverse(problem.since)));
+    all.cold_sort_by_key(|problem| (rank(problem), Reverse(problem.since)));
     let shown = all
         .chunk_by(|a, b| rank(a) == rank(b))
         .flat_map(|of_kind| of_kind.iter().take(SHOWN_MAX));

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use futures_util::future::join3;
 use rollcall_api_types::naming::{ClientIdentity, SearchHit, SearchKind, SearchQuery, SearchResult};
-use rollcall_api_types::{ApiError, Limit, MissingMember};
+use rollcall_api_types::{ApiError, ColdSort, Limit, MissingMember};
 use rollcall_core::registry::Service;
 use rollcall_core::{Instance, Now};
 use rollcall_node::Node;
@@ -300,7 +300,7 @@ fn add_clients(hits: &mut Hits, parts: Answers<ClientHits>) -> Vec<MissingMember
             *applications.entry(name).or_default() += count;
         }
     }
-    clients.sort_by(|a, b| (&a.ip, &a.client).cmp(&(&b.ip, &b.client)));
+    clients.cold_sort_by(|a, b| (&a.ip, &a.client).cmp(&(&b.ip, &b.client)));
     let applications = applications.into_iter();
     let applications =
         applications.map(|(application, clients)| SearchHit::Application { application, clients });

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
 
 use rollcall_api_types::naming::{LastPush, PushState, ServiceSelector, SubscriberInfo, SubscribersQuery};
-use rollcall_api_types::{ApiError, Limit, Name, Page, Time};
+use rollcall_api_types::{ApiError, ColdSort, Limit, Name, Page, Time};
 use rollcall_core::{Now, Selection, ServiceKey};
 use rollcall_node::reports::local_clients::LocalClient;
 use rollcall_node::rights::Scope;
@@ -232,7 +232,7 @@ impl SubscribersHere {
         if self.is_unserved {
             keep_unserved(node, &mut found);
         }
-        found.sort_by_cached_key(key_of);
+        found.cold_sort_by_key(key_of);
         found
     }
 }

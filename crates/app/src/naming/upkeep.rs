@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use futures_util::future::BoxFuture;
 use futures_util::future::join;
 use rollcall_api_types::naming::SeriesName;
 use rollcall_core::events::Cause;
@@ -36,28 +37,31 @@ const AT_A_TIME: usize = 1_000;
 const SAMPLE_PERIOD: Duration = Duration::from_secs(15);
 
 /// Runs until it is dropped.
-pub async fn run(app: Application) {
-    let ending = async {
-        for round in (0..ROUNDS).cycle() {
-            sleep(ROUND).await;
-            if app.executor().node().is_ready() {
-                end_overrides(app.executor(), round);
-            }
-        }
-    };
-    let sampling = async {
-        loop {
-            // A node that still loads would show a dip that never was.
-            if !app.executor().node().is_ready() {
+#[inline(never)]
+pub fn run(app: Application) -> BoxFuture<'static, ()> {
+    Box::pin(async move {
+        let ending = async {
+            for round in (0..ROUNDS).cycle() {
                 sleep(ROUND).await;
-                continue;
+                if app.executor().node().is_ready() {
+                    end_overrides(app.executor(), round);
+                }
             }
-            let application = app.clone();
-            app.scans().run(move |_| sample(&application)).await;
-            sleep(SAMPLE_PERIOD).await;
-        }
-    };
-    join(ending, sampling).await;
+        };
+        let sampling = async {
+            loop {
+                // A node that still loads would show a dip that never was.
+                if !app.executor().node().is_ready() {
+                    sleep(ROUND).await;
+                    continue;
+                }
+                let application = app.clone();
+                app.scans().run(move |_| sample(&application)).await;
+                sleep(SAMPLE_PERIOD).await;
+            }
+        };
+        join(ending, sampling).await;
+    })
 }
 
 fn end_overrides(exec: &Executor, round: usize) {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::StreamExt;
+use futures_util::future::BoxFuture;
 use futures_util::stream::FuturesUnordered;
 use parking_lot::Mutex;
 use rollcall_api_types::Time;
@@ -34,41 +35,44 @@ const LIFE: Millis = Millis(7 * 86_400_000);
 const LATENESS: u64 = 10_000;
 
 /// Drives the open rollouts whenever this node leads the store. Runs until it is dropped, and sleeps while there is no rollout.
-pub async fn run(app: Application) {
-    let (rollouts, mut drivers) = (app.rollouts(), FuturesUnordered::new());
-    loop {
-        let all = rollouts.all();
-        let pause = if all.iter().all(|stored| stored.rollout.state.has_ended()) {
-            CLEANING
-        } else {
-            PAUSE
-        };
-        if let Some(term) = led_term(&app) {
-            let oldest = Time(app.executor().now().cutoff(LIFE).0);
-            for stored in all
-                .iter()
-                .filter(|stored| !stored.rollout.state.has_ended() || stored.rollout.changed < oldest)
-            {
-                rollouts.watches.lock().entry(stored.row.id).or_insert_with(|| {
-                    let driver = Driver {
-                        app: app.clone(),
-                        key: stored.key.clone(),
-                        id: stored.row.id,
-                        term,
-                        watch: Arc::default(),
-                    };
-                    let watch = driver.watch.clone();
-                    drivers.push(driver.run(stored.clone()));
-                    watch
-                });
+#[inline(never)]
+pub fn run(app: Application) -> BoxFuture<'static, ()> {
+    Box::pin(async move {
+        let (rollouts, mut drivers) = (app.rollouts(), FuturesUnordered::new());
+        loop {
+            let all = rollouts.all();
+            let pause = if all.iter().all(|stored| stored.rollout.state.has_ended()) {
+                CLEANING
+            } else {
+                PAUSE
+            };
+            if let Some(term) = led_term(&app) {
+                let oldest = Time(app.executor().now().cutoff(LIFE).0);
+                for stored in all
+                    .iter()
+                    .filter(|stored| !stored.rollout.state.has_ended() || stored.rollout.changed < oldest)
+                {
+                    rollouts.watches.lock().entry(stored.row.id).or_insert_with(|| {
+                        let driver = Driver {
+                            app: app.clone(),
+                            key: stored.key.clone(),
+                            id: stored.row.id,
+                            term,
+                            watch: Arc::default(),
+                        };
+                        let watch = driver.watch.clone();
+                        drivers.push(driver.run(stored.clone()));
+                        watch
+                    });
+                }
+            }
+            tokio::select! {
+                () = rollouts.changed.notified() => {}
+                () = sleep(pause), if !all.is_empty() => {}
+                Some(id) = drivers.next() => drop(rollouts.watches.lock().remove(&id)),
             }
         }
-        tokio::select! {
-            () = rollouts.changed.notified() => {}
-            () = sleep(pause), if !all.is_empty() => {}
-            Some(id) = drivers.next() => drop(rollouts.watches.lock().remove(&id)),
-        }
-    }
+    })
 }
 
 /// The term in which this node leads. A node that still loads would miss instances.

@@ -5,7 +5,7 @@ use std::ops::{ControlFlow, Range};
 
 use rollcall_api_types::events::{Cause, EventAuthor};
 use rollcall_api_types::webhooks::WebhookEventType;
-use rollcall_api_types::{Time, U64};
+use rollcall_api_types::{ColdSort, Time, U64};
 use rollcall_consensus::StoreError;
 use rollcall_consensus::parts::configurations::{self as part, Recorded, What, Which};
 use rollcall_consensus::parts::notices::{self, Notice, NoticeKind};
@@ -70,7 +70,7 @@ pub(super) async fn read(
                 .into_iter()
                 .map(|(number, notice)| of_notice(number, notice, &cluster)),
         );
-        events.sort_by_key(|event| event.version);
+        events.cold_sort_by_key(|event| event.version);
         Ok((events, next))
     });
     reading.await

@@ -23,11 +23,15 @@ pub mod state;
 mod subject_events;
 mod warnings;
 
+use futures_util::future::BoxFuture;
 use futures_util::future::join;
 
 use crate::application::Application;
 
 /// Sends events whenever this node leads the store. Runs until it is dropped.
-pub async fn run(app: Application) {
-    join(collect::run(&app), deliver::run(&app)).await;
+#[inline(never)]
+pub fn run(app: Application) -> BoxFuture<'static, ()> {
+    Box::pin(async move {
+        join(collect::run(&app), deliver::run(&app)).await;
+    })
 }

@@ -3,7 +3,7 @@
 use rollcall_api_types::configurations::{
     Configuration, ConfigurationQuery, ConfigurationsQuery, GetConfiguration, ListConfigurations,
 };
-use rollcall_api_types::{DEFAULT_GROUP, ErrorCode, Name, U64};
+use rollcall_api_types::{ColdSort, DEFAULT_GROUP, ErrorCode, Name, U64};
 use rollcall_core::model::glob;
 use rollcall_domain::configs::draft;
 use rollcall_domain::import::broken_rule;
@@ -188,7 +188,7 @@ async fn hinted(call: &Invocation, name: &Name, error: CommandError) -> CommandE
     if others.is_empty() || others.contains(name) || name.name.contains('*') {
         return error;
     }
-    others.sort_by_key(|other| (other.namespace != name.namespace, other.group != DEFAULT_GROUP));
+    others.cold_sort_by_key(|other| (other.namespace != name.namespace, other.group != DEFAULT_GROUP));
     CommandError::Failed(
         match others.first().filter(|first| first.namespace == name.namespace) {
             Some(first) => format!("{error}. Try -g {}", first.group),

@@ -6,8 +6,8 @@ use rollcall_api_types::review::{
     ProposalQuery, ProposalsQuery, RejectProposal, RejectionBody, WithdrawProposal,
 };
 use rollcall_domain::configs::draft::kind_of;
+use rollcall_domain::configs::line_diff;
 use rollcall_domain::configs::syntax;
-use similar::TextDiff;
 
 use super::lookup;
 use super::proposal_arguments::{OneProposal, Open, ProposalAction};
@@ -181,8 +181,10 @@ async fn show(call: &Invocation, query: &ProposalQuery) -> Result<Output, Comman
         .filter_map(|(name, value)| Some(format!("{name}: {}", value?)));
     let title = format!("proposal {id} of {} {} {}", open.author, change(open), open.name);
     let published = present.as_ref().map_or("", |present| &present.content);
-    let diff = TextDiff::from_lines(published, content.unwrap_or_default());
-    let diff = Output::Diff(diff.unified_diff().header("published", "proposed").to_string());
+    let diff = Output::Diff(line_diff::unified(
+        ("published", published),
+        ("proposed", content.unwrap_or_default()),
+    ));
     for part in [Output::plain_lines([title].into_iter().chain(fields)), diff] {
         part.print().map_err(CommandError::Output)?;
     }

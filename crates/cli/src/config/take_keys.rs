@@ -1,8 +1,7 @@
 //! `rollcall config take-over`: brings chosen keys of one configuration into another.
 
 use rollcall_api_types::configurations::{PreviewTakeOver, PublishBody, PublishConfiguration, TakeOverBody};
-use similar::utils::diff_slices;
-use similar::{Algorithm, ChangeTag, TextDiff};
+use rollcall_domain::configs::line_diff::{self, DiffTag};
 
 use super::arguments::TakeKeys;
 use super::lookup;
@@ -48,8 +47,7 @@ pub(super) async fn run(call: &Invocation, arguments: TakeKeys) -> Result<Outcom
     }
     let entangled = "these keys cannot change without others, as with an alias or an item of a list";
     let content = with_bytes_of(&body.content, &preview.content.ok_or_else(|| refusal(entangled))?);
-    let diff = TextDiff::from_lines(&body.content, &content);
-    let diff = diff.unified_diff().header("before", "after").to_string();
+    let diff = line_diff::unified(("before", &body.content), ("after", &content));
     if arguments.dry_run {
         note("this is a dry run; nothing is published");
     } else {
@@ -82,15 +80,12 @@ fn with_bytes_of(original: &str, text: &str) -> String {
         .is_some_and(|(first, _)| first.ends_with('\r'));
     let plain = body.replace("\r\n", "\n");
     let [old, new] = [plain.as_str(), text].map(|text| text.split_inclusive('\n').collect::<Vec<_>>());
-    let mut originals = body.split_inclusive('\n');
-    for (tag, lines) in diff_slices(Algorithm::Myers, &old, &new) {
-        for line in lines {
-            match tag {
-                ChangeTag::Equal => result.extend(originals.next()),
-                ChangeTag::Delete => _ = originals.next(),
-                ChangeTag::Insert if is_windows => result.push_str(&line.replace('\n', "\r\n")),
-                ChangeTag::Insert => result.push_str(line),
-            }
+    let originals: Vec<_> = body.split_inclusive('\n').collect();
+    for run in line_diff::align(&old, &new, None) {
+        match run.tag() {
+            DiffTag::Equal => result.push_str(&originals[run.old_range()].concat()),
+            _ if is_windows => result.push_str(&new[run.new_range()].concat().replace('\n', "\r\n")),
+            _ => result.push_str(&new[run.new_range()].concat()),
         }
     }
     result

@@ -7,12 +7,12 @@ use reqwest::Method;
 use rollcall_api_types::configurations::{
     ConfigurationVersion, ListConfigurationVersions, VersionChange, VersionsQuery,
 };
-use rollcall_api_types::{Name, Paging, Time, U64};
+use rollcall_api_types::{ColdSort, Name, Paging, Time, U64};
 use rollcall_consensus::parts::configurations::first_number;
 use rollcall_core::Millis;
+use rollcall_domain::configs::line_diff;
 use rollcall_wire::timestamp::timestamp;
 use serde::Serialize;
-use similar::TextDiff;
 
 use super::arguments::{Diff, Get};
 use super::lookup;
@@ -139,7 +139,7 @@ async fn changes(call: &Invocation, server: &Server, name: &Name) -> Result<Vec<
             current: false,
         });
     let mut changes: Vec<_> = formal.chain(gray).collect();
-    changes.sort_by_key(|change| Reverse(change.version.0));
+    changes.cold_sort_by_key(|change| Reverse(change.version.0));
     Ok(changes)
 }
 
@@ -210,9 +210,8 @@ pub(super) async fn diff(call: &Invocation, name: &Name, arguments: &Diff) -> Re
             (listed(old).await?, listed(new).await?)
         }
     };
-    let diff = TextDiff::from_lines(&old, &new);
     Ok(Outcome {
-        output: Output::Diff(diff.unified_diff().header(&old_label, &new_label).to_string()),
+        output: Output::Diff(line_diff::unified((&old_label, &old), (&new_label, &new))),
         code: if arguments.exit_code && old != new {
             FAILURE
         } else {

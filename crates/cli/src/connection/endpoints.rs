@@ -3,7 +3,7 @@
 use reqwest::header::{CONTENT_TYPE, HeaderValue};
 use reqwest::{Method, RequestBuilder, Response, StatusCode};
 use rollcall_api_types::configurations::AUTHOR;
-use rollcall_api_types::endpoint::Data;
+use rollcall_api_types::endpoint::{Data, Declaration};
 use rollcall_api_types::query::to_pairs;
 use rollcall_api_types::{Endpoint, ErrorCode, Json, Nothing};
 use rollcall_platform::root_cause::root_cause;
@@ -55,14 +55,18 @@ pub(super) fn request<E: Endpoint<Body: Document>>(
     query: &E::Query,
     body: &ValueOf<E::Body>,
 ) -> RequestBuilder {
-    E::Body::attach(body, with_pairs::<E>(nodes, &to_pairs(query)))
+    E::Body::attach(body, with_pairs(nodes, &E::DECLARATION, &to_pairs(query)))
 }
 
 /// The request for an endpoint, with these parameters and no body.
-pub(super) fn with_pairs<E: Endpoint>(nodes: &Nodes, pairs: &[(String, String)]) -> RequestBuilder {
-    let method = E::METHOD.parse().unwrap_or(Method::GET);
+pub(super) fn with_pairs(
+    nodes: &Nodes,
+    endpoint: &Declaration,
+    pairs: &[(String, String)],
+) -> RequestBuilder {
+    let method = endpoint.method.parse().unwrap_or(Method::GET);
     let author = author().filter(|_| method != Method::GET);
-    let request = nodes.request(method, &format!("{}{}", nodes.path, E::PATH));
+    let request = nodes.request(method, &format!("{}{}", nodes.path, endpoint.path));
     let author = author.and_then(|name| HeaderValue::from_bytes(name.as_bytes()).ok());
     author
         .into_iter()

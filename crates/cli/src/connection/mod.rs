@@ -188,7 +188,7 @@ impl Connection {
             let n_wanted = Limit::near(limit.saturating_sub(all.items.len()));
             pairs.push(("limit".into(), n_wanted.get().to_string()));
             pairs.extend(all.next.take().map(|cursor| ("cursor".into(), cursor.0)));
-            let response = self.send_native(|| endpoints::with_pairs::<E>(&self.nodes, &pairs));
+            let response = self.send_native(|| endpoints::with_pairs(&self.nodes, &E::DECLARATION, &pairs));
             let page = endpoints::decode::<E::Response>(&self.nodes, response.await?).await?;
             if all.append(page).is_none() || all.items.len() >= limit {
                 return Ok(all);

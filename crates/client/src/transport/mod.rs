@@ -14,6 +14,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::BoxFuture;
 use tokio::sync::{OnceCell, mpsc};
 use tokio::time::Instant;
 use tokio_util::task::AbortOnDropHandle;
@@ -51,61 +52,67 @@ pub(crate) struct Link {
 
 impl Link {
     /// Returns when the server is known to serve. Pushes, and the end of the link, then go to `inputs`.
-    pub(crate) async fn open(
+    #[inline(never)]
+    pub(crate) fn open(
         settings: Arc<LinkSettings>,
         id: LinkId,
         server: Server,
         inputs: mpsc::Sender<Input>,
-    ) -> Result<Link> {
-        // The machine gives an attempt twice the time of a request.
-        let deadline = Instant::now() + settings.request_timeout * 3 / 2;
-        let mut http = HttpApi::new(&settings.network, &server)?;
-        let (mut grpc, mut udp) = (None, None);
-        if settings.transport == Transport::Grpc {
-            let port = server.port.checked_add(settings.grpc_port_offset);
-            let port = port.ok_or_else(|| Error::unreachable("the gRPC port is above 65535"))?;
-            grpc = Some(GrpcConnection::open(&settings.network, &server, port, id, inputs).await?);
-        } else {
-            let (local, remote) = http.check_health().await?;
-            // A datagram is neither encrypted nor authenticated. With TLS it only prompts a poll.
-            let trusted: Option<IpAddr> = (!settings.network.is_encrypted(&server)).then_some(remote);
-            if settings.wants_udp
-                && let Some((address, task)) =
-                    udp::listen(local, trusted, settings.network.max_response_bytes, id, inputs).await
-            {
-                (http.udp_address, udp) = (Some(address), Some(task));
+    ) -> BoxFuture<'static, Result<Link>> {
+        Box::pin(async move {
+            // The machine gives an attempt twice the time of a request.
+            let deadline = Instant::now() + settings.request_timeout * 3 / 2;
+            let mut http = HttpApi::new(&settings.network, &server)?;
+            let (mut grpc, mut udp) = (None, None);
+            if settings.transport == Transport::Grpc {
+                let port = server.port.checked_add(settings.grpc_port_offset);
+                let port = port.ok_or_else(|| Error::unreachable("the gRPC port is above 65535"))?;
+                grpc = Some(GrpcConnection::open(&settings.network, &server, port, id, inputs).await?);
+            } else {
+                let (local, remote) = http.check_health().await?;
+                // A datagram is neither encrypted nor authenticated. With TLS it only prompts a poll.
+                let trusted: Option<IpAddr> = (!settings.network.is_encrypted(&server)).then_some(remote);
+                if settings.wants_udp
+                    && let Some((address, task)) =
+                        udp::listen(local, trusted, settings.network.max_response_bytes, id, inputs).await
+                {
+                    (http.udp_address, udp) = (Some(address), Some(task));
+                }
             }
-        }
-        // A password check takes its time, which would otherwise count against the first requests. They report a failure.
-        settings.login.token(&http, deadline).await.ok();
-        Ok(Link {
-            settings,
-            http,
-            grpc,
-            conditions: OnceCell::new(),
-            _udp: udp,
+            // A password check takes its time, which would otherwise count against the first requests. They report a failure.
+            settings.login.token(&http, deadline).await.ok();
+            Ok(Link {
+                settings,
+                http,
+                grpc,
+                conditions: OnceCell::new(),
+                _udp: udp,
+            })
         })
     }
 
     /// Sends a request, but no condition that the server is known to ignore.
-    pub(crate) async fn send(&self, request: &Request) -> Result<Response> {
-        // The other half of the time is for the request itself.
-        let login_deadline = Instant::now() + self.settings.request_timeout / 2;
-        if let Request::Publish(name, new) = request
-            && let Some(expected_md5) = &new.expected_md5
-        {
-            let support = self.conditions.get_or_try_init(|| self.condition_support());
-            match Box::pin(support).await? {
-                ConditionSupport::Checked => {}
-                ConditionSupport::Ignored(version) => return Err(conditions::ignored_by(version)),
-                ConditionSupport::Unknown => {
-                    let query = Request::Query(Topic::Config(name.clone()));
-                    let present = Box::pin(self.send_logged_in(&query, login_deadline)).await?;
-                    conditions::check(expected_md5, &present)?;
+    #[inline(never)]
+    pub(crate) fn send<'a>(&'a self, request: &'a Request) -> BoxFuture<'a, Result<Response>> {
+        Box::pin(async move {
+            // The other half of the time is for the request itself.
+            let login_deadline = Instant::now() + self.settings.request_timeout / 2;
+            if let Request::Publish(name, new) = request
+                && let Some(expected_md5) = &new.expected_md5
+            {
+                let support = self.conditions.get_or_try_init(|| self.condition_support());
+                match Box::pin(support).await? {
+                    ConditionSupport::Checked => {}
+                    ConditionSupport::Ignored(version) => return Err(conditions::ignored_by(version)),
+                    ConditionSupport::Unknown => {
+                        let query = Request::Query(Topic::Config(name.clone()));
+                        let present = Box::pin(self.send_logged_in(&query, login_deadline)).await?;
+                        conditions::check(expected_md5, &present)?;
+                    }
                 }
             }
-        }
-        self.send_logged_in(request, login_deadline).await
+            self.send_logged_in(request, login_deadline).await
+        })
     }
 
     async fn condition_support(&self) -> Result<ConditionSupport> {

@@ -5,6 +5,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use bytes::Bytes;
+use futures_util::future::BoxFuture;
 use http::Uri;
 use http_body_util::{BodyExt, Collected, Full, LengthLimitError, Limited};
 use hyper::body::Incoming;
@@ -92,20 +93,23 @@ impl Network {
     }
 
     /// Reads the list of an address server.
-    pub(crate) async fn fetch_text(&self, url: &Uri) -> Result<String> {
-        let connector = self.connector_for(url.scheme_str() == Some("https"), None, "http/1.1")?;
-        let response = http_client(connector)
-            .get(url.clone())
-            .await
-            .map_err(|error| broken(&error))?;
-        if !response.status().is_success() {
-            return Err(Error::unreachable(format!(
-                "the address server responds with {}",
-                response.status()
-            )));
-        }
-        let body = read_body(response.into_body(), MAX_LIST_BYTES).await?.to_bytes();
-        String::from_utf8(body.into()).map_err(Error::bad_response)
+    #[inline(never)]
+    pub(crate) fn fetch_text<'a>(&'a self, url: &'a Uri) -> BoxFuture<'a, Result<String>> {
+        Box::pin(async move {
+            let connector = self.connector_for(url.scheme_str() == Some("https"), None, "http/1.1")?;
+            let response = http_client(connector)
+                .get(url.clone())
+                .await
+                .map_err(|error| broken(&error))?;
+            if !response.status().is_success() {
+                return Err(Error::unreachable(format!(
+                    "the address server responds with {}",
+                    response.status()
+                )));
+            }
+            let body = read_body(response.into_body(), MAX_LIST_BYTES).await?.to_bytes();
+            String::from_utf8(body.into()).map_err(Error::bad_response)
+        })
     }
 
     fn connector_for(

@@ -27,7 +27,7 @@ fn servers_and_watches_end_with_what_the_application_wants() {
 }
 
 #[test]
-#[ignore = "run by scripts/test.sh --sim"]
+#[ignore = "run by scripts/test.sh sim"]
 fn servers_and_watches_end_with_what_the_application_wants_for_ten_thousand_seeds() {
     run(300..10_300);
 }

@@ -23,6 +23,7 @@ use super::files::{Files, Place};
 use super::index::Index;
 use super::record::Record;
 use super::{open, write};
+use crate::blocking_work::run_blocking;
 use crate::damage::OpenError;
 use crate::error::Failure;
 use crate::raft_types::{Entry, NodeId, Position, StorageError, Types, Vote, fatal, size_of};
@@ -140,7 +141,7 @@ impl RaftLog {
                 }
                 io::Result::Ok(place)
             };
-            let written = tokio::task::spawn_blocking(work).await;
+            let written = run_blocking(work).await;
             match written.unwrap_or_else(|panic| Err(io::Error::other(panic))) {
                 Ok(place) => {
                     self.trouble.clear(SUBJECT);
@@ -165,7 +166,7 @@ impl RaftLog {
         match found {
             Ok(entries) => Ok(entries),
             Err(reading) => {
-                let read = tokio::task::spawn_blocking(move || reading.read(limit)).await;
+                let read = run_blocking(move || reading.read(limit)).await;
                 let read = read.unwrap_or_else(|panic| Err(io::Error::other(panic)));
                 read.map_err(|error| {
                     self.trouble.fail(Failure::Storage {
@@ -285,7 +286,7 @@ impl RaftLogStorage<Types> for RaftLog {
             size.store(files.size(), Ordering::Relaxed);
             index.write().files = files.all().to_vec();
         };
-        let _ = tokio::task::spawn_blocking(remove).await; // Files that stay are removed the next time.
+        let _ = run_blocking(remove).await; // Files that stay are removed the next time.
         Ok(())
     }
 }

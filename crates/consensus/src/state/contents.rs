@@ -2,8 +2,11 @@
 
 use std::sync::Arc;
 
+use futures_util::future::BoxFuture;
+
 use super::database::Database;
 use super::feed::{View, chunk, view};
+use crate::blocking_work::run_blocking;
 use crate::error::ReadError;
 use crate::parts::Change;
 use crate::tables::{ReadRows, RowsError};
@@ -30,7 +33,7 @@ impl Contents {
 
     /// The contents at this moment.
     pub(super) async fn of(database: Arc<Database>) -> Result<Contents, RowsError> {
-        let view = tokio::task::spawn_blocking(move || view(&database)).await??;
+        let view = run_blocking(move || view(&database)).await??;
         Ok(Contents {
             view: Some(Arc::new(view)),
             after: None,
@@ -49,7 +52,7 @@ impl Contents {
         let Some(view) = self.view.clone() else {
             return Ok(T::default());
         };
-        let found = tokio::task::spawn_blocking(move || view.read(read)).await;
+        let found = run_blocking(move || view.read(read)).await;
         found?.map_err(ReadError::Rows)
     }
 
@@ -57,17 +60,20 @@ impl Contents {
     ///
     /// # Errors
     /// The reason why the file cannot be read.
-    pub async fn next(&mut self) -> Result<Vec<Change>, ReadError> {
-        while let Some(view) = self.view.clone().filter(|_| !self.is_read) {
-            let after = self.after.clone();
-            let read = tokio::task::spawn_blocking(move || chunk(&view, after)).await;
-            let (changes, last) = read?.map_err(|error| ReadError::Rows(error.into()))?;
-            self.is_read = last.is_none();
-            self.after = last;
-            if !changes.is_empty() {
-                return Ok(changes);
+    #[inline(never)]
+    pub fn next(&mut self) -> BoxFuture<'_, Result<Vec<Change>, ReadError>> {
+        Box::pin(async move {
+            while let Some(view) = self.view.clone().filter(|_| !self.is_read) {
+                let after = self.after.clone();
+                let read = run_blocking(move || chunk(&view, after)).await;
+                let (changes, last) = read?.map_err(|error| ReadError::Rows(error.into()))?;
+                self.is_read = last.is_none();
+                self.after = last;
+                if !changes.is_empty() {
+                    return Ok(changes);
+                }
             }
-        }
-        Ok(Vec::new())
+            Ok(Vec::new())
+        })
     }
 }

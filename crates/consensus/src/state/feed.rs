@@ -16,6 +16,7 @@ use tracing::warn;
 use super::database::Database;
 use super::disk_rows::{self, Moment};
 use super::redb_file::{WriteError, sort};
+use crate::blocking_work::run_blocking;
 use crate::parts::Change;
 use crate::tables::{ReadRows, RowsError};
 
@@ -225,14 +226,14 @@ impl Reader {
             match self.step.clone() {
                 Step::Begin => {
                     let database = self.database.clone();
-                    let view = tokio::task::spawn_blocking(move || view(&database)).await;
+                    let view = run_blocking(move || view(&database)).await;
                     let view = view.map_err(panicked)??;
                     self.step = Step::Rows(Arc::new(view), None);
                     return Ok(Update::Anew);
                 }
                 Step::Rows(view, after) => {
                     let rows = view.clone();
-                    let chunk = tokio::task::spawn_blocking(move || chunk(&rows, after)).await;
+                    let chunk = run_blocking(move || chunk(&rows, after)).await;
                     let (changes, last) = chunk.map_err(panicked)??;
                     if last.is_some() {
                         self.step = Step::Rows(view, last);

@@ -21,6 +21,7 @@ use super::feed::{Feed, Reader};
 use super::redb_file::WriteError;
 use super::snapshot_file;
 use super::snapshots::Snapshots;
+use crate::blocking_work::run_blocking;
 use crate::damage::OpenError;
 use crate::error::Failure;
 use crate::raft_types::{
@@ -122,7 +123,7 @@ impl RaftState {
         read: impl FnOnce(&dyn ReadRows) -> Result<T, RowsError> + Send + 'static,
     ) -> Result<T, RowsError> {
         let database = self.0.database.clone();
-        Ok(tokio::task::spawn_blocking(move || database.read(read)).await??)
+        Ok(run_blocking(move || database.read(read)).await??)
     }
 
     /// Size of the last snapshot, in bytes.
@@ -192,7 +193,7 @@ impl RaftState {
             snapshot_file::check(&file)?;
             io::Result::Ok(tokio::fs::File::from_std(file))
         };
-        Ok(tokio::task::spawn_blocking(check).await??)
+        Ok(run_blocking(check).await??)
     }
 
     /// Reads all of the snapshot of this node, and writes it anew if it is damaged. True when there is a new one.
@@ -223,7 +224,7 @@ impl RaftState {
         work: impl FnOnce(&Shared) -> T + Send + 'static,
     ) -> Result<T, StorageError> {
         let shared = self.0.clone();
-        let done = tokio::task::spawn_blocking(move || work(&shared)).await;
+        let done = run_blocking(move || work(&shared)).await;
         done.map_err(|panic| fatal(&panic))
     }
 

@@ -90,6 +90,15 @@ impl Item {
         })
     }
 
+    /// Reads a line of a backup.
+    ///
+    /// # Errors
+    /// The line is no item.
+    #[inline(never)]
+    pub fn from_line(line: &[u8]) -> serde_json::Result<Item> {
+        serde_json::from_slice(line)
+    }
+
     /// Operator data. `None` for what is no setting: removals, and health, which is in the line of the instance.
     pub fn of_operator_data(op: RowOp) -> Option<Item> {
         match op {

@@ -238,7 +238,7 @@ impl Check {
             self.is_whole = true;
             return Ok(());
         } else {
-            let item = serde_json::from_slice(line).map_err(|error| self.wrong(error))?;
+            let item = Item::from_line(line).map_err(|error| self.wrong(error))?;
             self.left_out.take(&item);
         }
         if self.as_saved.is_some() || saved.strip_suffix(b"\n") != Some(line) {

@@ -6,6 +6,7 @@ mod responses;
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 
+use futures_util::future::BoxFuture;
 use ldap3::ldap_escape;
 use rollcall_outbound::trusted_authorities::TrustedAuthorities;
 use rollcall_settings::providers::LdapSettings;
@@ -51,46 +52,60 @@ impl LdapClient {
     ///
     /// # Errors
     /// The refusal, or the faults of all servers.
-    pub async fn log_in(&self, name: &str, password: &str) -> Result<Profile, ProviderError> {
-        let (urls, mut faults) = (&self.settings.urls, Vec::new());
-        let first = self.preferred.load(Ordering::Relaxed);
-        for (at, url) in urls.iter().enumerate().cycle().skip(first).take(urls.len()) {
-            let mut trace = Trace::new(url.as_str());
-            match self
-                .in_time(self.ask(url, name, Some(password), &mut trace))
-                .await
-            {
-                Err(ProviderError::Unavailable(fault)) => {
-                    faults.push(format!("{url}, {}: {fault}", trace.step))
-                }
-                result => {
-                    self.preferred.store(at, Ordering::Relaxed);
-                    return result;
+    #[inline(never)]
+    pub fn log_in<'a>(
+        &'a self,
+        name: &'a str,
+        password: &'a str,
+    ) -> BoxFuture<'a, Result<Profile, ProviderError>> {
+        Box::pin(async move {
+            let (urls, mut faults) = (&self.settings.urls, Vec::new());
+            let first = self.preferred.load(Ordering::Relaxed);
+            for (at, url) in urls.iter().enumerate().cycle().skip(first).take(urls.len()) {
+                let mut trace = Trace::new(url.as_str());
+                match self
+                    .in_time(self.ask(url, name, Some(password), &mut trace))
+                    .await
+                {
+                    Err(ProviderError::Unavailable(fault)) => {
+                        faults.push(format!("{url}, {}: {fault}", trace.step))
+                    }
+                    result => {
+                        self.preferred.store(at, Ordering::Relaxed);
+                        return result;
+                    }
                 }
             }
-        }
-        Err(unavailable(faults.join("; ")))
+            Err(unavailable(faults.join("; ")))
+        })
     }
 
     /// Tries each server, as far as the arguments allow.
-    pub async fn check(&self, name: Option<&str>, password: Option<&str>) -> Vec<(Trace, Option<Profile>)> {
-        let mut all = Vec::new();
-        for url in &self.settings.urls {
-            let mut trace = Trace::new(url.as_str());
-            let found = match name {
-                Some(name) => self
-                    .in_time(self.ask(url, name, password, &mut trace))
-                    .await
-                    .map(Some),
-                None => self
-                    .in_time(self.find_anybody(url, &mut trace))
-                    .await
-                    .map(|()| None),
-            };
-            let profile = found.inspect_err(|error| trace.fail(error)).unwrap_or_default();
-            all.push((trace, profile));
-        }
-        all
+    #[inline(never)]
+    pub fn check<'a>(
+        &'a self,
+        name: Option<&'a str>,
+        password: Option<&'a str>,
+    ) -> BoxFuture<'a, Vec<(Trace, Option<Profile>)>> {
+        Box::pin(async move {
+            let mut all = Vec::new();
+            for url in &self.settings.urls {
+                let mut trace = Trace::new(url.as_str());
+                let found = match name {
+                    Some(name) => self
+                        .in_time(self.ask(url, name, password, &mut trace))
+                        .await
+                        .map(Some),
+                    None => self
+                        .in_time(self.find_anybody(url, &mut trace))
+                        .await
+                        .map(|()| None),
+                };
+                let profile = found.inspect_err(|error| trace.fail(error)).unwrap_or_default();
+                all.push((trace, profile));
+            }
+            all
+        })
     }
 
     async fn in_time<T>(

@@ -13,6 +13,7 @@ use std::sync::Arc;
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use futures_util::future::BoxFuture;
 use ring::digest::{SHA256, digest};
 use rollcall_api_types::Span;
 use rollcall_api_types::administration::{DeviceLogin, OidcCallback};
@@ -73,110 +74,145 @@ impl OidcClient {
     }
 
     /// A number that changes with the keys of the provider. A result for a token holds while it stays.
-    pub async fn keys_hash(&self) -> Result<u64, ProviderError> {
-        Ok(self.discovery.current().await?.keys_hash)
+    #[inline(never)]
+    pub fn keys_hash(&self) -> BoxFuture<'_, Result<u64, ProviderError>> {
+        Box::pin(async move { Ok(self.discovery.current().await?.keys_hash) })
     }
 
     /// The holder of a bearer token, and the last second in which the token is valid.
-    pub async fn bearer(&self, token: &str, now: u64) -> Result<(Profile, u64), ProviderError> {
-        let claims = self.verify(token, &self.settings.audiences, now).await?;
-        let end = seconds(&claims["exp"]).unwrap_or_default().saturating_add(SKEW);
-        Ok((self.profile(&claims, token, now).await?, end))
+    #[inline(never)]
+    pub fn bearer<'a>(
+        &'a self,
+        token: &'a str,
+        now: u64,
+    ) -> BoxFuture<'a, Result<(Profile, u64), ProviderError>> {
+        Box::pin(async move {
+            let claims = self.verify(token, &self.settings.audiences, now).await?;
+            let end = seconds(&claims["exp"]).unwrap_or_default().saturating_add(SKEW);
+            Ok((self.profile(&claims, token, now).await?, end))
+        })
     }
 
     /// The page at which the browser with this secret signs in.
-    pub async fn authorization_url(&self, secret: &str, redirect_url: &str) -> Result<String, ProviderError> {
-        let mut url = self
-            .discovery
-            .current()
-            .await?
-            .endpoint("authorization_endpoint")?;
-        url.query_pairs_mut().extend_pairs([
-            ("response_type", "code"),
-            ("client_id", &self.settings.client_id),
-            ("redirect_uri", redirect_url),
-            ("scope", &self.settings.scope),
-            ("state", &derived("state", secret)),
-            ("nonce", &derived("nonce", secret)),
-            ("code_challenge", &hashed(&derived("verifier", secret))),
-            ("code_challenge_method", "S256"),
-        ]);
-        Ok(url.into())
+    #[inline(never)]
+    pub fn authorization_url<'a>(
+        &'a self,
+        secret: &'a str,
+        redirect_url: &'a str,
+    ) -> BoxFuture<'a, Result<String, ProviderError>> {
+        Box::pin(async move {
+            let mut url = self
+                .discovery
+                .current()
+                .await?
+                .endpoint("authorization_endpoint")?;
+            url.query_pairs_mut().extend_pairs([
+                ("response_type", "code"),
+                ("client_id", &self.settings.client_id),
+                ("redirect_uri", redirect_url),
+                ("scope", &self.settings.scope),
+                ("state", &derived("state", secret)),
+                ("nonce", &derived("nonce", secret)),
+                ("code_challenge", &hashed(&derived("verifier", secret))),
+                ("code_challenge_method", "S256"),
+            ]);
+            Ok(url.into())
+        })
     }
 
     /// The user who has signed in with the browser that has this secret.
-    pub async fn redeem(
-        &self,
-        callback: &OidcCallback,
-        secret: Option<&str>,
-        redirect_url: &str,
+    #[inline(never)]
+    pub fn redeem<'a>(
+        &'a self,
+        callback: &'a OidcCallback,
+        secret: Option<&'a str>,
+        redirect_url: &'a str,
         now: u64,
-    ) -> Result<Profile, ProviderError> {
-        let secret = secret
-            .filter(|secret| derived("state", secret) == callback.state)
-            .ok_or_else(|| {
-                refused(
-                    "this browser has not begun this login at this address within ten minutes; sign in again",
-                )
-            })?;
-        let (code, metadata) = (check_length(&callback.code)?, self.discovery.current().await?);
-        let response = self.exchange(&metadata, code, secret, redirect_url).await?;
-        self.holder(&response, Some(&derived("nonce", secret)), now).await
+    ) -> BoxFuture<'a, Result<Profile, ProviderError>> {
+        Box::pin(async move {
+            let secret = secret
+                .filter(|secret| derived("state", secret) == callback.state)
+                .ok_or_else(|| {
+                    refused(
+                        "this browser has not begun this login at this address within ten minutes; sign in again",
+                    )
+                })?;
+            let (code, metadata) = (check_length(&callback.code)?, self.discovery.current().await?);
+            let response = self.exchange(&metadata, code, secret, redirect_url).await?;
+            self.holder(&response, Some(&derived("nonce", secret)), now).await
+        })
     }
 
     /// Begins a device login. Providers that demand PKCE of a client demand it here too, and the others ignore it.
-    pub async fn begin_device_login(&self, secret: &str) -> Result<DeviceLogin, ProviderError> {
-        let (metadata, challenge) = (
-            self.discovery.current().await?,
-            hashed(&derived("verifier", secret)),
-        );
-        let form = vec![
-            ("scope", self.settings.scope.as_str()),
-            ("code_challenge", &challenge),
-            ("code_challenge_method", "S256"),
-        ];
-        let response = self
-            .post(&metadata, "device_authorization_endpoint", form)
-            .await?;
-        let (device_code, user_code) = (field(&response, "device_code")?, field(&response, "user_code")?);
-        let url = |name| url_in(&response, name, &metadata.issuer);
-        let span = |name, default| Span(seconds(&response[name]).unwrap_or(default).clamp(1, 3_600) * 1_000);
-        Ok(DeviceLogin {
-            device_code: format!("{secret}.{device_code}"),
-            url: url("verification_uri_complete")
-                .or_else(|_| url("verification_uri"))?
-                .into(),
-            user_code: user_code.to_owned(),
-            interval: span("interval", 5),
-            expires_in: span("expires_in", 600),
+    #[inline(never)]
+    pub fn begin_device_login<'a>(
+        &'a self,
+        secret: &'a str,
+    ) -> BoxFuture<'a, Result<DeviceLogin, ProviderError>> {
+        Box::pin(async move {
+            let (metadata, challenge) = (
+                self.discovery.current().await?,
+                hashed(&derived("verifier", secret)),
+            );
+            let form = vec![
+                ("scope", self.settings.scope.as_str()),
+                ("code_challenge", &challenge),
+                ("code_challenge_method", "S256"),
+            ];
+            let response = self
+                .post(&metadata, "device_authorization_endpoint", form)
+                .await?;
+            let (device_code, user_code) = (field(&response, "device_code")?, field(&response, "user_code")?);
+            let url = |name| url_in(&response, name, &metadata.issuer);
+            let span =
+                |name, default| Span(seconds(&response[name]).unwrap_or(default).clamp(1, 3_600) * 1_000);
+            Ok(DeviceLogin {
+                device_code: format!("{secret}.{device_code}"),
+                url: url("verification_uri_complete")
+                    .or_else(|_| url("verification_uri"))?
+                    .into(),
+                user_code: user_code.to_owned(),
+                interval: span("interval", 5),
+                expires_in: span("expires_in", 600),
+            })
         })
     }
 
     /// Asks whether the user has confirmed a device login.
-    pub async fn poll_device_login(&self, code: &str, now: u64) -> Result<DevicePoll, ProviderError> {
-        let (secret, code) = check_length(code)?
-            .split_once('.')
-            .ok_or_else(|| refused("this is no device code"))?;
-        let (metadata, verifier) = (self.discovery.current().await?, derived("verifier", secret));
-        let form = vec![
-            ("grant_type", DEVICE_GRANT),
-            ("device_code", code),
-            ("code_verifier", &verifier),
-        ];
-        let response = self.post(&metadata, TOKEN_ENDPOINT, form).await?;
-        match response["error"].as_str() {
-            Some("authorization_pending") => Ok(DevicePoll::Pending),
-            Some("slow_down") => Ok(DevicePoll::SlowDown),
-            _ => self.holder(&response, None, now).await.map(DevicePoll::Confirmed),
-        }
+    #[inline(never)]
+    pub fn poll_device_login<'a>(
+        &'a self,
+        code: &'a str,
+        now: u64,
+    ) -> BoxFuture<'a, Result<DevicePoll, ProviderError>> {
+        Box::pin(async move {
+            let (secret, code) = check_length(code)?
+                .split_once('.')
+                .ok_or_else(|| refused("this is no device code"))?;
+            let (metadata, verifier) = (self.discovery.current().await?, derived("verifier", secret));
+            let form = vec![
+                ("grant_type", DEVICE_GRANT),
+                ("device_code", code),
+                ("code_verifier", &verifier),
+            ];
+            let response = self.post(&metadata, TOKEN_ENDPOINT, form).await?;
+            match response["error"].as_str() {
+                Some("authorization_pending") => Ok(DevicePoll::Pending),
+                Some("slow_down") => Ok(DevicePoll::SlowDown),
+                _ => self.holder(&response, None, now).await.map(DevicePoll::Confirmed),
+            }
+        })
     }
 
     /// Tries the provider, and a bearer token if there is one.
-    pub async fn check(&self, token: Option<&str>, now: u64) -> (Trace, Option<Profile>) {
-        let mut trace = Trace::new(&self.settings.issuer);
-        let found = self.run_check(token, now, &mut trace).await;
-        let profile = found.inspect_err(|error| trace.fail(error)).unwrap_or_default();
-        (trace, profile)
+    #[inline(never)]
+    pub fn check<'a>(&'a self, token: Option<&'a str>, now: u64) -> BoxFuture<'a, (Trace, Option<Profile>)> {
+        Box::pin(async move {
+            let mut trace = Trace::new(&self.settings.issuer);
+            let found = self.run_check(token, now, &mut trace).await;
+            let profile = found.inspect_err(|error| trace.fail(error)).unwrap_or_default();
+            (trace, profile)
+        })
     }
 
     async fn run_check(

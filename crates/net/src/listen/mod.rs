@@ -48,13 +48,14 @@ use std::time::Duration;
 
 use axum::body::Body;
 use futures_util::FutureExt;
+use futures_util::future::BoxFuture;
 use http::{Request, Response, Uri, Version};
 use hyper::body::Incoming;
 use hyper_util::rt::TokioIo;
 use parking_lot::Mutex;
 use rollcall_node::CloseReason;
 use rollcall_platform::clock::Clock;
-use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite};
+use tokio::io::{AsyncRead, AsyncReadExt};
 use tokio::sync::Notify;
 use tokio_io_timeout::TimeoutStream;
 use tokio_util::sync::CancellationToken;
@@ -72,7 +73,7 @@ use self::sockets_per_address::Sockets;
 use self::unread_answers::{Unread, Watched};
 use self::when_woken::when_woken;
 use crate::client_connection::Transport;
-use crate::sockets::{Accepted, Dialed, Listener};
+use crate::sockets::{Accepted, Dialed, Duplex, Listener};
 use crate::tls::handshake::{PortTls, Protection};
 
 /// Pause after a failed accept. The usual cause is that there are no free file descriptors.
@@ -97,7 +98,7 @@ const REFUSED_BYTES: u64 = 16 << 20;
 pub type Answering = Pin<Box<dyn Future<Output = Response<Body>> + Send>>;
 
 /// A service on a socket.
-pub trait App: Clone + Send + Sync + 'static {
+pub trait App: Send + Sync + 'static {
     /// Starts to answer a request. Called in the order in which the requests of a connection arrive.
     fn call(&self, transport: &Arc<Transport>, request: Request<RequestBody>) -> Answering;
 
@@ -119,9 +120,9 @@ pub enum Unserved {
 
 /// Data that all connections of a listening socket share.
 #[derive(Clone)]
-pub struct Port<A> {
+pub struct Port {
     /// The service.
-    pub app: A,
+    pub app: Arc<dyn App>,
     /// The clock of the process.
     pub clock: Clock,
     /// Stops accepting connections, and asks open connections to end.
@@ -138,11 +139,11 @@ pub struct Port<A> {
     pub tls: Option<PortTls>,
 }
 
-impl<A: App> Port<A> {
+impl Port {
     /// Creates a port for `app`, with the default limits.
-    pub fn new(app: A, clock: Clock, stop: CancellationToken) -> Self {
+    pub fn new(app: impl App, clock: Clock, stop: CancellationToken) -> Self {
         Port {
-            app,
+            app: Arc::new(app),
             in_flight: InFlight::new(None, clock.clone()),
             clock,
             stop,
@@ -154,16 +155,11 @@ impl<A: App> Port<A> {
     }
 
     /// A port with another service that shares all limits with this one.
-    pub fn with_app<B: App>(&self, app: B) -> Port<B> {
+    #[must_use]
+    pub fn with_app(&self, app: impl App) -> Self {
         Port {
-            app,
-            clock: self.clock.clone(),
-            stop: self.stop.clone(),
-            header_limit: self.header_limit,
-            sockets: self.sockets.clone(),
-            newcomers: self.newcomers.clone(),
-            in_flight: self.in_flight.clone(),
-            tls: self.tls.clone(),
+            app: Arc::new(app),
+            ..self.clone()
         }
     }
 }
@@ -172,7 +168,7 @@ impl<A: App> Port<A> {
 ///
 /// # Cancellation
 /// Accepts no more connections. Open connections go on in separate tasks.
-pub async fn serve<L: Listener, A: App>(listener: L, port: Port<A>, tasks: TaskTracker) {
+pub async fn serve(listener: impl Listener, port: Port, tasks: TaskTracker) {
     loop {
         let accepted = tokio::select! {
             accepted = listener.accept() => accepted,
@@ -200,11 +196,7 @@ pub async fn serve<L: Listener, A: App>(listener: L, port: Port<A>, tasks: TaskT
     }
 }
 
-async fn connection<S, A>(stream: S, remote: SocketAddr, local: SocketAddr, place: Place, port: Port<A>)
-where
-    S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
-    A: App,
-{
+async fn connection(stream: impl Duplex, remote: SocketAddr, local: SocketAddr, place: Place, port: Port) {
     let lost_place = place.lost();
     let first_byte = async {
         let peeked = tokio::time::timeout(port.header_limit, first_byte::peek(stream))
@@ -232,35 +224,42 @@ where
             remote,
             local,
         };
-        // The box keeps the task of a silent connection small.
-        Box::pin(handshake_and_requests(first, accepted, place, port)).await;
+        handshake_and_requests(first, accepted, place, port).await;
     }
 }
 
-/// Serves a connection from its first byte on.
-async fn handshake_and_requests<A: App>(first: u8, accepted: Accepted<Dialed>, place: Place, port: Port<A>) {
-    let Accepted {
-        stream,
-        remote,
-        local,
-    } = accepted;
-    let lost_place = place.lost();
-    let opened = match &port.tls {
-        None => Some((stream, Protection::ClearText)),
-        Some(tls) => tokio::select! {
-            opened = Box::pin(tls.open(first, stream, remote)) => opened,
-            () = lost_place.notified() => None,
-            () = port.stop.cancelled() => None,
-        },
-    };
-    if let Some((stream, protection)) = opened {
-        let transport = Transport::new(remote, local, port.clock.now().wall).protected_by(protection);
-        requests(stream, Arc::new(transport), place, port).await;
-    }
+/// Serves a connection from its first byte on. The box also keeps the task of a silent connection small.
+#[inline(never)]
+fn handshake_and_requests(
+    first: u8,
+    accepted: Accepted<Dialed>,
+    place: Place,
+    port: Port,
+) -> BoxFuture<'static, ()> {
+    Box::pin(async move {
+        let Accepted {
+            stream,
+            remote,
+            local,
+        } = accepted;
+        let lost_place = place.lost();
+        let opened = match &port.tls {
+            None => Some((stream, Protection::ClearText)),
+            Some(tls) => tokio::select! {
+                opened = Box::pin(tls.open(first, stream, remote)) => opened,
+                () = lost_place.notified() => None,
+                () = port.stop.cancelled() => None,
+            },
+        };
+        if let Some((stream, protection)) = opened {
+            let transport = Transport::new(remote, local, port.clock.now().wall).protected_by(protection);
+            requests(stream, Arc::new(transport), place, port).await;
+        }
+    })
 }
 
 /// Answers the requests of a connection until it ends.
-async fn requests<A: App>(stream: Dialed, transport: Arc<Transport>, place: Place, port: Port<A>) {
+async fn requests(stream: Dialed, transport: Arc<Transport>, place: Place, port: Port) {
     let Port {
         app,
         clock,
@@ -348,8 +347,8 @@ async fn discard_rest(socket: impl AsyncRead + Unpin) {
 type BoxError = Box<dyn std::error::Error + Send + Sync>;
 
 /// What the requests of one connection share.
-struct Requests<A> {
-    app: A,
+struct Requests {
+    app: Arc<dyn App>,
     transport: Arc<Transport>,
     in_flight: InFlight,
     held: Arc<Held>,
@@ -366,7 +365,7 @@ enum Ending {
     Graceful(Option<CloseReason>),
 }
 
-impl<A: App> Requests<A> {
+impl Requests {
     /// Hands a request to the app now, and returns the future of its answer.
     fn answer(
         self: Arc<Self>,
@@ -450,12 +449,12 @@ impl Asked {
 }
 
 /// Tells the app that the connection has ended, even when its task is dropped or panics.
-struct EndGuard<'a, A: App> {
-    of: &'a Requests<A>,
+struct EndGuard<'a> {
+    of: &'a Requests,
     reason: Option<CloseReason>,
 }
 
-impl<A: App> Drop for EndGuard<'_, A> {
+impl Drop for EndGuard<'_> {
     fn drop(&mut self) {
         let Requests { app, transport, .. } = self.of;
         // Whoever has closed the transport had the first reason.

@@ -150,7 +150,7 @@ async fn a_node_that_does_not_answer_is_named_and_agrees_with_nobody() {
     );
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn nodes_that_take_connections_and_say_nothing_cost_one_wait_together() {
     let hung: Vec<_> = (0..4)
         .map(|_| std::net::TcpListener::bind("127.0.0.1:0").unwrap())

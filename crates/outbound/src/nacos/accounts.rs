@@ -1,5 +1,6 @@
 //! The users, roles and permissions of a Nacos server. Only an administrator may read them.
 
+use futures_util::future::BoxFuture;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
@@ -40,19 +41,24 @@ pub struct Permission {
 
 impl AdminClient {
     /// All users.
-    pub async fn users(&self) -> Result<Vec<User>, NacosError> {
-        self.accounts(["/v1/auth/users", "/v3/auth/user/list"]).await
+    #[inline(never)]
+    pub fn users(&self) -> BoxFuture<'_, Result<Vec<User>, NacosError>> {
+        Box::pin(async move { self.accounts(["/v1/auth/users", "/v3/auth/user/list"]).await })
     }
 
     /// All roles of all users.
-    pub async fn roles(&self) -> Result<Vec<RoleBinding>, NacosError> {
-        self.accounts(["/v1/auth/roles", "/v3/auth/role/list"]).await
+    #[inline(never)]
+    pub fn roles(&self) -> BoxFuture<'_, Result<Vec<RoleBinding>, NacosError>> {
+        Box::pin(async move { self.accounts(["/v1/auth/roles", "/v3/auth/role/list"]).await })
     }
 
     /// All permissions of all roles.
-    pub async fn permissions(&self) -> Result<Vec<Permission>, NacosError> {
-        self.accounts(["/v1/auth/permissions", "/v3/auth/permission/list"])
-            .await
+    #[inline(never)]
+    pub fn permissions(&self) -> BoxFuture<'_, Result<Vec<Permission>, NacosError>> {
+        Box::pin(async move {
+            self.accounts(["/v1/auth/permissions", "/v3/auth/permission/list"])
+                .await
+        })
     }
 
     async fn accounts<T: DeserializeOwned + Ord>(&self, paths: Paths) -> Result<Vec<T>, NacosError> {

@@ -4,6 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::BoxFuture;
 use reqwest::{Method, RequestBuilder, StatusCode, Url};
 use rollcall_settings::tls::CommandTls;
 use serde::Deserialize;
@@ -158,14 +159,18 @@ impl AdminClient {
     }
 
     /// Whether the server has the API of Nacos 3.
-    pub async fn is_v3(&self) -> Result<bool, NacosError> {
-        Ok(self.api().await?.is_v3)
+    #[inline(never)]
+    pub fn is_v3(&self) -> BoxFuture<'_, Result<bool, NacosError>> {
+        Box::pin(async move { Ok(self.api().await?.is_v3) })
     }
 
     /// A valid token, which the gRPC port takes too. `None` without a login.
-    pub async fn token(&self) -> Result<Option<String>, NacosError> {
-        let token = self.valid_token(&self.api().await?.base, None).await;
-        token.map_err(|kind| self.error(kind))
+    #[inline(never)]
+    pub fn token(&self) -> BoxFuture<'_, Result<Option<String>, NacosError>> {
+        Box::pin(async move {
+            let token = self.valid_token(&self.api().await?.base, None).await;
+            token.map_err(|kind| self.error(kind))
+        })
     }
 
     pub(super) fn error(&self, kind: ErrorKind) -> NacosError {

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
+use futures_util::future::BoxFuture;
 use md5::{Digest, Md5};
 use reqwest::StatusCode;
 use serde::Deserialize;
@@ -149,128 +150,150 @@ struct HistoryEntry {
 
 impl AdminClient {
     /// How the server spells a namespace of configurations.
-    pub async fn config_namespace(&self, id: &str) -> Result<String, NacosError> {
-        match id {
-            "" | PUBLIC => Ok(self.pick(["", PUBLIC]).await?.to_owned()),
-            id => Ok(id.to_owned()),
-        }
+    #[inline(never)]
+    pub fn config_namespace<'a>(&'a self, id: &'a str) -> BoxFuture<'a, Result<String, NacosError>> {
+        Box::pin(async move {
+            match id {
+                "" | PUBLIC => Ok(self.pick(["", PUBLIC]).await?.to_owned()),
+                id => Ok(id.to_owned()),
+            }
+        })
     }
 
     /// The configurations of a namespace, or of [`ALL_NAMESPACES`], each with its MD5 if the list has that or the content.
-    pub async fn configurations(
-        &self,
-        namespace: &str,
-    ) -> Result<BTreeMap<ConfigName, Option<String>>, NacosError> {
-        self.configuration_listing(namespace).await?.whole()
+    #[inline(never)]
+    pub fn configurations<'a>(
+        &'a self,
+        namespace: &'a str,
+    ) -> BoxFuture<'a, Result<BTreeMap<ConfigName, Option<String>>, NacosError>> {
+        Box::pin(async move { self.configuration_listing(namespace).await?.whole() })
     }
 
     /// As [`AdminClient::configurations`], for a caller that has use for a part of them.
-    pub async fn configuration_listing(
-        &self,
-        namespace: &str,
-    ) -> Result<Listing<ConfigName, Option<String>>, NacosError> {
-        let wanted = ConfigName {
-            namespace: namespace.to_owned(),
-            ..ConfigName::default()
-        };
-        let entry = |listed: Configuration| {
-            let name = listed.name(namespace);
-            (name, listed.md5.or_else(|| listed.content.as_deref().map(md5_of)))
-        };
-        let (query, size) = (self.search(&wanted).await?, self.pick(PAGE_SIZES).await?);
-        let listing = self.all_pages(LIST, &query, size, entry).await?;
-        let lacks_namespaces = listing.items.keys().any(|name| name.namespace == ALL_NAMESPACES);
-        match lacks_namespaces {
-            true => Err(self.error(ErrorKind::Malformed(self.pick(LIST).await?.into()))),
-            false => Ok(listing),
-        }
+    #[inline(never)]
+    pub fn configuration_listing<'a>(
+        &'a self,
+        namespace: &'a str,
+    ) -> BoxFuture<'a, Result<Listing<ConfigName, Option<String>>, NacosError>> {
+        Box::pin(async move {
+            let wanted = ConfigName {
+                namespace: namespace.to_owned(),
+                ..ConfigName::default()
+            };
+            let entry = |listed: Configuration| {
+                let name = listed.name(namespace);
+                (name, listed.md5.or_else(|| listed.content.as_deref().map(md5_of)))
+            };
+            let (query, size) = (self.search(&wanted).await?, self.pick(PAGE_SIZES).await?);
+            let listing = self.all_pages(LIST, &query, size, entry).await?;
+            let lacks_namespaces = listing.items.keys().any(|name| name.namespace == ALL_NAMESPACES);
+            match lacks_namespaces {
+                true => Err(self.error(ErrorKind::Malformed(self.pick(LIST).await?.into()))),
+                false => Ok(listing),
+            }
+        })
     }
 
     /// A configuration with its attributes. `None` only if the list does not have it either.
-    pub async fn configuration(&self, name: &ConfigName) -> Result<Option<Configuration>, NacosError> {
-        let query = self.query(name, ("show", "all")).await?;
-        let detail = self.get::<Option<Configuration>>(["/v1/cs/configs", "/v3/admin/cs/config"], &query);
-        // Some versions answer for the empty namespace when they are asked for `public`, or the other way round. Their
-        // lists do not.
-        let other = match detail.await {
-            Ok(Some(found)) if found.name(&name.namespace).namespace == name.namespace => {
-                return Ok(Some(found));
+    #[inline(never)]
+    pub fn configuration<'a>(
+        &'a self,
+        name: &'a ConfigName,
+    ) -> BoxFuture<'a, Result<Option<Configuration>, NacosError>> {
+        Box::pin(async move {
+            let query = self.query(name, ("show", "all")).await?;
+            let detail = self.get::<Option<Configuration>>(["/v1/cs/configs", "/v3/admin/cs/config"], &query);
+            // Some versions answer for the empty namespace when they are asked for `public`, or the other way round. Their
+            // lists do not.
+            let other = match detail.await {
+                Ok(Some(found)) if found.name(&name.namespace).namespace == name.namespace => {
+                    return Ok(Some(found));
+                }
+                Err(error) if matches!(error.kind, ErrorKind::Status(StatusCode::NOT_FOUND, _)) => None,
+                other => other?,
+            };
+            let page: Page<Configuration> = self
+                .page(LIST, &self.search(name).await?, 1, PAGE_SIZES[0])
+                .await?;
+            if page.items.len() < page.total.min(PAGE_SIZES[0]) {
+                return Err(self.error(ErrorKind::Incomplete(self.pick(LIST).await?.into())));
             }
-            Err(error) if matches!(error.kind, ErrorKind::Status(StatusCode::NOT_FOUND, _)) => None,
-            other => other?,
-        };
-        let page: Page<Configuration> = self
-            .page(LIST, &self.search(name).await?, 1, PAGE_SIZES[0])
-            .await?;
-        if page.items.len() < page.total.min(PAGE_SIZES[0]) {
-            return Err(self.error(ErrorKind::Incomplete(self.pick(LIST).await?.into())));
-        }
-        let listed = page
-            .items
-            .into_iter()
-            .find(|found| found.name(&name.namespace) == *name);
-        // From 3.0 on, lists have no contents, and clients of both namespaces get the same configuration.
-        Ok(if self.is_v3().await? {
-            other.or(listed)
-        } else {
-            listed
+            let listed = page
+                .items
+                .into_iter()
+                .find(|found| found.name(&name.namespace) == *name);
+            // From 3.0 on, lists have no contents, and clients of both namespaces get the same configuration.
+            Ok(if self.is_v3().await? {
+                other.or(listed)
+            } else {
+                listed
+            })
         })
     }
 
     /// The names of the open gray releases: `beta`, and those by tag. Nacos has no list of the latter. They are found in the
     /// history, which has them from 2.5 on, and by default for 30 days.
-    pub async fn gray_releases(&self, name: &ConfigName) -> Result<Vec<String>, NacosError> {
-        let query = self.query(name, (BETA, "true")).await?;
-        let beta: Result<Option<IgnoredAny>, _> = self
-            .get(["/v1/cs/configs", "/v3/admin/cs/config/beta"], &query)
-            .await;
-        let has_beta = match beta {
-            Err(error) if error.says(&["not in beta"]) => Some(false),
-            // A cluster of 2.5.1 with embedded storage fails for every configuration. Then the history decides.
-            Err(error) if error.says(&["query beta data error"]) => None,
-            beta => Some(beta?.is_some()),
-        };
-        let mut is_open = BTreeMap::from_iter(has_beta.map(|is_open| (BETA.to_owned(), is_open)));
-        let query = self.query(name, ("search", "accurate")).await?;
-        let paths = ["/v1/cs/history", "/v3/admin/cs/history/list"];
-        for mut entry in self
-            .page::<HistoryEntry>(paths, &query, 1, HISTORY_SIZE)
-            .await?
-            .items
-        {
-            if entry.publish_type.as_deref() != Some("gray") {
-                continue;
+    #[inline(never)]
+    pub fn gray_releases<'a>(
+        &'a self,
+        name: &'a ConfigName,
+    ) -> BoxFuture<'a, Result<Vec<String>, NacosError>> {
+        Box::pin(async move {
+            let query = self.query(name, (BETA, "true")).await?;
+            let beta: Result<Option<IgnoredAny>, _> = self
+                .get(["/v1/cs/configs", "/v3/admin/cs/config/beta"], &query)
+                .await;
+            let has_beta = match beta {
+                Err(error) if error.says(&["not in beta"]) => Some(false),
+                // A cluster of 2.5.1 with embedded storage fails for every configuration. Then the history decides.
+                Err(error) if error.says(&["query beta data error"]) => None,
+                beta => Some(beta?.is_some()),
+            };
+            let mut is_open = BTreeMap::from_iter(has_beta.map(|is_open| (BETA.to_owned(), is_open)));
+            let query = self.query(name, ("search", "accurate")).await?;
+            let paths = ["/v1/cs/history", "/v3/admin/cs/history/list"];
+            for mut entry in self
+                .page::<HistoryEntry>(paths, &query, 1, HISTORY_SIZE)
+                .await?
+                .items
+            {
+                if entry.publish_type.as_deref() != Some("gray") {
+                    continue;
+                }
+                if entry.gray_name.is_none() {
+                    let id = entry.id.to_string();
+                    let query = self.query(name, ("nid", id.trim_matches('"'))).await?;
+                    entry = self
+                        .get(["/v1/cs/history", "/v3/admin/cs/history"], &query)
+                        .await?;
+                }
+                if let Some(release) = entry.gray_name.filter(|name| !name.is_empty()) {
+                    is_open.entry(release).or_insert(entry.op_type.trim() != "D");
+                }
             }
-            if entry.gray_name.is_none() {
-                let id = entry.id.to_string();
-                let query = self.query(name, ("nid", id.trim_matches('"'))).await?;
-                entry = self
-                    .get(["/v1/cs/history", "/v3/admin/cs/history"], &query)
-                    .await?;
-            }
-            if let Some(release) = entry.gray_name.filter(|name| !name.is_empty()) {
-                is_open.entry(release).or_insert(entry.op_type.trim() != "D");
-            }
-        }
-        is_open.retain(|_, is_open| *is_open);
-        Ok(is_open.into_keys().collect())
+            is_open.retain(|_, is_open| *is_open);
+            Ok(is_open.into_keys().collect())
+        })
     }
 
     /// The addresses of the clients that listen to a configuration, at all nodes that this one reaches.
-    pub async fn listeners(&self, name: &ConfigName) -> Result<Vec<String>, NacosError> {
-        #[derive(Deserialize)]
-        struct Listeners {
-            #[serde(rename = "listenersStatus", alias = "lisentersGroupkeyStatus")]
-            by_address: BTreeMap<String, IgnoredAny>,
-        }
-        let query = self.query(name, ("aggregation", "true")).await?;
-        let all: Listeners = self
-            .get(
-                ["/v1/cs/configs/listener", "/v3/admin/cs/config/listener"],
-                &query,
-            )
-            .await?;
-        Ok(all.by_address.into_keys().collect())
+    #[inline(never)]
+    pub fn listeners<'a>(&'a self, name: &'a ConfigName) -> BoxFuture<'a, Result<Vec<String>, NacosError>> {
+        Box::pin(async move {
+            #[derive(Deserialize)]
+            struct Listeners {
+                #[serde(rename = "listenersStatus", alias = "lisentersGroupkeyStatus")]
+                by_address: BTreeMap<String, IgnoredAny>,
+            }
+            let query = self.query(name, ("aggregation", "true")).await?;
+            let all: Listeners = self
+                .get(
+                    ["/v1/cs/configs/listener", "/v3/admin/cs/config/listener"],
+                    &query,
+                )
+                .await?;
+            Ok(all.by_address.into_keys().collect())
+        })
     }
 
     async fn query<'a>(

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+use futures_util::future::BoxFuture;
 use reqwest::Method;
 use rollcall_core::limits::{Violation, check_service_name};
 use serde::{Deserialize, Deserializer};
@@ -189,121 +190,155 @@ fn selector<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Value>, D::Erro
 impl AdminClient {
     /// The names of all services as `GROUP@@NAME`, by namespace, in one small response. `None` from 3.0 on, which lists
     /// only one namespace at a time.
-    pub async fn service_names(&self) -> Result<Option<BTreeMap<String, Vec<String>>>, NacosError> {
-        #[derive(Deserialize)]
-        struct Names {
-            #[serde(alias = "META-INF/services")]
-            services: BTreeMap<String, Vec<String>>,
-        }
-        if self.is_v3().await? {
-            return Ok(None);
-        }
-        let mut used = self
-            .get::<Names>(["/v1/ns/service/names"; 2], &[])
-            .await?
-            .services;
-        used.retain(|id, names| !id.is_empty() && !names.is_empty());
-        Ok(Some(used))
+    #[inline(never)]
+    pub fn service_names(&self) -> BoxFuture<'_, Result<Option<BTreeMap<String, Vec<String>>>, NacosError>> {
+        Box::pin(async move {
+            #[derive(Deserialize)]
+            struct Names {
+                #[serde(alias = "META-INF/services")]
+                services: BTreeMap<String, Vec<String>>,
+            }
+            if self.is_v3().await? {
+                return Ok(None);
+            }
+            let mut used = self
+                .get::<Names>(["/v1/ns/service/names"; 2], &[])
+                .await?
+                .services;
+            used.retain(|id, names| !id.is_empty() && !names.is_empty());
+            Ok(Some(used))
+        })
     }
 
     /// The ids of the namespaces that may have services. Only before 3.0 does Nacos name those that nobody has created.
-    pub async fn naming_namespaces(&self) -> Result<BTreeSet<String>, NacosError> {
-        let created = self.namespaces().await?;
-        let mut ids: BTreeSet<_> = created.iter().map(|it| it.normal_id().to_owned()).collect();
-        ids.extend(self.service_names().await?.unwrap_or_default().into_keys());
-        Ok(ids)
+    #[inline(never)]
+    pub fn naming_namespaces(&self) -> BoxFuture<'_, Result<BTreeSet<String>, NacosError>> {
+        Box::pin(async move {
+            let created = self.namespaces().await?;
+            let mut ids: BTreeSet<_> = created.iter().map(|it| it.normal_id().to_owned()).collect();
+            ids.extend(self.service_names().await?.unwrap_or_default().into_keys());
+            Ok(ids)
+        })
     }
 
     /// All services of a namespace, also those without instances, in order.
-    pub async fn services(&self, namespace: &str) -> Result<Vec<ServiceName>, NacosError> {
-        let paths = ["/v1/ns/catalog/services", "/v3/admin/ns/service/list"];
-        let entry = |listed| {
-            (
-                ServiceName {
-                    namespace: namespace.to_owned(),
-                    ..listed
-                },
-                (),
-            )
-        };
-        let listing = self
-            .all_pages(paths, &[("namespaceId", namespace)], MAX_ITEMS, entry)
-            .await?;
-        Ok(listing.whole()?.into_keys().collect())
+    #[inline(never)]
+    pub fn services<'a>(&'a self, namespace: &'a str) -> BoxFuture<'a, Result<Vec<ServiceName>, NacosError>> {
+        Box::pin(async move {
+            let paths = ["/v1/ns/catalog/services", "/v3/admin/ns/service/list"];
+            let entry = |listed| {
+                (
+                    ServiceName {
+                        namespace: namespace.to_owned(),
+                        ..listed
+                    },
+                    (),
+                )
+            };
+            let listing = self
+                .all_pages(paths, &[("namespaceId", namespace)], MAX_ITEMS, entry)
+                .await?;
+            Ok(listing.whole()?.into_keys().collect())
+        })
     }
 
     /// The settings of a service and its clusters. `None` if it does not exist.
-    pub async fn service(&self, name: &ServiceName) -> Result<Option<Service>, NacosError> {
-        let (paths, name) = (
-            ["/v1/ns/catalog/service", "/v3/admin/ns/service"],
-            self.spelled(name).await?,
-        );
-        match self.get::<ServiceDetail>(paths, &name.parameters()).await {
-            Err(error) if error.says(&MISSING) => Ok(None),
-            detail => Ok(Some(detail?.into())),
-        }
+    #[inline(never)]
+    pub fn service<'a>(
+        &'a self,
+        name: &'a ServiceName,
+    ) -> BoxFuture<'a, Result<Option<Service>, NacosError>> {
+        Box::pin(async move {
+            let (paths, name) = (
+                ["/v1/ns/catalog/service", "/v3/admin/ns/service"],
+                self.spelled(name).await?,
+            );
+            match self.get::<ServiceDetail>(paths, &name.parameters()).await {
+                Err(error) if error.says(&MISSING) => Ok(None),
+                detail => Ok(Some(detail?.into())),
+            }
+        })
     }
 
     /// The rule that the name of a listed service breaks, if Nacos itself refuses to show it. Nacos 3 makes such a service
     /// for an MCP server with a blank in its name.
-    pub async fn refused_name(&self, name: &ServiceName) -> Result<Option<Violation>, NacosError> {
-        let Err(rule) = check_service_name(&name.name) else {
-            return Ok(None);
-        };
-        match self.service(name).await {
-            Err(error) if error.is_refusal() => Ok(Some(rule)),
-            shown => shown.map(|_| None),
-        }
+    #[inline(never)]
+    pub fn refused_name<'a>(
+        &'a self,
+        name: &'a ServiceName,
+    ) -> BoxFuture<'a, Result<Option<Violation>, NacosError>> {
+        Box::pin(async move {
+            let Err(rule) = check_service_name(&name.name) else {
+                return Ok(None);
+            };
+            match self.service(name).await {
+                Err(error) if error.is_refusal() => Ok(Some(rule)),
+                shown => shown.map(|_| None),
+            }
+        })
     }
 
     /// All instances of a service, also disabled ones.
-    pub async fn instances(&self, name: &ServiceName) -> Result<Vec<Instance>, NacosError> {
-        let service = self.service(name).await?.unwrap_or_default();
-        self.instances_in(name, &service.clusters).await
+    #[inline(never)]
+    pub fn instances<'a>(
+        &'a self,
+        name: &'a ServiceName,
+    ) -> BoxFuture<'a, Result<Vec<Instance>, NacosError>> {
+        Box::pin(async move {
+            let service = self.service(name).await?.unwrap_or_default();
+            self.instances_in(name, &service.clusters).await
+        })
     }
 
     /// As [`AdminClient::instances`], when the clusters are known. Nacos lists one cluster at a time.
-    pub async fn instances_in(
-        &self,
-        name: &ServiceName,
-        clusters: &[Cluster],
-    ) -> Result<Vec<Instance>, NacosError> {
-        let paths = ["/v1/ns/catalog/instances", "/v3/admin/ns/instance/list"];
-        let (name, mut all) = (self.spelled(name).await?, Vec::new());
-        for cluster in clusters {
-            let query = [&name.parameters()[..], &[("clusterName", &cluster.name)]].concat();
-            let listed: Result<Vec<Instance>, _> = match self.is_v3().await? {
-                true => self.get(paths, &query).await,
-                false => self.single_page(paths, &query).await,
-            };
-            match listed {
-                Err(error) if error.says(&MISSING) => {}
-                listed => all.extend(listed?),
+    #[inline(never)]
+    pub fn instances_in<'a>(
+        &'a self,
+        name: &'a ServiceName,
+        clusters: &'a [Cluster],
+    ) -> BoxFuture<'a, Result<Vec<Instance>, NacosError>> {
+        Box::pin(async move {
+            let paths = ["/v1/ns/catalog/instances", "/v3/admin/ns/instance/list"];
+            let (name, mut all) = (self.spelled(name).await?, Vec::new());
+            for cluster in clusters {
+                let query = [&name.parameters()[..], &[("clusterName", &cluster.name)]].concat();
+                let listed: Result<Vec<Instance>, _> = match self.is_v3().await? {
+                    true => self.get(paths, &query).await,
+                    false => self.single_page(paths, &query).await,
+                };
+                match listed {
+                    Err(error) if error.says(&MISSING) => {}
+                    listed => all.extend(listed?),
+                }
             }
-        }
-        Ok(all)
+            Ok(all)
+        })
     }
 
     /// Registers or replaces a persistent instance.
-    pub async fn register_persistent(
-        &self,
-        name: &ServiceName,
-        instance: &Instance,
-    ) -> Result<(), NacosError> {
-        self.write_persistent(Method::POST, name, instance).await
+    #[inline(never)]
+    pub fn register_persistent<'a>(
+        &'a self,
+        name: &'a ServiceName,
+        instance: &'a Instance,
+    ) -> BoxFuture<'a, Result<(), NacosError>> {
+        Box::pin(async move { self.write_persistent(Method::POST, name, instance).await })
     }
 
     /// Removes the persistent instance with this address and cluster.
-    pub async fn deregister_persistent(
-        &self,
-        name: &ServiceName,
-        instance: &Instance,
-    ) -> Result<(), NacosError> {
-        let bare = Instance {
-            metadata: BTreeMap::new(),
-            ..instance.clone()
-        };
-        self.write_persistent(Method::DELETE, name, &bare).await
+    #[inline(never)]
+    pub fn deregister_persistent<'a>(
+        &'a self,
+        name: &'a ServiceName,
+        instance: &'a Instance,
+    ) -> BoxFuture<'a, Result<(), NacosError>> {
+        Box::pin(async move {
+            let bare = Instance {
+                metadata: BTreeMap::new(),
+                ..instance.clone()
+            };
+            self.write_persistent(Method::DELETE, name, &bare).await
+        })
     }
 
     async fn write_persistent(
@@ -321,42 +356,54 @@ impl AdminClient {
     }
 
     /// The ids of the clients, at any node, that publish an address.
-    pub async fn publishers(
-        &self,
-        name: &ServiceName,
-        ip: &str,
+    #[inline(never)]
+    pub fn publishers<'a>(
+        &'a self,
+        name: &'a ServiceName,
+        ip: &'a str,
         port: u16,
-    ) -> Result<Vec<String>, NacosError> {
-        #[derive(Deserialize)]
-        #[serde(rename_all = "camelCase")]
-        struct Publisher {
-            client_id: String,
-        }
-        let paths = [
-            "/v2/ns/client/service/publisher/list",
-            "/v3/admin/ns/client/service/publisher/list",
-        ];
-        let port = port.to_string();
-        let query = [&name.parameters()[..], &[("ip", ip), ("port", &port)]].concat();
-        let all: Vec<Publisher> = self.get(paths, &query).await?;
-        Ok(all.into_iter().map(|publisher| publisher.client_id).collect())
+    ) -> BoxFuture<'a, Result<Vec<String>, NacosError>> {
+        Box::pin(async move {
+            #[derive(Deserialize)]
+            #[serde(rename_all = "camelCase")]
+            struct Publisher {
+                client_id: String,
+            }
+            let paths = [
+                "/v2/ns/client/service/publisher/list",
+                "/v3/admin/ns/client/service/publisher/list",
+            ];
+            let port = port.to_string();
+            let query = [&name.parameters()[..], &[("ip", ip), ("port", &port)]].concat();
+            let all: Vec<Publisher> = self.get(paths, &query).await?;
+            Ok(all.into_iter().map(|publisher| publisher.client_id).collect())
+        })
     }
 
     /// The subscribers of a service at this node.
-    pub async fn subscribers(&self, name: &ServiceName) -> Result<Vec<Subscriber>, NacosError> {
-        let name = self.spelled(name).await?;
-        let query = [&name.parameters()[..], &[("aggregation", "false")]].concat();
-        self.single_page(
-            ["/v1/ns/service/subscribers", "/v3/admin/ns/service/subscribers"],
-            &query,
-        )
-        .await
+    #[inline(never)]
+    pub fn subscribers<'a>(
+        &'a self,
+        name: &'a ServiceName,
+    ) -> BoxFuture<'a, Result<Vec<Subscriber>, NacosError>> {
+        Box::pin(async move {
+            let name = self.spelled(name).await?;
+            let query = [&name.parameters()[..], &[("aggregation", "false")]].concat();
+            self.single_page(
+                ["/v1/ns/service/subscribers", "/v3/admin/ns/service/subscribers"],
+                &query,
+            )
+            .await
+        })
     }
 
     /// The switches of naming, by their names in Nacos.
-    pub async fn switches(&self) -> Result<BTreeMap<String, Value>, NacosError> {
-        self.get(["/v1/ns/operator/switches", "/v3/admin/ns/ops/switches"], &[])
-            .await
+    #[inline(never)]
+    pub fn switches(&self) -> BoxFuture<'_, Result<BTreeMap<String, Value>, NacosError>> {
+        Box::pin(async move {
+            self.get(["/v1/ns/operator/switches", "/v3/admin/ns/ops/switches"], &[])
+                .await
+        })
     }
 
     /// v1 wants the group within the name.

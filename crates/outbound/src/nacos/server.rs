@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use futures_util::future::BoxFuture;
 use reqwest::header::CONTENT_TYPE;
 use reqwest::{Method, StatusCode};
 use serde::Deserialize;
@@ -122,62 +123,78 @@ impl ConnectionMeta {
 
 impl AdminClient {
     /// The version and kind of the server.
-    pub async fn server(&self) -> Result<ServerInfo, NacosError> {
-        #[derive(Deserialize)]
-        struct State {
-            version: String,
-            auth_enabled: Option<String>,
-            auth_system_type: Option<String>,
-        }
-        let state: State = self
-            .get(["/v1/console/server/state", "/v3/admin/core/state"], &[])
-            .await?;
-        Ok(ServerInfo {
-            version: state.version,
-            is_rollcall: Box::pin(self.has_native_api()).await?,
-            has_auth: state.auth_enabled.as_deref() == Some("true"),
-            auth_system: state.auth_system_type,
-            url: self.url().to_owned(),
+    #[inline(never)]
+    pub fn server(&self) -> BoxFuture<'_, Result<ServerInfo, NacosError>> {
+        Box::pin(async move {
+            #[derive(Deserialize)]
+            struct State {
+                version: String,
+                auth_enabled: Option<String>,
+                auth_system_type: Option<String>,
+            }
+            let state: State = self
+                .get(["/v1/console/server/state", "/v3/admin/core/state"], &[])
+                .await?;
+            Ok(ServerInfo {
+                version: state.version,
+                is_rollcall: Box::pin(self.has_native_api()).await?,
+                has_auth: state.auth_enabled.as_deref() == Some("true"),
+                auth_system: state.auth_system_type,
+                url: self.url().to_owned(),
+            })
         })
     }
 
     /// Whether it is a node of Rollcall. Needs no login.
-    pub async fn has_native_api(&self) -> Result<bool, NacosError> {
-        let url = self.address().origin().ascii_serialization() + "/rollcall/v1/session";
-        let head = self.http.send(self.http.request(Method::GET, &url)).await;
-        let head = head.map_err(|error| self.error(ErrorKind::Unreachable(error.to_string())))?;
-        let kind = head.headers().get(CONTENT_TYPE);
-        Ok(matches!(head.status(), StatusCode::OK | StatusCode::UNAUTHORIZED)
-            && kind.is_some_and(|kind| kind.as_bytes().starts_with(b"application/json")))
+    #[inline(never)]
+    pub fn has_native_api(&self) -> BoxFuture<'_, Result<bool, NacosError>> {
+        Box::pin(async move {
+            let url = self.address().origin().ascii_serialization() + "/rollcall/v1/session";
+            let head = self.http.send(self.http.request(Method::GET, &url)).await;
+            let head = head.map_err(|error| self.error(ErrorKind::Unreachable(error.to_string())))?;
+            let kind = head.headers().get(CONTENT_TYPE);
+            Ok(matches!(head.status(), StatusCode::OK | StatusCode::UNAUTHORIZED)
+                && kind.is_some_and(|kind| kind.as_bytes().starts_with(b"application/json")))
+        })
     }
 
     /// All nodes of the cluster.
-    pub async fn members(&self) -> Result<Vec<Member>, NacosError> {
-        self.get(
-            ["/v1/core/cluster/nodes", "/v3/admin/core/cluster/node/list"],
-            &[],
-        )
-        .await
+    #[inline(never)]
+    pub fn members(&self) -> BoxFuture<'_, Result<Vec<Member>, NacosError>> {
+        Box::pin(async move {
+            self.get(
+                ["/v1/core/cluster/nodes", "/v3/admin/core/cluster/node/list"],
+                &[],
+            )
+            .await
+        })
     }
 
     /// The address under which the node that responds is among the members.
-    pub async fn own_address(&self) -> Result<String, NacosError> {
-        let paths = ["/v1/core/cluster/self", "/v3/admin/core/cluster/node/self"];
-        Ok(self.get::<Member>(paths, &[]).await?.address)
+    #[inline(never)]
+    pub fn own_address(&self) -> BoxFuture<'_, Result<String, NacosError>> {
+        Box::pin(async move {
+            let paths = ["/v1/core/cluster/self", "/v3/admin/core/cluster/node/self"];
+            Ok(self.get::<Member>(paths, &[]).await?.address)
+        })
     }
 
     /// The clients that are connected to this node over gRPC.
-    pub async fn connections(&self) -> Result<Vec<Connection>, NacosError> {
-        let paths = ["/v2/core/loader/current", "/v3/admin/core/loader/current"];
-        let all: BTreeMap<String, ListedConnection> = self.get(paths, &[]).await?;
-        Ok(all
-            .into_iter()
-            .filter_map(|(id, listed)| listed.meta_info.into_client(id))
-            .collect())
+    #[inline(never)]
+    pub fn connections(&self) -> BoxFuture<'_, Result<Vec<Connection>, NacosError>> {
+        Box::pin(async move {
+            let paths = ["/v2/core/loader/current", "/v3/admin/core/loader/current"];
+            let all: BTreeMap<String, ListedConnection> = self.get(paths, &[]).await?;
+            Ok(all
+                .into_iter()
+                .filter_map(|(id, listed)| listed.meta_info.into_client(id))
+                .collect())
+        })
     }
 
     /// The default namespace and the created ones. Clients may use others too.
-    pub async fn namespaces(&self) -> Result<Vec<Namespace>, NacosError> {
-        self.get(NAMESPACES, &[]).await
+    #[inline(never)]
+    pub fn namespaces(&self) -> BoxFuture<'_, Result<Vec<Namespace>, NacosError>> {
+        Box::pin(async move { self.get(NAMESPACES, &[]).await })
     }
 }

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use futures_util::future::BoxFuture;
 use rollcall_consensus::Store;
 use rollcall_net::sockets::Dialer;
 use rollcall_node::{MemberState, MemberStatus};
@@ -129,43 +130,46 @@ impl MemberList {
     ///
     /// # Errors
     /// The address server or the name has no usable list, and the node has kept none.
-    pub async fn start(
-        config: &Config,
-        network: &Arc<dyn Dialer>,
-    ) -> Result<Option<MemberList>, ConfigError> {
-        let error = |key, error: String| ConfigError::new(key, "at the start", error);
-        let (key, place, interval) = match &config.member_source {
-            MemberSource::Fixed => return Ok(None),
-            MemberSource::File(path) => ("member_file", ListSource::File(path.clone()), FILE_INTERVAL),
-            MemberSource::AddressServer { url, interval } => {
-                let key = "address_server";
-                let server = AddressServer::new(url).map_err(|e| error(key, e.to_string()))?;
-                (key, ListSource::Server(Box::new(server)), *interval)
-            }
-            MemberSource::Name(name) => {
-                let (name, network) = (name.clone(), Arc::clone(network));
-                ("member_dns", ListSource::Name { name, network }, NAME_INTERVAL)
-            }
-        };
-        let mut list = MemberList {
-            place,
-            source: config.member_source.clone(),
-            interval,
-            rules: config.member_rules.clone(),
-            members: config.node.members.clone(),
-            last: LastMemberList::of(config),
-            trouble: None,
-        };
-        if !matches!(list.place, ListSource::File(_)) {
-            match list.first().await {
-                Ok(members) => {
-                    list.members = members;
-                    list.keep().await;
+    #[inline(never)]
+    pub fn start<'a>(
+        config: &'a Config,
+        network: &'a Arc<dyn Dialer>,
+    ) -> BoxFuture<'a, Result<Option<MemberList>, ConfigError>> {
+        Box::pin(async move {
+            let error = |key, error: String| ConfigError::new(key, "at the start", error);
+            let (key, place, interval) = match &config.member_source {
+                MemberSource::Fixed => return Ok(None),
+                MemberSource::File(path) => ("member_file", ListSource::File(path.clone()), FILE_INTERVAL),
+                MemberSource::AddressServer { url, interval } => {
+                    let key = "address_server";
+                    let server = AddressServer::new(url).map_err(|e| error(key, e.to_string()))?;
+                    (key, ListSource::Server(Box::new(server)), *interval)
                 }
-                Err(trouble) => list.use_last(trouble).map_err(|e| error(key, e.to_string()))?,
+                MemberSource::Name(name) => {
+                    let (name, network) = (name.clone(), Arc::clone(network));
+                    ("member_dns", ListSource::Name { name, network }, NAME_INTERVAL)
+                }
+            };
+            let mut list = MemberList {
+                place,
+                source: config.member_source.clone(),
+                interval,
+                rules: config.member_rules.clone(),
+                members: config.node.members.clone(),
+                last: LastMemberList::of(config),
+                trouble: None,
+            };
+            if !matches!(list.place, ListSource::File(_)) {
+                match list.first().await {
+                    Ok(members) => {
+                        list.members = members;
+                        list.keep().await;
+                    }
+                    Err(trouble) => list.use_last(trouble).map_err(|e| error(key, e.to_string()))?,
+                }
             }
-        }
-        Ok(Some(list))
+            Ok(Some(list))
+        })
     }
 
     /// The members in the last usable list.
@@ -228,38 +232,46 @@ impl MemberList {
     }
 
     /// Reads the list regularly until the process ends, and passes changes to the node.
-    pub async fn follow(mut self, exec: Executor, store: Store, counts: Arc<DiscoveryCounts>) {
-        let mut trouble = self.trouble.take();
-        counts.is_stale.store(trouble.is_some(), Ordering::Relaxed);
-        let mut resting = Resting::default();
-        loop {
-            sleep(self.interval).await;
-            let read = match self.place.read().await {
-                Ok(text) if !self.is_whole(&text, &mut resting) => continue,
-                Ok(text) => self.check(&text),
-                Err(error) => Err(error),
-            };
-            counts.is_stale.store(read.is_err(), Ordering::Relaxed);
-            match read {
-                Ok(members) => {
-                    if trouble.take().is_some() {
-                        info!(place = %self.place, "the member list can be used again");
+    #[inline(never)]
+    pub fn follow(
+        mut self,
+        exec: Executor,
+        store: Store,
+        counts: Arc<DiscoveryCounts>,
+    ) -> BoxFuture<'static, ()> {
+        Box::pin(async move {
+            let mut trouble = self.trouble.take();
+            counts.is_stale.store(trouble.is_some(), Ordering::Relaxed);
+            let mut resting = Resting::default();
+            loop {
+                sleep(self.interval).await;
+                let read = match self.place.read().await {
+                    Ok(text) if !self.is_whole(&text, &mut resting) => continue,
+                    Ok(text) => self.check(&text),
+                    Err(error) => Err(error),
+                };
+                counts.is_stale.store(read.is_err(), Ordering::Relaxed);
+                match read {
+                    Ok(members) => {
+                        if trouble.take().is_some() {
+                            info!(place = %self.place, "the member list can be used again");
+                        }
+                        if self.take(members, &exec, &store) {
+                            counts.counts.changes.add();
+                            self.keep().await;
+                        }
                     }
-                    if self.take(members, &exec, &store) {
-                        counts.counts.changes.add();
-                        self.keep().await;
-                    }
-                }
-                Err(error) => {
-                    counts.counts.failures.add();
-                    let text = error.to_string();
-                    if trouble.as_ref() != Some(&text) {
-                        warn!(error = %text, "cannot use the member list, the former one stays in force");
-                        trouble = Some(text);
+                    Err(error) => {
+                        counts.counts.failures.add();
+                        let text = error.to_string();
+                        if trouble.as_ref() != Some(&text) {
+                            warn!(error = %text, "cannot use the member list, the former one stays in force");
+                            trouble = Some(text);
+                        }
                     }
                 }
             }
-        }
+        })
     }
 
     /// True for a complete list. The answer of a server is always complete. A file or the addresses of a name must

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::BoxFuture;
 use rollcall_consensus::{
     Failure, LOG_GROWTH, Listed, OpenError, Role, SendError, Sending, Settings, Status, Store, Transport,
 };
@@ -110,21 +111,27 @@ impl ReplicatedStore {
     }
 
     /// Completes when the files cannot be used or the store has stopped by itself, and the process must end.
-    pub async fn failed(&mut self) -> StoreStartError {
-        tokio::select! {
-            Ok(error) = &mut self.failed => error,
-            failure = self.store.failed() => failure.into(),
-        }
+    #[inline(never)]
+    pub fn failed(&mut self) -> BoxFuture<'_, StoreStartError> {
+        Box::pin(async move {
+            tokio::select! {
+                Ok(error) = &mut self.failed => error,
+                failure = self.store.failed() => failure.into(),
+            }
+        })
     }
 
     /// Ends the store, and closes its files.
-    pub async fn stop(mut self) {
-        if let Some(runtime) = self.runtime.take() {
-            let store = self.store.clone();
-            let ended = runtime.spawn(async move { store.stop().await });
-            let _ = tokio::time::timeout(STOP_LIMIT, ended).await; // All acknowledged data are on disk already.
-            runtime.shutdown_background();
-        }
+    #[inline(never)]
+    pub fn stop(mut self) -> BoxFuture<'static, ()> {
+        Box::pin(async move {
+            if let Some(runtime) = self.runtime.take() {
+                let store = self.store.clone();
+                let ended = runtime.spawn(async move { store.stop().await });
+                let _ = tokio::time::timeout(STOP_LIMIT, ended).await; // All acknowledged data are on disk already.
+                runtime.shutdown_background();
+            }
+        })
     }
 }
 

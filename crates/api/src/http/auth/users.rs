@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use rollcall_api_types::ColdSort;
 use rollcall_app::auth::first_administrator::FIRST_ADMINISTRATOR;
 use rollcall_consensus::parts::users::User;
 use rollcall_domain::users::rules::UserError;
@@ -33,7 +34,7 @@ fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let is_meant = filter(params, "username");
     let mut users: Vec<_> = directory.users().filter(|user| is_meant(&user.name)).collect();
     if params.get("username").is_none() {
-        users.sort_by_key(|user| user.created);
+        users.cold_sort_by_key(|user| user.created);
     }
     page(
         params,

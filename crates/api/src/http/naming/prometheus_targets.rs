@@ -233,9 +233,8 @@ mod tests {
         assert_eq!(labels.len(), 5 + 6, "metadata set no reserved label");
     }
 
-    /// The time must not grow with the square of the number of keys.
     #[test]
-    fn keys_that_all_need_one_label_are_numbered_at_once() {
+    fn keys_that_all_need_one_label_are_numbered() {
         let key = |n: u32| {
             (0..12)
                 .map(|bit| if n >> bit & 1 == 0 { '.' } else { '-' })
@@ -247,9 +246,16 @@ mod tests {
             ..Instance::at("10.0.0.1", 80)
         };
         let service = ServiceKey::new("dev", "g", "s");
+        assert_eq!(Target::of(&service, &instance).labels.len(), 5 + 4_000);
+    }
+
+    /// The time must not grow with the square of the number of keys.
+    #[test]
+    #[ignore = "run by scripts/test.sh performance"]
+    fn keys_that_all_need_one_label_are_numbered_at_once() {
         let clock = rollcall_platform::clock::Clock::start();
         let began = clock.now().mono;
-        assert_eq!(Target::of(&service, &instance).labels.len(), 5 + 4_000);
+        keys_that_all_need_one_label_are_numbered();
         let took = clock.now().mono.since(began);
         assert!(took < Millis::secs(1), "{took:?}");
     }

@@ -1,6 +1,7 @@
 //! `/rollcall/audit`: the newest entries of the audit logs of all members.
 
 use http::{Method, StatusCode};
+use rollcall_api_types::ColdSort;
 use rollcall_app::cluster::requests::ask_others;
 use rollcall_domain::audit_entry::Found;
 use rollcall_outbound::ask_members::Question;
@@ -60,7 +61,7 @@ async fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
             entries.extend(found.entries);
         }
     }
-    entries.sort_by(|one, other| one.time.cmp(&other.time));
+    entries.cold_sort_by(|one, other| one.time.cmp(&other.time));
     entries.drain(..entries.len().saturating_sub(limit));
     Ok(Reply::bare(&Found {
         node: node.address().into(),

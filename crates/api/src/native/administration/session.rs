@@ -1,7 +1,5 @@
 //! `session`: who the caller is, signing in and out, one's own password, and the first administrator.
 
-use std::sync::LazyLock;
-
 use http::HeaderMap;
 use http::header::SET_COOKIE;
 use rollcall_api_types::administration::{
@@ -224,6 +222,5 @@ async fn create_first(request: Request<CreateFirstAdministrator>) -> Result<User
 }
 
 async fn document(_: Request<GetOpenApi>) -> Result<Value, Failure> {
-    static DOCUMENT: LazyLock<Value> = LazyLock::new(openapi::document);
-    Ok(DOCUMENT.clone())
+    Ok(serde_json::from_str(openapi::DOCUMENT).map_err(|error| ApiError::new(ErrorCode::Internal, error))?)
 }

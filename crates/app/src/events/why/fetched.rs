@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use rollcall_api_types::events::{
     Cause, Event, EventKind, ExplainedState, FetchedConfiguration, InstanceExplanation,
 };
-use rollcall_api_types::{Time, U64};
+use rollcall_api_types::{ColdSort, Time, U64};
 use rollcall_core::model::host;
 use rollcall_node::rights::Scope;
 use serde::{Deserialize, Serialize};
@@ -94,7 +94,7 @@ pub(super) async fn add(app: &Application, sender: &Sender, items: &mut [Instanc
     for (_, answer) in ask_all(app, sender, FetchesHere(wanted)).await.answers {
         for (item, fetched) in failed.iter_mut().zip(answer) {
             item.fetched.extend(fetched);
-            item.fetched.sort_by_key(|fetch| Reverse(fetch.time));
+            item.fetched.cold_sort_by_key(|fetch| Reverse(fetch.time));
             item.fetched.dedup_by_key(|fetch| fetch.version);
             item.fetched.truncate(MAX_EACH);
         }

@@ -14,7 +14,7 @@ use rollcall_api_types::events::{
     ServiceExplanation, SubjectFilter, WhyQuery,
 };
 use rollcall_api_types::naming::{InstanceInfo, InstancesQuery, ServiceSelector, SubscriberInfo};
-use rollcall_api_types::{ApiError, Name, Page, Time};
+use rollcall_api_types::{ApiError, ColdSort, Name, Page, Time};
 use rollcall_core::Millis;
 use rollcall_core::registry::RowDetails;
 
@@ -64,14 +64,14 @@ pub async fn explain(app: &Application, sender: &Sender, query: WhyQuery) -> Res
     .await;
     let waiting = waiting?;
     found.missing.extend(waiting.missing);
-    found.missing.sort_by(|one, other| one.node.cmp(&other.node));
+    found.missing.cold_sort_by(|one, other| one.node.cmp(&other.node));
     found.missing.dedup_by(|one, other| one.node == other.node);
     let searched_since = history::time_of(found.reached.as_deref())
         .or(found.begins)
         .unwrap_or_default();
     // Events from before the clock was set back are older than their dates say.
     let horizon = convert::time(app.events().horizon());
-    found.events.sort_by_key(|event| event.time > horizon);
+    found.events.cold_sort_by_key(|event| event.time > horizon);
     let (application, events) = (app.clone(), found.events);
     let explaining = app.scans().page(move |node, _| {
         let (histories, mut of_services) = sort_out(events);
@@ -88,7 +88,7 @@ pub async fn explain(app: &Application, sender: &Sender, query: WhyQuery) -> Res
                 .iter()
                 .map(|(info, row)| evidence.of_registered(info, row)),
         );
-        items.sort_by_key(|item| (item.state == ExplainedState::Up, Reverse(item.since)));
+        items.cold_sort_by_key(|item| (item.state == ExplainedState::Up, Reverse(item.since)));
         items.truncate(limit.get());
         service::mark_called(registry, &mut items);
         let is_open = |refusal: &&RefusalInfo| evidence.is_open(refusal, Time(now.wall.0));

@@ -2,6 +2,7 @@
 
 use std::cmp::Reverse;
 
+use rollcall_api_types::ColdSort;
 use rollcall_api_types::events::{RefusalInfo, SubjectFilter};
 use rollcall_node::rights::Scope;
 use serde::{Deserialize, Serialize};
@@ -18,7 +19,7 @@ pub(super) async fn of_all_members(
 ) -> Vec<RefusalInfo> {
     let answers = ask_all(app, sender, RefusalsHere(filter.clone())).await.answers;
     let mut all: Vec<_> = answers.into_iter().flat_map(|(_, found)| found).collect();
-    all.sort_by_key(|refusal| Reverse(refusal.time));
+    all.cold_sort_by_key(|refusal| Reverse(refusal.time));
     all
 }
 

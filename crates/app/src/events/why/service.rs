@@ -6,7 +6,7 @@ use rollcall_api_types::events::{
     Event, EventKind, InstanceExplanation, ServiceExplanation, WaitingSubscriber,
 };
 use rollcall_api_types::naming::SubscriberInfo;
-use rollcall_api_types::{Name, Time};
+use rollcall_api_types::{ColdSort, Name, Time};
 use rollcall_core::{Now, Registry, Selection};
 
 use crate::naming::names;
@@ -63,7 +63,7 @@ pub(super) fn explain(
 /// Says of each instance whether a client of all clusters calls it. Reads the list of each service once.
 pub(super) fn mark_called(registry: &Registry, items: &mut [InstanceExplanation]) {
     let mut by_service: Vec<_> = items.iter_mut().collect();
-    by_service.sort_by(|one, other| one.service.cmp(&other.service));
+    by_service.cold_sort_by(|one, other| one.service.cmp(&other.service));
     for items in by_service.chunk_by_mut(|one, other| one.service == other.service) {
         let service = items
             .first()

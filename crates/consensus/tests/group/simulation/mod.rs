@@ -41,7 +41,7 @@ fn the_invariants_hold_under_all_kinds_of_faults() {
 }
 
 #[test]
-#[ignore = "run by scripts/test.sh --sim"]
+#[ignore = "run by scripts/test.sh sim"]
 fn the_invariants_hold_for_a_hundred_seeds() {
     (1..=100).for_each(run);
 }

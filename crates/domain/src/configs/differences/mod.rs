@@ -17,10 +17,9 @@ mod yaml;
 
 use std::time::Instant;
 
-use similar::{Algorithm, DiffTag, capture_diff_slices_deadline};
-
 pub use self::take_over::take_over;
 use self::tree::Values;
+use super::line_diff::{DiffOp, DiffTag, align};
 use super::line_search::{cut, plain};
 use super::syntax;
 
@@ -137,8 +136,8 @@ fn by_line(left: &str, right: &str, deadline: Instant) -> Differences {
     let runs = if n_rest.iter().all(|n_rest| n_rest - n_last <= ALIGNED_LINES) {
         let [left, right] =
             [&left, &right].map(|lines| lines.clone().map(|(line, _)| line).collect::<Vec<_>>());
-        let operations = capture_diff_slices_deadline(Algorithm::Myers, &left, &right, Some(deadline));
-        let runs = operations.iter().map(similar::DiffOp::as_tag_tuple);
+        let operations = align(&left, &right, Some(deadline));
+        let runs = operations.iter().map(DiffOp::as_tag_tuple);
         runs.map(|(tag, left, right)| (left.len(), right.len(), tag == DiffTag::Equal))
             .collect()
     } else {

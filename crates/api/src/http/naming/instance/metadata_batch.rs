@@ -1,6 +1,7 @@
 //! Adds or removes metadata of many instances of a service with one request.
 
 use http::StatusCode;
+use rollcall_api_types::ColdSort;
 use rollcall_core::model::service_key::DEFAULT_CLUSTER;
 use rollcall_core::registry::{Kind, OverrideEdit};
 use rollcall_core::{Limit, Metadata, RowAddress, ServiceKey};
@@ -116,7 +117,7 @@ fn targets(app: &HttpApp, params: &Params, service: &ServiceKey) -> Result<Vec<R
             targets.push(target(named.ip.as_str(), port, cluster));
         }
     }
-    targets.sort_by(|a, b| (&a.ip, a.port, &a.cluster).cmp(&(&b.ip, b.port, &b.cluster)));
+    targets.cold_sort_by(|a, b| (&a.ip, a.port, &a.cluster).cmp(&(&b.ip, b.port, &b.cluster)));
     targets.dedup();
     Ok(targets)
 }

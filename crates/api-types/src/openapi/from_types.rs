@@ -1,39 +1,20 @@
-//! The OpenAPI document of all endpoints. `docs/openapi.json` is a copy, which this command writes:
-//!
-//! ```sh
-//! UPDATE_OPENAPI=1 cargo test -p rollcall-api-types --lib openapi
-//! ```
+//! Makes the document from the types, and compares it with the committed one.
+
+use std::collections::BTreeSet;
 
 use schemars::SchemaGenerator;
 use schemars::generate::SchemaSettings;
 use serde_json::{Map, Value, json};
 
+use super::{AREAS, declarations};
 use crate::endpoint::{Content, Declaration};
 use crate::error::ApiError;
-use crate::{administration, ai, bridge, configurations, events, naming, query, review, rollouts, webhooks};
-
-/// The endpoints of each area, with its tag in the document.
-const AREAS: [(&str, &[Declaration]); 9] = [
-    ("naming", naming::ENDPOINTS),
-    ("ai", ai::ENDPOINTS),
-    ("events", events::ENDPOINTS),
-    ("configurations", configurations::ENDPOINTS),
-    ("administration", administration::ENDPOINTS),
-    ("review", review::ENDPOINTS),
-    ("bridge", bridge::ENDPOINTS),
-    ("rollouts", rollouts::ENDPOINTS),
-    ("webhooks", webhooks::ENDPOINTS),
-];
+use crate::query;
 
 const SCHEMAS: &str = "/components/schemas";
 
-/// All endpoints.
-pub fn declarations() -> impl Iterator<Item = &'static Declaration> {
-    AREAS.into_iter().flat_map(|(_, endpoints)| endpoints)
-}
-
 /// The document, with all keys in order.
-pub fn document() -> Value {
+fn document() -> Value {
     let settings = SchemaSettings::draft2020_12().with(|settings| settings.definitions_path = SCHEMAS.into());
     let mut requests = settings.clone().for_deserialize().into_generator();
     let mut responses = settings.for_serialize().into_generator();
@@ -167,43 +148,36 @@ fn refer_to_input(value: &mut Value, reference: &str) {
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use std::collections::BTreeSet;
-
-    use super::*;
-
-    #[test]
-    fn the_committed_document_is_that_of_the_types() {
-        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/openapi.json");
-        let text = format!("{:#}\n", document());
-        if std::env::var_os("UPDATE_OPENAPI").is_some() {
-            std::fs::write(path, &text).unwrap();
-        }
-        assert!(
-            std::fs::read_to_string(path).unwrap() == text,
-            "docs/openapi.json is stale: run UPDATE_OPENAPI=1 cargo test -p rollcall-api-types --lib openapi"
-        );
+#[test]
+fn the_committed_document_is_that_of_the_types() {
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/openapi.json");
+    let text = format!("{:#}\n", document());
+    if std::env::var_os("UPDATE_OPENAPI").is_some() {
+        std::fs::write(path, &text).unwrap();
     }
+    assert!(
+        std::fs::read_to_string(path).unwrap() == text,
+        "docs/openapi.json is stale: run UPDATE_OPENAPI=1 cargo test -p rollcall-api-types --lib openapi"
+    );
+}
 
-    #[test]
-    fn no_two_endpoints_have_one_name_or_one_method_and_path() {
-        let names: BTreeSet<_> = declarations().map(|endpoint| endpoint.name).collect();
-        let calls: BTreeSet<_> = declarations()
-            .map(|endpoint| (endpoint.method, endpoint.path))
-            .collect();
-        assert_eq!([names.len(), calls.len()], [declarations().count(); 2]);
-    }
+#[test]
+fn no_two_endpoints_have_one_name_or_one_method_and_path() {
+    let names: BTreeSet<_> = declarations().map(|endpoint| endpoint.name).collect();
+    let calls: BTreeSet<_> = declarations()
+        .map(|endpoint| (endpoint.method, endpoint.path))
+        .collect();
+    assert_eq!([names.len(), calls.len()], [declarations().count(); 2]);
+}
 
-    /// Schemars numbers the second type of a name, so a new type could rename an old one.
-    #[test]
-    fn no_two_types_have_one_name() {
-        let document = document();
-        let schemas = document["components"]["schemas"].as_object().unwrap();
-        let is_second = |name: &&String| {
-            name.strip_suffix('2')
-                .is_some_and(|first| schemas.contains_key(first))
-        };
-        assert_eq!(schemas.keys().find(is_second), None);
-    }
+/// Schemars numbers the second type of a name, so a new type could rename an old one.
+#[test]
+fn no_two_types_have_one_name() {
+    let document = document();
+    let schemas = document["components"]["schemas"].as_object().unwrap();
+    let is_second = |name: &&String| {
+        name.strip_suffix('2')
+            .is_some_and(|first| schemas.contains_key(first))
+    };
+    assert_eq!(schemas.keys().find(is_second), None);
 }

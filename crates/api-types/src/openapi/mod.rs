@@ -1,0 +1,32 @@
+//! The OpenAPI document of all endpoints. Nodes serve `docs/openapi.json`, which this command writes from the types:
+//!
+//! ```sh
+//! UPDATE_OPENAPI=1 cargo test -p rollcall-api-types --lib openapi
+//! ```
+
+#[cfg(test)]
+mod from_types;
+
+use crate::endpoint::Declaration;
+use crate::{administration, ai, bridge, configurations, events, naming, review, rollouts, webhooks};
+
+/// The document as JSON.
+pub static DOCUMENT: &str = include_str!("../../../../docs/openapi.json");
+
+/// The endpoints of each area, with its tag in the document.
+const AREAS: [(&str, &[Declaration]); 9] = [
+    ("naming", naming::ENDPOINTS),
+    ("ai", ai::ENDPOINTS),
+    ("events", events::ENDPOINTS),
+    ("configurations", configurations::ENDPOINTS),
+    ("administration", administration::ENDPOINTS),
+    ("review", review::ENDPOINTS),
+    ("bridge", bridge::ENDPOINTS),
+    ("rollouts", rollouts::ENDPOINTS),
+    ("webhooks", webhooks::ENDPOINTS),
+];
+
+/// All endpoints.
+pub fn declarations() -> impl Iterator<Item = &'static Declaration> {
+    AREAS.into_iter().flat_map(|(_, endpoints)| endpoints)
+}

@@ -1,0 +1,46 @@
+//! Runs a node as a program: its log, its runtime and its exit code.
+
+use std::process::ExitCode;
+
+use rollcall_cli::{BAD_SETTINGS, complain};
+use rollcall_settings::Config;
+
+use crate::log::{self, Log};
+use crate::process;
+
+/// Hands the arguments to the command line, and starts a node when they name no subcommand. `version` is what `--version`
+/// prints after the name.
+pub fn main(version: &str) -> ExitCode {
+    rollcall_cli::run(std::env::args_os(), version, serve)
+}
+
+/// Starts the log, and runs a node until it ends.
+fn serve(config: Config) -> ExitCode {
+    // The guard writes the last lines when the process ends.
+    let (log, _guard) = match log::start(&config) {
+        Ok(log) => log,
+        Err(error) => {
+            complain(format_args!("wrong setting: log_level: {error}"));
+            return ExitCode::from(BAD_SETTINGS);
+        }
+    };
+    match run(config, log) {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(error) => {
+            complain(format_args!("{error:#}"));
+            ExitCode::FAILURE
+        }
+    }
+}
+
+fn run(config: Config, log: Log) -> anyhow::Result<()> {
+    config.memory_limit.try_bytes()?;
+    let runtime = tokio::runtime::Builder::new_multi_thread()
+        .worker_threads(config.worker_threads)
+        .thread_name("rollcall")
+        .enable_all()
+        .build()?;
+    let result = runtime.block_on(process::run(config, log));
+    runtime.shutdown_background(); // Only connections that did not end in time are left.
+    Ok(result?)
+}
