@@ -30,7 +30,7 @@ pub use pb::{Metadata, Payload};
     clippy::all
 )]
 mod pb {
-    include!(concat!(env!("OUT_DIR"), "/_.rs"));
+    include!("../generated/_.rs");
 }
 
 /// Largest answer that a client reads.

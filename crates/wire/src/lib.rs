@@ -18,7 +18,7 @@ pub mod timestamp;
     clippy::all
 )]
 pub mod pb {
-    tonic::include_proto!("_");
+    include!("../generated/_.rs");
 }
 
 /// Generated code of `proto/distro.proto`.
@@ -30,5 +30,5 @@ pub mod pb {
     clippy::large_futures
 )]
 pub mod peer_pb {
-    tonic::include_proto!("rollcall.distro.v1");
+    include!("../generated/rollcall.distro.v1.rs");
 }
