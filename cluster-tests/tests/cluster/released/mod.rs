@@ -3,6 +3,7 @@
 //! Each release has a folder, named after its commit, that `record` has written with the program of that release.
 
 mod native_api;
+#[cfg(feature = "all")]
 mod rolling_upgrade;
 mod stored_data;
 mod surface;
@@ -14,8 +15,8 @@ mod surface;
 mod library_of_3f39ca0;
 #[allow(warnings, clippy::all)]
 #[rustfmt::skip]
-#[path = "9b1b697/library.rs"]
-mod library_of_9b1b697;
+#[path = "e44712b/library.rs"]
+mod library_of_e44712b;
 
 use std::path::{Path, PathBuf};
 
@@ -25,7 +26,9 @@ const FIRST: &str = "3f39ca0";
 const WITH_STORE: &str = "9fd9bf0";
 /// The first release with the native API, the journal and profiles.
 const WITH_NATIVE_API: &str = "15fc371";
-const RELEASES: [&str; 7] = [
+/// The first release with users of LDAP and OIDC, MCP servers, agents and the bridge.
+const WITH_BRIDGE: &str = "e44712b";
+const RELEASES: [&str; 8] = [
     FIRST,
     WITH_STORE,
     "fb899b3",
@@ -33,6 +36,7 @@ const RELEASES: [&str; 7] = [
     "77b7ab1",
     "ad8f487",
     "9b1b697",
+    WITH_BRIDGE,
 ];
 
 /// This release and all later ones.

@@ -12,6 +12,8 @@ use serde_json::{Value, json};
 const FORMER_PROGRAM: &str = "CLUSTER_TESTS_FORMER_PROGRAM";
 /// Names the program of `9b1b697`.
 const PREVIOUS_PROGRAM: &str = "CLUSTER_TESTS_PREVIOUS_PROGRAM";
+/// Names the program of `e44712bc`.
+const LAST_PROGRAM: &str = "CLUSTER_TESTS_LAST_PROGRAM";
 
 /// Writes of each kind at each node arrive at all nodes, and so do removals.
 async fn all_members_work_together(cluster: &Cluster, step: usize) -> Result<()> {
@@ -115,15 +117,21 @@ async fn causes_reach_upgraded_members(cluster: &Cluster) -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --upgrade"]
+#[ignore = "run by scripts/test.sh upgrade"]
 async fn a_cluster_is_upgraded_node_by_node_and_taken_back() -> Result<()> {
     upgrade_and_take_back(FORMER_PROGRAM, true).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --upgrade"]
+#[ignore = "run by scripts/test.sh upgrade"]
 async fn a_cluster_of_the_previous_release_is_upgraded_and_taken_back() -> Result<()> {
     upgrade_and_take_back(PREVIOUS_PROGRAM, false).await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "run by scripts/test.sh upgrade"]
+async fn a_cluster_of_the_last_release_is_upgraded_and_taken_back() -> Result<()> {
+    upgrade_and_take_back(LAST_PROGRAM, false).await
 }
 
 /// `variable` names the program of the release. The oldest one knows neither edits nor causes.

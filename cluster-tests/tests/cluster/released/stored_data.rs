@@ -1,6 +1,7 @@
 //! Today's program opens the `data_dir` and the backup of each release, and serves all that `record/every_kind.py` has put in.
 
 use std::fs::{self, File};
+use std::path::Path;
 use std::time::{Duration, SystemTime};
 
 use anyhow::{Context, Result, ensure};
@@ -11,7 +12,7 @@ use cluster_tests::{Cluster, Http, Node, binary, eventually};
 use serde_json::{Value, json};
 use xxhash_rust::xxh3::xxh3_64;
 
-use crate::released::{FIRST, WITH_NATIVE_API, WITH_STORE, recorded, since};
+use crate::released::{FIRST, WITH_BRIDGE, WITH_NATIVE_API, WITH_STORE, recorded, since};
 
 /// The address of the recorded node, as it stands in the names of its files.
 const RECORDED_NODE: &str = "127.0.0.77_8848";
@@ -20,9 +21,13 @@ const SHOP: &str = "tenant=dev&group=SHOP&dataId=shop.yaml";
 
 /// A node with a copy of the `data_dir` of a release.
 pub(crate) async fn upgraded(release: &str, settings: ClusterBuilder) -> Result<Cluster> {
+    unpacked(&recorded(release, "data_dir.zip"), settings).await
+}
+
+async fn unpacked(data_dir: &Path, settings: ClusterBuilder) -> Result<Cluster> {
     let cluster = settings.hold_back(0).launch();
     let node = cluster.node(0);
-    let mut archive = zip::ZipArchive::new(File::open(recorded(release, "data_dir.zip"))?)?;
+    let mut archive = zip::ZipArchive::new(File::open(data_dir)?)?;
     for index in 0..archive.len() {
         let mut entry = archive.by_index(index)?;
         let name = entry.enclosed_name().context("no name")?;
@@ -199,8 +204,8 @@ async fn has_replicated_data(node: &Node, release: &str) -> Result<()> {
     Ok(())
 }
 
-fn has_native_api(release: &str) -> bool {
-    since(WITH_NATIVE_API).any(|later| later == release)
+fn is_since(first: &'static str, release: &str) -> bool {
+    since(first).any(|later| later == release)
 }
 
 /// Events with each kind of subject and of values. Those of `retired` are in a sealed segment, and the others in an open one.
@@ -296,6 +301,31 @@ async fn has_rule_and_proposal(node: &Node, release: &str) -> Result<()> {
     Ok(())
 }
 
+async fn has_external_users_and_ai_resources(node: &Node) {
+    let http = node.operator();
+    let users = json!([
+        {"name": "LDAP_ann", "provider": "ldap", "groups": ["cn=shop"], "groupRoles": [{"role": "ROLE_VIEWER"}]},
+        {"name": "OIDC_bob", "provider": "oidc", "groups": ["platform"], "roles": ["shop"]},
+        {"name": "locked"}, {"name": "nacos"}, {"name": "orders"},
+    ]);
+    expect(&http, "/rollcall/v1/users", json!({"items": users})).await;
+    let endpoint = json!({"address": "127.0.0.78", "port": 8000});
+    let weather = json!({"version": "1.0", "toolSpec": {"tools": [{"name": "forecast"}]}, "backendEndpoints": [endpoint]});
+    expect(
+        &http,
+        "/nacos/v3/admin/ai/mcp?mcpName=weather",
+        json!({"data": weather}),
+    )
+    .await;
+    let planner = json!({"version": "1", "url": "http://127.0.0.78:9000"});
+    expect(
+        &http,
+        "/nacos/v3/admin/ai/a2a?agentName=planner",
+        json!({"data": planner}),
+    )
+    .await;
+}
+
 async fn takes_the_profile(node: &Node, release: &str) -> Result<()> {
     let (home, profile) = (
         tempfile::tempdir()?,
@@ -359,7 +389,7 @@ async fn opens_whole(release: &str) -> Result<()> {
         .flag("--events-life", "36500d");
     let cluster = upgraded(release, settings).await?;
     let node = cluster.node(0);
-    if has_native_api(release) {
+    if is_since(WITH_NATIVE_API, release) {
         has_events(node).await;
         has_notes_of_overrides(node).await;
         let versions = json!({"items": [{"note": "first"}, {"note": "第二"}]});
@@ -373,6 +403,9 @@ async fn opens_whole(release: &str) -> Result<()> {
     }
     has_rule_and_proposal(node, release).await?;
     has_group_role(node, release).await?;
+    if is_since(WITH_BRIDGE, release) {
+        has_external_users_and_ai_resources(node).await;
+    }
     has_webhook(
         node,
         release,
@@ -405,6 +438,26 @@ async fn opens_whole(release: &str) -> Result<()> {
     Ok(())
 }
 
+/// Nobody listens at the address of Nacos, so a write that goes there first must fail.
+#[tokio::test]
+async fn a_bridge_runs_on() -> Result<()> {
+    for release in since(WITH_BRIDGE) {
+        let cluster = unpacked(&recorded(release, "bridged.zip"), Cluster::builder(1)).await?;
+        let http = cluster.node(0).operator();
+        let bridge =
+            json!({"nodes": ["http://127.0.0.79:8848/nacos"], "user": "nacos", "namespaces": ["dev"]});
+        expect(&http, "/rollcall/v1/bridge", json!({"bridge": bridge})).await;
+        for name in ["only-here", "on-both-sides"] {
+            let path = format!("/nacos/v1/cs/configs?show=all&group=SHOP&dataId={name}");
+            expect(&http, &path, json!({"content": "a: 1"})).await;
+        }
+        cluster.all_vote().await;
+        let reply = http.send(http.publication("SHOP", "new", "a: 2")).await?;
+        reply.refused(503, "Nacos")?;
+    }
+    Ok(())
+}
+
 #[tokio::test]
 async fn each_backup_is_restored_whole() -> Result<()> {
     for release in since(WITH_STORE) {
@@ -425,11 +478,14 @@ async fn is_restored_whole(release: &str) -> Result<()> {
     )
     .await?;
     ensure!(restored.code == 0, "{restored:?}");
-    if has_native_api(release) {
+    if is_since(WITH_NATIVE_API, release) {
         has_notes_of_overrides(node).await;
     }
     has_rule_and_proposal(node, release).await?;
     has_group_role(node, release).await?;
+    if is_since(WITH_BRIDGE, release) {
+        has_external_users_and_ai_resources(node).await;
+    }
     has_webhook(node, release, json!({"queued": 0})).await?;
     has_operator_data(node).await?;
     has_replicated_data(node, release).await

@@ -3,8 +3,8 @@
     python cluster-tests/tests/cluster/released/record PROGRAM SOURCES FOLDER
 
 PROGRAM is the `rollcall` of the release, and SOURCES is a checkout of it. Writes `data_dir.zip`, `surface.txt`, `library.rs`
-and, if the release has such things, `backup.jsonl`, `machine.token`, `profile.toml` and `openapi.json` into FOLDER. Needs the
-packages of clients/python/requirements-grpc.txt.
+and, if the release has such things, `backup.jsonl`, `machine.token`, `profile.toml`, `openapi.json` and `bridged.zip` into
+FOLDER. Needs the packages of clients/python/requirements-grpc.txt.
 """
 
 import sys
@@ -12,15 +12,25 @@ import tempfile
 import zipfile
 from pathlib import Path
 
+from bridge import start_bridge
 from every_kind import fill
 from library import library_check
+from neighbours import serve_all
 from node import Node
 from surface import native_api, surface
+
+
+def archive_data(node: Node, file: Path) -> None:
+    with zipfile.ZipFile(file, "w", zipfile.ZIP_DEFLATED, compresslevel=9) as archive:
+        for path in sorted(node.data_dir.rglob("*")):
+            if path.is_file():
+                archive.write(path, path.relative_to(node.data_dir))
 
 
 def main(program: Path, sources: Path, folder: Path) -> None:
     folder.mkdir(parents=True, exist_ok=True)
     (folder / "library.rs").write_text(library_check(sources / "cluster-tests/src"), encoding="utf-8")
+    serve_all()
     with tempfile.TemporaryDirectory() as name:
         node = Node(program, Path(name))
         try:
@@ -30,10 +40,13 @@ def main(program: Path, sources: Path, folder: Path) -> None:
                 (folder / "openapi.json").write_text(native_api(node), encoding="utf-8")
         finally:
             node.kill()
-        with zipfile.ZipFile(folder / "data_dir.zip", "w", zipfile.ZIP_DEFLATED, compresslevel=9) as archive:
-            for path in sorted(node.data_dir.rglob("*")):
-                if path.is_file():
-                    archive.write(path, path.relative_to(node.data_dir))
+        archive_data(node, folder / "data_dir.zip")
+        if node.has_command("bridge"):
+            home = Path(name) / "bridged"
+            home.mkdir()
+            node = Node(program, home)
+            start_bridge(node)
+            archive_data(node, folder / "bridged.zip")
 
 
 if __name__ == "__main__":

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager, nullcontext
 from pathlib import Path
 
+from neighbours import bearer_token
 from node import BASE, HOST, PORT, Node, wait_for
 from v2.nacos import ClientConfigBuilder, NacosNamingService, RegisterInstanceParam
 
@@ -25,7 +26,9 @@ def fill(node: Node, backup: Path) -> None:
         replicated_data(node)
         users(node, backup.with_name("machine.token"))
         if node.has_command("groups"):
-            node.command("groups", "add", "ldap", "cn=shop", "ROLE_VIEWER")
+            external_users(node)
+        if node.has_command("mcp"):
+            mcp_server_and_agent(node)
         if is_native:
             with webhook(node) if node.has_command("webhooks") else nullcontext():
                 native_data(node, backup.with_name("profile.toml"))
@@ -59,6 +62,25 @@ def native_data(node: Node, profile: Path) -> None:
     node.native("PUT", "configuration?name=edited", content="a: 2", baseVersion=first["version"], note="第二")
     node.output("login", "--node", f"{HOST}:{PORT}", "--user", "orders", "-n", "dev", ROLLCALL_PASSWORD="password-of-orders")
     profile.write_bytes((node.home / "rollcall/default.toml").read_bytes())
+
+
+def external_users(node: Node) -> None:
+    """A node stores a user of LDAP or OIDC at the first login."""
+    node.command("groups", "add", "ldap", "cn=shop", "ROLE_VIEWER")
+    node.call("POST /nacos/v1/auth/login", username="ann", password="password-of-ann")
+    node.call("GET /rollcall/v1/session", {"Authorization": f"Bearer {bearer_token()}"})
+    node.command("roles", "add", "OIDC_bob", "shop")
+
+
+def mcp_server_and_agent(node: Node) -> None:
+    node.call(
+        "POST /nacos/v3/admin/ai/mcp",
+        serverSpecification='{"name":"weather","version":"1.0","protocol":"mcp-sse","frontProtocol":"mcp-sse"}',
+        toolSpecification='{"tools":[{"name":"forecast"}]}',
+        endpointSpecification='{"type":"DIRECT","data":{"address":"127.0.0.78","port":"8000"}}',
+    )
+    card = '{"name":"planner","version":"1","protocolVersion":"0.3.0","preferredTransport":"JSONRPC","url":"http://127.0.0.78:9000"}'
+    node.call("POST /nacos/v3/admin/ai/a2a", agentCard=card)
 
 
 def rule_and_proposal(node: Node) -> None:

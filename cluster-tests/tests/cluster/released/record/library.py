@@ -62,7 +62,11 @@ def call(owner: str, qualifiers: str, name: str, signature: str) -> str:
     parameters = signature.split(" where ")[0]
     receiver = re.search(r"\((&(?:'\w+ )?(mut )?)?(?:mut )?self\b", parameters)
     arguments = re.findall(r"\b([a-z_]\w*): ", parameters)
-    if receiver:
+    if receiver and not receiver[1] and "const" in qualifiers:
+        # A constant function cannot take the wrapper apart.
+        signature = signature.replace(receiver[0], "(it: Self", 1)
+        arguments.insert(0, "it")
+    elif receiver:
         arguments.insert(0, ("&" + (receiver[2] or "") if receiver[1] else "") + "self.0")
     wait = ".await" if "async" in qualifiers else ""
     return f"{qualifiers}fn {name}{signature} {{ {owner}::{name}({', '.join(arguments)}){wait} }}"

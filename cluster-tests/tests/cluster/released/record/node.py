@@ -10,6 +10,8 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
+from neighbours import LOGIN_FLAGS
+
 # The tests replace this address in the names of the files by that of their node.
 HOST, PORT = "127.0.0.77", 8848
 BASE = f"http://{HOST}:{PORT}"
@@ -34,7 +36,8 @@ class Node:
         self.process = self.start()
 
     def start(self) -> subprocess.Popen[bytes]:
-        return subprocess.Popen([self.program, *self.address, "--ephemeral-copy", "1s"], cwd=self.home)
+        logins = LOGIN_FLAGS if self.has_command("groups") else []
+        return subprocess.Popen([self.program, *self.address, "--ephemeral-copy", "1s", *logins], cwd=self.home)
 
     def wait_until_ready(self) -> None:
         wait_for("readiness", lambda: bool(self.call("GET /nacos/v1/console/health/readiness")))

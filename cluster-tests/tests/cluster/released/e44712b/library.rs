@@ -152,6 +152,7 @@ mod client {
     impl Methods3 {
         async fn connect(address: SocketAddr) -> Result<Client> { Client::connect(address).await }
         async fn connect_with(address: SocketAddr, options: ClientOptions) -> Result<Client> { Client::connect_with(address, options).await }
+        async fn connect_as(address: SocketAddr, ip: &str) -> Result<Client> { Client::connect_as(address, ip).await }
         fn id(&self) -> &str { Client::id(&self.0) }
         fn connection(&self) -> &Connection { Client::connection(&self.0) }
         async fn send(&self, kind: &str, body: &Value) -> Result<Answer> { Client::send(&self.0, kind, body).await }
@@ -188,6 +189,7 @@ mod cluster {
     use cluster_tests::model::List;
     use cluster_tests::model::Service;
     use cluster_tests::node::Node;
+    use cluster_tests::wall_clock::WallClock;
     const _: Duration = released::SOON;
     const _: &str = released::MORE_FLAGS;
     use released::ClusterBuilder as _;
@@ -206,6 +208,7 @@ mod cluster {
         fn address_server(mut self, server: &Arc<AddressServer>) -> ClusterBuilder { ClusterBuilder::address_server(self.0, server) }
         fn member_dns(mut self, name: &str) -> ClusterBuilder { ClusterBuilder::member_dns(self.0, name) }
         fn disk(mut self, node: usize) -> ClusterBuilder { ClusterBuilder::disk(self.0, node) }
+        fn clock(mut self, node: usize, clock: &WallClock) -> ClusterBuilder { ClusterBuilder::clock(self.0, node, clock) }
         fn launch(self) -> Cluster { ClusterBuilder::launch(self.0) }
         async fn start(self) -> Cluster { ClusterBuilder::start(self.0).await }
     }
@@ -319,6 +322,9 @@ mod faulty_disk {
         fn fill(&self) -> Result<()> { FaultyDisk::fill(&self.0) }
         fn fill_for(&self, word: &str) -> Result<()> { FaultyDisk::fill_for(&self.0, word) }
         fn empty(&self) -> Result<()> { FaultyDisk::empty(&self.0) }
+        fn leave_no_room_for(&self, word: &str) -> Result<()> { FaultyDisk::leave_no_room_for(&self.0, word) }
+        fn copy_on_write(&self) -> Result<()> { FaultyDisk::copy_on_write(&self.0) }
+        fn make_room(&self) -> Result<()> { FaultyDisk::make_room(&self.0) }
         fn slow_down(&self) -> Result<()> { FaultyDisk::slow_down(&self.0) }
     }
 }
@@ -414,6 +420,48 @@ mod http2_frames {
     use cluster_tests::http2_frames::{self as released, *};
     const _: &[u8] = released::PREFACE;
     fn frame(kind: u8, flags: u8, stream: u32, content: &[u8]) -> Vec<u8> { released::frame(kind, flags, stream, content) }
+}
+
+mod identity_providers {
+    use cluster_tests::identity_providers::{self as released, *};
+    use std::net::IpAddr;
+    use std::path::PathBuf;
+    use std::process::Command;
+    use anyhow::Result;
+    use rustix::process::Signal;
+    use cluster_tests::authority::Authority;
+    use cluster_tests::ClusterBuilder;
+    const _: &str = released::BASE_DN;
+    const _: &str = released::BIND_DN;
+    const _: &str = released::BIND_PASSWORD;
+    use released::ServerProcess as _;
+    use released::Slapd as _;
+    const _: fn(&Slapd) -> &ServerProcess = |it| &it.process;
+    const _: fn(&Slapd) -> &Authority = |it| &it.authority;
+    async fn installed(name: &str) -> Result<PathBuf> { released::installed(name).await }
+    fn user_dn(name: &str) -> String { released::user_dn(name) }
+    fn group_dn(name: &str) -> String { released::group_dn(name) }
+    fn user(name: &str, more: &str) -> String { released::user(name, more) }
+    fn group(name: &str, members: &[String]) -> String { released::group(name, members) }
+    struct Methods0(ServerProcess);
+    impl Methods0 {
+        async fn start(command: &mut Command, ready: &str) -> Result<ServerProcess> { ServerProcess::start(command, ready).await }
+        fn log(&self) -> String { ServerProcess::log(&self.0) }
+        fn signal(&self, signal: Signal) -> Result<()> { ServerProcess::signal(&self.0, signal) }
+    }
+    struct Methods1(Slapd);
+    impl Methods1 {
+        async fn start(entries: &str) -> Result<Slapd> { Slapd::start(entries).await }
+        fn ip(&self) -> IpAddr { Slapd::ip(&self.0) }
+        fn url(&self, scheme: &str) -> String { Slapd::url(&self.0, scheme) }
+        async fn run(&self, tool: &str, arguments: &[&str]) -> Result<String> { Slapd::run(&self.0, tool, arguments).await }
+        async fn change(&self, ldif: &str) -> Result<()> { Slapd::change(&self.0, ldif).await }
+        fn n_binds(&self) -> usize { Slapd::n_binds(&self.0) }
+    }
+    struct Methods2(ClusterBuilder);
+    impl Methods2 {
+        fn with_ldap(self, urls: &str) -> ClusterBuilder { ClusterBuilder::with_ldap(self.0, urls) }
+    }
 }
 
 mod latency_probe {
@@ -561,12 +609,14 @@ mod node {
     use cluster_tests::faulty_disk::FaultyDisk;
     use cluster_tests::http::Http;
     use cluster_tests::ports::Place;
+    use cluster_tests::wall_clock::WallClock;
     const _: Duration = released::READY_WITHIN;
     use released::Node as _;
     struct Methods0(Node);
     impl Methods0 {
         fn new(place: Place, args: Vec<String>, dir: PathBuf) -> Node { Node::new(place, args, dir) }
         fn on_disk(mut self, disk: FaultyDisk) -> Node { Node::on_disk(self.0, disk) }
+        fn with_clock(mut self, clock: WallClock) -> Node { Node::with_clock(self.0, clock) }
         fn with_hangup(mut self, is_ignored: bool) -> Node { Node::with_hangup(self.0, is_ignored) }
         fn disk(&self) -> &FaultyDisk { Node::disk(&self.0) }
         fn address(&self) -> String { Node::address(&self.0) }
@@ -673,6 +723,7 @@ mod shared_cluster {
     impl Methods0 {
         const fn of(n_nodes: usize) -> SharedCluster { SharedCluster::of(n_nodes) }
         const fn while_used(n_nodes: usize) -> SharedCluster { SharedCluster::while_used(n_nodes) }
+        const fn awaiting_store(it: SharedCluster) -> SharedCluster { SharedCluster::awaiting_store(it) }
         async fn get(&'static self) -> SharedGuard { SharedCluster::get(&self.0).await }
     }
 }
@@ -804,4 +855,15 @@ mod wait {
     async fn eventually<T, F, Fut>(what: &str, within: Duration, check: F) -> T where F: FnMut() -> Fut, Fut: Future<Output = Result<T>>, { released::eventually(what, within, check).await }
     async fn try_eventually<T, F, Fut>(within: Duration, mut check: F) -> Result<T> where F: FnMut() -> Fut, Fut: Future<Output = Result<T>>, { released::try_eventually(within, check).await }
     async fn always<F, Fut>(what: &str, during: Duration, mut check: F) where F: FnMut() -> Fut, Fut: Future<Output = Result<()>>, { released::always(what, during, check).await }
+}
+
+mod wall_clock {
+    use cluster_tests::wall_clock::{self as released, *};
+    use anyhow::Result;
+    use released::WallClock as _;
+    struct Methods0(WallClock);
+    impl Methods0 {
+        fn prepare() -> Result<WallClock> { WallClock::prepare() }
+        fn set_ahead(&self, seconds: i64) -> Result<()> { WallClock::set_ahead(&self.0, seconds) }
+    }
 }
