@@ -1,8 +1,8 @@
 """Tests of the image and of compose files, with a real Docker engine and an official client.
 
-    scripts/test.sh --only deploy --deploy
+    scripts/test.sh deploy
 
-The arguments name groups of tests: image, manifests, release.
+The arguments name groups of tests: compose, image, manifests, release.
 """
 
 import concurrent.futures
@@ -22,8 +22,11 @@ from engine import Place, clean, compose, run
 WORKERS = 3
 
 
-def of_image():
+def of_compose():
     yield "the cluster survives its containers", cluster.survives_its_containers
+
+
+def of_image():
     if run("docker", "images", "-q", "next-version"):
         run("docker", "build", "--build-arg", "BUILD_BASE=next-version", "-t", "rollcall-next", ".")
         yield "the cluster is updated node by node, and back", cluster.is_updated_node_by_node
@@ -46,7 +49,7 @@ def of_release():
 def tests():
     """Names the tests of the wanted groups, the longest ones of each first."""
     for group in sys.argv[1:]:
-        yield from {"image": of_image, "manifests": of_manifests, "release": of_release}[group]()
+        yield from {"compose": of_compose, "image": of_image, "manifests": of_manifests, "release": of_release}[group]()
 
 
 def passes(name, test):

@@ -12,6 +12,7 @@ use tokio::time::sleep;
 use crate::latency_probe::LatencyProbe;
 use crate::model::{Instance, Service};
 use crate::node::Node;
+use crate::speed;
 
 /// Time for which the innocent caller is measured without the attack, and at least beside it.
 const MEASURED: Duration = Duration::from_millis(800);
@@ -25,8 +26,8 @@ static ONE_AT_A_TIME: Mutex<()> = Mutex::const_new(());
 
 /// Runs `hostile` against a node, while an innocent caller asks, registers and connects all the time.
 ///
-/// The innocent caller must get every answer, and none may take much longer than without the attack. The memory of the
-/// node may grow by `memory` bytes.
+/// The innocent caller must get every answer. If [`speed::is_judged`], none may take much longer than without the attack, and
+/// the memory of the node may grow by at most `memory` bytes.
 ///
 /// # Errors
 /// `hostile` fails, or the attack costs more than that.
@@ -56,6 +57,9 @@ pub async fn attack<T>(node: &Node, memory: u64, hostile: impl AsyncFnOnce() -> 
         memory >> 20
     );
     let (done, beside) = (done?, beside.context("beside the attack")?);
+    if !speed::is_judged() {
+        return Ok(done);
+    }
     let allowed = alone * TIMES_SLOWER + LATER + stall;
     ensure!(
         beside <= allowed,

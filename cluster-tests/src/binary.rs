@@ -7,8 +7,8 @@ use std::sync::OnceLock;
 use anyhow::{Context, Result, ensure};
 use parking_lot::Mutex;
 
-/// The path of the `rollcall` program: `ROLLCALL_BIN` if set. Otherwise cargo builds the program into the target
-/// directory of the running test.
+/// The path of the `rollcall` program: `ROLLCALL_BIN` if set. Otherwise it is the one in the target directory of the
+/// running test, which cargo builds if it is missing or older than its sources.
 ///
 /// # Panics
 /// The program cannot be found or built.
@@ -108,22 +108,31 @@ fn find() -> Result<PathBuf> {
     let target = out.parent().context("no target directory")?;
     let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
     let manifest = Path::new(env!("CARGO_MANIFEST_DIR")).join("../Cargo.toml");
-    let status = Command::new(cargo)
-        .args([
-            "build",
-            "--quiet",
-            "--package",
-            "rollcall-server",
-            "--bin",
-            "rollcall",
-            "--profile",
-            profile,
-        ])
+    // With this selection, dependencies have the features of `cargo test --workspace`, so nothing is compiled twice.
+    let mut build = Command::new(cargo);
+    build.args([
+        "build",
+        "--workspace",
+        "--bin",
+        "rollcall",
+        "--test",
+        "program",
+        "--profile",
+        profile,
+    ]);
+    build
         .arg("--manifest-path")
         .arg(manifest)
         .arg("--target-dir")
-        .arg(target)
-        .status()?;
+        .arg(target);
+    // Cargo has set these for the running test. Build scripts that watch them would run again.
+    for (name, _) in std::env::vars_os() {
+        let text = name.to_string_lossy();
+        if text.starts_with("CARGO_PKG_") || text.starts_with("CARGO_MANIFEST_") || text == "OUT_DIR" {
+            build.env_remove(name);
+        }
+    }
+    let status = build.status()?;
     ensure!(status.success(), "cargo build ended with {status}");
     let path = out.join("rollcall");
     ensure!(path.is_file(), "{} was not built", path.display());

@@ -15,6 +15,7 @@ use tonic::Streaming;
 
 use crate::connection::{Answer, Connection, Payload, payload};
 use crate::model::{Instance, List, Service};
+use crate::speed;
 
 /// Longest wait for the answer to one call.
 pub const CALL_TIMEOUT: Duration = Duration::from_secs(10);
@@ -182,9 +183,12 @@ impl Client {
     /// # Errors
     /// The node refuses the connection.
     pub async fn connect_with(address: SocketAddr, options: ClientOptions) -> Result<Self> {
-        timeout(CALL_TIMEOUT, Self::connect_now(address, options, None))
-            .await
-            .context("no setup in time")?
+        timeout(
+            speed::deadline(CALL_TIMEOUT),
+            Self::connect_now(address, options, None),
+        )
+        .await
+        .context("no setup in time")?
     }
 
     /// Connects as a client that says that it is at `ip`.
@@ -193,7 +197,7 @@ impl Client {
     /// As [`Client::connect_with`].
     pub async fn connect_as(address: SocketAddr, ip: &str) -> Result<Self> {
         timeout(
-            CALL_TIMEOUT,
+            speed::deadline(CALL_TIMEOUT),
             Self::connect_now(address, ClientOptions::default(), Some(ip)),
         )
         .await
@@ -273,7 +277,7 @@ impl Client {
     /// # Errors
     /// The node does not answer.
     pub async fn send(&self, kind: &str, body: &Value) -> Result<Answer> {
-        timeout(CALL_TIMEOUT, self.connection.send(kind, body))
+        timeout(speed::deadline(CALL_TIMEOUT), self.connection.send(kind, body))
             .await
             .context("no answer in time")?
     }
@@ -429,7 +433,7 @@ impl Client {
         let mut inbox = self.inbox.lock().await;
         match inbox.kept.pop_front() {
             Some(push) => Ok(push),
-            None => inbox.receive(within).await,
+            None => inbox.receive(speed::deadline_unless_short(within)).await,
         }
     }
 
@@ -443,7 +447,7 @@ impl Client {
         within: Duration,
         check: impl Fn(&List) -> Result<()>,
     ) -> Result<List> {
-        let deadline = Instant::now() + within;
+        let deadline = Instant::now() + speed::deadline_unless_short(within);
         let mut last = format!("no list of {} was pushed", service.grouped());
         let mut inbox = self.inbox.lock().await;
         let mut others = VecDeque::new();
@@ -503,9 +507,12 @@ impl Client {
     /// The stream has not ended in time.
     pub async fn stream_end(&self, within: Duration) -> Result<()> {
         let mut closed = self.closed.clone();
-        timeout(within, closed.wait_for(|is_closed| *is_closed))
-            .await
-            .context("the stream has not ended")??;
+        timeout(
+            speed::deadline_unless_short(within),
+            closed.wait_for(|is_closed| *is_closed),
+        )
+        .await
+        .context("the stream has not ended")??;
         Ok(())
     }
 

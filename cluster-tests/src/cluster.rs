@@ -15,12 +15,10 @@ use crate::link_proxy::Links;
 use crate::model::{List, Service, unique};
 use crate::node::Node;
 use crate::ports::{Block, Place};
+pub use crate::speed::SOON;
 use crate::wait::eventually;
 use crate::wall_clock::WallClock;
-use crate::{binary, reaper};
-
-/// Time in which a change must reach all nodes, on a machine that is busy with other tests.
-pub const SOON: Duration = Duration::from_secs(10);
+use crate::{binary, reaper, speed};
 
 /// Environment variable with flags for every node of every cluster, such as `--log-level debug`. Flags of a test win.
 pub const MORE_FLAGS: &str = "CLUSTER_TESTS_FLAGS";
@@ -179,13 +177,18 @@ impl ClusterBuilder {
         cluster
     }
 
-    /// Starts the nodes and waits until all of them serve and see each other.
+    /// Starts the nodes and waits until all of them serve and see each other. If all nodes run with one member list, it also
+    /// waits until their store takes writes.
     ///
     /// # Panics
     /// The nodes are not ready in time.
     pub async fn start(self) -> Cluster {
+        let has_quorum = self.held_back.is_empty() && self.members.is_empty();
         let cluster = self.launch();
         cluster.ready().await;
+        if has_quorum {
+            cluster.has_leader().await;
+        }
         cluster
     }
 
@@ -227,6 +230,9 @@ impl ClusterBuilder {
                 .map(|to| format!("{}={}", address(to), links.address(i, to)))
                 .collect();
             args.extend(["--peer-addresses".to_owned(), routes.join(",")]);
+        }
+        if !speed::is_judged() {
+            args.extend(["--busy-after".to_owned(), "0s".to_owned()]);
         }
         if let Ok(more) = std::env::var(MORE_FLAGS) {
             args.extend(more.split_whitespace().map(String::from));
@@ -369,6 +375,19 @@ impl Cluster {
                     Ok(())
                 },
             )
+            .await;
+        }
+    }
+
+    /// Waits until each node follows a leader, leads, or has no store.
+    async fn has_leader(&self) {
+        for node in self.running() {
+            let http = node.operator();
+            eventually("the store has a leader", 6 * SOON, || async {
+                let store = http.get_json("/rollcall/store").await?;
+                ensure!(store["role"] == "off" || !store["leader"].is_null(), "{store}");
+                Ok(())
+            })
             .await;
         }
     }

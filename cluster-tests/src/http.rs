@@ -9,6 +9,7 @@ use serde_json::Value;
 
 use crate::client::names_of;
 use crate::model::{Instance, List, Service};
+use crate::speed;
 use crate::wait::eventually;
 
 /// Parameters of a request.
@@ -164,7 +165,7 @@ impl Http {
         let built = reqwest::Client::builder()
             .local_address(own)
             .no_proxy()
-            .timeout(Duration::from_secs(10))
+            .timeout(speed::deadline(speed::SOON))
             .build();
         match built {
             Ok(client) => Http {

@@ -37,7 +37,7 @@
 //! | [`latency_probe`], [`times`] | a client that measures response times; statistics of times |
 //! | [`list_watch`] | polls lists and counts answers in which a living instance is missing |
 //! | [`users`], [`short_tokens`] | logins, users and tokens; a cluster whose tokens end soon |
-//! | [`wait`] | waits for a condition with a deadline |
+//! | [`wait`], [`speed`] | waits for a condition with a deadline; whether deadlines judge the speed |
 
 pub mod address_server;
 pub mod attack;
@@ -64,6 +64,7 @@ pub mod reaper;
 pub mod sdk;
 pub mod shared_cluster;
 pub mod short_tokens;
+pub mod speed;
 pub mod times;
 pub mod tls_cluster;
 pub mod udp;

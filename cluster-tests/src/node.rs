@@ -18,7 +18,7 @@ use crate::http::Http;
 use crate::ports::Place;
 use crate::wait::{eventually, try_eventually};
 use crate::wall_clock::WallClock;
-use crate::{binary, reaper};
+use crate::{binary, reaper, speed};
 
 /// Longest time until a node is ready, including loading its data.
 pub const READY_WITHIN: Duration = Duration::from_secs(40);
@@ -254,7 +254,11 @@ impl Node {
         self.signal(Signal::STOP);
         let begin = Instant::now();
         while !self.is_frozen() {
-            assert!(begin.elapsed() < SOON, "{} does not stop", self.address());
+            assert!(
+                begin.elapsed() < speed::deadline(SOON),
+                "{} does not stop",
+                self.address()
+            );
             std::thread::yield_now();
         }
     }
@@ -385,10 +389,7 @@ impl Node {
             Ok(())
         });
         if let Err(error) = ready.await {
-            panic!(
-                "not within {READY_WITHIN:?}: {what}: {error:#}\n{}",
-                self.log_tail()
-            );
+            panic!("not in time: {what}: {error:#}\n{}", self.log_tail());
         }
     }
 

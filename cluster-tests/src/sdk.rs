@@ -17,6 +17,7 @@ use tokio::time::{sleep, timeout};
 use crate::client::Client;
 use crate::model::{Instance, List, Service};
 use crate::ports::GRPC_OFFSET;
+use crate::speed;
 
 /// Pause after a failed attempt to use a server.
 const RETRY: Duration = Duration::from_millis(100);
@@ -169,7 +170,7 @@ impl SdkClient {
         };
         let mut current = self.shared.current.subscribe();
         let is_later = |later: &Option<Session>| later.as_ref().is_some_and(|s| s.number > session.number);
-        match timeout(Duration::from_secs(10), current.wait_for(is_later)).await {
+        match timeout(speed::deadline(speed::SOON), current.wait_for(is_later)).await {
             Ok(Ok(_)) => Ok(()),
             _ => Err(error),
         }

@@ -14,6 +14,7 @@ use tokio::time::timeout;
 use crate::http::{INSTANCE, Reply, joined};
 use crate::model::{List, Service};
 use crate::node::Node;
+use crate::speed;
 
 /// `User-Agent` of the official 1.x Java client.
 pub const JAVA: &str = "Nacos-Java-Client:v1.4.7";
@@ -164,9 +165,12 @@ impl UdpReceiver {
     /// No datagram comes in time, or it is not a push.
     pub async fn next(&self, within: Duration) -> Result<Datagram> {
         let mut buffer = vec![0u8; 1 << 16];
-        let (length, from) = timeout(within, self.socket.recv_from(&mut buffer))
-            .await
-            .context("no datagram in time")??;
+        let (length, from) = timeout(
+            speed::deadline_unless_short(within),
+            self.socket.recv_from(&mut buffer),
+        )
+        .await
+        .context("no datagram in time")??;
         buffer.truncate(length);
         Datagram::read(from, buffer)
     }
@@ -181,7 +185,7 @@ impl UdpReceiver {
         addresses: &[impl AsRef<str>],
         within: Duration,
     ) -> Result<Datagram> {
-        let deadline = tokio::time::Instant::now() + within;
+        let deadline = tokio::time::Instant::now() + speed::deadline_unless_short(within);
         loop {
             let left = deadline.duration_since(tokio::time::Instant::now());
             let datagram = self.next(left).await?;

@@ -6,25 +6,29 @@ use std::time::Duration;
 use anyhow::{Result, anyhow};
 use tokio::time::{Instant, sleep, timeout_at};
 
+use crate::speed;
+
 /// Pause between two attempts.
 pub const PAUSE: Duration = Duration::from_millis(20);
 
 /// Repeats `check` until it succeeds, and returns its result.
 ///
 /// # Panics
-/// `check` has not succeeded `within` the time. The message names `what` the test waited for, and the last error.
+/// `check` has not succeeded by the [`speed::deadline`] for `within`. The message names `what` the test waited for, and the
+/// last error.
 pub async fn eventually<T, F, Fut>(what: &str, within: Duration, check: F) -> T
 where
     F: FnMut() -> Fut,
     Fut: Future<Output = Result<T>>,
 {
+    let within = speed::deadline(within);
     match try_eventually(within, check).await {
         Ok(value) => value,
         Err(error) => panic!("not within {within:?}: {what}: {error:#}"),
     }
 }
 
-/// As [`eventually`], but returns the last error instead of panicking.
+/// As [`eventually`], but returns the last error instead of panicking. A time below [`speed::SOON`] is never prolonged.
 ///
 /// # Errors
 /// The error of the last attempt.
@@ -33,7 +37,7 @@ where
     F: FnMut() -> Fut,
     Fut: Future<Output = Result<T>>,
 {
-    let deadline = Instant::now() + within;
+    let deadline = Instant::now() + speed::deadline_unless_short(within);
     let mut last = anyhow!("the first attempt did not end");
     loop {
         match timeout_at(deadline, check()).await {

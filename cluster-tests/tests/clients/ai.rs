@@ -31,20 +31,20 @@ async fn the_python_sdks_manage_servers_and_agents() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --clients"]
+#[ignore = "run by scripts/test.sh interop"]
 async fn the_router_finds_and_calls_a_server_that_has_registered_itself() -> Result<()> {
     pass("mcp-router", true, &["router"]).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --clients"]
+#[ignore = "run by scripts/test.sh interop"]
 async fn the_java_sdks_manage_servers_and_agents() -> Result<()> {
     pass("java-ai", true, &["mcp", "agent"]).await?;
     pass("java-admin-ai", true, &["mcp", "agent"]).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --clients"]
+#[ignore = "run by scripts/test.sh interop"]
 async fn the_go_sdk_reads_servers_as_higress_does() -> Result<()> {
     pass("go-gateway", false, &["gateway"]).await
 }

@@ -11,7 +11,7 @@ use tokio::net::TcpListener;
 const DNS_PORT: &str = "8600";
 
 #[tokio::test]
-#[ignore = "run by scripts/test.sh --clients"]
+#[ignore = "run by scripts/test.sh interop"]
 async fn java_calls_a_service_through_its_srv_target() -> Result<()> {
     let cluster = Cluster::builder(1).flag("--dns-port", DNS_PORT).start().await;
     let (ip, client) = (

@@ -27,7 +27,7 @@ const PAUSE: Duration = Duration::from_millis(250);
 
 /// KF-089
 #[tokio::test]
-#[ignore = "run by scripts/test.sh --clients"]
+#[ignore = "run by scripts/test.sh interop"]
 async fn the_rust_sdk_logs_in() -> Result<()> {
     run("rust", 36).await
 }
@@ -46,34 +46,34 @@ async fn the_python_sdk_logs_in_over_http() -> Result<()> {
 
 /// KF-089
 #[tokio::test]
-#[ignore = "run by scripts/test.sh --clients"]
+#[ignore = "run by scripts/test.sh interop"]
 async fn the_go_sdk_logs_in() -> Result<()> {
     run("go", 40).await
 }
 
 #[tokio::test]
-#[ignore = "run by scripts/test.sh --clients"]
+#[ignore = "run by scripts/test.sh interop"]
 async fn the_node_sdk_sends_its_password() -> Result<()> {
     run("node", 12).await
 }
 
 /// KF-089
 #[tokio::test]
-#[ignore = "run by scripts/test.sh --clients"]
+#[ignore = "run by scripts/test.sh interop"]
 async fn the_java_sdk_1_logs_in() -> Result<()> {
     run("java-1", 90).await
 }
 
 /// KF-089
 #[tokio::test]
-#[ignore = "run by scripts/test.sh --clients"]
+#[ignore = "run by scripts/test.sh interop"]
 async fn the_java_sdk_2_logs_in() -> Result<()> {
     run("java-2", 90).await
 }
 
 /// KF-089
 #[tokio::test]
-#[ignore = "run by scripts/test.sh --clients"]
+#[ignore = "run by scripts/test.sh interop"]
 async fn the_java_sdk_3_logs_in() -> Result<()> {
     run("java-3", 90).await
 }
@@ -84,7 +84,7 @@ async fn the_python_sdk_logs_in_by_ldap() -> Result<()> {
 }
 
 #[tokio::test]
-#[ignore = "run by scripts/test.sh --clients"]
+#[ignore = "run by scripts/test.sh interop"]
 async fn the_java_sdk_logs_in_by_ldap() -> Result<()> {
     run_with_ldap("java-2").await
 }

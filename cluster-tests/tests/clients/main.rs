@@ -62,7 +62,7 @@ const GRPC: [&str; 2] = ["no_beat_expiry", "udp_push"];
 const HTTP: [&str; 3] = ["batch", "batch_replacement", "config_compare_and_swap"];
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --clients"]
+#[ignore = "run by scripts/test.sh interop"]
 async fn the_rust_sdk_finds_its_way() {
     run("rust", &GRPC).await;
 }
@@ -97,37 +97,37 @@ async fn parsers_of_others_read_metrics_and_the_description() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --clients"]
+#[ignore = "run by scripts/test.sh interop"]
 async fn the_go_sdk_finds_its_way() {
     run("go", &GRPC).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --clients"]
+#[ignore = "run by scripts/test.sh interop"]
 async fn the_node_sdk_finds_its_way() {
     run("node", &[&HTTP[..], &["persistent"]].concat()).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --clients"]
+#[ignore = "run by scripts/test.sh interop"]
 async fn the_java_sdk_1_finds_its_way() {
     run("java-1", &HTTP).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --clients"]
+#[ignore = "run by scripts/test.sh interop"]
 async fn the_java_sdk_2_finds_its_way() {
     run("java-2", &GRPC).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --clients"]
+#[ignore = "run by scripts/test.sh interop"]
 async fn the_java_sdk_3_finds_its_way() {
     run_with("java-3", &GRPC, &["fuzzy_watch", "config_fuzzy_watch"]).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --clients"]
+#[ignore = "run by scripts/test.sh interop"]
 async fn the_admin_sdk_manages_the_cluster() {
     let scenarios = [
         "namespaces",

@@ -11,7 +11,7 @@ use cluster_tests::users::{ADMIN_PASSWORD, TOKEN_FILE};
 use super::{command_of, scenarios};
 
 #[tokio::test]
-#[ignore = "run by scripts/test.sh --clients"]
+#[ignore = "run by scripts/test.sh interop"]
 async fn the_rust_sdk_works_over_tls() -> Result<()> {
     run("rust-tls", "optional").await
 }
@@ -22,31 +22,31 @@ async fn the_python_sdk_works_over_tls_with_a_certificate() -> Result<()> {
 }
 
 #[tokio::test]
-#[ignore = "run by scripts/test.sh --clients"]
+#[ignore = "run by scripts/test.sh interop"]
 async fn the_go_sdk_works_over_tls_with_a_certificate() -> Result<()> {
     run("go-tls", "required").await
 }
 
 #[tokio::test]
-#[ignore = "run by scripts/test.sh --clients"]
+#[ignore = "run by scripts/test.sh interop"]
 async fn the_node_sdk_works_over_tls() -> Result<()> {
     run("node-tls", "optional").await
 }
 
 #[tokio::test]
-#[ignore = "run by scripts/test.sh --clients"]
+#[ignore = "run by scripts/test.sh interop"]
 async fn the_java_sdk_1_works_over_tls() -> Result<()> {
     run("java-1-tls", "optional").await
 }
 
 #[tokio::test]
-#[ignore = "run by scripts/test.sh --clients"]
+#[ignore = "run by scripts/test.sh interop"]
 async fn the_java_sdk_2_works_over_tls_with_a_certificate() -> Result<()> {
     run_java("java-2-tls").await
 }
 
 #[tokio::test]
-#[ignore = "run by scripts/test.sh --clients"]
+#[ignore = "run by scripts/test.sh interop"]
 async fn the_java_sdk_3_works_over_tls_with_a_certificate() -> Result<()> {
     run_java("java-3-tls").await
 }

@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, ensure};
 use cluster_tests::http::joined;
 use cluster_tests::ports::Block;
+use cluster_tests::speed::ensure_within;
 use cluster_tests::{Cluster, Instance, Node, Service, binary, eventually};
 use reqwest::Method;
 use serde_json::Value;
@@ -108,15 +109,12 @@ async fn a_silent_member_leaves_it_unknown_after_one_short_wait_in_time() -> Res
     silent.thaw();
     ensure!(is_unknown(&found), "{found}");
     // Two seconds, one more for a last answer, and time for a machine that is busy with other tests.
-    ensure!(took < Duration::from_secs(5), "{took:?}");
+    ensure_within("the comparison", took, Duration::from_secs(5))?;
 
     silent.kill();
     let (found, took) = agreement(cluster.node(0)).await?;
-    ensure!(
-        is_unknown(&found) && took < Duration::from_secs(5),
-        "{took:?}: {found}"
-    );
-    Ok(())
+    ensure!(is_unknown(&found), "{found}");
+    ensure_within("the comparison", took, Duration::from_secs(5))
 }
 
 #[tokio::test]

@@ -8,6 +8,7 @@ use cluster_tests::client::merged;
 use cluster_tests::cluster::SOON;
 use cluster_tests::connection::payload_of_text;
 use cluster_tests::http::{INSTANCE, joined};
+use cluster_tests::speed::deadline;
 use cluster_tests::{Acks, ClientOptions, Connection, Instance, Node, Service, SharedCluster, unique};
 use reqwest::Method;
 use serde_json::json;
@@ -427,7 +428,7 @@ async fn a_grpc_frame_that_is_no_payload_is_refused() -> Result<()> {
                 .header("content-type", "application/grpc")
                 .header("te", "trailers")
                 .body(frame.to_vec())
-                .timeout(Duration::from_secs(5));
+                .timeout(deadline(Duration::from_secs(5)));
             // Any answer is allowed, also a closed stream, but not silence.
             let end = request.send().await;
             ensure!(

@@ -9,6 +9,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use cluster_tests::cluster::SOON;
 use cluster_tests::command_line::{TOKEN, rollcall};
+use cluster_tests::speed::{deadline, ensure_within};
 use cluster_tests::{
     Cluster, ConfigurationListener, Http, LinkState, Reply, SharedCluster, binary, eventually, unique,
 };
@@ -226,7 +227,7 @@ async fn a_waiting_request_is_answered_when_the_text_changes() -> Result<()> {
         answer?.contains(&data_id),
         "the answer does not name the configuration"
     );
-    ensure!(began.elapsed() < SOON, "answered after {:?}", began.elapsed());
+    ensure_within("the answer", began.elapsed(), SOON)?;
 
     // A node that stops sends its clients away at once.
     is_one_at_node_2().await;
@@ -235,7 +236,7 @@ async fn a_waiting_request_is_answered_when_the_text_changes() -> Result<()> {
         cluster.node(2).terminate();
     };
     let (answer, ()) = tokio::join!(
-        timeout(Duration::from_secs(15), poll(&http, &data_id, true)),
+        timeout(deadline(Duration::from_secs(15)), poll(&http, &data_id, true)),
         stop
     );
     drop(answer.context("the node let its client wait")?);

@@ -6,6 +6,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use cluster_tests::cluster::SOON;
 use cluster_tests::link_proxy::{LinkState, Proxy};
+use cluster_tests::speed;
 use cluster_tests::{
     BeatingInstance, Client, Cluster, Http, Instance, Node, SdkClient, Service, Watch, eventually,
 };
@@ -369,15 +370,17 @@ async fn writes_pass_a_hung_owner_after_one_time_out_in_time() -> Result<()> {
         at(0.99),
         at(1.0)
     );
-    ensure!(
-        n_waited <= usize::from(2 * WRITERS),
-        "{n_waited} writes waited for the hung member"
-    );
-    ensure!(
-        last.is_none_or(|begun| begun < 2 * SECOND),
-        "a write still waited for the hung member at {last:?}"
-    );
-    ensure!(at(1.0) < 2 * SECOND, "a write took {:?}", at(1.0));
+    if speed::is_judged() {
+        ensure!(
+            n_waited <= usize::from(2 * WRITERS),
+            "{n_waited} writes waited for the hung member"
+        );
+        ensure!(
+            last.is_none_or(|begun| begun < 2 * SECOND),
+            "a write still waited for the hung member at {last:?}"
+        );
+        ensure!(at(1.0) < 2 * SECOND, "a write took {:?}", at(1.0));
+    }
     cluster.ready().await;
     cluster.equal(SOON).await;
     Ok(())

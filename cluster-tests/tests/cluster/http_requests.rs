@@ -6,6 +6,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use cluster_tests::cluster::SOON;
 use cluster_tests::http::{INSTANCE, Params, joined};
+use cluster_tests::speed::deadline;
 use cluster_tests::{Http, Instance, List, Node, Reply, Service, SharedCluster, unique};
 use reqwest::Method;
 use serde_json::Value;
@@ -53,7 +54,7 @@ async fn raw(node: &Node, request: &[u8]) -> Result<String> {
     let mut stream = TcpStream::connect(node.http_address()).await?;
     stream.write_all(request).await?;
     let mut answer = Vec::new();
-    timeout(Duration::from_secs(5), stream.read_to_end(&mut answer))
+    timeout(deadline(Duration::from_secs(5)), stream.read_to_end(&mut answer))
         .await
         .context("no end of the answer")??;
     Ok(String::from_utf8(answer)?)

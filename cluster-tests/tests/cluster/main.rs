@@ -1,6 +1,7 @@
 //! Tests with real nodes that mostly wait. They run side by side, in one queue.
-//!
-//! A test whose name ends with `_in_time` bounds a latency. `scripts/test.sh` runs these apart from all others.
+
+// Tests of other tiers use the rest. `scripts/check` lints with all features.
+#![cfg_attr(not(feature = "all"), allow(dead_code, unused_imports))]
 
 mod agreement;
 mod backup;

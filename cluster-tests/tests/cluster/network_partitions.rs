@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use anyhow::{Result, ensure};
 use cluster_tests::cluster::SOON;
+use cluster_tests::speed::ensure_within;
 use cluster_tests::{BeatingInstance, Cluster, Instance, LinkState, Service, eventually};
 
 /// After a cut all nodes must have the same data within 5 s. This is twice that time, for a busy machine.
@@ -125,11 +126,7 @@ async fn a_write_whose_owner_cannot_be_reached_is_taken_by_another_in_time() -> 
         .await?
         .ok()?;
 
-    ensure!(
-        begin.elapsed() < Duration::from_secs(5),
-        "answered after {:?}",
-        begin.elapsed()
-    );
+    ensure_within("the write", begin.elapsed(), Duration::from_secs(5))?;
     http.list(&service).await?.expect(&["10.11.0.4:80"])?;
     cluster.links().heal();
     cluster.eventually_listed(&service, &["10.11.0.4:80"]).await;

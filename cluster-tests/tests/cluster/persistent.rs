@@ -4,6 +4,7 @@ use std::time::{Duration, Instant as Clock};
 
 use anyhow::{Result, ensure};
 use cluster_tests::cluster::SOON;
+use cluster_tests::speed::ensure_within;
 use cluster_tests::{Cluster, Http, Instance, LinkState, Reply, Service, SharedCluster, eventually};
 use reqwest::Method;
 use serde_json::json;
@@ -209,7 +210,7 @@ async fn without_a_majority_only_changes_of_persistent_instances_fail_in_time() 
         send(&http, method, &stored, &Instance::at("10.40.2.1", 2))
             .await?
             .refused(500, "did not find the Leader node")?;
-        ensure!(asked.elapsed() < Duration::from_secs(4), "{:?}", asked.elapsed());
+        ensure_within("the refusal", asked.elapsed(), Duration::from_secs(4))?;
     }
     http.register(&other, &Instance::at("10.40.2.2", 1)).await?.ok()?;
     ensure!(http.list(&other).await?.hosts.len() == 1);

@@ -5,6 +5,7 @@ use std::time::{Duration, SystemTime};
 
 use anyhow::{Result, ensure};
 use cluster_tests::cluster::SOON;
+use cluster_tests::speed::ensure_within;
 use cluster_tests::{Client, Cluster, Instance, Node, Service, eventually};
 use tokio::time::Instant as Clock;
 
@@ -108,7 +109,7 @@ async fn with_a_copy_the_lists_are_there_and_each_row_waits_for_its_client_in_ti
     let client = cluster.node(1).client().await?;
     client.register(&fleet.service, &fleet.returning).await?;
     all_list(cluster.nodes(), &fleet.service, &fleet.all).await?;
-    ensure!(begin.elapsed() < GRACE, "the machine is too slow for this test");
+    ensure_within("the start", begin.elapsed(), GRACE)?;
     // The instance of the lost connection is removed after its time, and the instance that no longer beats after its
     // timeout.
     cluster
@@ -141,8 +142,7 @@ async fn the_first_start_of_a_cluster_does_not_wait_for_copies() -> Result<()> {
     for node in &cluster.nodes()[..2] {
         node.ready().await;
     }
-    ensure!(began.elapsed() < SOON, "ready only after {:?}", began.elapsed());
-    Ok(())
+    ensure_within("the start", began.elapsed(), SOON)
 }
 
 /// Two nodes have new disks and start first. They must not serve without the data of the third.

@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, ensure};
 use cluster_tests::cluster::SOON;
 use cluster_tests::connection::payload;
+use cluster_tests::speed::ensure_within;
 use cluster_tests::{Acks, ClientOptions, Instance, Service, SharedCluster};
 use reqwest::Method;
 use serde_json::json;
@@ -106,11 +107,7 @@ async fn an_acknowledgement_counts_by_its_code_and_one_that_says_no_brings_the_l
     client.send_up(payload("NotifySubscriberResponse", &refusal))?;
     let again = client.next_push(SOON).await?;
     ensure!(again.json()?["serviceInfo"]["name"] == service.name.as_str());
-    ensure!(
-        start.elapsed() < PUSH_TIMEOUT,
-        "the push waited for the timeout: {:?}",
-        start.elapsed()
-    );
+    ensure_within("the second push", start.elapsed(), PUSH_TIMEOUT)?;
     // Python clients do not send `success`.
     let id = again.json()?["requestId"].as_str().context("no id")?.to_owned();
     let accepted = json!({"resultCode": 200, "errorCode": 0, "requestId": id});

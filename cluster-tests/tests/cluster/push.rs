@@ -5,6 +5,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use cluster_tests::cluster::SOON;
 use cluster_tests::http::joined;
+use cluster_tests::speed::ensure_within;
 use cluster_tests::udp::UdpReceiver;
 use cluster_tests::{
     Acks, Client, ClientOptions, Cluster, Instance, SdkClient, Service, SharedCluster, eventually,
@@ -125,13 +126,9 @@ async fn kf_054_subscribers_that_never_acknowledge_cost_others_nothing_in_time()
                 &Instance::at("10.8.0.54", port).meta("blob", &"x".repeat(900)),
             )
             .await?;
-        good.pushed_exactly(&service, &[&format!("10.8.0.54:{port}")], Duration::from_secs(2))
+        good.pushed_exactly(&service, &[&format!("10.8.0.54:{port}")], SOON)
             .await?;
-        ensure!(
-            changed.elapsed() < Duration::from_secs(2),
-            "pushed {:?} after the change",
-            changed.elapsed()
-        );
+        ensure_within("the push", changed.elapsed(), Duration::from_secs(2))?;
         if port == 20 {
             memory = Some(node.resident_memory()?);
         }
@@ -245,12 +242,7 @@ async fn kf_057_a_subscription_before_the_first_registration_is_served_in_time()
             .pushed_exactly(&service, &["10.8.0.57:80"], SOON)
             .await?;
     }
-    ensure!(
-        registered.elapsed() < Duration::from_secs(2),
-        "pushed after {:?}",
-        registered.elapsed()
-    );
-    Ok(())
+    ensure_within("the push", registered.elapsed(), Duration::from_secs(2))
 }
 
 #[tokio::test]

@@ -7,6 +7,7 @@ use std::time::Duration;
 use anyhow::{Result, ensure};
 use cluster_tests::cluster::SOON;
 use cluster_tests::ports::Block;
+use cluster_tests::speed::ensure_within;
 use cluster_tests::{Client, Cluster, Http, Instance, LinkState, Node, Service, always, eventually};
 use futures_util::future::try_join_all;
 use tokio::time::{Instant as Clock, sleep};
@@ -412,7 +413,7 @@ async fn a_cluster_starts_without_a_member_that_is_down() -> Result<()> {
     let cluster = Cluster::builder(3).hold_back(1).launch();
     let begin = Clock::now();
     cluster.ready().await;
-    ensure!(begin.elapsed() < 25 * SECOND, "ready after {:?}", begin.elapsed());
+    ensure_within("the start", begin.elapsed(), 25 * SECOND)?;
     let service = Service::unique("two-of-three");
     cluster
         .node(2)

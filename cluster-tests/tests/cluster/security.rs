@@ -2,6 +2,7 @@
 
 use anyhow::{Result, ensure};
 use cluster_tests::cluster::SOON;
+use cluster_tests::speed::deadline;
 use cluster_tests::{Cluster, Node, Reply, Service, SharedCluster, eventually};
 use futures_util::future::try_join_all;
 use reqwest::Method;
@@ -107,7 +108,7 @@ async fn raw(node: &Node, request: &str) -> Result<String> {
     let mut stream = TcpStream::connect(node.http_address()).await?;
     stream.write_all(request.as_bytes()).await?;
     let mut answer = Vec::new();
-    tokio::time::timeout(SOON, stream.read_to_end(&mut answer)).await??;
+    tokio::time::timeout(deadline(SOON), stream.read_to_end(&mut answer)).await??;
     Ok(String::from_utf8_lossy(&answer).into_owned())
 }
 

@@ -23,7 +23,7 @@ use crate::placeholders::shortened;
 use crate::pushes::without_superseded;
 
 /// Longest wait for an answer.
-const PATIENCE: Duration = Duration::from_secs(20);
+const PATIENCE: Duration = Duration::from_secs(60);
 /// Additional time to listen for messages that were not recorded.
 const LINGER: Duration = Duration::from_millis(200);
 

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
+use cluster_tests::speed::deadline;
 use cluster_tests::wait::{PAUSE, try_eventually};
 use cluster_tests::{Cluster, ClusterBuilder};
 use reqwest::Method;
@@ -44,7 +45,7 @@ const BEFORE_OR_AFTER_CHECK: [&str; 3] = [
     "/response/body/healthy",
 ];
 
-/// The nodes of all files share the processors, and a recorded client does not try again. So no node may refuse as overloaded.
+/// A recorded client does not try again, so no node may refuse as overloaded.
 fn nodes(n_nodes: usize) -> ClusterBuilder {
     Cluster::builder(n_nodes).flag("--busy-after", "0s")
 }
@@ -276,15 +277,16 @@ impl Run {
     /// Closes a connection, and waits until the node has noticed it.
     async fn close(&mut self, letter: &str) -> Result<()> {
         let id = self.connections.remove(letter).context("no connection")?.id;
-        self.settles_until = Instant::now() + SETTLED_WITHIN;
         let http = self.cluster.node(0).http();
-        try_eventually(SETTLED_WITHIN, || async {
+        try_eventually(deadline(SETTLED_WITHIN), || async {
             let request = http.request(Method::GET, "/nacos/v2/core/loader/current");
             let open = http.send(request).await?.with_status(200)?;
             ensure!(!open.text.contains(&id), "the node still has {id}");
             Ok(())
         })
-        .await
+        .await?;
+        self.settles_until = Instant::now() + SETTLED_WITHIN;
+        Ok(())
     }
 
     /// Replaces `<connectionId of X>` in parameters by the id of our connection X.

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
+use cluster_tests::speed;
 use cluster_tests::udp::{Datagram, JAVA};
 use flate2::Compression;
 use flate2::write::GzEncoder;
@@ -301,7 +302,7 @@ async fn try_ack(http: &Replayer, recorded: &Value) -> Result<Value> {
         "headers": {"User-Agent": JAVA}});
     let answer = http.send(&request).await?;
     ensure!(answer["response"]["status"] == 200, "{name}: {answer}");
-    let first = timeout(PATIENCE, receive(&socket))
+    let first = timeout(speed::deadline(PATIENCE), receive(&socket))
         .await
         .context("no datagram")??;
     let deadline = Instant::now() + REPEATED_WITHIN;

@@ -46,7 +46,7 @@ async fn import(http: &Http, file: &[u8]) -> Result<Reply> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --hostile"]
+#[ignore = "run by scripts/test.sh hostile"]
 async fn large_texts_from_many_callers_take_a_bounded_memory() -> Result<()> {
     let cluster = Cluster::builder(1).flag("--memory-limit", "256MiB").start().await;
     let (node, http) = (cluster.node(0), cluster.node(0).http());
@@ -125,7 +125,7 @@ async fn no_path_of_an_export_leaves_its_folder() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --hostile"]
+#[ignore = "run by scripts/test.sh hostile"]
 async fn searches_in_all_texts_hold_up_nobody() -> Result<()> {
     let cluster = Cluster::start(1).await;
     let (node, http) = (cluster.node(0), cluster.node(0).http());
@@ -164,7 +164,7 @@ async fn get_unread(node: &Node, path: &str) -> Result<TcpStream> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --hostile"]
+#[ignore = "run by scripts/test.sh hostile"]
 async fn exports_that_nobody_reads_stop_neither_searches_nor_writes() -> Result<()> {
     let cluster = Cluster::start(1).await;
     let (node, http) = (cluster.node(0), cluster.node(0).http());
@@ -205,7 +205,7 @@ async fn exports_that_nobody_reads_stop_neither_searches_nor_writes() -> Result<
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --hostile"]
+#[ignore = "run by scripts/test.sh hostile"]
 async fn checks_of_the_syntax_take_a_bounded_memory() -> Result<()> {
     let cluster = Cluster::start(1).await;
     let (node, http) = (cluster.node(0), cluster.node(0).http());
@@ -224,7 +224,7 @@ async fn checks_of_the_syntax_take_a_bounded_memory() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --hostile"]
+#[ignore = "run by scripts/test.sh hostile"]
 async fn a_thousand_copies_of_a_large_text_are_refused() -> Result<()> {
     let cluster = Cluster::builder(1).flag("--memory-limit", "256MiB").start().await;
     let (node, http) = (cluster.node(0), cluster.node(0).http());
@@ -246,7 +246,7 @@ async fn a_thousand_copies_of_a_large_text_are_refused() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --hostile"]
+#[ignore = "run by scripts/test.sh hostile"]
 async fn large_texts_take_a_bounded_memory_in_backups_and_unread_answers() -> Result<()> {
     let cluster = Cluster::builder(1).flag("--memory-limit", "512MiB").start().await;
     let (node, http) = (cluster.node(0), cluster.node(0).http());

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Result, ensure};
 use cluster_tests::cluster::SOON;
+use cluster_tests::speed::deadline;
 use cluster_tests::{Client, Cluster, Instance, Service, attack, eventually};
 use futures_util::future::try_join_all;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -38,7 +39,7 @@ fn framed(message: &[u8]) -> Vec<u8> {
 
 async fn gets_all_records(stream: &mut TcpStream) -> Result<()> {
     stream.write_all(&framed(QUERY)).await?;
-    let mut response = vec![0; timeout(SOON, stream.read_u16()).await??.into()];
+    let mut response = vec![0; timeout(deadline(SOON), stream.read_u16()).await??.into()];
     stream.read_exact(&mut response).await?;
     ensure!(response[6..8] == 1000_u16.to_be_bytes());
     Ok(())
@@ -63,7 +64,7 @@ async fn a_flood_of_queries_and_garbage_is_not_amplified() -> Result<()> {
             // The response to garbage, if there is one, has only a header.
             let mut n_bytes = 12;
             while n_bytes == 12 {
-                n_bytes = timeout(SOON, socket.recv(&mut buffer)).await??;
+                n_bytes = timeout(deadline(SOON), socket.recv(&mut buffer)).await??;
             }
             ensure!(n_bytes <= 1232 && buffer[..2] == QUERY[..2] && buffer[2] & TRUNCATED != 0);
             n_received += n_bytes;
@@ -79,7 +80,7 @@ async fn a_flood_of_queries_and_garbage_is_not_amplified() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --hostile"]
+#[ignore = "run by scripts/test.sh hostile"]
 async fn idle_and_unread_connections_are_bounded_push_out_no_other_client_and_end() -> Result<()> {
     let (cluster, _client, address) = with_large_service().await?;
     let (node, socket) = (cluster.node(0), TcpSocket::new_v4()?);

@@ -19,7 +19,7 @@ pub(crate) fn watch(pattern: &str) -> Value {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --hostile"]
+#[ignore = "run by scripts/test.sh hostile"]
 async fn half_a_million_clusters_are_refused() -> Result<()> {
     let cluster = Cluster::start(1).await;
     let node = cluster.node(0);
@@ -71,7 +71,7 @@ async fn a_filter_without_a_name_is_no_filter() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --hostile"]
+#[ignore = "run by scripts/test.sh hostile"]
 async fn a_pattern_of_a_megabyte_is_refused() -> Result<()> {
     let cluster = Cluster::start(1).await;
     let node = cluster.node(0);

@@ -38,7 +38,7 @@ async fn sixty_thousand_keys_are_refused_at_once() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --hostile"]
+#[ignore = "run by scripts/test.sh hostile"]
 async fn blanks_count_in_the_size_of_an_instance() -> Result<()> {
     let cluster = Cluster::start(1).await;
     let node = cluster.node(0);

@@ -273,7 +273,7 @@ async fn all_attacks_at_once_hurt_none_of_two_hundred_clients() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --hostile"]
+#[ignore = "run by scripts/test.sh hostile"]
 async fn all_attacks_at_once_hurt_none_of_two_thousand_clients() -> Result<()> {
     honest_clients_notice_nothing(Size {
         n_clients: 1_800,

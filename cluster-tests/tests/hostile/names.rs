@@ -41,7 +41,7 @@ async fn control_characters_are_refused_in_every_name() -> Result<()> {
 
 /// An id is text like metadata, and has a limit too.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --hostile"]
+#[ignore = "run by scripts/test.sh hostile"]
 async fn an_id_of_nine_megabytes_is_not_kept() -> Result<()> {
     let cluster = Cluster::start(1).await;
     let node = cluster.node(0);
@@ -85,7 +85,7 @@ async fn blanks_around_a_namespace_mean_the_same_everywhere() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --hostile"]
+#[ignore = "run by scripts/test.sh hostile"]
 async fn long_names_in_a_setup_are_not_kept() -> Result<()> {
     let cluster = Cluster::start(1).await;
     let node = cluster.node(0);

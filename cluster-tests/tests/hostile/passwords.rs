@@ -28,7 +28,7 @@ async fn whoever_guesses_passwords_is_delayed_and_locks_nobody_out() -> Result<(
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --hostile"]
+#[ignore = "run by scripts/test.sh hostile"]
 async fn changes_of_a_password_keep_no_login_out() -> Result<()> {
     let cluster = Cluster::builder(1)
         .flag("--admin-password", ADMIN_PASSWORD)

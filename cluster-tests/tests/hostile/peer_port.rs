@@ -31,7 +31,7 @@ pub(crate) async fn occupy(node: &Node, n_streams: usize) -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --hostile"]
+#[ignore = "run by scripts/test.sh hostile"]
 async fn silent_streams_keep_no_member_out() -> Result<()> {
     let cluster = Cluster::start(3).await;
     let silent = (0..200).map(|n| TcpStream::connect(cluster.node(n % 2).peer_address()));

@@ -6,6 +6,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use cluster_tests::http::INSTANCE;
 use cluster_tests::http2_frames::{PREFACE, frame};
+use cluster_tests::speed::deadline;
 use cluster_tests::{Cluster, Node, Service, attack};
 use futures_util::future::{join_all, try_join_all};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -63,7 +64,7 @@ async fn flood(stream: TcpStream, n_times: usize, next: impl Fn(u32) -> Vec<u8>)
             () = write => (),
         }
     };
-    timeout(SOON, flooded).await.is_ok()
+    timeout(deadline(SOON), flooded).await.is_ok()
 }
 
 /// Sends calls and takes each back at once, at most `n_calls`. Returns true when the node has ended the connection.
@@ -108,7 +109,7 @@ async fn calls_that_are_taken_back_at_once_end_the_connection() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --hostile"]
+#[ignore = "run by scripts/test.sh hostile"]
 async fn headers_without_an_end_are_not_collected() -> Result<()> {
     let cluster = Cluster::start(1).await;
     let node = cluster.node(0);
@@ -136,7 +137,7 @@ async fn headers_without_an_end_are_not_collected() -> Result<()> {
 
 /// The answers to pings and settings must not collect when the client reads none of them.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --hostile"]
+#[ignore = "run by scripts/test.sh hostile"]
 async fn pings_and_settings_without_a_reader_take_no_memory() -> Result<()> {
     let cluster = Cluster::start(1).await;
     let node = cluster.node(0);
@@ -163,7 +164,7 @@ async fn pings_and_settings_without_a_reader_take_no_memory() -> Result<()> {
 
 /// Thousands of requests in one piece, of a client that reads no answer.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --hostile"]
+#[ignore = "run by scripts/test.sh hostile"]
 async fn requests_in_a_row_without_a_reader_take_no_memory() -> Result<()> {
     let cluster = Cluster::start(1).await;
     let node = cluster.node(0);
@@ -187,7 +188,7 @@ async fn requests_in_a_row_without_a_reader_take_no_memory() -> Result<()> {
 
 /// Headers are read before anything else, also by paths for probes.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --hostile"]
+#[ignore = "run by scripts/test.sh hostile"]
 async fn headers_of_megabytes_are_refused() -> Result<()> {
     let cluster = Cluster::start(1).await;
     let node = cluster.node(0);
@@ -200,9 +201,9 @@ async fn headers_of_megabytes_are_refused() -> Result<()> {
             let sent = (0..8).map(async |_| {
                 let mut stream = TcpStream::connect(node.http_address()).await?;
                 // The node may close the connection before it has read everything.
-                let _ = timeout(SOON, stream.write_all(request.as_bytes())).await;
+                let _ = timeout(deadline(SOON), stream.write_all(request.as_bytes())).await;
                 let mut answer = Vec::new();
-                let _ = timeout(SOON, stream.read_to_end(&mut answer)).await;
+                let _ = timeout(deadline(SOON), stream.read_to_end(&mut answer)).await;
                 let answer = String::from_utf8_lossy(&answer).into_owned();
                 ensure!(
                     answer.is_empty() || answer.starts_with("HTTP/1.1 4"),
@@ -220,7 +221,7 @@ async fn headers_of_megabytes_are_refused() -> Result<()> {
 
 /// Bodies that are nearly complete, and never end. Each keeps the limit for one request.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --hostile"]
+#[ignore = "run by scripts/test.sh hostile"]
 async fn bodies_that_never_end_share_one_budget() -> Result<()> {
     let cluster = Cluster::builder(1).flag("--memory-limit", "256MiB").start().await;
     let node = cluster.node(0);
@@ -228,7 +229,9 @@ async fn bodies_that_never_end_share_one_budget() -> Result<()> {
         let slow = (0..60).map(|_| timeout(Duration::from_secs(3), unfinished_body(node, 9 << 20)));
         let slow = join_all(slow).await;
         // A client that comes while these bodies are open is served.
-        let newcomer = timeout(SOON, node.client()).await.context("no answer")??;
+        let newcomer = timeout(deadline(SOON), node.client())
+            .await
+            .context("no answer")??;
         newcomer.query(&Service::unique("fast")).await?;
         drop(slow);
         Ok(())

@@ -44,7 +44,7 @@ async fn two_instances_of_nine_megabytes_stop_no_restart() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --hostile"]
+#[ignore = "run by scripts/test.sh hostile"]
 async fn settings_of_nine_megabytes_stop_no_restart() -> Result<()> {
     let cluster = Cluster::start(3).await;
     let writer = Writer::at(cluster.node(0)).await?;
@@ -100,7 +100,7 @@ async fn for_large_instances() -> Cluster {
 /// Hundreds of large instances change while a member stands still for a moment. Then small changes of others must pass
 /// too.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --hostile"]
+#[ignore = "run by scripts/test.sh hostile"]
 async fn hundreds_of_large_instances_that_change_at_once_hold_up_no_small_one() -> Result<()> {
     let cluster = for_large_instances().await;
     let providers = try_join_all((0..5).map(|_| cluster.node(0).client())).await?;
@@ -130,7 +130,7 @@ async fn hundreds_of_large_instances_that_change_at_once_hold_up_no_small_one() 
 
 /// Changes wait in the log for a member that is behind. Large ones must not fill the memory there.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --hostile"]
+#[ignore = "run by scripts/test.sh hostile"]
 async fn large_changes_for_a_member_that_stands_still_take_a_bounded_log() -> Result<()> {
     let cluster = for_large_instances().await;
     let provider = cluster.node(0).client().await?;

@@ -16,7 +16,7 @@ use crate::MIB;
 use crate::writing::{CHANGE, CREATE, Verdict, Writer};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --hostile"]
+#[ignore = "run by scripts/test.sh hostile"]
 async fn a_form_of_five_million_pairs_is_refused_on_every_path() -> Result<()> {
     let cluster = Cluster::start(1).await;
     let node = cluster.node(0);
@@ -43,7 +43,7 @@ async fn a_form_of_five_million_pairs_is_refused_on_every_path() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --hostile"]
+#[ignore = "run by scripts/test.sh hostile"]
 async fn a_batch_of_millions_of_empty_instances_is_refused() -> Result<()> {
     let cluster = Cluster::start(1).await;
     let node = cluster.node(0);
@@ -80,7 +80,7 @@ async fn a_batch_of_millions_of_empty_instances_is_refused() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --hostile"]
+#[ignore = "run by scripts/test.sh hostile"]
 async fn an_envelope_with_a_million_headers_is_refused() -> Result<()> {
     let cluster = Cluster::start(1).await;
     let node = cluster.node(0);
@@ -137,7 +137,7 @@ async fn messages_that_inflate_are_refused() -> Result<()> {
 
 /// Text that opens a hundred thousand objects and closes none.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --hostile"]
+#[ignore = "run by scripts/test.sh hostile"]
 async fn objects_in_objects_end_no_node() -> Result<()> {
     let cluster = Cluster::start(1).await;
     let node = cluster.node(0);
@@ -160,7 +160,7 @@ async fn objects_in_objects_end_no_node() -> Result<()> {
 
 /// Each caller keeps all limits for one request. Together they would take more than a gigabyte.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --hostile"]
+#[ignore = "run by scripts/test.sh hostile"]
 async fn many_large_requests_at_once_share_one_budget() -> Result<()> {
     let cluster = Cluster::builder(1).flag("--memory-limit", "256MiB").start().await;
     let node = cluster.node(0);

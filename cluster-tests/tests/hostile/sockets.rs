@@ -5,6 +5,7 @@ use std::time::Duration;
 use anyhow::{Result, ensure};
 use cluster_tests::cluster::SOON;
 use cluster_tests::connection::payload;
+use cluster_tests::speed::deadline;
 use cluster_tests::{ClientOptions, Cluster, Http, Instance, Service, attack};
 use futures_util::future::{join_all, try_join_all};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -47,13 +48,13 @@ async fn a_burst_of_silent_sockets_pushes_out_no_earlier_client() -> Result<()> 
         .write_all(b"GET /nacos/v1/console/health/liveness HTTP/1.0\r\n\r\n")
         .await?;
     let mut answer = String::new();
-    timeout(SOON, early.read_to_string(&mut answer)).await??;
+    timeout(deadline(SOON), early.read_to_string(&mut answer)).await??;
     ensure!(answer.contains(" 200 OK"), "{answer:?}");
     Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --hostile"]
+#[ignore = "run by scripts/test.sh hostile"]
 async fn thousands_of_silent_sockets_take_bounded_files_and_memory() -> Result<()> {
     let cluster = Cluster::start(1).await;
     let node = cluster.node(0);
@@ -72,7 +73,7 @@ async fn thousands_of_silent_sockets_take_bounded_files_and_memory() -> Result<(
 
 /// Unread answers are bounded for each connection. Twenty such connections must not cost twenty times as much.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --hostile"]
+#[ignore = "run by scripts/test.sh hostile"]
 async fn answers_that_nobody_reads_share_one_budget() -> Result<()> {
     /// Open calls of one connection, besides the stream.
     const N_CALLS: usize = 200;

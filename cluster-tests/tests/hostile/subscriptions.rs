@@ -9,7 +9,7 @@ use crate::MIB;
 
 /// The cost of a subscription must not grow with the number of those before it.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --hostile"]
+#[ignore = "run by scripts/test.sh hostile"]
 async fn the_last_of_thousands_of_subscriptions_costs_as_much_as_the_first() -> Result<()> {
     const N_ROUNDS: usize = 300;
     const N_AT_ONCE: usize = 100;

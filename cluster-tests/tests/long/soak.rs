@@ -73,7 +73,7 @@ async fn declines_on_schedule(
 /// KF-004, KF-042, KF-043: instances with an address and with a host name, of one service and of two, are removed in
 /// time, one after the other.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn instances_decline_by_the_default_times_on_every_node() -> Result<()> {
     let cluster = Cluster::start(3).await;
     let (pair, elsewhere) = (Service::unique("pair"), Service::unique("elsewhere"));
@@ -118,7 +118,7 @@ async fn instances_decline_by_the_default_times_on_every_node() -> Result<()> {
 
 /// KF-096: empty services stay listed for a minute and have disappeared from all lists after three.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn empty_services_are_cleaned_up_after_a_minute() -> Result<()> {
     let cluster = Cluster::start(3).await;
     let client = cluster.node(0).client().await?;
@@ -162,7 +162,7 @@ async fn empty_services_are_cleaned_up_after_a_minute() -> Result<()> {
 /// KF-092: settings of operators are kept after their instance has gone, for the configured time and not longer, also
 /// when the owner restarts.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn an_override_ends_so_long_after_its_row_was_seen() -> Result<()> {
     let cluster = Cluster::builder(3).flag("--override-life", "60s").start().await;
     let (kept, ended) = (Service::unique("override"), Service::unique("override"));
@@ -197,7 +197,7 @@ async fn an_override_ends_so_long_after_its_row_was_seen() -> Result<()> {
 /// KF-104, and the default timeouts of idle connections: clients that answer stay for as long as they like. Clients
 /// that do not answer are disconnected within 20 s. An idle node uses almost no processor time.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn idle_clients_stay_silent_ones_go_and_neither_costs_processor_time() -> Result<()> {
     let cluster = Cluster::start(3).await;
     let node = cluster.node(0);
@@ -240,7 +240,7 @@ async fn use_of(node: &Node) -> Result<(u64, usize)> {
 /// KF-103: thousands of clients with instances and services come and go. Afterwards memory, open files and counts are
 /// as they were after the first clients.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn clients_that_come_and_go_leave_no_memory_behind() -> Result<()> {
     const ROUNDS: u16 = 120;
     const CLIENTS: u16 = 50;
@@ -297,7 +297,7 @@ async fn clients_that_come_and_go_leave_no_memory_behind() -> Result<()> {
 /// KF-054: subscribers that never acknowledge use no growing memory over minutes of changes, and delay no push to
 /// others.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn subscribers_that_never_acknowledge_cost_nothing_over_minutes() -> Result<()> {
     let cluster = Cluster::start(1).await;
     let node = cluster.node(0);
@@ -334,7 +334,7 @@ async fn subscribers_that_never_acknowledge_cost_nothing_over_minutes() -> Resul
 /// KF-041, KF-085: instances that beat only at one node are healthy at all nodes for minutes, while others of their
 /// service come and go ten times a second.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn instances_that_beat_at_one_node_are_healthy_everywhere() -> Result<()> {
     let cluster = Cluster::start(3).await;
     let service = cluster.service_owned_by(1, "steady").await?;
@@ -370,7 +370,7 @@ async fn instances_that_beat_at_one_node_are_healthy_everywhere() -> Result<()> 
 /// KF-065: one of three nodes is killed. With the default timeouts no living instance becomes unhealthy or disappears
 /// in the next 90 s.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn a_killed_node_takes_no_beating_instance_along_within_ninety_seconds() -> Result<()> {
     let cluster = Cluster::start(3).await;
     let nodes = https(&cluster);
@@ -418,7 +418,7 @@ async fn a_killed_node_takes_no_beating_instance_along_within_ninety_seconds() -
 /// longer than 5 s, and after 15 s all writes are quick. When the node continues, no instance is removed or unhealthy
 /// because of the pause.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn a_node_that_stands_still_for_a_minute_holds_up_nobody_and_blames_nobody() -> Result<()> {
     let cluster = Cluster::start(3).await;
     let services: Vec<Service> = (0..60).map(|_| Service::unique("held-up")).collect();
@@ -570,7 +570,7 @@ async fn a_member_that_takes_nothing_costs_nothing(
 
 /// KF-081: under steady writes a member that is down costs the others neither memory nor a growing log.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn a_member_that_is_down_costs_the_others_nothing() -> Result<()> {
     let cluster = Cluster::start(3).await;
     let node = cluster.node(2);
@@ -587,7 +587,7 @@ async fn a_member_that_is_down_costs_the_others_nothing() -> Result<()> {
 
 /// KF-102: a member that accepts data and never answers costs the others nothing either.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn a_member_that_swallows_everything_costs_the_others_nothing() -> Result<()> {
     let cluster = Cluster::builder(3).proxied().start().await;
     let links = cluster.links();
@@ -655,7 +655,7 @@ async fn who_ends_with_a_node_is_gone_after_the_grace(
 /// KF-079: clients die together with their node, whose address refuses connections. Their instances are removed after a
 /// timeout.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn clients_of_both_protocols_that_die_with_their_node_are_gone_after_the_grace() -> Result<()> {
     let cluster = Cluster::start(3).await;
     let end = || cluster.node(0).kill();
@@ -664,7 +664,7 @@ async fn clients_of_both_protocols_that_die_with_their_node_are_gone_after_the_g
 
 /// KF-079, with a node whose address does not answer.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn clients_that_go_silent_with_their_node_are_gone_after_the_longer_grace() -> Result<()> {
     let cluster = Cluster::builder(3).proxied().start().await;
     let end = || {
@@ -677,7 +677,7 @@ async fn clients_that_go_silent_with_their_node_are_gone_after_the_longer_grace(
 /// KF-083, with long connections: clients at all nodes continue for minutes, through the restart of each node, and
 /// every change reaches all of them.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn long_lived_clients_follow_every_change_through_restarts() -> Result<()> {
     let cluster = Cluster::start(3).await;
     let servers: Vec<_> = cluster.nodes().iter().map(Node::grpc_address).collect();

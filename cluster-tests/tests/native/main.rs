@@ -1,5 +1,8 @@
 //! Tests of the native API and of the commands that use it, with real nodes.
 
+// Tests of other tiers use the rest. `scripts/check` lints with all features.
+#![cfg_attr(not(feature = "all"), allow(dead_code, unused_imports))]
+
 mod administration;
 mod ai;
 mod api;

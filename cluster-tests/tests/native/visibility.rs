@@ -9,6 +9,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use cluster_tests::client::merged;
 use cluster_tests::cluster::SOON;
+use cluster_tests::speed::deadline;
 use cluster_tests::users::TOKEN_FILE;
 use cluster_tests::{Client, ClientOptions, Cluster, Instance, Node, Service, eventually};
 use futures_util::future::try_join_all;
@@ -298,7 +299,7 @@ async fn nothing_that_happens_elsewhere_changes_a_response_to_a_user() -> Result
         .await?;
     let mut streamed = String::new();
     while !streamed.contains("the-last-event") {
-        let chunk = tokio::time::timeout(3 * SOON, stream.chunk()).await??;
+        let chunk = tokio::time::timeout(deadline(3 * SOON), stream.chunk()).await??;
         streamed += &String::from_utf8_lossy(&chunk.context("the stream has ended")?);
     }
     assert!(!streamed.contains(SECRET), "{streamed}");

@@ -89,7 +89,7 @@ async fn listeners_are_told_of_every_change() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn listeners_are_told_of_a_thousand_changes() -> Result<()> {
     tell_listeners(1_000).await
 }
@@ -111,7 +111,7 @@ async fn rate(clients: &[Client], kind: &str, question: &Value, time: Duration) 
 
 /// Compares queries of a text of 2 KB with queries of a list of the same size.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn a_configuration_is_read_as_fast_as_a_list() -> Result<()> {
     let cluster = Cluster::start(1).await;
     let node = cluster.node(0);
@@ -141,7 +141,7 @@ async fn a_configuration_is_read_as_fast_as_a_list() -> Result<()> {
 
 /// Memory for many configurations, and the time of a start with them.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn a_hundred_thousand_configurations_need_little_memory() -> Result<()> {
     const N: usize = 100_000;
     let cluster = Cluster::start(1).await;
@@ -241,13 +241,13 @@ async fn return_at_once(n_clients: usize) -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn hundreds_of_listeners_return_at_once() -> Result<()> {
     return_at_once(300).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn ten_thousand_listeners_return_at_once() -> Result<()> {
     return_at_once(10_000).await
 }

@@ -95,14 +95,14 @@ async fn all_hold_what_was_acknowledged(n_clients: u16, services_each: u16) -> R
 
 /// KF-072: after many registrations through one node, all nodes have every acknowledged instance.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn after_a_burst_all_nodes_hold_what_was_acknowledged() -> Result<()> {
     all_hold_what_was_acknowledged(50, 20).await
 }
 
 /// KF-072, with 800 clients and more than 7,000 services.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn after_a_large_burst_all_nodes_hold_what_was_acknowledged() -> Result<()> {
     all_hold_what_was_acknowledged(400, 12).await
 }
@@ -160,14 +160,14 @@ async fn all_is_gone_when_clients_stop(n_services: u16, instances_each: u16, tim
 
 /// KF-080: a loaded node and two joining nodes agree after all clients have stopped.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn a_loaded_node_and_two_that_join_agree_when_all_clients_stop() -> Result<()> {
     all_is_gone_when_clients_stop(20, 15, [1_000, 4_000, 6_000]).await
 }
 
 /// KF-080, with thousands of instances and the default times.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn thousands_of_instances_are_gone_from_all_nodes_when_their_clients_stop() -> Result<()> {
     all_is_gone_when_clients_stop(100, 40, [5_000, 15_000, 30_000]).await
 }
@@ -236,14 +236,14 @@ async fn all_hold_the_final_list(n_subscribers: usize, n_changes: u32, pause: Du
 
 /// KF-100: hundreds of subscribers of one service have the final list within 3 s.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn hundreds_of_subscribers_hold_the_final_list_soon() -> Result<()> {
     all_hold_the_final_list(400, 10, SECOND / 2).await
 }
 
 /// KF-100, with thousands of subscribers over a minute.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn thousands_of_subscribers_hold_the_final_list_soon() -> Result<()> {
     all_hold_the_final_list(3_000, 60, SECOND).await
 }
@@ -327,7 +327,7 @@ async fn hundreds_of_clients_of_a_killed_node_are_back_within_thirty_seconds() -
 
 /// KF-101, with thousands of clients.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn thousands_of_clients_of_a_killed_node_are_back_within_thirty_seconds() -> Result<()> {
     all_is_back_after_a_node_was_killed(2_000).await
 }
@@ -400,13 +400,13 @@ async fn all_are_served_who_come_at_once(n_clients: u16, within: Duration) -> Re
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn hundreds_of_clients_that_come_at_once_are_served() -> Result<()> {
     all_are_served_who_come_at_once(600, 60 * SECOND).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn ten_thousand_clients_that_come_at_once_are_served() -> Result<()> {
     all_are_served_who_come_at_once(10_000, 300 * SECOND).await
 }
@@ -481,13 +481,13 @@ async fn the_end_of_a_fleet_delays_nobody(n_rows: u32) -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn the_end_of_twenty_thousand_rows_delays_nobody() -> Result<()> {
     the_end_of_a_fleet_delays_nobody(20_000).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn the_end_of_two_hundred_thousand_rows_delays_nobody() -> Result<()> {
     the_end_of_a_fleet_delays_nobody(200_000).await
 }
@@ -543,13 +543,13 @@ async fn a_member_that_stands_still_costs_little(n_changes: u32) -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn a_member_that_stands_still_for_thousands_of_changes_costs_the_others_little() -> Result<()> {
     a_member_that_stands_still_costs_little(20_000).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn a_member_that_stands_still_for_a_hundred_thousand_changes_costs_the_others_little() -> Result<()> {
     a_member_that_stands_still_costs_little(100_000).await
 }

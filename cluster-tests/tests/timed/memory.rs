@@ -105,7 +105,7 @@ async fn a_full_node_refuses_data_and_keeps_its_clients() -> Result<()> {
 /// Many connections, each within its own limits: some ask for long lists and do not read them, some send the beginning
 /// of a large body and wait.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn what_all_connections_hold_together_is_limited() -> Result<()> {
     const LIMIT: u64 = 200 * MIB;
     let cluster = node_with(LIMIT).await;
@@ -173,7 +173,7 @@ async fn what_all_connections_hold_together_is_limited() -> Result<()> {
 
 /// Long lists are written while they are sent, so many readers need little more memory than one.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn long_lists_for_many_readers_need_little_memory() -> Result<()> {
     const LIMIT: u64 = 128 * MIB;
     let cluster = node_with(LIMIT).await;
@@ -231,7 +231,7 @@ async fn long_lists_for_many_readers_need_little_memory() -> Result<()> {
 
 /// Clients in some languages end their stream when a message is longer than 4 MiB.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn a_list_that_is_too_long_for_a_subscriber_does_not_end_its_stream() -> Result<()> {
     let cluster = Cluster::start(1).await;
     let (node, long, other) = (cluster.node(0), Service::unique("long"), Service::unique("other"));

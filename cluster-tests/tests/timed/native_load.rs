@@ -139,13 +139,13 @@ async fn measure(n_instances: usize) -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn pages_and_searches_are_fast_among_100_000_instances() -> Result<()> {
     measure(100_000).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn pages_and_searches_are_fast_among_1_000_000_instances() -> Result<()> {
     measure(1_000_000).await
 }

@@ -169,13 +169,13 @@ async fn pushes_to_those_who_do_not_read_are_bounded(
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn a_push_storm_to_dozens_who_do_not_read_is_bounded() -> Result<()> {
     pushes_to_those_who_do_not_read_are_bounded([10, 40, 40], 300, 160).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn a_push_storm_to_hundreds_who_do_not_read_is_bounded() -> Result<()> {
     pushes_to_those_who_do_not_read_are_bounded([20, 200, 400], 400, 250).await
 }
@@ -339,13 +339,13 @@ async fn a_client_that_never_reads_costs_its_answers_only(until_cut: bool) -> Re
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn a_client_that_never_reads_hinders_nobody() -> Result<()> {
     a_client_that_never_reads_costs_its_answers_only(false).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn a_client_that_never_reads_is_cut_off() -> Result<()> {
     a_client_that_never_reads_costs_its_answers_only(true).await
 }

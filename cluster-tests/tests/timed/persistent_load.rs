@@ -116,14 +116,14 @@ async fn all_instances_are_there_after_many_writes_and_a_restart() -> Result<()>
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn a_hundred_thousand_instances_are_there_after_a_restart() -> Result<()> {
     many_writes(2, 50_000).await
 }
 
 /// On a slow disk, the number of syncs for a write shows. On a fast one, the time for messages hides it.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn writers_share_the_syncs_of_slow_disks() -> Result<()> {
     let cluster = Cluster::builder(3).disk(0).disk(1).disk(2).start().await;
     cluster
@@ -140,7 +140,7 @@ async fn writers_share_the_syncs_of_slow_disks() -> Result<()> {
 
 /// One node checks 5,000 instances of which half take connections.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn one_node_checks_5000_instances() -> Result<()> {
     const N_EACH: usize = 2_500;
     let cluster = Cluster::start(1).await;
@@ -224,7 +224,7 @@ async fn longest_pause(http: &Http, began: Clock) -> Duration {
 
 /// Measures the time without writes, for a client at a member that does not lead.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn writes_go_on_after_each_fault() -> Result<()> {
     let cluster = Cluster::builder(3).proxied().start().await;
     for fault in [

@@ -422,7 +422,7 @@ fn the_bytes_of_format_1_never_change() {
 
 /// Fills a journal of the default size, and times what `why` asks of it.
 #[test]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 fn searches_in_a_full_journal_take_less_than_200_ms() {
     let (dir, clock) = (
         tempfile::tempdir().unwrap(),

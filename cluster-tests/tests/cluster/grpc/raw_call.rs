@@ -6,6 +6,7 @@ use std::net::SocketAddr;
 use anyhow::{Context, Result, ensure};
 use bytes::{Buf, Bytes, BytesMut};
 use cluster_tests::cluster::SOON;
+use cluster_tests::speed::deadline;
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use http_body_util::{BodyExt, Full};
@@ -51,7 +52,9 @@ impl RawCall {
             request = request.header("grpc-encoding", "gzip");
         }
         let request = request.body(Full::new(Bytes::from(body)))?;
-        let (head, body) = timeout(SOON, sender.send_request(request)).await??.into_parts();
+        let (head, body) = timeout(deadline(SOON), sender.send_request(request))
+            .await??
+            .into_parts();
         ensure!(head.status == 200, "{path}: {}", head.status);
         let (unread, status) = (BytesMut::new(), Status::from_header_map(&head.headers));
         Ok(RawCall { body, unread, status })
@@ -67,7 +70,9 @@ impl RawCall {
             if self.status.is_some() {
                 return Ok(None);
             }
-            let frame = timeout(SOON, self.body.frame()).await?.context("no status")??;
+            let frame = timeout(deadline(SOON), self.body.frame())
+                .await?
+                .context("no status")??;
             self.unread.extend(frame.data_ref().into_iter().flatten());
             self.status = frame.trailers_ref().and_then(Status::from_header_map);
         }

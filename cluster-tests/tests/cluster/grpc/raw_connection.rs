@@ -7,6 +7,7 @@ use cluster_tests::client::merged;
 use cluster_tests::cluster::SOON;
 use cluster_tests::connection::payload;
 use cluster_tests::http2_frames::{PREFACE, frame};
+use cluster_tests::speed::deadline;
 use cluster_tests::{ClientOptions, Instance, Node, Service};
 use prost::Message;
 use serde_json::{Value, json};
@@ -99,7 +100,7 @@ impl RawConnection {
     }
 
     pub(super) async fn write(&mut self, bytes: &[u8]) -> Result<()> {
-        Ok(timeout(SOON, self.socket.write_all(bytes)).await??)
+        Ok(timeout(deadline(SOON), self.socket.write_all(bytes)).await??)
     }
 
     /// Waits until the node has read all that was written. Fails if it ends the connection instead.
@@ -111,7 +112,7 @@ impl RawConnection {
     async fn until(&mut self, kind: u8, stream: u32) -> Result<()> {
         loop {
             let mut head = [0; 9];
-            timeout(SOON, self.socket.read_exact(&mut head)).await??;
+            timeout(deadline(SOON), self.socket.read_exact(&mut head)).await??;
             let mut content = vec![0; u32::from_be_bytes([0, head[0], head[1], head[2]]) as usize];
             self.socket.read_exact(&mut content).await?;
             ensure!(head[3] != GO_AWAY, "GOAWAY {}", content.escape_ascii());

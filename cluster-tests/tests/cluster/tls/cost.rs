@@ -24,7 +24,7 @@ const ROUND: Duration = Duration::from_secs(1);
 
 /// Both servers have one thread, and so has the caller.
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn tls_is_measured_beside_a_bare_server() -> Result<()> {
     let tls = TlsCluster::start(1, &[("--tls", "optional"), ("--worker-threads", "1")]).await?;
     let (node, provider) = (tls.node(0).http_address(), tls.node(0).client().await?);

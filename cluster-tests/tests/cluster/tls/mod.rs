@@ -3,6 +3,7 @@
 
 mod caller;
 mod commands;
+#[cfg(feature = "all")]
 mod cost;
 mod members;
 mod ports;

@@ -77,7 +77,7 @@ pub(crate) async fn has_settings(app: &App, wanted: &str, within: Duration) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --ecosystem"]
+#[ignore = "run by scripts/test.sh ecosystem"]
 async fn a_spring_application_misses_no_change_of_its_settings_while_nodes_restart() {
     let cluster = Cluster::start(3).await;
     let site = Site::beside(&cluster, "spring").await.unwrap();

@@ -18,7 +18,7 @@ const TOKEN_LIFE: u64 = 90;
 
 /// KF-089
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --ecosystem"]
+#[ignore = "run by scripts/test.sh ecosystem"]
 async fn spring_cloud_applications_log_in() {
     let cluster = short_tokens::start(TOKEN_LIFE, "public").await.unwrap();
     let mut site = Site::beside(&cluster, "spring").await.unwrap();
@@ -61,7 +61,7 @@ async fn spring_cloud_applications_log_in() {
 
 /// KF-089
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --ecosystem"]
+#[ignore = "run by scripts/test.sh ecosystem"]
 async fn dubbo_applications_log_in() {
     let cluster = short_tokens::start(TOKEN_LIFE, "public").await.unwrap();
     let mut site = Site::beside(&cluster, "dubbo").await.unwrap();

@@ -63,7 +63,7 @@ fn spring_with(
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --ecosystem"]
+#[ignore = "run by scripts/test.sh ecosystem"]
 async fn spring_cloud_applications_call_each_other_while_nodes_restart() {
     let cluster = Cluster::start(3).await;
     let site = Site::beside(&cluster, "spring").await.unwrap();
@@ -160,7 +160,7 @@ conditions:
 "#;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --ecosystem"]
+#[ignore = "run by scripts/test.sh ecosystem"]
 async fn dubbo_applications_call_each_other_while_nodes_restart() {
     let cluster = Cluster::start(3).await;
     let site = Site::beside(&cluster, "dubbo").await.unwrap();
@@ -293,7 +293,7 @@ async fn dubbo_applications_call_each_other_while_nodes_restart() {
 const LONG: usize = 4000;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --ecosystem"]
+#[ignore = "run by scripts/test.sh ecosystem"]
 async fn long_settings_of_dubbo_services_need_a_higher_limit_unless_registered_by_application() {
     let by_interface = Service::new("providers:ecosystem.dubbo.Greeter:1.0.0:ecosystem");
     let by_application = Service::new("greeter");

@@ -26,7 +26,7 @@ fn watched(site: &Site, host: u8) -> Result<App> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --ecosystem"]
+#[ignore = "run by scripts/test.sh ecosystem"]
 async fn a_wrong_value_reaches_only_one_spring_application() -> Result<()> {
     let cluster = Cluster::start(1).await;
     let (site, node) = (Site::beside(&cluster, "spring").await?, cluster.node(0));

@@ -28,7 +28,7 @@ async fn eventually_prints(sides: &Sides, arguments: &[&str], text: &str) {
 }
 
 #[tokio::test]
-#[ignore = "run by scripts/test.sh --migration"]
+#[ignore = "run by scripts/test.sh migration"]
 async fn a_refused_row_a_leftover_and_the_end_of_the_bridge_leave_no_ghost() -> Result<()> {
     let (sides, name) = (Sides::start().await?, cluster_tests::unique("orders"));
     let (there, here, service) = (
@@ -73,7 +73,7 @@ async fn a_refused_row_a_leftover_and_the_end_of_the_bridge_leave_no_ghost() -> 
 }
 
 #[tokio::test]
-#[ignore = "run by scripts/test.sh --migration"]
+#[ignore = "run by scripts/test.sh migration"]
 async fn persistent_instances_are_at_home_in_nacos_until_the_end() -> Result<()> {
     let (sides, service) = (Sides::start().await?, Service::unique("database"));
     let (there, here) = (sides.at_nacos().await?, sides.at_rollcall(0).await?);
@@ -121,7 +121,7 @@ async fn persistent_instances_are_at_home_in_nacos_until_the_end() -> Result<()>
 }
 
 #[tokio::test]
-#[ignore = "run by scripts/test.sh --migration"]
+#[ignore = "run by scripts/test.sh migration"]
 async fn owner_and_deputy_that_stop_together_hand_over_first() -> Result<()> {
     let sides = Sides::start().await?;
     let service = sides.cluster.service_owned_by(1, "stock").await?;

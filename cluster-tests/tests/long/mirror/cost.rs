@@ -110,7 +110,7 @@ async fn measure_idle(sides: &Sides, what: &str) -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "run by scripts/test.sh --migration"]
+#[ignore = "run by scripts/test.sh migration"]
 async fn delay_first_comparison_and_idle_cost() -> Result<()> {
     let n_services = std::env::var("MIRROR_SERVICES").map_or(Ok(1_000), |n| n.parse::<usize>())?;
     let (sides, stem) = (Sides::start().await?, unique("cost"));

@@ -26,7 +26,7 @@ async fn cost(cluster: &Cluster, client: &Client, kind: &str, bodies: &[Value]) 
 }
 
 #[tokio::test]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn of_a_query_among_100_and_1000_servers() -> Result<()> {
     let cluster = Cluster::start(1).await;
     cluster.all_vote().await;

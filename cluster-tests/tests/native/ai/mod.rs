@@ -1,5 +1,6 @@
 //! MCP servers and agents. `tests/clients/ai.rs` has the official SDKs.
 
+#[cfg(feature = "all")]
 mod cost;
 mod endpoints;
 mod releases;

@@ -110,7 +110,7 @@ async fn only_administrators_reach_the_bridge() -> Result<()> {
 }
 
 #[tokio::test]
-#[ignore = "run by scripts/test.sh --upgrade"]
+#[ignore = "run by scripts/test.sh upgrade"]
 async fn no_bridge_starts_beside_a_member_of_the_previous_release() -> Result<()> {
     let previous =
         std::env::var_os("CLUSTER_TESTS_PREVIOUS_PROGRAM").context("no program of that release")?;

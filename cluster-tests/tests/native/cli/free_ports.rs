@@ -78,6 +78,7 @@ async fn members_and_commands_need_a_real_port() -> Result<()> {
         .await
 }
 
+#[cfg(feature = "all")]
 #[tokio::test]
 async fn the_fixture_for_pytest_works() -> Result<()> {
     let shell = Shell::new()?;

@@ -4,6 +4,7 @@ mod compare;
 mod listeners;
 mod lists;
 mod rights;
+#[cfg(feature = "all")]
 mod scale;
 mod transfer;
 mod without_key;

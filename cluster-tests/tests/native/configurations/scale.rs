@@ -61,7 +61,7 @@ async fn measure(node: &Node, path: &str, most: u32) -> Result<(usize, Duration)
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn pages_and_searches_with_100_000_configurations() -> Result<()> {
     let cluster = Cluster::start(1).await;
     cluster.all_vote().await;

@@ -11,7 +11,8 @@ use cluster_tests::command_line::rollcall;
 use cluster_tests::{Instance, Node, Service, binary, eventually};
 use serde_json::{Value, json};
 
-use super::programs::{beside, dig, dns_address, with_dns};
+use super::programs::{beside, dig};
+use super::{dns_address, with_dns};
 use crate::api::{Api, OPEN};
 use crate::cli::shell::Shell;
 

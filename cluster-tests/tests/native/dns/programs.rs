@@ -8,25 +8,11 @@ use std::process::{Child, Command, Stdio};
 use anyhow::{Context, Result, bail, ensure};
 use cluster_tests::cluster::SOON;
 use cluster_tests::wait::try_eventually;
-use cluster_tests::{Cluster, ClusterBuilder, Node, binary, reaper};
+use cluster_tests::{Cluster, binary, reaper};
 use tokio::sync::OnceCell;
 
+use super::dns_address;
 use crate::cli::manual::blocks;
-
-/// The DNS port of each node.
-const PORT: u16 = 8600;
-
-/// Nodes whose answers end soon.
-pub(super) fn with_dns(n_nodes: usize) -> ClusterBuilder {
-    let port = PORT.to_string();
-    Cluster::builder(n_nodes)
-        .flag("--dns-port", &port)
-        .flag("--dns-ttl", "1s")
-}
-
-pub(super) fn dns_address(node: &Node) -> SocketAddr {
-    SocketAddr::new(node.http_address().ip(), PORT)
-}
 
 /// A free address in the loopback network of the cluster, for `host` from 10 to 250.
 pub(super) fn beside(cluster: &Cluster, host: u8) -> Result<IpAddr> {

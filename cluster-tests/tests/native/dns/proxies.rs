@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use cluster_tests::cluster::SOON;
+use cluster_tests::speed::deadline;
 use cluster_tests::wait::PAUSE;
 use cluster_tests::{Cluster, Instance, Node, SdkClient, Service, always, eventually};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -15,7 +16,8 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
-use super::programs::{Daemon, beside, documented, with_dns};
+use super::programs::{Daemon, beside, documented};
+use super::with_dns;
 
 /// The instances are at the hosts from this one on.
 const FIRST_HOST: u8 = 100;
@@ -68,7 +70,9 @@ async fn all_use(proxies: &[watch::Sender<Vec<u8>>], wanted: [u8; 2]) -> Result<
             .is_some_and(|last| BTreeSet::from(*last) == wanted.into())
     };
     for hosts in proxies {
-        let has_followed = timeout(3 * SOON, hosts.subscribe().wait_for(is_so)).await.is_ok();
+        let has_followed = timeout(deadline(3 * SOON), hosts.subscribe().wait_for(is_so))
+            .await
+            .is_ok();
         ensure!(has_followed, "a proxy uses {:?}, not {wanted:?}", *hosts.borrow());
     }
     Ok(())

@@ -6,7 +6,8 @@ use anyhow::{Result, ensure};
 use cluster_tests::cluster::SOON;
 use cluster_tests::{Client, Cluster, Instance, Service, binary, eventually};
 
-use super::programs::{Daemon, beside, dig, documented, with_dns};
+use super::programs::{Daemon, beside, dig, documented};
+use super::with_dns;
 
 /// Registers `orders` in the group `PAY` of `dev`, and `large`, which fits into no datagram.
 async fn registered() -> Result<(Cluster, Client)> {
@@ -112,6 +113,7 @@ getent ahosts other.nacos || echo "none: $?"
 
 /// glibc asks only port 53. The 40 addresses need TCP.
 #[tokio::test]
+#[ignore = "run by scripts/test.sh deploy"]
 async fn glibc_resolves_as_root() -> Result<()> {
     let dir = tempfile::tempdir()?;
     let mut command = binary::command_of("unshare".as_ref());

@@ -99,7 +99,7 @@ fn mean_ratio(what: &str, rounds: &[[Duration; 2]]) -> f64 {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn the_journal_costs_registrations_and_pushes_at_most_five_percent() -> Result<()> {
     let (mut cpu, mut delays) = (Vec::new(), Vec::new());
     for _ in 0..N_ROUNDS {
@@ -119,7 +119,7 @@ async fn the_journal_costs_registrations_and_pushes_at_most_five_percent() -> Re
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn a_full_journal_takes_16_mib_of_memory_and_explains_within_200_ms() -> Result<()> {
     let mut memory = Vec::new();
     for size in ["0", "256MiB"] {
@@ -173,7 +173,7 @@ async fn cost_of_why(n_instances: usize) -> Result<Duration> {
 }
 
 #[tokio::test]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn why_costs_at_most_linearly_more_for_ten_times_the_instances() -> Result<()> {
     let (few, many) = (cost_of_why(3_000).await?, cost_of_why(30_000).await?);
     let ratio = many.div_duration_f64(few);

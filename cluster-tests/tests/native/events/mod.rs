@@ -1,6 +1,7 @@
 //! The event journal: causes, gaps, the stream, rights and bad input.
 
 mod causes;
+#[cfg(feature = "all")]
 mod cost;
 mod gaps;
 mod histories;

@@ -106,7 +106,7 @@ async fn applications_of_one_user_share_one_check() -> Result<()> {
 }
 
 #[tokio::test]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn two_thousand_applications_cause_a_few_dozen_binds_and_delay_lists_like_other_requests() -> Result<()>
 {
     let [beside_lists, beside_logins] = log_in_at_once(5, 3, 2_000).await?;

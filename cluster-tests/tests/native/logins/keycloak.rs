@@ -42,7 +42,7 @@ fn realm() -> Value {
 }
 
 #[tokio::test]
-#[ignore = "run by scripts/test.sh --ecosystem"]
+#[ignore = "run by scripts/test.sh ecosystem"]
 async fn browsers_commands_and_applications_log_in() -> Result<()> {
     let (home, block) = (installed("keycloak").await?, Block::claim(1));
     let (ip, secret) = (block.ip(0).to_string(), format!("{}/data/secret", home.display()));

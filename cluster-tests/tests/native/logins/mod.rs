@@ -2,10 +2,15 @@
 
 mod bad_tokens;
 mod browser;
+#[cfg(feature = "all")]
 mod cost;
+mod fake_directory;
 mod fake_provider;
+#[cfg(feature = "all")]
 mod keycloak;
+#[cfg(feature = "all")]
 mod ldap;
+#[cfg(feature = "all")]
 mod ldap_servers;
 mod oidc;
 mod settings;

@@ -44,6 +44,7 @@ fn without_redirect_url(n_nodes: usize, issuer: &str) -> ClusterBuilder {
         .flag("--oidc-admin-group", "platform")
 }
 
+#[cfg(feature = "all")]
 #[tokio::test]
 async fn a_browser_ends_its_own_login_once_at_any_node() -> Result<()> {
     let (process, issuer) = provider(CONSOLE).await?;
@@ -90,6 +91,7 @@ async fn a_browser_ends_its_own_login_once_at_any_node() -> Result<()> {
     first.http().token_of("nacos").await.map(drop)
 }
 
+#[cfg(feature = "all")]
 #[tokio::test]
 async fn the_callback_of_nacos_needs_no_setting_and_the_provider_refuses_a_foreign_one() -> Result<()> {
     let callback = format!("{PROXY}/nacos/v1/auth/oidc/callback");
@@ -216,6 +218,7 @@ async fn the_audit_log_has_each_user_and_each_change_of_groups_that_a_bearer_tok
     .await
 }
 
+#[cfg(feature = "all")]
 #[tokio::test]
 async fn commands_and_applications_log_in() -> Result<()> {
     let (_process, issuer) = provider(CONSOLE).await?;

@@ -9,6 +9,7 @@ use super::fake_provider::FakeProvider;
 use super::steps::{stands_for, start};
 use crate::cli::shell::Shell;
 
+#[cfg(feature = "all")]
 #[tokio::test]
 async fn the_properties_of_nacos_let_users_log_in() -> Result<()> {
     let (slapd, provider) = (

@@ -91,7 +91,7 @@ async fn with_two_former_members() -> Result<Cluster> {
 }
 
 #[tokio::test]
-#[ignore = "run by scripts/test.sh --upgrade"]
+#[ignore = "run by scripts/test.sh upgrade"]
 async fn members_of_a_former_release_are_named_and_carry_the_notes_of_overrides() -> Result<()> {
     let cluster = with_two_former_members().await?;
     let (api, old) = (Api::of(cluster.node(0)), cluster.node(1));
@@ -152,7 +152,7 @@ async fn members_of_a_former_release_are_named_and_carry_the_notes_of_overrides(
 }
 
 #[tokio::test]
-#[ignore = "run by scripts/test.sh --upgrade"]
+#[ignore = "run by scripts/test.sh upgrade"]
 async fn members_of_a_former_release_follow_removals_with_causes_that_they_do_not_know() -> Result<()> {
     let cluster = with_two_former_members().await?;
     let (api, client) = (Api::of(cluster.node(0)), cluster.node(0).client().await?);

@@ -42,7 +42,7 @@ fn report(what: &str, mut times: Vec<Duration>) -> Duration {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn a_step_and_a_withdrawal_with_ten_thousand_listeners() -> Result<()> {
     let n: usize = std::env::var("ROLLOUT_LISTENERS").map_or(Ok(10_000), |n| n.parse())?;
     // The listeners share the processors with the node, and do not ping it as SDKs do. Neither must count as a failure.

@@ -2,8 +2,10 @@
 
 mod application;
 mod control;
+#[cfg(feature = "all")]
 mod cost;
 mod faults;
+#[cfg(feature = "all")]
 mod python;
 
 use std::time::Duration;

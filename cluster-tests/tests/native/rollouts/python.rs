@@ -174,13 +174,13 @@ async fn only_a_good_content_reaches_all_with_long_polls() -> Result<()> {
 }
 
 #[tokio::test]
-#[ignore = "run by scripts/test.sh --clients"]
+#[ignore = "run by scripts/test.sh interop"]
 async fn the_same_holds_over_grpc_while_the_leader_is_killed_at_each_step() -> Result<()> {
     only_a_good_content_reaches_all("grpc", 3).await
 }
 
 #[tokio::test]
-#[ignore = "run by scripts/test.sh --clients"]
+#[ignore = "run by scripts/test.sh interop"]
 async fn the_same_holds_with_long_polls_while_the_leader_is_killed_at_each_step() -> Result<()> {
     only_a_good_content_reaches_all("http", 3).await
 }

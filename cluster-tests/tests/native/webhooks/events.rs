@@ -1,5 +1,6 @@
 //! Which events arrive, what they say, and their signatures.
 
+#[cfg(feature = "all")]
 mod cost;
 
 use std::process::Command;
@@ -138,6 +139,7 @@ async fn each_change_of_a_configuration_arrives_in_order_with_its_md5_and_withou
     Ok(())
 }
 
+#[cfg(feature = "all")]
 #[tokio::test]
 async fn the_library_of_standard_webhooks_verifies_the_signatures_also_during_a_rotation() -> Result<()> {
     let (_cluster, api) = start(quick(1)).await;

@@ -6,6 +6,7 @@ mod clock_steps;
 mod events;
 mod failures;
 mod network;
+#[cfg(feature = "all")]
 mod previous_release;
 pub(crate) mod receiver;
 mod refusals;

@@ -16,7 +16,7 @@ use crate::api::Api;
 const PREVIOUS_PROGRAM: &str = "CLUSTER_TESTS_PREVIOUS_PROGRAM";
 
 #[tokio::test]
-#[ignore = "run by scripts/test.sh --upgrade"]
+#[ignore = "run by scripts/test.sh upgrade"]
 async fn no_event_is_skipped_until_all_members_are_upgraded() -> Result<()> {
     let previous = PathBuf::from(std::env::var_os(PREVIOUS_PROGRAM).context(PREVIOUS_PROGRAM)?);
     // The new members elect the leader, which sends the events.

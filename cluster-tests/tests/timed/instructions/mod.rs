@@ -1,6 +1,6 @@
 //! Counts the instructions that a node needs for each frequent request, and compares them with `baseline.json`.
 //!
-//! `scripts/test.sh --only renew-instructions` writes the baseline anew. `docs/reference/performance.md` says what is counted.
+//! `scripts/test.sh renew-instructions` writes the baseline anew. `docs/reference/performance.md` says what is counted.
 
 mod callgrind;
 mod raw_clients;
@@ -233,8 +233,8 @@ fn obstacle() -> Option<&'static str> {
     let has_avx2 = std::fs::read_to_string("/proc/cpuinfo").is_ok_and(|text| text.contains(" avx2"));
     if !cfg!(target_arch = "x86_64") || !has_avx2 {
         Some("the baseline is for Linux on x86-64 with AVX2")
-    } else if !binary::rollcall().ends_with("suite/rollcall") {
-        Some("the baseline is for the program that scripts/test.sh builds")
+    } else if !binary::rollcall().ends_with("release/rollcall") {
+        Some("the baseline is for the program of `scripts/test.sh build`")
     } else {
         None
     }
@@ -285,7 +285,7 @@ async fn no_hot_path_needs_more_instructions_than_its_baseline() -> Result<()> {
     ensure!(
         regressions.is_empty(),
         "too far above the baseline:\n{}\nIf that is the price of a change, commit the result of \
-         `scripts/test.sh --only renew-instructions`.",
+         `scripts/test.sh renew-instructions`.",
         regressions.join("\n")
     );
     Ok(())

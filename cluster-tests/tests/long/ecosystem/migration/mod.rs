@@ -153,19 +153,19 @@ async fn scenario(fault: Fault) -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --migration"]
+#[ignore = "run by scripts/test.sh migration"]
 async fn applications_move_there_and_back() -> Result<()> {
     scenario(Fault::None).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --migration"]
+#[ignore = "run by scripts/test.sh migration"]
 async fn applications_move_while_a_rollcall_node_is_killed() -> Result<()> {
     scenario(Fault::RollcallNodeKilled).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "run by scripts/test.sh --migration"]
+#[ignore = "run by scripts/test.sh migration"]
 async fn applications_move_while_a_nacos_node_restarts() -> Result<()> {
     scenario(Fault::NacosNodeRestarts(variable("NACOS_RESTART")?)).await
 }

@@ -41,7 +41,7 @@ async fn cpu_time(n_events: usize) -> Result<Duration> {
 }
 
 #[tokio::test]
-#[ignore = "run by scripts/test.sh --soak"]
+#[ignore = "run by scripts/test.sh soak"]
 async fn ten_times_the_events_cost_about_ten_times_the_cpu_time() -> Result<()> {
     let (few, many) = (cpu_time(1000).await?, cpu_time(10_000).await?);
     let ratio = many.div_duration_f64(few);
