@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds Rollcall with little optimisation, which is quick, and runs it on this machine: three nodes, or one with `--nodes 1`.
+# Builds Rollcall without optimisation, as the tests do, and runs it on this machine: three nodes, or one with `--nodes 1`.
 #
 # `--demo` fills the cluster with a small, living shop, so that the console has something to show.
 #
@@ -9,6 +9,7 @@
 # HTTP ports 8848, 8858, 8868, or from `--port N` on; gRPC ports 1000 higher. With `-- --dns-port N`, DNS ports are N,
 # N + 10 and so on. Ctrl-C ends all nodes. Needs cargo, unless ROLLCALL_BIN names a program that is already built. Uses curl if
 # installed.
+# Works with bash 3.2, as on macOS. Before 4.4, bash takes an empty array for an unset variable.
 set -euo pipefail
 
 usage() {
@@ -34,14 +35,15 @@ done
 [[ "$nodes" =~ ^[1-9]$ ]] || { echo "--nodes takes 1 to 9" >&2; exit 64; }
 [[ "$first" =~ ^[1-9][0-9]{0,4}$ && "$first" -le 64000 ]] || { echo "--port takes 1 to 64000" >&2; exit 64; }
 
-binary="${ROLLCALL_BIN:+$(realpath "$ROLLCALL_BIN")}"
+binary="${ROLLCALL_BIN:-}"
+[[ -z "$binary" || "$binary" == /* ]] || binary="$PWD/$binary"
 root="$(cd "$(dirname "$0")/.." && pwd)"
 cd "$root"
 if [ -z "$binary" ]; then
-    # A part of the TLS library is written in C.
-    (source scripts/lib.sh && needs cc gcc libc6-dev)
-    cargo build --profile quick --locked -p rollcall-server --no-default-features
-    binary="${CARGO_TARGET_DIR:-$root/target}/quick/rollcall"
+    command -v cargo >/dev/null || { echo "cargo is not installed: get Rust from https://rustup.rs" >&2; exit 1; }
+    [ -x "${CARGO_TARGET_DIR:-target}/debug/rollcall" ] ||
+        echo "The first build takes some minutes. Later starts and the tests reuse it." >&2
+    binary="$(source scripts/lib.sh && needs_c_toolchain && debug_program)"
 fi
 [ -x "$binary" ] || { echo "there is no program $binary" >&2; exit 64; }
 unset ROLLCALL_BIN # The program would read this variable as a setting.
@@ -71,7 +73,7 @@ end() {
     trap - EXIT INT TERM
     # The shop goes first, so that the nodes do not keep its instances for their next start.
     [ -z "$demo" ] || stop "$demo"
-    stop "${pids[@]}"
+    stop ${pids[@]+"${pids[@]}"}
 }
 trap end EXIT
 trap 'end; exit 0' INT TERM
@@ -79,7 +81,7 @@ trap 'end; exit 0' INT TERM
 # start I: starts node I in the background, and keeps its process id
 start() {
     local port=$((first + 10 * $1))
-    "$binary" --port "$port" --members "$members" "${flags[@]}" ${dns:+--dns-port $((dns + 10 * $1))} >>"$logs/node-$port.log" 2>&1 &
+    "$binary" --port "$port" --members "$members" ${flags[@]+"${flags[@]}"} ${dns:+--dns-port $((dns + 10 * $1))} >>"$logs/node-$port.log" 2>&1 &
     pids[$1]=$!
 }
 
@@ -100,7 +102,7 @@ done
 
 # is_ready PORT: asks the node with its own flags, which may change the address, the paths and TLS
 is_ready() {
-    "$binary" health --port "$1" --members "$members" "${flags[@]}" >/dev/null 2>&1
+    "$binary" health --port "$1" --members "$members" ${flags[@]+"${flags[@]}"} >/dev/null 2>&1
 }
 
 # Prints the status of a GET on 127.0.0.1, or nothing without an answer.
@@ -143,7 +145,7 @@ for ((i = 0; i < nodes; i++)); do
 done
 
 if $wants_demo; then
-    "$binary" demo --port "$first" --members "$members" "${flags[@]}" >"$logs/demo.out" 2>"$logs/demo.log" &
+    "$binary" demo --port "$first" --members "$members" ${flags[@]+"${flags[@]}"} >"$logs/demo.out" 2>"$logs/demo.log" &
     demo=$!
     # It prints one line when the shop is open, and ends by itself if it cannot open it.
     until [ -s "$logs/demo.out" ]; do
@@ -158,7 +160,7 @@ fi
 
 # setting KEY: prints the value that the nodes have
 setting() {
-    "$binary" settings --port "$first" --members "$members" "${flags[@]}" 2>/dev/null | sed -n "s/^$1 = \"\([^\"]*\)\".*/\1/p"
+    "$binary" settings --port "$first" --members "$members" ${flags[@]+"${flags[@]}"} 2>/dev/null | sed -n "s/^$1 = \"\([^\"]*\)\".*/\1/p"
 }
 context="$(setting context_path)"
 context="${context%/}"
