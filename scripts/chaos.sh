@@ -41,9 +41,10 @@ while [ $# -gt 0 ]; do
   shift
 done
 
-# The load program uses an optimised profile too, so that it is not slower than the nodes.
-[ -n "${ROLLCALL_BIN:-}" ] && [ -n "${CHAOS_BIN:-}" ] || build_soak >&2
-export ROLLCALL_BIN=${ROLLCALL_BIN:-$target/soak/rollcall}
+ROLLCALL_BIN=${ROLLCALL_BIN:-$(optimised_program)}
+export ROLLCALL_BIN
+# The load program is optimised too, so that it is not slower than the nodes.
+[ -n "${CHAOS_BIN:-}" ] || cargo build --release --locked -p cluster-tests --bin chaos >&2
 if [ ${#sdks[@]} -gt 0 ]; then
   consumers=$(scripts/clients.sh "${sdks[@]}")
   while IFS= read -r line; do args+=(--consumer "$line"); done <<<"$consumers"
@@ -91,7 +92,7 @@ fi
 
 # Each gRPC provider needs an open connection.
 ulimit -n "$(ulimit -H -n)"
-"${CHAOS_BIN:-$target/soak/chaos}" "${args[@]}" &
+"${CHAOS_BIN:-$target/release/chaos}" "${args[@]}" &
 driver=$!
 status=0
 wait "$driver" || status=$?

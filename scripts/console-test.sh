@@ -25,8 +25,7 @@ done
 needs curl curl
 CHROMIUM=$(chromium_program)
 if [ -z "${ROLLCALL_BIN:-}" ]; then
-  build_soak
-  ROLLCALL_BIN=$target/soak/rollcall
+  ROLLCALL_BIN=$(optimised_program)
 fi
 ROLLCALL_BIN=$(realpath "$ROLLCALL_BIN")
 export CHROMIUM ROLLCALL_BIN

@@ -8,8 +8,7 @@
 source "$(dirname "$0")/lib.sh"
 
 if [ -z "${ROLLCALL_BIN:-}" ]; then
-  build_soak
-  ROLLCALL_BIN=$target/soak/rollcall
+  ROLLCALL_BIN=$(optimised_program)
 fi
 tools=$(scripts/dns-clients.sh)
 exec python3 bench/dns.py "$ROLLCALL_BIN" "$tools" "$@"

@@ -31,8 +31,7 @@ tools=$(conda_programs kubernetes-1.34 kubernetes-{server,node,client}=1.34 etcd
 helm=$(helm_program)
 python=$(venv client-grpc cluster-tests/clients/python/requirements-grpc.txt)/bin/python
 java=$(scripts/clients.sh java-application | sed -n 's/.*java-application=//p')
-[ -n "${ROLLCALL_BIN:-}" ] || build_soak
-program=${ROLLCALL_BIN:-$target/soak/rollcall}
+program=${ROLLCALL_BIN:-$(optimised_program)}
 former_program=${CLUSTER_TESTS_FORMER_PROGRAM:-$(release_program $former)}
 
 dir=$(mktemp -d -t rollcall-kubernetes.XXXXXX)

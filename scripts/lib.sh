@@ -6,7 +6,8 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 # Tools and virtual environments of this project. Never committed, and safe to delete.
 cache=$PWD/.cache
 # The target directory of cargo.
-target=${CARGO_TARGET_DIR:-$PWD/target}
+target=${CARGO_TARGET_DIR:-target}
+[[ $target == /* ]] || target=$PWD/$target
 
 say() { printf '\n=== %s\n' "$*" >&2; }
 die() {
@@ -66,15 +67,22 @@ END
   printf '%s\n' "$dir/bin"
 )
 
-# cargo_suite COMMAND ARGUMENT...: runs cargo in the profile of the tests. It always selects the whole workspace: a part
-# would have other features, and compile its dependencies again.
-cargo_suite() {
-  RUSTC_WORKSPACE_WRAPPER=$PWD/scripts/rustc-for-tests cargo "$1" --locked --profile suite --workspace "${@:2}"
+needs_c_toolchain() {
+  needs cc gcc libc6-dev
+  needs make make
 }
 
-# Builds the program, and the load program of chaos.sh, for tests that measure.
-build_soak() {
-  cargo build --locked --profile soak -p rollcall-server -p cluster-tests --bin rollcall --bin chaos
+# debug_program: builds the program without optimisation, and prints its path. With a test program in the selection,
+# dependencies have the features of `cargo test --workspace`, so both share one build.
+debug_program() {
+  cargo build --workspace --locked --bin rollcall --test program >&2 || die "the program cannot be built"
+  printf '%s\n' "$target/debug/rollcall"
+}
+
+# optimised_program: builds the program as `cargo install` does, and prints its path
+optimised_program() {
+  cargo build --release --locked -p rollcall-server >&2 || die "the program cannot be built"
+  printf '%s\n' "$target/release/rollcall"
 }
 
 # pip_program: installs one pip for all virtual environments, and prints its path
@@ -83,8 +91,8 @@ pip_program() {
   if [ ! -x "$dir/bin/pip" ]; then
     command -v python3 >/dev/null || die "python3 is not installed"
     mkdir -p "$cache/venv"
-    { python3 -m venv "$dir" || { install_packages python3-venv && python3 -m venv --clear "$dir"; }; } >"$dir.log" 2>&1 ||
-      die "no virtual environment, see $dir.log"
+    python3 -m venv --clear "$dir" >"$dir.log" 2>&1 ||
+      die "Python cannot make a virtual environment, see $dir.log. Debian and Ubuntu need the package python3-venv"
   fi
   printf '%s\n' "$dir/bin/pip"
 }

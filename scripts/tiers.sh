@@ -1,0 +1,285 @@
+#!/usr/bin/env bash
+# What each tier of scripts/test.sh runs. That script calls this one with the name of a tier.
+# shellcheck source=scripts/lib.sh
+source "$(dirname "$0")/lib.sh"
+
+# An fsync can take seconds on a busy disk, so tests keep their files in memory if there is room.
+work=$(mktemp -d)
+if read -r free options < <(findmnt -bnf -o AVAIL,OPTIONS /dev/shm) && ((free > 4 << 30)) && [[ $options != *noexec* ]]; then
+  rmdir "$work"
+  work=$(mktemp -d -p /dev/shm)
+fi
+on_disk=$(mktemp -d)
+trap 'rm -rf "$work" "$on_disk"' EXIT
+
+# cargo_test ARGUMENT...: runs tests. Most of them wait for nodes, so two run for each core. A part of the workspace would have
+# other features, and compile its dependencies again.
+cargo_test() {
+  TMPDIR=$work RUST_TEST_THREADS=${RUST_TEST_THREADS:-$((2 * $(nproc)))} cargo test --workspace --locked --no-fail-fast "$@"
+}
+
+# all_tests ARGUMENT...: as cargo_test, with the tests of all tiers
+all_tests() { cargo_test --features cluster-tests/all "$@"; }
+
+# ignored_tests ARGUMENT... -- FILTER...: as all_tests, for ignored tests, one at a time and with their output
+ignored_tests() { RUST_TEST_THREADS=${RUST_TEST_THREADS:-1} all_tests "$@" --ignored --nocapture; }
+
+with_program() {
+  ROLLCALL_BIN=${ROLLCALL_BIN:-$(debug_program)}
+  export ROLLCALL_BIN
+}
+
+# For tiers that judge time and memory.
+with_optimised_program() {
+  ROLLCALL_BIN=${ROLLCALL_BIN:-$(optimised_program)}
+  export ROLLCALL_BIN CLUSTER_TESTS_JUDGE_SPEED=true
+}
+
+# skip_for LACK: ends the tier, unless the machine lacks nothing
+skip_for() {
+  [ -n "$1" ] || return 0
+  [ "${CI:-}" != true ] || die "CI must run this tier, but $1"
+  echo "skipped: $1"
+  exit 0
+}
+
+needs_root() {
+  [ "$(id -u)" = 0 ] || skip_for "it needs root"
+  unshare --net --mount --pid --fork true 2>/dev/null ||
+    skip_for "it needs namespaces for Docker and its networks, and this machine allows none"
+}
+
+# === Without root ===
+
+tier_compile() { cargo_test --no-run; }
+
+tier_default() {
+  local status=0
+  scripts/clients.sh python-grpc >/dev/null
+  tier_compile
+  with_program
+  cargo_test || status=$?
+  cargo_test --features cluster-tests/python --test clients -- --exact the_python_sdk_finds_its_way_over_grpc || status=$?
+  return $status
+}
+
+# The default tests that start no node.
+tier_unit() {
+  local path name programs=()
+  for path in crates/*/tests/*.rs crates/*/tests/*/main.rs; do
+    name=$(basename "${path%/main.rs}" .rs)
+    [ "$name" = servers ] || programs+=(--test "$name")
+  done
+  cargo_test --lib --bins "${programs[@]}"
+}
+
+tier_lint() {
+  scripts/check
+  "$(venv pytest scripts/requirements/pytest.txt)/bin/python" -B -m pytest -q -p no:cacheprovider bench/test_compare.py |
+    sed -E 's/^([0-9]+ (passed|failed))/bench: \1/'
+}
+
+tier_full() {
+  with_program
+  cargo_test --features cluster-tests/full --test cluster --test native --test hostile
+}
+
+tier_interop() {
+  PATH=$PATH:$(venv pytest scripts/requirements/pytest.txt)/bin
+  scripts/clients.sh --all >/dev/null
+  scripts/dns-clients.sh >/dev/null
+  scripts/identity-providers.sh slapd >/dev/null
+  scripts/identity-providers.sh oidc >/dev/null
+  with_program
+  all_tests --test native -- dns:: logins:: rollouts::python:: webhooks::events:: cli::free_ports::
+  ignored_tests --test native -- rollouts::python::
+  RUST_TEST_THREADS=$(nproc) all_tests --test clients -- --include-ignored
+  scripts/monitoring.sh "$ROLLCALL_BIN"
+  scripts/api-schema.sh "$ROLLCALL_BIN"
+}
+
+tier_console() {
+  with_program
+  scripts/console-test.sh
+}
+
+tier_ecosystem() {
+  scripts/ecosystem.sh >/dev/null
+  scripts/identity-providers.sh keycloak >/dev/null
+  with_program
+  ignored_tests --test long -- ecosystem:: --skip migration::
+  ignored_tests --test native -- logins::keycloak::
+}
+
+# 9fd9bf0 is the oldest release whose members work beside today's.
+tier_upgrade() {
+  CLUSTER_TESTS_FORMER_PROGRAM=${CLUSTER_TESTS_FORMER_PROGRAM:-$(release_program 9fd9bf0)}
+  CLUSTER_TESTS_PREVIOUS_PROGRAM=${CLUSTER_TESTS_PREVIOUS_PROGRAM:-$(release_program 9b1b697)}
+  CLUSTER_TESTS_LAST_PROGRAM=${CLUSTER_TESTS_LAST_PROGRAM:-$(release_program e44712bc)}
+  export CLUSTER_TESTS_FORMER_PROGRAM CLUSTER_TESTS_PREVIOUS_PROGRAM CLUSTER_TESTS_LAST_PROGRAM
+  with_program
+  RUST_TEST_THREADS=$(nproc) ignored_tests --test cluster --test native -- \
+    rolling_upgrade:: naming::members:: webhooks::previous_release:: bridge::preflight::
+  # Members of this version and of a test-only next one replace each other, forwards and back.
+  cargo test --locked -p rollcall-distro --features next-format --test replication --test formats
+}
+
+tier_rnacos() {
+  RNACOS_BIN=$(rnacos_program dev)
+  export RNACOS_BIN
+  with_program
+  cargo_test --test servers -- --ignored --nocapture rnacos::
+}
+
+tier_migration() {
+  [ -n "${NACOS_ADDRESSES:-}" ] || die "set NACOS_ADDRESSES, see cluster-tests/ecosystem/README.md"
+  local skipped=()
+  if [ -z "${NACOS_RESTART:-}" ]; then
+    echo "skipped: without NACOS_RESTART, no node of Nacos restarts"
+    skipped=(--skip a_nacos_node_restarts)
+  fi
+  scripts/ecosystem.sh >/dev/null
+  with_program
+  ignored_tests --test long -- ecosystem::migration:: mirror:: "${skipped[@]}"
+}
+
+# The simulation of whole nodes reads its range of seeds from SIM_PART. The shorter ones are dealt out to the parts.
+tier_sim() {
+  local part=${SIM_PART:-1/1} number=0
+  simulate() { cargo test --locked --profile sim -p "rollcall-$1" --test "$2" -- --nocapture "${@:3}"; }
+  deal() { ((number++ % ${part#*/} + 1 != ${part%/*})) || simulate "$@"; }
+  simulate node simulation --ignored
+  deal client simulation --ignored
+  deal consensus group --ignored
+  MIRROR_SEEDS=2000 deal mirror simulation random_runs::
+  ROLLOUT_SEEDS=20000 deal rollout simulation no_fault
+  ROLLCALL_FUZZ_RUNS=1000000 deal fuzz mutate
+}
+
+# === With the optimised program ===
+
+tier_build() { optimised_program; }
+
+# The tests with real nodes once more, now with their bounds on time and memory, and those that only measure.
+tier_performance() {
+  needs valgrind valgrind
+  with_optimised_program
+  cargo_test --features cluster-tests/full --test cluster --test native --test golden
+  RUST_TEST_THREADS=1 all_tests --test timed --test hostile -- --show-output
+  cargo_test --lib -- --ignored prometheus_targets::
+}
+
+tier_renew-instructions() {
+  needs valgrind valgrind
+  with_optimised_program
+  RENEW_INSTRUCTIONS=1 all_tests --test timed -- --nocapture instructions::
+}
+
+tier_hostile() {
+  with_optimised_program
+  ignored_tests --test hostile --
+}
+
+# The long tests mostly wait, so they run at the same time. Those that measure run alone.
+tier_soak() {
+  with_optimised_program
+  RUST_TEST_THREADS=6 ignored_tests --test long -- soak::
+  ignored_tests --test timed --test cluster -- many_clients:: overload:: memory:: tls::
+  # Optimise the clients too. Otherwise these tests measure the clients instead of the nodes.
+  cargo test --locked --release -p cluster-tests --features all --test timed -- --ignored --nocapture --test-threads 1 _load::
+  ignored_tests --test native -- configurations::scale events::cost rollouts::cost ai::cost logins::cost
+  cargo test --locked --profile sim -p rollcall-journal --lib -- --ignored --nocapture
+  # Twenty rounds of all crashes instead of two, and ten times the power cuts.
+  STORE_ROUNDS=20 STORE_CUTS=400 cargo_test --test processes --test disk_faults
+}
+
+tier_console-scale() {
+  with_optimised_program
+  scripts/console-test.sh --long
+}
+
+# === As root ===
+
+# in_docker PROGRAM NEXT GROUP...: runs these groups of cluster-tests/deploy/run.py, with images that have these programs
+in_docker() {
+  local python
+  needs curl curl
+  python=$(venv client-grpc cluster-tests/clients/python/requirements-grpc.txt)/bin/python
+  scripts/docker-engine.sh "$1" "$2" "$python" cluster-tests/deploy/run.py "${@:3}"
+}
+
+# test_package PROGRAM: installs the Debian package with this program in a container with systemd
+test_package() {
+  local system
+  system=$(debian_system)
+  needs systemd-nspawn systemd-container
+  python3 cluster-tests/deploy/package.py "$system" "$1"
+}
+
+# The compose cluster and one test in a browser, without an optimised build.
+tier_smoke() {
+  needs_root
+  with_program
+  in_docker "$ROLLCALL_BIN" - compose
+  scripts/console-test.sh -g 'task 9:'
+}
+
+tier_deploy() {
+  local python
+  HELM=$(helm_program)
+  export HELM
+  python=$(venv chart cluster-tests/deploy/requirements-chart.txt)/bin/python
+  "$python" -B cluster-tests/deploy/chart_guards.py
+  needs_root
+  needs ip iproute2
+  with_optimised_program
+  unshare --net --mount "$python" -B cluster-tests/deploy/chart.py "$ROLLCALL_BIN"
+  ignored_tests --test native -- dns::resolvers::
+  DPKG_DEB_COMPRESSOR_TYPE=none scripts/release.sh --program "$ROLLCALL_BIN" --into "$on_disk/dist"
+  RELEASE_FILES=$on_disk/dist in_docker "$ROLLCALL_BIN" - compose image release manifests
+  test_package "$ROLLCALL_BIN"
+}
+
+tier_chaos() {
+  local log=$cache/logs/chaos-without-gate.log
+  needs_root
+  with_optimised_program
+  scripts/chaos.sh
+  if scripts/chaos.sh --quick --without-gate --scenario slow-start >"$log" 2>&1 || ! grep -q '^slow-start: short lists: ' "$log"; then
+    die "nodes served too early, and the checker did not find it"
+  fi
+  echo "chaos: 1 passed, 0 failed; nodes served too early, and the checker found it"
+}
+
+tier_kubernetes() {
+  needs_root
+  skip_for "$(scripts/mini-cluster.sh lack)"
+  scripts/kubernetes.sh
+}
+
+# The tests of the image, but the Dockerfile builds the program from a clone. Also updates a cluster to a test-only version
+# that speaks a newer format to other members.
+tier_image() {
+  needs_root
+  cargo build --locked -p rollcall-server -p rollcall-distro --bin rollcall --features rollcall-distro/next-format \
+    --target-dir "$target/next-format"
+  git clone --quiet . "$on_disk/rollcall"
+  ln -s "$cache" "$on_disk/rollcall/.cache"
+  cd "$on_disk/rollcall"
+  in_docker - "$target/next-format/debug/rollcall" compose image manifests
+}
+
+tier_release() {
+  local url=file://$PWD
+  needs_root
+  scripts/release.sh --into "$on_disk"
+  (cd "$on_disk" && sha256sum --check --quiet SHA256SUMS && tar -xzf rollcall-[0-9]*-linux-*.tar.gz --strip-components 1)
+  unshare --net python3 cluster-tests/deploy/archive.py "$on_disk/rollcall"
+  test_package "$on_disk/rollcall"
+  RELEASE_FILES=$on_disk in_docker "$on_disk/rollcall" - release
+  # Installs the last commit from outside, and lets it serve.
+  (cd / && cargo install --locked --git "$url" --root "$on_disk/installed" rollcall-server)
+  unshare --net python3 cluster-tests/deploy/installed.py "$on_disk/installed/bin/rollcall" "$(git rev-parse --short=7 HEAD)"
+}
+
+"tier_$1"
