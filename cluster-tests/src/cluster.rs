@@ -231,9 +231,6 @@ impl ClusterBuilder {
                 .collect();
             args.extend(["--peer-addresses".to_owned(), routes.join(",")]);
         }
-        if !speed::is_judged() {
-            args.extend(["--busy-after".to_owned(), "0s".to_owned()]);
-        }
         if let Ok(more) = std::env::var(MORE_FLAGS) {
             args.extend(more.split_whitespace().map(String::from));
         }
@@ -244,6 +241,9 @@ impl ClusterBuilder {
                 .filter(|(node, _)| *node == i)
                 .flat_map(|(_, f)| f.clone()),
         );
+        if !speed::is_judged() && !args.iter().any(|arg| arg.starts_with("--busy-after")) {
+            args.extend(["--busy-after".to_owned(), "0s".to_owned()]);
+        }
         Ok(args)
     }
 }

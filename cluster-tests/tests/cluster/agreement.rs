@@ -93,6 +93,7 @@ async fn members_that_hold_the_same_agree_and_a_dead_one_is_named() -> Result<()
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn a_silent_member_leaves_it_unknown_after_one_short_wait_in_time() -> Result<()> {
     let cluster = Cluster::start(3).await;
@@ -117,6 +118,7 @@ async fn a_silent_member_leaves_it_unknown_after_one_short_wait_in_time() -> Res
     ensure_within("the comparison", took, Duration::from_secs(5))
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn what_is_no_address_is_a_usage_error_and_nodes_that_are_not_there_agree_on_nothing() -> Result<()> {
     for wrong in [
@@ -143,6 +145,7 @@ async fn what_is_no_address_is_a_usage_error_and_nodes_that_are_not_there_agree_
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn nodes_that_hold_something_else_differ_by_service() -> Result<()> {
     // Two nodes in separate clusters.

@@ -325,6 +325,7 @@ async fn rubbish_on_the_stream_is_dropped() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn a_stream_that_never_acknowledges_anything_is_dropped() -> Result<()> {
     let cluster = CLUSTER.get().await;

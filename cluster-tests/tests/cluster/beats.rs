@@ -321,6 +321,7 @@ async fn kf_035_beats_do_not_change_weight_and_metadata() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn kf_036_the_cluster_in_the_beats_json_counts() -> Result<()> {
     let cluster = CLUSTER.get().await;
@@ -351,6 +352,7 @@ async fn kf_036_the_cluster_in_the_beats_json_counts() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn kf_037_beats_name_the_group_apart_or_before_the_name() -> Result<()> {
     let cluster = CLUSTER.get().await;
@@ -385,6 +387,7 @@ async fn kf_037_beats_name_the_group_apart_or_before_the_name() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn kf_043_two_instances_go_one_after_the_other() -> Result<()> {
     let cluster = CLUSTER.get().await;

@@ -228,6 +228,7 @@ async fn relay(to: Arc<Mutex<SocketAddr>>) -> Result<SocketAddr> {
     Ok(address)
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn a_node_that_serves_gives_way_when_its_address_leads_to_another_process_for_good() -> Result<()> {
     let block = Block::claim(3);

@@ -147,6 +147,7 @@ async fn a_removed_configuration_is_missing_at_every_node_at_once() -> Result<()
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_text_of_ten_megabytes_is_kept_to_the_byte() -> Result<()> {
     let cluster = Cluster::start(3).await;
@@ -284,6 +285,7 @@ fn md5_of_number(number: u64) -> String {
     digest.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn whatever_fails_every_listener_ends_with_the_newest_text() -> Result<()> {
     let cluster = Arc::new(Cluster::builder(3).proxied().start().await);
@@ -539,6 +541,7 @@ async fn post(http: &Http, query: &str) -> Result<Reply> {
     http.call(&format!("POST {V1}?group={GROUP}&{query}")).await
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn undo_takes_back_the_last_real_change_also_of_a_gray_release() -> Result<()> {
     let cluster = strict_node().await;

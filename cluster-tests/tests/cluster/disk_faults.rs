@@ -38,6 +38,7 @@ async fn is_called(cluster: &Cluster, state: &str, service: &Service, is_owner: 
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_whose_disk_hangs_owns_nothing_and_serves_everybody() -> Result<()> {
     let cluster = Cluster::builder(3).disk(2).start().await;

@@ -234,6 +234,7 @@ async fn a_rolling_restart_leaves_no_gap_in_any_list() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_hung_node_leaves_no_gap_in_any_list() -> Result<()> {
     let cluster = Cluster::start(3).await;
@@ -284,6 +285,7 @@ struct Written {
 
 /// A member hangs. Clients that write through other members wait for it once, for half a second, and no write is
 /// refused. The test prints the times.
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn writes_pass_a_hung_owner_after_one_time_out_in_time() -> Result<()> {
     const WRITERS: u16 = 8;
@@ -436,17 +438,20 @@ async fn blames_nobody_after_a_freeze(n_nodes: usize) -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn kf_040_a_single_node_that_was_frozen_blames_nobody() -> Result<()> {
     blames_nobody_after_a_freeze(1).await
 }
 
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn kf_040_a_member_that_was_frozen_blames_nobody() -> Result<()> {
     blames_nobody_after_a_freeze(3).await
 }
 
 /// KF-084: a planned stop causes no missing instance.
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_terminated_node_stops_in_good_order() -> Result<()> {
     let cluster = Cluster::start(3).await;
@@ -538,6 +543,7 @@ async fn the_owner_of_a_dead_nodes_services_is_another_node() -> Result<()> {
 }
 
 /// KF-063: a client that loses its network without a word is removed everywhere within 45 s.
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn a_client_whose_network_is_cut_without_a_word_is_gone() -> Result<()> {
     let cluster = Cluster::start(3).await;
@@ -680,6 +686,7 @@ async fn a_deregistered_instance_does_not_come_back_from_an_older_copy_on_disk()
     restart_after_a_deregistration(3).await
 }
 
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread")]
 async fn a_deregistered_instance_does_not_come_back_while_its_member_stays_down() -> Result<()> {
     restart_after_a_deregistration(2).await

@@ -110,6 +110,7 @@ async fn a_fourth_node_joins_by_edited_files_and_nothing_flaps() -> Result<()> {
 }
 
 /// KF-075, for a node that is removed.
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn a_node_that_all_files_drop_sends_its_clients_on_and_may_come_back() -> Result<()> {
     let cluster = Cluster::builder(3).member_file().start().await;
@@ -219,6 +220,7 @@ async fn members_that_are_dropped_together_do_not_go_on_by_themselves() -> Resul
 }
 
 /// KF-081: the others connect to a member that is down until it is removed from the list, and then no more.
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn a_member_that_is_down_is_left_alone_once_it_is_out() -> Result<()> {
     let cluster = Cluster::builder(3).member_file().start().await;

@@ -67,6 +67,7 @@ async fn connections(https: &[Http]) -> Result<Vec<u64>> {
 
 /// Two members have all connections and one has none. The members balance them without any request, a few clients at a
 /// time, and no instance is missing from any list.
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn connections_even_out_by_themselves() -> Result<()> {
     let cluster = Cluster::builder(3)
@@ -156,6 +157,7 @@ async fn a_node_in_a_minority_sends_its_clients_to_the_others() -> Result<()> {
 }
 
 /// A node whose other members are dead, not cut off, moves no client.
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_last_node_of_three_keeps_its_clients() -> Result<()> {
     let cluster = Cluster::start(3).await;

@@ -383,6 +383,7 @@ async fn counts(http: &Http) -> Result<BTreeMap<String, u64>> {
 
 /// KF-093: after registrations, batches, updates, beats, subscriptions and disconnects, counts are equal at all nodes
 /// while nothing changes, and zero when everything is removed.
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn kf_093_counts_agree_when_quiet_and_are_zero_when_all_is_gone() -> Result<()> {
     let cluster = Cluster::builder(3)

@@ -176,6 +176,7 @@ async fn no_list_is_short_after_all_nodes_were_killed() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_with_an_empty_disk_serves_no_list_without_persistent_instances() -> Result<()> {
     let cluster = Cluster::start(3).await;
@@ -248,6 +249,7 @@ async fn both_kinds_from_two_sides_of_a_cut_stay_and_the_younger_one_gets_no_mor
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn health_follows_the_status_that_an_instance_answers() -> Result<()> {
     let cluster = CLUSTER.get().await;

@@ -91,6 +91,7 @@ pub(crate) async fn copied(cluster: &Cluster) {
     }
 }
 
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread")]
 async fn with_a_copy_the_lists_are_there_and_each_row_waits_for_its_client_in_time() -> Result<()> {
     let cluster = Cluster::builder(3)
@@ -146,6 +147,7 @@ async fn the_first_start_of_a_cluster_does_not_wait_for_copies() -> Result<()> {
 }
 
 /// Two nodes have new disks and start first. They must not serve without the data of the third.
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread")]
 async fn nodes_without_a_copy_wait_for_the_one_that_has_it() -> Result<()> {
     let cluster = Cluster::builder(3).start().await;
@@ -206,6 +208,7 @@ async fn a_damaged_copy_does_not_stop_the_start() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread")]
 async fn a_late_snapshot_brings_back_nothing_that_was_deregistered_meanwhile() -> Result<()> {
     let (cluster, service) = (Cluster::start(3).await, Service::unique("late"));

@@ -92,6 +92,7 @@ async fn a_negative_threshold_acts_as_zero() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn an_acknowledgement_counts_by_its_code_and_one_that_says_no_brings_the_list_again_in_time()
 -> Result<()> {

@@ -281,6 +281,7 @@ async fn kf_009_a_persistent_registration_of_an_ephemeral_service_is_refused() -
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn kf_010_a_service_that_is_used_again_while_it_is_cleaned_up_is_not_lost() -> Result<()> {
     let life = Duration::from_millis(300);
@@ -359,6 +360,7 @@ async fn kf_012_a_connection_holds_one_registration_and_http_holds_rows() -> Res
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn kf_013_a_first_registration_is_listed_at_once() -> Result<()> {
     let cluster = CLUSTER.get().await;
@@ -456,6 +458,7 @@ async fn kf_015_a_connection_that_the_node_dropped_gets_301() -> Result<()> {
     cluster.node(0).http().list(&service).await?.expect(&NOBODY)
 }
 
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn kf_016_registrations_right_after_the_setup_are_taken() -> Result<()> {
     // Services of 25 instances, so that subscribers do not get 500 lists of 500 instances.
@@ -487,6 +490,7 @@ async fn kf_016_registrations_right_after_the_setup_are_taken() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn kf_064_clients_that_close_right_after_a_registration_leave_nothing() -> Result<()> {
     let cluster = CLUSTER.get().await;
@@ -519,6 +523,7 @@ async fn kf_064_clients_that_close_right_after_a_registration_leave_nothing() ->
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn clients_that_come_and_go_leave_nothing_behind() -> Result<()> {
     let cluster = Cluster::start(1).await;

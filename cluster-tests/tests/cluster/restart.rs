@@ -75,6 +75,7 @@ async fn watch_start(node: &Node, services: &[(Service, Vec<String>)]) -> Result
 }
 
 /// KF-069: a starting node returns no incomplete list and is not ready before it has all data.
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_restarted_node_is_not_ready_until_it_holds_all_20000_instances() -> Result<()> {
     let cluster = Cluster::start(3).await;
@@ -111,6 +112,7 @@ async fn a_restarted_node_is_not_ready_until_it_holds_all_20000_instances() -> R
 }
 
 /// KF-069: a starting node returns no incomplete list and is not ready before it has all data.
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_that_cannot_reach_the_others_serves_no_list_until_the_bound_of_the_gate() -> Result<()> {
     const PAUSE: Duration = Duration::from_secs(30);
@@ -342,6 +344,7 @@ async fn a_whole_cluster_that_starts_again_takes_its_clients_back() -> Result<()
 }
 
 /// KF-071: an empty node can load more than 20 MB.
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_restarted_node_takes_over_20_megabytes() -> Result<()> {
     let cluster = Cluster::start(3).await;

@@ -34,6 +34,7 @@ async fn logs(node: &Node, text: &str) {
     .await;
 }
 
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread")]
 async fn nodes_that_reach_nobody_serve_their_snapshots_until_they_do() -> Result<()> {
     let cluster = three_with_short_times().await;

@@ -101,6 +101,7 @@ async fn a_short_jump_ahead_of_all_clocks_ends_nothing_and_leaves_no_wrong_date(
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn a_member_whose_clock_has_jumped_brings_back_no_early_end_and_no_wrong_time() -> Result<()> {
     let clock = WallClock::prepare()?;
@@ -125,6 +126,7 @@ async fn a_member_whose_clock_has_jumped_brings_back_no_early_end_and_no_wrong_t
     assert_is_now(&json!(time.to_string()))
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn a_jump_or_a_start_with_a_fast_clock_deletes_no_history() -> Result<()> {
     let (cluster, clock) = start(1, 0).await?;
@@ -178,6 +180,7 @@ async fn after_a_step_back_waits_last_as_long_as_asked_and_dates_are_right() -> 
     assert_is_now(&set(&api, 4, "quarantine", "1s").await?["until"])
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn a_short_jump_ahead_ends_no_token_and_prolongs_none() -> Result<()> {
     let clock = WallClock::prepare()?;

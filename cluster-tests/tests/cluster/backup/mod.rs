@@ -6,8 +6,11 @@
 //! | `saved_files.rs` | backups as editors, shells and pipes pass them on |
 //! | `round_trip.rs` | that any accepted data come back the same |
 
+#[cfg(feature = "full")]
 mod recipes;
+#[cfg(feature = "full")]
 mod round_trip;
+#[cfg(feature = "full")]
 mod saved_files;
 
 use std::fs;
@@ -282,6 +285,7 @@ async fn what_cannot_be_restored_is_refused_in_one_line_and_changes_nothing() ->
 }
 
 /// The way out that `docs/operate/recovery.md` describes, step by step as the messages say.
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_store_that_has_lost_most_disks_begins_anew_with_the_data_of_one_node() -> Result<()> {
     let cluster = settings(3).flag("--awaits-import", "true").start().await;
@@ -353,6 +357,7 @@ async fn a_store_that_has_lost_most_disks_begins_anew_with_the_data_of_one_node(
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn the_longest_texts_come_back_however_long_their_lines_are() -> Result<()> {
     const LONGEST: usize = 1 << 20;

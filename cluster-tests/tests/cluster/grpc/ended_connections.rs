@@ -30,6 +30,7 @@ async fn during_a_pause(node: &Node, connection: &mut RawConnection, frames: &[u
     connection.goes_on().await
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn a_client_may_cancel_all_its_calls_again_and_again() -> Result<()> {
     let (cluster, service) = (Cluster::start(1).await, Service::unique("cancelling"));

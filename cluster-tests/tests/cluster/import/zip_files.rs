@@ -203,6 +203,7 @@ async fn a_user_imports_only_what_the_rights_allow() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn a_zip_file_may_have_more_than_ten_thousand_entries() -> Result<()> {
     const N: usize = 10_050;

@@ -52,7 +52,9 @@ async fn unpacked(data_dir: &Path, settings: ClusterBuilder) -> Result<Cluster> 
 /// time. Each block of the changes has a time too.
 fn as_if_just_written(file: &mut [u8], has_blocks: bool) -> Result<()> {
     const HEAD: usize = 32;
+    const VERSION: usize = 7;
     const BLOCK_HEAD: usize = 56;
+    const RECORD_HEAD: usize = 12;
     static NOW: std::sync::LazyLock<Duration> =
         std::sync::LazyLock::new(|| SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default());
     let now = u64::try_from(NOW.as_millis())?.to_le_bytes();
@@ -63,12 +65,22 @@ fn as_if_just_written(file: &mut [u8], has_blocks: bool) -> Result<()> {
     };
     renew(&mut file[..HEAD], 8);
     let mut at = HEAD;
+    let length_at =
+        |file: &[u8], at: usize| anyhow::Ok(u32::from_le_bytes(file[at..at + 4].try_into()?) as usize);
     while has_blocks && at < file.len() {
-        renew(&mut file[at..at + BLOCK_HEAD], 0);
-        at += BLOCK_HEAD;
+        if file[VERSION] == 1 {
+            renew(&mut file[at..at + BLOCK_HEAD], 0);
+            at += BLOCK_HEAD;
+        } else {
+            // The first record of the block begins with the time.
+            let length = length_at(file, at)?;
+            let (head, record) = file[at..at + RECORD_HEAD + length].split_at_mut(RECORD_HEAD);
+            record[..8].copy_from_slice(&now);
+            head[4..].copy_from_slice(&xxh3_64(record).to_le_bytes());
+        }
         loop {
-            let length = u32::from_le_bytes(file[at..at + 4].try_into()?) as usize;
-            at += 12 + length;
+            let length = length_at(file, at)?;
+            at += RECORD_HEAD + length;
             if length == 0 {
                 break;
             }

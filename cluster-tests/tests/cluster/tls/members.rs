@@ -105,6 +105,7 @@ async fn change_node_by_node(steps: [String; 4]) -> Result<Cluster> {
     Ok(cluster)
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn a_running_cluster_moves_to_tls_node_by_node() -> Result<()> {
     let steps = ["off", "accepted", "used", "required"].map(|mode| with_secret(OLD, mode));
@@ -119,6 +120,7 @@ async fn a_running_cluster_moves_to_tls_node_by_node() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn a_running_cluster_changes_its_secret_node_by_node() -> Result<()> {
     let step =

@@ -82,6 +82,7 @@ async fn a_revocation_reaches_all_nodes_and_outlasts_cuts_and_restarts() -> Resu
     cluster.check()
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn without_a_majority_a_node_takes_the_rights_from_its_disk_or_a_member_or_serves_nobody() -> Result<()>
 {

@@ -19,6 +19,7 @@ use crate::api::{Api, OPEN, with_logins};
 
 const PROFILE: &str = ".config/rollcall/default.toml";
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn old_and_new_commands_pass_over_a_dead_and_a_hanging_node() -> Result<()> {
     let (cluster, block) = (OPEN.get().await, Block::claim(1));

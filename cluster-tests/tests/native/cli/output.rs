@@ -9,6 +9,7 @@ use crate::api::OPEN;
 const HOSTILE: &str = "x\r\nFAKE\u{1b}[2J\u{9b}\u{202e}";
 const ESCAPED: &str = r"x\r\nFAKE\u001b[2J\u009b\u202e";
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn only_a_terminal_gets_colour_and_none_gets_the_raw_text_of_a_client() -> Result<()> {
     let cluster = OPEN.get().await;

@@ -7,6 +7,7 @@ use rustix::process::Signal;
 use super::shell::Shell;
 use crate::api::OPEN;
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn all_instances_of_one_machine_are_found_hidden_and_shown_again() -> Result<()> {
     let cluster = OPEN.get().await;
@@ -212,6 +213,7 @@ async fn a_service_that_nobody_has_registered_is_told_from_one_that_is_down() ->
     shell.shows("rollcall why invoicing", &told).await
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn register_and_watch_outlast_their_node_and_lists_name_it() -> Result<()> {
     let cluster = Cluster::start(3).await;

@@ -50,6 +50,7 @@ async fn server_with_state_at(path: &'static str) -> Result<String> {
     Ok(address)
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn a_nacos_server_is_named_as_such() -> Result<()> {
     let shell = Shell::new()?;

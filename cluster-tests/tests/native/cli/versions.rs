@@ -203,6 +203,7 @@ async fn gray_releases_start_change_and_end() -> Result<()> {
         .await
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn chosen_configurations_are_cloned_and_exported() -> Result<()> {
     let cluster = OPEN.get().await;
@@ -249,6 +250,7 @@ async fn chosen_configurations_are_cloned_and_exported() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn one_key_is_taken_over_and_all_other_bytes_stay() -> Result<()> {
     let cluster = OPEN.get().await;

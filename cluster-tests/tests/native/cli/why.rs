@@ -81,6 +81,7 @@ async fn a_replacement_and_the_removal_by_an_operator_are_no_shutdown() -> Resul
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn the_weight_0_is_of_no_use_and_a_reached_threshold_is_named() -> Result<()> {
     let cluster = OPEN.get().await;
@@ -232,6 +233,7 @@ async fn refused_heartbeats_have_not_stopped() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn the_account_whose_end_has_removed_an_instance_is_named() -> Result<()> {
     for (command, fate) in [("lock", "locked"), ("remove", "removed")] {
@@ -288,6 +290,7 @@ async fn subscribers_that_look_in_another_cluster_or_namespace_are_told_where_th
     shell.shows(&why, &["It was deregistered", &place]).await
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn commands_find_an_address_of_ipv6_in_any_spelling() -> Result<()> {
     let cluster = OPEN.get().await;
@@ -321,6 +324,7 @@ async fn commands_find_an_address_of_ipv6_in_any_spelling() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn a_crashed_service_stays_a_problem_through_restarts_until_it_is_dismissed() -> Result<()> {
     let cluster = Cluster::builder(1).flag("--drain-time", "200ms").start().await;

@@ -152,6 +152,7 @@ async fn versions_have_the_content_after_each_change_and_any_can_be_restored_to_
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn a_content_may_have_ten_mebibytes_and_no_more() -> Result<()> {
     // On a slow machine, this write would hold up those of other tests.

@@ -256,6 +256,7 @@ async fn run(node: &Node, seed: u64) -> Result<Vec<String>> {
     Ok(seen)
 }
 
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn why_agrees_with_the_list_and_the_real_cause_after_each_step_of_random_histories() -> Result<()> {
     let cluster = never_busy().await;
@@ -270,6 +271,7 @@ async fn why_agrees_with_the_list_and_the_real_cause_after_each_step_of_random_h
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn a_large_service_is_counted_whole_and_its_early_troubles_come_first() -> Result<()> {
     let cluster = never_busy().await;

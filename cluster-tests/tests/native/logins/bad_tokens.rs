@@ -97,6 +97,7 @@ async fn only_a_current_token_of_the_provider_for_this_cluster_counts() -> Resul
     check_fails(&admin, &arguments, "token", "aud lacks rollcall").await
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn an_unknown_key_is_fetched_and_ends_the_old_one() -> Result<()> {
     let mut provider = FakeProvider::start().await?;

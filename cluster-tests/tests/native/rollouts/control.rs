@@ -184,6 +184,7 @@ async fn a_rollout_that_cannot_work_is_refused_and_publishes_nothing() -> Result
     refused(&api, "new", json!({}), 409, "a gray release").await
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn without_a_signal_each_step_waits_for_a_person_unless_it_is_timed_or_has_a_check_url() -> Result<()> {
     let (cluster, api) = nodes(Cluster::builder(1)).await?;

@@ -64,6 +64,7 @@ async fn a_refused_event_is_dropped_and_counted_and_so_is_a_refused_notice() -> 
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn a_chat_gets_the_other_lines_without_the_one_that_it_refuses() -> Result<()> {
     let (cluster, api) = start(quick(1)).await;

@@ -10,7 +10,7 @@ from node import Node
 # Values of the flags that do not take `1`.
 EXAMPLES = {
     "node": "localhost:1", "state": "healthy", "kind": "up", "since": "1h", "until": "1h", "for": "1h", "grace": "1s",
-    "metadata": "a=1", "type": "text", "policy": "skip", "wait": "1s", "overlap": "1h",
+    "metadata": "a=1", "type": "text", "policy": "skip", "wait": "1s", "overlap": "1h", "sort": "name", "language": "en",
     "webhooks type": "member.up", "webhooks format": "slack",
 }  # fmt: skip
 
