@@ -1,6 +1,6 @@
 """Tests of the released program: it needs no file of the system, and finds members by DNS. Needs a network of its own.
 
-    scripts/test.sh --only release
+    scripts/test.sh release
 """
 
 import pathlib

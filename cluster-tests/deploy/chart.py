@@ -1,6 +1,6 @@
 """Tests of the Helm chart: what it makes, and nodes that run with it. Needs a network and mounts of its own.
 
-    scripts/test.sh --only chart
+    scripts/test.sh deploy
 
 No Kubernetes runs here. The test does what Kubernetes would do: it writes the files and variables of each pod, gives
 the pods their names, and starts the program.

@@ -1,6 +1,6 @@
 """Tests of what keeps users of the Helm chart from losing data. They need no root and start no node.
 
-scripts/test.sh --only chart
+scripts/test.sh deploy
 """
 
 import sys

@@ -2,7 +2,7 @@
 
 Needs a network of its own.
 
-    scripts/test.sh --only release
+    scripts/test.sh release
 """
 
 import pathlib

@@ -1,6 +1,6 @@
 """Tests of the Debian package, in a container with systemd. Needs root.
 
-    scripts/test.sh --only deploy-full
+    scripts/test.sh deploy
 
 The container has a network of its own, and its changes are gone when it ends.
 """

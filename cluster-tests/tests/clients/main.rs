@@ -3,7 +3,7 @@
 //! starts the nodes, does what the program asks, and fails with the first failed scenario.
 //!
 //! `scripts/clients.sh` builds and installs the programs. If a client cannot be installed, its test fails.
-//! `scripts/test.sh --clients` runs the clients of the other languages.
+//! `scripts/test.sh` runs the Python client over gRPC, and its tier `interop` all clients.
 
 mod ai;
 mod dns;

@@ -1,7 +1,7 @@
 //! Tests of several minutes: default timeouts with real clocks, and memory, open files and processor time over many
 //! rounds.
 //!
-//! Only `scripts/test.sh --soak` runs these tests. They take about ten minutes. Other files test the same behaviour
+//! Only `scripts/test.sh soak` runs these tests. They take about ten minutes. Other files test the same behaviour
 //! with shorter times, and `crates/node/tests` in virtual time.
 
 use std::sync::Arc;

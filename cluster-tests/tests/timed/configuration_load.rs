@@ -1,4 +1,4 @@
-//! Many configurations, readers and listeners. Each test has a small size, and a large one for `scripts/test.sh --soak`, which
+//! Many configurations, readers and listeners. Each test has a small size, and a large one for `scripts/test.sh soak`, which
 //! prints the figures for docs/reference/performance.md.
 
 use std::sync::atomic::{AtomicUsize, Ordering};

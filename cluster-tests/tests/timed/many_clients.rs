@@ -1,5 +1,5 @@
 //! Many registrations at once, nodes that join under load, hundreds of subscribers, and the death of a node with many
-//! clients. Each test has a normal size, and a larger one for `scripts/test.sh --soak`.
+//! clients. Each test has a normal size, and a larger one for `scripts/test.sh soak`.
 
 use std::net::SocketAddr;
 use std::time::Duration;

@@ -1,5 +1,5 @@
 //! Many persistent instances: how fast the store takes them, how long a cluster with them needs to start, and what their
-//! health checks cost. `scripts/test.sh --soak` prints the figures for docs/reference/performance.md.
+//! health checks cost. `scripts/test.sh soak` prints the figures for docs/reference/performance.md.
 
 use std::fs::File;
 use std::io::Write;
