@@ -41,7 +41,7 @@ pub trait BodySchema {}
 impl<T> BodySchema for T {}
 
 #[cfg(test)]
-pub use JsonSchema as BodySchema;
+pub use schemars::JsonSchema as BodySchema;
 
 /// An endpoint as a value, for tables.
 #[derive(Clone, Copy, Debug)]
