@@ -114,7 +114,7 @@ async fn each_documented_backup_brings_back_passwords_and_machine_tokens() -> Re
     let token = fill(old.node(0)).await?;
     let daily = [
         recipe("operate/backup.md", "Back up")?,
-        recipe("operate/backup.md", "To lose everything but the backup")?,
+        recipe("operate/recovery.md", "All disks are lost")?,
     ];
     let recipes = [
         daily.concat(),
