@@ -19,14 +19,14 @@ const STAGING: &str = "demo-staging";
 const DOCUMENTATION_NETWORKS: [&str; 3] = ["192.0.2.", "198.51.100.", "203.0.113."];
 
 /// The running script. Dropping it ends the script, and waits for that.
-struct Script {
+pub(crate) struct Script {
     process: Child,
     output: String,
 }
 
 impl Script {
-    /// Returns when the script has printed its last line.
-    async fn start(place: &Place, dir: &Path) -> Result<Self> {
+    /// Runs `n_nodes` from the port of `place` on. Returns when the script has printed its last line.
+    pub(crate) async fn start(place: &Place, n_nodes: usize, dir: &Path) -> Result<Self> {
         let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("../scripts/run-cluster.sh");
         let (path, mut command) = (dir.join("output"), binary::command_of(&script));
         let file = std::fs::File::create(&path)?;
@@ -34,7 +34,7 @@ impl Script {
             .args([
                 "--demo",
                 "--nodes",
-                "1",
+                &n_nodes.to_string(),
                 "--port",
                 &place.port.to_string(),
                 "--",
@@ -66,7 +66,7 @@ impl Script {
     }
 
     /// The process ids that the script has printed.
-    fn children(&self) -> Vec<u32> {
+    pub(crate) fn children(&self) -> Vec<u32> {
         let lines = self.output.lines();
         lines
             .filter_map(|line| line.rsplit_once("pid ")?.1.parse().ok())
@@ -212,7 +212,7 @@ async fn check_configurations(http: &Http) -> Result<()> {
 async fn the_demo_shop_lives_as_long_as_the_script_and_a_second_run_keeps_edits() -> Result<()> {
     let (block, dir) = (Block::claim_on("127.0.0.1", 1), tempfile::tempdir()?);
     let (place, http) = (block.place(0), Http::new(block.place(0).http()));
-    let script = Script::start(place, dir.path()).await?;
+    let script = Script::start(place, 1, dir.path()).await?;
     let url = format!("console: http://127.0.0.1:{}/nacos/\n", place.port);
     assert!(script.output.contains(&url), "{}", script.output);
     check_first_rollout(&http).await?;
@@ -238,7 +238,7 @@ async fn the_demo_shop_lives_as_long_as_the_script_and_a_second_run_keeps_edits(
         assert!(test_kill_process(pid).is_err(), "{child} still runs");
     }
 
-    let _again = Script::start(place, dir.path()).await?;
+    let _again = Script::start(place, 1, dir.path()).await?;
     check_services(&http).await?;
     assert_eq!(orders_yaml(&http, "public").await?, "edited: true");
     assert_eq!(n_versions(&http).await?, 5);

@@ -22,13 +22,18 @@ pub(crate) fn blocks(document: &str, language: &str) -> Result<Vec<String>> {
     Ok(blocks.map(String::from).collect())
 }
 
-/// True for a word that differs from run to run: a date, a time of day, an age, or the address of a node.
-fn varies(word: &str) -> bool {
+/// Beginnings of dates, times of day, addresses of nodes, and addresses of the demo's instances.
+const VARYING: [&str; 4] = ["2030-", "03:", "127.0.0.1:", "192.0.2."];
+
+/// True if the word at this position differs from run to run. So do ages and the numbers of versions.
+fn varies(line: &[&str], at: usize) -> bool {
+    let word = line[at];
     let is_age = word.ends_with('s')
         && word
             .trim_start_matches('(')
             .starts_with(|c: char| c.is_ascii_digit());
-    is_age || word.starts_with("2030-") || word.starts_with("03:") || word.starts_with("127.0.0.1:")
+    let is_version = line[..at].last() == Some(&"version");
+    is_age || is_version || VARYING.iter().any(|start| word.starts_with(start))
 }
 
 /// Checks that the output has the lines of the document, in their order.
@@ -40,10 +45,7 @@ fn compare(output: &str, shown: &str) -> Result<()> {
         let wanted: Vec<_> = line.split_whitespace().collect();
         let fits = |words: Vec<&str>| {
             words.len() == wanted.len()
-                && wanted
-                    .iter()
-                    .zip(words)
-                    .all(|(wanted, word)| *wanted == word || varies(wanted))
+                && (0..words.len()).all(|at| wanted[at] == words[at] || varies(&wanted, at))
         };
         ensure!(lines.any(fits), "no line {line:?} in:\n{output}");
     }
@@ -58,11 +60,18 @@ async fn run_examples(document: &str, cluster: &Cluster) -> Result<usize> {
     shell
         .ok("printf '#!/bin/sh\\nwhile kill -0 $PPID; do sleep 1; done' >server; chmod +x server")
         .await?;
-    let mut text =
-        format!("\n{}", blocks(document, "console")?.concat()).replace('~', &shell.home().to_string_lossy());
+    let mut text = blocks(document, "console")?
+        .concat()
+        .replace('~', &shell.home().to_string_lossy());
     for (node, name) in cluster.nodes().iter().zip(["n1:8848", "n2:8848", "n3:8848"]) {
         text = text.replace(name, &node.address());
     }
+    run_session(&shell, &text).await
+}
+
+/// Runs each line that begins with `$`, and compares its output with the lines below it. Returns the number of commands.
+pub(super) async fn run_session(shell: &Shell, session: &str) -> Result<usize> {
+    let text = format!("\n{session}");
     let mut jobs: Vec<Job> = Vec::new();
     for example in text.split("\n$ ").skip(1) {
         let (line, shown) = example.split_once('\n').unwrap_or((example, ""));

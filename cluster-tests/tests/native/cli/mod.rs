@@ -11,5 +11,6 @@ mod register;
 mod services;
 pub(crate) mod shell;
 mod status;
+mod tutorial;
 mod versions;
 mod why;
