@@ -31,6 +31,7 @@ async fn lives(node: &Node) -> Result<()> {
 
 // === gRPC ===
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn a_body_that_is_no_json_is_refused() -> Result<()> {
     let cluster = CLUSTER.get().await;
@@ -684,6 +685,7 @@ async fn raw(address: SocketAddr, bytes: &[u8]) -> Result<String> {
     Ok(String::from_utf8_lossy(&answer).into_owned())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn bytes_that_are_no_protocol_do_no_harm_on_any_port() -> Result<()> {
     let cluster = CLUSTER.get().await;

@@ -158,6 +158,7 @@ async fn a_beat_makes_an_unhealthy_instance_healthy_again() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn kf_004_host_names_decline_and_deregister_as_addresses_do() -> Result<()> {
     let cluster = CLUSTER.get().await;
@@ -222,6 +223,7 @@ async fn kf_005_an_ipv6_address_can_be_registered_beaten_updated_and_removed() -
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn kf_006_one_address_in_three_clusters_is_three_rows() -> Result<()> {
     let cluster = CLUSTER.get().await;
@@ -297,6 +299,7 @@ async fn kf_034_a_registry_without_data_learns_instances_from_beats() -> Result<
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn kf_035_beats_do_not_change_weight_and_metadata() -> Result<()> {
     let cluster = CLUSTER.get().await;

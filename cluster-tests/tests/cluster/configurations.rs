@@ -669,6 +669,7 @@ async fn an_export_keeps_the_keys_of_encrypted_texts() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn a_full_disk_stops_neither_reads_nor_backups() -> Result<()> {
     let cluster = strict_node().await;

@@ -135,6 +135,7 @@ async fn a_node_whose_disk_hangs_owns_nothing_and_serves_everybody() -> Result<(
 
 /// A full disk stops the first start. The error says so, tells nobody to move a file away, and no file remains. Later a
 /// full disk stops nothing, and metrics show the problem. A node that ends then logs how much it could not store.
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_full_disk_stops_a_first_start_only_and_is_told() -> Result<()> {
     let cluster = Cluster::builder(1)

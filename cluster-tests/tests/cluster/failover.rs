@@ -206,6 +206,7 @@ async fn a_killed_node_leaves_no_gap_in_any_list() -> Result<()> {
 }
 
 /// KF-113: a rolling restart causes no missing instance.
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_rolling_restart_leaves_no_gap_in_any_list() -> Result<()> {
     let cluster = Cluster::start(3).await;
@@ -647,6 +648,7 @@ async fn a_client_deregisters_at_another_node_when_its_node_has_just_died() -> R
     cluster.node(0).http().list(&service).await?.expect(&NO_ADDRESS)
 }
 
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread")]
 async fn a_client_deregisters_at_another_node_when_its_node_hangs() -> Result<()> {
     let (cluster, service) = (with_long_grace().await, Service::unique("left"));
@@ -668,6 +670,7 @@ async fn a_client_deregisters_at_another_node_while_its_node_stops() -> Result<(
     deregister_elsewhere(&cluster, &service, &instances).await
 }
 
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread")]
 async fn a_client_deregisters_instances_that_came_from_the_disk() -> Result<()> {
     let (cluster, service) = (with_long_grace().await, Service::unique("left"));
@@ -681,6 +684,7 @@ async fn a_client_deregisters_instances_that_came_from_the_disk() -> Result<()> 
     deregister_elsewhere(&cluster, &service, &instances).await
 }
 
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread")]
 async fn a_deregistered_instance_does_not_come_back_from_an_older_copy_on_disk() -> Result<()> {
     restart_after_a_deregistration(3).await

@@ -199,6 +199,7 @@ async fn an_update_reaches_the_owner_through_every_node() -> Result<()> {
 }
 
 /// KF-085: beats at one node keep an instance healthy at all nodes.
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn a_beat_through_every_node_keeps_the_instance_alive() -> Result<()> {
     let cluster = CLUSTER.get().await;
@@ -291,6 +292,7 @@ async fn headers_of_a_forward_mean_nothing_on_the_public_port() -> Result<()> {
     accepted_by_owner(&cluster, &route).await
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn kf_066_nodes_that_disagree_about_the_members_serve_every_write() -> Result<()> {
     let cluster = Cluster::builder(3)

@@ -78,6 +78,7 @@ async fn members_may_be_host_names() -> Result<()> {
 }
 
 /// KF-077: members may have IPv6 addresses.
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn members_may_have_ipv6_addresses() -> Result<()> {
     each_holds_what_any_took("[::1]").await
@@ -197,6 +198,7 @@ async fn stays_out(settings: ClusterBuilder) -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn a_member_with_another_cluster_name_is_not_let_in() -> Result<()> {
     let named = Cluster::builder(2)
@@ -211,6 +213,7 @@ async fn a_member_with_another_secret_is_not_let_in() -> Result<()> {
     stays_out(settings.node_flag(1, "--cluster-secret", "two")).await
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn a_member_without_the_secret_is_not_let_in() -> Result<()> {
     stays_out(Cluster::builder(2).node_flag(0, "--cluster-secret", "one")).await

@@ -175,6 +175,7 @@ async fn a_node_that_all_files_drop_sends_its_clients_on_and_may_come_back() -> 
 /// Two members that are removed together still list each other. They must not go on as a separate cluster with a part
 /// of the instances.
 /// The official Python client ignores requests to move.
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn a_node_that_is_dropped_closes_the_connection_of_a_client_that_stays() -> Result<()> {
     let cluster = Cluster::builder(2).member_file().start().await;
@@ -187,6 +188,7 @@ async fn a_node_that_is_dropped_closes_the_connection_of_a_client_that_stays() -
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn members_that_are_dropped_together_do_not_go_on_by_themselves() -> Result<()> {
     let cluster = Cluster::builder(5).member_file().start().await;

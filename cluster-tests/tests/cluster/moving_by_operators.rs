@@ -116,6 +116,7 @@ async fn in_v3_changes_are_posted_and_answered_in_a_result() -> Result<()> {
 
 /// KF-061: two members have all connections and one has just started. An operator balances them, and no instance is
 /// missing from any list.
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn kf_061_connections_even_out_and_no_instance_is_missing_meanwhile() -> Result<()> {
     const CLIENTS: u16 = 60;

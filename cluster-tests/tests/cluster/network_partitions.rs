@@ -65,6 +65,7 @@ async fn writes_on_both_sides_meet(state: LinkState) -> Result<()> {
 }
 
 /// KF-078: both sides of a cut serve, and afterwards all nodes have the same data.
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn after_a_black_hole_all_nodes_are_equal() -> Result<()> {
     writes_on_both_sides_meet(LinkState::Paused).await
@@ -77,11 +78,13 @@ async fn after_a_cut_all_nodes_are_equal() -> Result<()> {
     writes_on_both_sides_meet(LinkState::Cut).await
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn after_refused_connections_all_nodes_are_equal() -> Result<()> {
     writes_on_both_sides_meet(LinkState::Refused).await
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn a_stream_that_breaks_again_and_again_loses_nothing() -> Result<()> {
     let cluster = Cluster::builder(3).proxied().start().await;

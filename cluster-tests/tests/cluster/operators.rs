@@ -604,6 +604,7 @@ impl Probes {
 
 /// KF-097: readiness succeeds only while a node serves with full data, during start, run and stop. Liveness always
 /// succeeds.
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn kf_097_readiness_is_green_only_while_a_node_serves_and_liveness_always() -> Result<()> {
     let cluster = Cluster::builder(2)

@@ -7,6 +7,7 @@ use cluster_tests::cluster::SOON;
 use cluster_tests::{BeatingInstance, Cluster, Http, Instance, Service, eventually};
 
 /// With `rendezvous` every node accepts registrations, beats and removals of every service and knows its owner.
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn http_clients_register_and_beat_through_any_node_with_rendezvous() -> Result<()> {
     let cluster = Cluster::builder(3).flag("--mapper", "rendezvous").start().await;

@@ -222,6 +222,7 @@ async fn without_a_majority_only_changes_of_persistent_instances_fail_in_time() 
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn both_kinds_from_two_sides_of_a_cut_stay_and_the_younger_one_gets_no_more() -> Result<()> {
     let cluster = Cluster::builder(3).proxied().start().await;

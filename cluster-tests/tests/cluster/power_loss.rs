@@ -136,6 +136,7 @@ async fn all_nodes_may_be_restarted_at_one_moment() -> Result<()> {
 }
 
 /// Without a third member, two nodes that have never run know that there is no copy to wait for.
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread")]
 async fn the_first_start_of_a_cluster_does_not_wait_for_copies() -> Result<()> {
     let began = Clock::now();
@@ -171,6 +172,7 @@ async fn nodes_without_a_copy_wait_for_the_one_that_has_it() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread")]
 async fn without_a_copy_the_lists_are_empty_until_clients_return() -> Result<()> {
     let cluster = Cluster::builder(3).flag("--ephemeral-copy", "0s").start().await;

@@ -45,6 +45,7 @@ async fn kf_048_an_unknown_service_has_an_empty_list() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn kf_049_pages_are_cut_from_the_whole_count() -> Result<()> {
     let cluster = CLUSTER.get().await;

@@ -302,6 +302,7 @@ async fn a_node_started_while_writes_go_on_becomes_equal() -> Result<()> {
 }
 
 /// KF-070: when the whole cluster has restarted, the instances of its clients come back.
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_whole_cluster_that_starts_again_takes_its_clients_back() -> Result<()> {
     let cluster = Cluster::start(3).await;
@@ -434,6 +435,7 @@ async fn a_cluster_starts_without_a_member_that_is_down() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_that_crashes_again_and_again_ends_equal() -> Result<()> {
     let cluster = Cluster::start(3).await;

@@ -105,6 +105,7 @@ async fn another_member_leads_when_the_leader_is_killed_or_leaves() -> Result<()
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn a_node_that_is_left_alone_knows_no_leader_and_says_that_its_data_may_be_old() -> Result<()> {
     let cluster = Cluster::builder(3).flag("--gate-limit", "5s").start().await;
@@ -200,6 +201,7 @@ fn store_folder(node: &Node) -> Result<PathBuf> {
         .context("no folder")
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn a_node_whose_store_dies_ends_with_the_cause_and_never_serves_old_data() -> Result<()> {
     let cluster = Cluster::start(3).await;
@@ -318,6 +320,7 @@ async fn single_nodes_become_a_cluster(used: &[usize]) -> Result<Cluster> {
 
 const READ_OF_0: &str = "GET /nacos/v1/cs/configs?group=g&dataId=of-0";
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn nodes_that_ran_alone_share_one_store_and_lose_nothing() -> Result<()> {
     for (used, status) in [(&[][..], 404), (&[0], 200)] {

@@ -189,6 +189,7 @@ async fn what_clients_are_told_and_who_is_pushed_to_follows_switches_on_all_node
     cluster.check()
 }
 
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn nobody_is_judged_by_beats_while_checks_are_off() -> Result<()> {
     let cluster = Cluster::start(3).await;

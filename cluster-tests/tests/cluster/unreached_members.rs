@@ -121,6 +121,7 @@ async fn a_node_without_a_snapshot_refuses_empty_lists_and_loads_when_a_member_a
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread")]
 async fn a_snapshot_that_comes_after_the_others_have_begun_is_used() -> Result<()> {
     let cluster = Cluster::builder(3).flag("--gate-limit", "2s").start().await;
@@ -137,6 +138,7 @@ async fn a_snapshot_that_comes_after_the_others_have_begun_is_used() -> Result<(
 }
 
 /// Kubernetes starts new pods at once, and gives the longer list to the old one up to a minute later.
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread")]
 async fn two_new_members_do_not_serve_before_the_only_old_one_lists_them() -> Result<()> {
     let builder = Cluster::builder(3).member_file().members_of(0, &[0]);

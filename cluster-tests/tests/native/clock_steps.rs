@@ -157,6 +157,7 @@ async fn a_jump_or_a_start_with_a_fast_clock_deletes_no_history() -> Result<()> 
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn after_a_step_back_waits_last_as_long_as_asked_and_dates_are_right() -> Result<()> {
     let (cluster, clock) = start(1, HOURS).await?;

@@ -110,6 +110,7 @@ async fn a_full_disk_is_told_once_naming_goes_on_and_all_recovers() -> Result<()
     all_recovers(node).await
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn a_node_that_starts_on_a_full_disk_after_a_crash_serves_all_its_data() -> Result<()> {
     let cluster = start().await?;
@@ -135,6 +136,7 @@ async fn a_node_that_starts_on_a_full_disk_after_a_crash_serves_all_its_data() -
     all_recovers(node).await
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn a_node_that_lacks_the_room_to_open_its_files_serves_ephemeral_instances() -> Result<()> {
     let cluster = start().await?;

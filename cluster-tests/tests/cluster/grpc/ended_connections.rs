@@ -52,6 +52,7 @@ async fn a_client_may_cancel_all_its_calls_again_and_again() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn the_peer_port_takes_cancelled_calls_and_ends_a_flood_of_them() -> Result<()> {
     let cluster = Cluster::start(2).await;
@@ -94,6 +95,7 @@ async fn thousands_of_acknowledgements_may_arrive_at_once() -> Result<()> {
     is_listed(node, &service).await
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn a_push_may_wait_for_each_subscription_of_a_slow_reader() -> Result<()> {
     let cluster = Cluster::builder(1)
@@ -129,6 +131,7 @@ async fn has_ended_one(node: &Node, reason: &str) {
     .await;
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn the_log_a_metric_and_why_tell_of_connections_that_the_node_has_ended() -> Result<()> {
     let cluster = Cluster::builder(1)

@@ -74,6 +74,7 @@ async fn a_dump_brings_configurations_namespaces_and_accounts() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn a_dump_is_read_as_people_save_it() -> Result<()> {
     let cluster = start(&[]).await;

@@ -33,6 +33,7 @@ async fn silent_chat() -> Result<(TcpListener, String)> {
     Ok((listener, line))
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn an_import_counts_what_its_unconfirmed_attempts_have_written() -> Result<()> {
     let cluster = start(&[]).await;
@@ -77,6 +78,7 @@ async fn an_import_names_a_write_without_a_response_and_goes_on() -> Result<()> 
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn a_command_that_meets_its_own_write_says_so() -> Result<()> {
     let cluster = start(&[]).await;

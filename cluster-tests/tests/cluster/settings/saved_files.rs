@@ -29,6 +29,7 @@ async fn the_file_of_settings_is_read_however_it_is_saved_and_spelled() -> Resul
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn keys_passwords_and_members_are_read_however_they_are_saved() -> Result<()> {
     for (flag, text) in [
@@ -51,6 +52,7 @@ async fn keys_passwords_and_members_are_read_however_they_are_saved() -> Result<
     )
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn members_and_commands_share_secrets_that_were_saved_in_different_ways() -> Result<()> {
     let forms = saved_forms(&format!("{SECRET}\n"));

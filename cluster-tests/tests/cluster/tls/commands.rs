@@ -37,6 +37,7 @@ async fn commands_beside_a_node_need_only_its_settings_even_where_clients_need_c
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn configurations_are_imported_only_from_a_trusted_server_under_its_name() -> Result<()> {
     let (there, here) = (TlsCluster::start(1, &[]).await?, Cluster::start(1).await);

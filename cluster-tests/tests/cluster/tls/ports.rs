@@ -238,6 +238,7 @@ async fn a_replaced_authority_shuts_out_its_clients() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn unfinished_handshakes_give_way_to_clients() -> Result<()> {
     let tls = TlsCluster::start(1, &[("--newcomer-limit", "16")]).await?;

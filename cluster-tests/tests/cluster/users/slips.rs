@@ -17,6 +17,7 @@ async fn start() -> Cluster {
     Cluster::builder(1).with_login().start().await
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn a_change_that_gives_nothing_is_made_with_a_warning() -> Result<()> {
     let cluster = start().await;
@@ -63,6 +64,7 @@ async fn a_change_that_gives_nothing_is_made_with_a_warning() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn a_password_file_is_read_as_people_save_it() -> Result<()> {
     let cluster = start().await;

@@ -40,6 +40,7 @@ async fn append(node: &Node, nacos: &FakeNacos) -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn writers_on_both_sides_lose_nothing() -> Result<()> {
     let (nacos, cluster) = both_sides(2).await?;

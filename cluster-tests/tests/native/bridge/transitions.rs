@@ -41,6 +41,7 @@ async fn a_write_during_the_comparison_of_a_start_is_not_overwritten() -> Result
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn other_settings_move_the_exports_to_new_connections_without_a_gap() -> Result<()> {
     let (nacos, cluster) = both_sides(1).await?;
@@ -136,6 +137,7 @@ async fn write_persistent(node: &Node, method: &str, port: u16) -> Result<()> {
     node.http().call(&format!("{method} {path}")).await?.ok()
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn persistent_instances_are_in_backups_and_their_last_writes_outlive_the_finish() -> Result<()> {
     let (nacos, cluster) = both_sides(1).await?;

@@ -216,6 +216,7 @@ async fn credentials_may_come_with_a_single_command() -> Result<()> {
         .await
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn tokens_are_renewed_also_for_a_running_command_until_the_user_is_revoked() -> Result<()> {
     let cluster = Cluster::builder(1)

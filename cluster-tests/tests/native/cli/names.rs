@@ -17,6 +17,7 @@ fn names(items: &Value) -> Value {
         .collect()
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn a_namespace_is_found_by_its_name_while_that_is_unique() -> Result<()> {
     let cluster = OPEN.get().await;
@@ -141,6 +142,7 @@ async fn who_may_only_write_is_told_that_commands_read() -> Result<()> {
         .await
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn a_star_stands_for_any_characters_in_lists_but_not_in_changes() -> Result<()> {
     let cluster = OPEN.get().await;
@@ -177,6 +179,7 @@ async fn a_star_stands_for_any_characters_in_lists_but_not_in_changes() -> Resul
         .await
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn names_are_taken_as_nodes_and_clients_print_them() -> Result<()> {
     let cluster = OPEN.get().await;

@@ -114,6 +114,7 @@ async fn an_instance_has_its_flags_over_both_protocols_and_ctrl_c_ends_it() -> R
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn an_instance_can_wait_for_its_port_or_be_persistent() -> Result<()> {
     let (cluster, block) = (OPEN.get().await, Block::claim(1));

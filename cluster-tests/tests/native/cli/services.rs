@@ -262,6 +262,7 @@ async fn register_and_watch_outlast_their_node_and_lists_name_it() -> Result<()>
         .await
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn a_list_longer_than_a_page_is_whole() -> Result<()> {
     let cluster = OPEN.get().await;

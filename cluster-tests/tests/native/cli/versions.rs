@@ -100,6 +100,7 @@ async fn the_history_has_the_versions_authors_and_notes_of_the_console() -> Resu
         .await
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn put_checks_a_text_and_sets_attributes_that_lists_filter_by() -> Result<()> {
     let cluster = OPEN.get().await;
@@ -148,6 +149,7 @@ async fn put_checks_a_text_and_sets_attributes_that_lists_filter_by() -> Result<
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn gray_releases_start_change_and_end() -> Result<()> {
     let cluster = OPEN.get().await;
@@ -289,6 +291,7 @@ async fn one_key_is_taken_over_and_all_other_bytes_stay() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn lists_are_sorted_and_a_no_break_space_is_named() -> Result<()> {
     let cluster = OPEN.get().await;

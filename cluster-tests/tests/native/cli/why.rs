@@ -36,6 +36,7 @@ fn operator_shell(node: &Node) -> Result<Shell> {
     )
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn a_replacement_and_the_removal_by_an_operator_are_no_shutdown() -> Result<()> {
     let cluster = OPEN.get().await;

@@ -51,6 +51,7 @@ async fn listeners_at_all_nodes_are_counted_and_writes_go_on_while_a_node_is_dea
     listeners.iter().try_for_each(ConfigurationListener::check)
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn a_listener_that_does_not_fetch_is_told_and_then_behind() -> Result<()> {
     let cluster = OPEN.get().await;

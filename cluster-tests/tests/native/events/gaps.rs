@@ -106,6 +106,7 @@ async fn a_full_disk_and_a_damaged_segment_stop_no_write_and_hide_nothing() -> R
 }
 
 /// Such a start sets the hybrid clock ahead.
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn events_have_the_wall_time_after_a_quick_start_from_the_disk_snapshot() -> Result<()> {
     let cluster = Cluster::builder(1).flag("--ephemeral-copy", "1s").start().await;

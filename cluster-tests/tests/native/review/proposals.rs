@@ -195,6 +195,7 @@ async fn an_approval_starts_the_rollout_that_a_rule_asks_for() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn proposals_are_bounded_in_size_number_and_age() -> Result<()> {
     let clock = WallClock::prepare()?;

@@ -184,6 +184,7 @@ async fn the_commands_add_test_change_and_remove_a_webhook() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn the_commands_name_a_filter_that_matches_nothing_and_a_wrong_format() -> Result<()> {
     let (cluster, api) = start(quick(1)).await;

@@ -107,6 +107,7 @@ async fn a_response_is_judged_as_its_service_defines_it() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn a_late_line_has_its_time_and_a_chat_may_read_chinese() -> Result<()> {
     let (cluster, api) = start(quick(1)).await;

@@ -167,6 +167,7 @@ async fn without_a_quorum_nothing_is_sent() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn events_that_are_too_old_are_dropped_and_counted_once() -> Result<()> {
     let (cluster, api) = start(
