@@ -1,7 +1,5 @@
 //! The stream of applied changes, for readers within the node.
 
-use futures_util::future::BoxFuture;
-
 use crate::state::{Reader, Update};
 use crate::store::Store;
 
@@ -35,22 +33,19 @@ impl Changes {
     ///
     /// # Cancellation
     /// Loses nothing.
-    #[inline(never)]
-    pub fn next(&mut self) -> BoxFuture<'_, Option<Update>> {
-        Box::pin(async move {
-            if self.reader.is_none() {
-                self.reader = self.store.reader().await;
-            }
-            let Some(reader) = &mut self.reader else {
-                return match self.rest.pop() {
-                    Some(update) => Some(update),
-                    None => std::future::pending().await,
-                };
+    pub async fn next(&mut self) -> Option<Update> {
+        if self.reader.is_none() {
+            self.reader = self.store.reader().await;
+        }
+        let Some(reader) = &mut self.reader else {
+            return match self.rest.pop() {
+                Some(update) => Some(update),
+                None => std::future::pending().await,
             };
-            reader.next().await.unwrap_or_else(|error| {
-                self.store.fail(&*error);
-                None
-            })
+        };
+        reader.next().await.unwrap_or_else(|error| {
+            self.store.fail(&*error);
+            None
         })
     }
 }

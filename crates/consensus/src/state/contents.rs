@@ -2,8 +2,6 @@
 
 use std::sync::Arc;
 
-use futures_util::future::BoxFuture;
-
 use super::database::Database;
 use super::feed::{View, chunk, view};
 use crate::blocking_work::run_blocking;
@@ -60,20 +58,17 @@ impl Contents {
     ///
     /// # Errors
     /// The reason why the file cannot be read.
-    #[inline(never)]
-    pub fn next(&mut self) -> BoxFuture<'_, Result<Vec<Change>, ReadError>> {
-        Box::pin(async move {
-            while let Some(view) = self.view.clone().filter(|_| !self.is_read) {
-                let after = self.after.clone();
-                let read = run_blocking(move || chunk(&view, after)).await;
-                let (changes, last) = read?.map_err(|error| ReadError::Rows(error.into()))?;
-                self.is_read = last.is_none();
-                self.after = last;
-                if !changes.is_empty() {
-                    return Ok(changes);
-                }
+    pub async fn next(&mut self) -> Result<Vec<Change>, ReadError> {
+        while let Some(view) = self.view.clone().filter(|_| !self.is_read) {
+            let after = self.after.clone();
+            let read = run_blocking(move || chunk(&view, after)).await;
+            let (changes, last) = read?.map_err(|error| ReadError::Rows(error.into()))?;
+            self.is_read = last.is_none();
+            self.after = last;
+            if !changes.is_empty() {
+                return Ok(changes);
             }
-            Ok(Vec::new())
-        })
+        }
+        Ok(Vec::new())
     }
 }

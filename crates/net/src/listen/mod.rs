@@ -279,7 +279,7 @@ async fn requests(stream: Dialed, transport: Arc<Transport>, place: Place, port:
         tails: Tails::default(),
     });
     let mut guard = EndGuard {
-        of: &*shared,
+        of: &shared,
         reason: None,
     };
     let mut stream = TimeoutStream::new(stream);

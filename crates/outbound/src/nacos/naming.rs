@@ -187,11 +187,13 @@ fn selector<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Value>, D::Erro
     Ok(Some(Value::deserialize(from)?).filter(|selector| selector["type"].as_str().is_some_and(selects)))
 }
 
+type NamesByNamespace = BTreeMap<String, Vec<String>>;
+
 impl AdminClient {
     /// The names of all services as `GROUP@@NAME`, by namespace, in one small response. `None` from 3.0 on, which lists
     /// only one namespace at a time.
     #[inline(never)]
-    pub fn service_names(&self) -> BoxFuture<'_, Result<Option<BTreeMap<String, Vec<String>>>, NacosError>> {
+    pub fn service_names(&self) -> BoxFuture<'_, Result<Option<NamesByNamespace>, NacosError>> {
         Box::pin(async move {
             #[derive(Deserialize)]
             struct Names {
