@@ -9,11 +9,14 @@
 # HTTP ports 8848, 8858, 8868, or from `--port N` on; gRPC ports 1000 higher. With `-- --dns-port N`, DNS ports are N,
 # N + 10 and so on. Ctrl-C ends all nodes. Needs cargo, unless ROLLCALL_BIN names a program that is already built. Uses curl if
 # installed.
+
 # Works with bash 3.2, as on macOS. Before 4.4, bash takes an empty array for an unset variable.
+[ -n "${BASH_VERSION:-}" ] || exec bash "$0" "$@"
 set -euo pipefail
 
+synopsis="usage: $0 [--demo] [--nodes N] [--port N] [-- flags for every node]"
 usage() {
-    echo "usage: $0 [--demo] [--nodes N] [--port N] [-- flags for every node]" >&2
+    echo "$synopsis" >&2
     exit 64
 }
 
@@ -28,6 +31,7 @@ while [ $# -gt 0 ]; do
         --port) [ $# -ge 2 ] || usage; first="$2"; shift 2 ;;
         --port=*) first="${1#*=}"; shift ;;
         --demo) wants_demo=true; shift ;;
+        -h | --help) printf '%s\n\n' "$synopsis"; sed -n '2,/^$/s/^# \{0,1\}//p' "$0"; exit 0 ;;
         --) shift; break ;;
         *) usage ;;
     esac

@@ -157,7 +157,7 @@ fn the_committed_document_is_that_of_the_types() {
     }
     assert!(
         std::fs::read_to_string(path).unwrap() == text,
-        "docs/openapi.json is stale: run UPDATE_OPENAPI=1 cargo test -p rollcall-api-types --lib openapi"
+        "docs/openapi.json is stale: run UPDATE_OPENAPI=1 cargo test --workspace --lib openapi"
     );
 }
 

@@ -1,7 +1,7 @@
 //! The OpenAPI document of all endpoints. Nodes serve `docs/openapi.json`, which this command writes from the types:
 //!
 //! ```sh
-//! UPDATE_OPENAPI=1 cargo test -p rollcall-api-types --lib openapi
+//! UPDATE_OPENAPI=1 cargo test --workspace --lib openapi
 //! ```
 
 #[cfg(test)]
