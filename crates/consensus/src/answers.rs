@@ -17,7 +17,7 @@ pub(crate) async fn answer(group: &Group, writes: &Writes, envelope: Envelope) -
         return Answer::Refused(stopped);
     }
     if let Question::Hello(hello) = envelope.question {
-        group.peers.note(hello);
+        group.peers.note_question(hello);
         return Answer::Hello(group.hello());
     }
     if envelope.to.is_some_and(|to| to != group.id()) {

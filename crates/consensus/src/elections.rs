@@ -1,4 +1,4 @@
-//! Decides when this node asks to be elected, and sends the leader's signs of life.
+//! Decides when this node asks to be elected and when it gives up the lead, and sends the leader's signs of life.
 //!
 //! A node first asks all voters whether they would vote for it, and stands for election only if a majority would. So a node
 //! that was cut off disturbs nobody when it comes back, and a node that is alone does not count up its elections.
@@ -11,10 +11,11 @@ use std::time::Duration;
 use futures_util::stream::{FuturesUnordered, StreamExt};
 use openraft::ServerState;
 use tokio::time::{Instant, sleep};
-use tracing::{debug, info};
+use tracing::{debug, info, warn};
 
 use crate::group::{Group, LEASE, is_quorum};
 use crate::messages::{Answer, Question};
+use crate::peers::Seen;
 use crate::raft_types::{Membership, NodeId};
 use crate::replication::HEARTBEAT;
 
@@ -30,6 +31,10 @@ const COURTESY: Duration = Duration::from_secs(2);
 const CANVASS_LIMIT: Duration = Duration::from_millis(300);
 /// Longest time in which a leader that leaves waits for the next one.
 const HANDOVER: Duration = Duration::from_secs(2);
+/// Time between two looks of a leader at who reaches it.
+const REACH_PAUSE: Duration = Duration::from_millis(500);
+/// Longest time for which a leader goes on when nobody has taken the lead from it. The pause doubles up to this.
+const REACH_PAUSE_MAX: Duration = Duration::from_secs(60);
 
 /// Watches the leader as long as the store runs.
 pub(crate) async fn run(group: Arc<Group>, mut random: fastrand::Rng) {
@@ -134,6 +139,40 @@ pub(crate) fn better_listed(group: &Group) -> impl Iterator<Item = String> + use
     better.into_iter()
 }
 
+/// Gives up the lead whenever most voters cannot reach this node, as long as the store runs. They still get its signs of
+/// life, so they would elect nobody, and none of their writes would arrive.
+pub(crate) async fn watch_reach(group: Arc<Group>) {
+    let (mut next_attempt, mut pause) = (Instant::now(), HANDOVER);
+    loop {
+        group.leading().await;
+        sleep(REACH_PAUSE).await;
+        if !group.is_leader() || !is_out_of_reach(&group) {
+            (next_attempt, pause) = (Instant::now(), HANDOVER);
+        } else if Instant::now() >= next_attempt {
+            warn!("gives up the lead, because most members cannot reach the peer port of this node");
+            step_aside(&group).await;
+            // The others may not reach each other either. Then this node is the only one that can take writes.
+            next_attempt = Instant::now() + pause;
+            pause = REACH_PAUSE_MAX.min(pause * 2);
+        }
+    }
+}
+
+/// True when the voters that run but cannot reach this node are enough to elect another leader.
+fn is_out_of_reach(group: &Group) -> bool {
+    let seen = group.peers.seen().into_values();
+    let unreaching = seen.filter(Seen::cannot_reach_this_node);
+    let ids: Vec<NodeId> = unreaching.map(|seen| seen.hello.id).collect();
+    is_quorum(group.metrics().membership_config.membership(), &ids)
+}
+
+/// Lets another member take the lead. If none does, this node goes on.
+pub(crate) async fn step_aside(group: &Group) {
+    group.leaving.fetch_add(1, Ordering::Relaxed);
+    pass_on(group).await;
+    group.leaving.fetch_sub(1, Ordering::Relaxed);
+}
+
 /// Gives up the lead for good, and waits until another member has it. A single member keeps it.
 pub(crate) async fn hand_over(group: &Group) {
     if !other_voters(group).is_empty() {
@@ -150,7 +189,7 @@ fn other_voters(group: &Group) -> Vec<NodeId> {
 
 /// Waits until another member leads, while [`Group::leaving`] keeps this one from it. Does nothing at a node that does not
 /// lead.
-pub(crate) async fn pass_on(group: &Group) {
+async fn pass_on(group: &Group) {
     if !group.is_leader() {
         return;
     }

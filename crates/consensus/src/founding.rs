@@ -116,7 +116,7 @@ async fn introduce(group: &Group) {
     let asked = addresses.iter().map(|address| async {
         let hello = Question::Hello(group.hello());
         if let Ok(Answer::Hello(hello)) = group.peers.ask_at(address, None, hello, LIMIT).await {
-            group.peers.note(Hello {
+            group.peers.note_answer(Hello {
                 address: address.clone(),
                 ..hello
             });

@@ -6,7 +6,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use openraft::error::{ChangeMembershipError, ClientWriteError, RaftError};
@@ -170,9 +169,7 @@ pub(crate) async fn run(group: Arc<Group>) {
         let view = view(&group, &metrics, last);
         if let Some(address) = elections::better_listed(&group).find(|address| view.is_up_to_date(address)) {
             info!(%address, "gives up the lead, because more members list the other one");
-            group.leaving.fetch_add(1, Ordering::Relaxed);
-            elections::pass_on(&group).await;
-            group.leaving.fetch_sub(1, Ordering::Relaxed);
+            elections::step_aside(&group).await;
             continue;
         }
         let Some(step) = next_step(&view) else {

@@ -16,6 +16,8 @@ use crate::raft_types::NodeId;
 
 /// Time for which a member counts as there after its last answer.
 pub(crate) const PRESENT: Duration = Duration::from_millis(2_500);
+/// Time after which a member that only answers cannot reach this node. Members introduce themselves at least every 1.8 s.
+const ONE_WAY: Duration = Duration::from_secs(4);
 
 /// The answer of another member, or why there is none.
 pub type Sending = Pin<Box<dyn Future<Output = Result<Bytes, SendError>> + Send>>;
@@ -63,12 +65,20 @@ pub enum AskError {
 pub(crate) struct Seen {
     pub(crate) hello: Hello,
     pub(crate) at: Instant,
+    /// Since when the member has answered without a break, while none of its own introductions has arrived.
+    only_answers_since: Option<Instant>,
 }
 
 impl Seen {
     /// True when the member has answered a moment ago.
     pub(crate) fn is_present(&self) -> bool {
         self.at.elapsed() < PRESENT
+    }
+
+    /// True when the member runs and answers, but its own questions do not arrive here.
+    pub(crate) fn cannot_reach_this_node(&self) -> bool {
+        let since = self.only_answers_since;
+        self.is_present() && since.is_some_and(|since| self.at - since >= ONE_WAY)
     }
 }
 
@@ -94,12 +104,26 @@ impl Peers {
         }))
     }
 
-    /// Notes where a member is.
-    pub(crate) fn note(&self, hello: Hello) {
+    /// Notes where a member is that has introduced itself in a question.
+    pub(crate) fn note_question(&self, hello: Hello) {
+        self.note(hello, |_| None);
+    }
+
+    /// Notes where a member is that has answered an introduction.
+    pub(crate) fn note_answer(&self, hello: Hello) {
+        self.note(hello, |since| since.or(Some(Instant::now())));
+    }
+
+    fn note(&self, hello: Hello, only_answers_since: impl FnOnce(Option<Instant>) -> Option<Instant>) {
         let mut seen = self.0.seen.write();
         seen.retain(|address, other| other.hello.id != hello.id || *address == hello.address);
-        let at = Instant::now();
-        seen.insert(hello.address.clone(), Seen { hello, at });
+        let before = seen.get(&hello.address).filter(|before| before.is_present());
+        let now = Seen {
+            only_answers_since: only_answers_since(before.and_then(|before| before.only_answers_since)),
+            at: Instant::now(),
+            hello,
+        };
+        seen.insert(now.hello.address.clone(), now);
         self.0.introduced.notify_one();
     }
 

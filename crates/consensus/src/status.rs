@@ -191,6 +191,14 @@ fn problems_of_members(
             false => format!("{address} does not answer"),
         });
     }
+    for (address, seen) in seen {
+        if seen.cannot_reach_this_node() && membership.get_node(&seen.hello.id).is_some() {
+            problems.push(format!(
+                "{address} answers, but cannot reach this node. Check the way from there to the peer port of {}",
+                group.address
+            ));
+        }
+    }
     let is_left = |id: &NodeId| {
         let member = members.iter().find(|member| member.id == as_text(*id));
         member.is_some_and(|member| !is_wiped(member))

@@ -135,6 +135,10 @@ impl Store {
             ("writes", writing.boxed()),
             ("elections", elections::run(group.clone(), random.fork()).boxed()),
             (
+                "the reach of the leader",
+                elections::watch_reach(group.clone()).boxed(),
+            ),
+            (
                 "introductions",
                 founding::run(group.clone(), random.fork()).boxed(),
             ),

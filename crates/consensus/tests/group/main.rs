@@ -16,5 +16,6 @@ mod running_faults;
 mod simulation;
 mod snapshots;
 mod texts;
+mod unreached_leader;
 mod users;
 mod writes;

@@ -38,6 +38,8 @@ pub(crate) struct Net {
     nodes: Mutex<BTreeMap<String, Store>>,
     /// Senders and receivers between which all messages are lost.
     cut: Mutex<BTreeSet<(String, String)>>,
+    /// Senders and receivers between which questions are lost, as behind a firewall. Answers in this direction arrive.
+    blocked: Mutex<BTreeSet<(String, String)>>,
     /// Decides the fate of each message. `None`: all arrive at once.
     pub(crate) random: Mutex<Option<fastrand::Rng>>,
     /// Of 100 messages, so many are lost, so many are late, and so many come twice.
@@ -98,6 +100,9 @@ impl Net {
             sleep(sending).await;
         }
         self.travel(&from, &to).await?;
+        if self.blocked.lock().contains(&(from.clone(), to.clone())) {
+            return None;
+        }
         let target = self.nodes.lock().get(&to).cloned();
         let answer = match (forged, target) {
             (Some(forged), _) => Ok(forged),
@@ -132,6 +137,7 @@ impl Net {
     /// Lets all messages arrive.
     pub(crate) fn heal(&self) {
         self.cut.lock().clear();
+        self.blocked.lock().clear();
         *self.unlucky.lock() = 0;
     }
 }
@@ -253,6 +259,12 @@ impl Cluster {
             true => self.net.cut.lock().insert(pair),
             false => self.net.cut.lock().remove(&pair),
         };
+    }
+
+    /// Keeps one node from dialling another. It still answers the questions of that one.
+    pub(crate) fn block(&self, from: usize, to: usize) {
+        let pair = (self.addresses[from].clone(), self.addresses[to].clone());
+        self.net.blocked.lock().insert(pair);
     }
 
     pub(crate) fn is_up(&self, node: usize) -> bool {
