@@ -1,12 +1,14 @@
 #!/usr/bin/env bash
-# Starts three real nodes, puts them under load, breaks them in turn and checks every list that they return.
+# Puts three real nodes under load and breaks them in turn, cuts the links between five, and checks every list that they return.
 # docs/reliability.md has the rules and the results.
 #
-#   scripts/chaos.sh                        all scenarios: 2,000 gRPC and 500 HTTP providers; about 15 minutes.
+#   scripts/chaos.sh                        all scenarios: 2,000 gRPC and 500 HTTP providers; about 20 minutes.
 #                                           Needs root, because the nodes run in network namespaces
 #   scripts/chaos.sh --quick                100 providers, without network cuts, the Rust SDK and root; about four minutes
+#   scripts/chaos.sh --partitions           only the scenarios with five nodes, without root; about four minutes
 #   scripts/chaos.sh --scenario NAME        only this one (repeatable): quiet rolling kill restart drop loss stop partition
-#                                           one-way flapping slow-start
+#                                           one-way flapping slow-start; with five nodes: cut-off returning zones
+#                                           undialled-leader undialled restart-in-cut lost-origin crossed
 #   scripts/chaos.sh --providers GRPC HTTP  another load
 #   scripts/chaos.sh --without-gate         nodes serve before they have loaded their data; the checker must report faults
 #   scripts/chaos.sh --figures              measures large clusters, prints a table; about four minutes, without root
@@ -19,7 +21,7 @@ source "$(dirname "$0")/lib.sh"
 args=() has_cuts=true sdks=(rust python-grpc)
 while [ $# -gt 0 ]; do
   case $1 in
-    --quick) args+=("$1") has_cuts=false sdks=(python-grpc) ;;
+    --quick | --partitions) args+=("$1") has_cuts=false sdks=(python-grpc) ;;
     --figures) args+=("$1") has_cuts=false sdks=() ;;
     --without-gate) args+=("$1") ;;
     --scenario | --table)

@@ -24,7 +24,7 @@
 //! | [`ports`], [`reaper`] | addresses of a cluster; clean-up after a test process has ended |
 //! | [`authority`], [`tls_cluster`] | certificates of a private authority; a cluster with TLS |
 //! | [`faulty_disk`], [`wall_clock`] | a disk that can hang or be full; a wall clock that can be set |
-//! | [`link_proxy`] | a proxy between two members that can cut, pause and refuse connections |
+//! | [`link_proxy`] | a proxy between two members that can delay, cut, pause and refuse connections |
 //! | [`connection`], [`client`], [`sdk`] | gRPC: a connection, a client on it, a client that reconnects as SDKs do |
 //! | [`address_server`] | an HTTP server that gives nodes the member list |
 //! | [`configuration_listener`] | gRPC: a client that always has the newest text of its configurations |

@@ -1,23 +1,28 @@
-//! Faults between members. A TCP proxy for each pair of members and direction can pass bytes on, hold them back, cut
-//! the connection or refuse it.
+//! Faults between members. A TCP proxy for each pair of members and direction can pass bytes on, delay them, hold
+//! them back, cut the connection or refuse it.
 //!
 //! The link from A to B has everything that A sends to the peer port of B: the stream of A, its probes and its
 //! forwarded writes. Nodes find the proxies by the setting `peer_addresses`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use anyhow::{Result, bail};
+use parking_lot::Mutex;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::tcp::{ReadHalf, WriteHalf};
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::runtime::{Builder, Handle, Runtime};
 use tokio::sync::watch;
+use tokio::time::{Instant, sleep, sleep_until};
 
 use crate::ports::Block;
+
+/// Largest number of reads that are on their way in one direction of a delayed connection.
+const IN_FLIGHT: usize = 256;
 
 /// How a link treats bytes and connections.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -82,6 +87,12 @@ impl Links {
         }
     }
 
+    /// Gives both links between two nodes this round-trip time. A new connection takes one round trip, as in TCP.
+    pub fn set_round_trip(&self, a: usize, b: usize, time: Duration) {
+        self.proxies[&(a, b)].set_round_trip(time);
+        self.proxies[&(b, a)].set_round_trip(time);
+    }
+
     /// Opens all links.
     pub fn heal(&self) {
         for proxy in self.proxies.values() {
@@ -91,18 +102,19 @@ impl Links {
 
     /// Bytes that passed on connections of node `from` to node `to`: sent, and received.
     pub fn bytes(&self, from: usize, to: usize) -> (u64, u64) {
-        let counters = &self.proxies[&(from, to)].counters;
+        let traffic = &self.proxies[&(from, to)].traffic;
         (
-            counters.there.load(Ordering::Relaxed),
-            counters.back.load(Ordering::Relaxed),
+            traffic.there.load(Ordering::Relaxed),
+            traffic.back.load(Ordering::Relaxed),
         )
     }
 }
 
 #[derive(Debug, Default)]
-struct Counters {
+struct Traffic {
     there: AtomicU64,
     back: AtomicU64,
+    round_trip: Mutex<Duration>,
 }
 
 /// A TCP proxy with a switch.
@@ -110,7 +122,7 @@ struct Counters {
 pub struct Proxy {
     address: SocketAddr,
     state: watch::Sender<LinkState>,
-    counters: Arc<Counters>,
+    traffic: Arc<Traffic>,
 }
 
 impl Proxy {
@@ -123,15 +135,15 @@ impl Proxy {
         let listener = open(listen)?;
         let address = listener.local_addr()?;
         let (state, seen) = watch::channel(LinkState::Open);
-        let counters = Arc::new(Counters::default());
+        let traffic = Arc::new(Traffic::default());
         let proxy = Proxy {
             address,
             state,
-            counters: Arc::clone(&counters),
+            traffic: Arc::clone(&traffic),
         };
         background().spawn(async move {
             // Ends with an error when the `Proxy` is dropped.
-            let _ = accept_all(listener, address, target, seen, counters).await;
+            let _ = accept_all(listener, address, target, seen, traffic).await;
         });
         Ok(proxy)
     }
@@ -144,6 +156,11 @@ impl Proxy {
     /// Changes the behaviour for present and new connections.
     pub fn set(&self, state: LinkState) {
         self.state.send_replace(state);
+    }
+
+    /// Delays each direction of present and new connections by half of this time.
+    pub fn set_round_trip(&self, time: Duration) {
+        *self.traffic.round_trip.lock() = time;
     }
 }
 
@@ -173,7 +190,7 @@ async fn accept_all(
     address: SocketAddr,
     target: SocketAddr,
     mut state: watch::Receiver<LinkState>,
-    counters: Arc<Counters>,
+    traffic: Arc<Traffic>,
 ) -> Result<()> {
     let mut listener = Some(listener);
     loop {
@@ -191,10 +208,10 @@ async fn accept_all(
             changed = state.changed() => changed?,
             accepted = open.accept() => {
                 let (stream, _) = accepted?;
-                let (state, counters) = (state.clone(), Arc::clone(&counters));
+                let (state, traffic) = (state.clone(), Arc::clone(&traffic));
                 tokio::spawn(async move {
                     // Ignores errors: breaking connections is the purpose of a proxy.
-                    let _ = serve(stream, target, state, counters).await;
+                    let _ = serve(stream, target, state, traffic).await;
                 });
             }
         }
@@ -205,10 +222,14 @@ async fn serve(
     mut dialler: TcpStream,
     target: SocketAddr,
     mut state: watch::Receiver<LinkState>,
-    counters: Arc<Counters>,
+    traffic: Arc<Traffic>,
 ) -> Result<()> {
     if until_open(&mut state).await.is_err() {
         return reset(&dialler);
+    }
+    let handshake = *traffic.round_trip.lock();
+    if !handshake.is_zero() {
+        sleep(handshake).await;
     }
     let mut acceptor = TcpStream::connect(target)
         .await
@@ -218,8 +239,20 @@ async fn serve(
     let (from_dialler, to_dialler) = dialler.split();
     let (from_acceptor, to_acceptor) = acceptor.split();
     let end = tokio::try_join!(
-        pump(from_dialler, to_acceptor, state.clone(), &counters.there),
-        pump(from_acceptor, to_dialler, state.clone(), &counters.back),
+        pump(
+            from_dialler,
+            to_acceptor,
+            state.clone(),
+            &traffic.there,
+            &traffic.round_trip
+        ),
+        pump(
+            from_acceptor,
+            to_dialler,
+            state.clone(),
+            &traffic.back,
+            &traffic.round_trip
+        ),
     );
     if end.is_err() {
         reset(&dialler)?;
@@ -238,23 +271,36 @@ async fn pump(
     mut to: WriteHalf<'_>,
     mut state: watch::Receiver<LinkState>,
     counter: &AtomicU64,
+    round_trip: &Mutex<Duration>,
 ) -> Result<()> {
     let mut buffer = vec![0; 16 * 1024];
+    // What was read, with the time at which it arrives. An empty read is the end of the stream.
+    let mut in_flight: VecDeque<(Instant, Vec<u8>)> = VecDeque::new();
     loop {
         until_open(&mut state).await?;
-        let n = tokio::select! {
-            changed = state.changed() => { changed?; continue }
-            n = from.read(&mut buffer) => n?,
-        };
-        until_open(&mut state).await?;
-        if n == 0 {
-            return Ok(to.shutdown().await?);
+        let next = in_flight.front().map(|(due, _)| *due);
+        if next.is_some_and(|due| due <= Instant::now())
+            && let Some((_, bytes)) = in_flight.pop_front()
+        {
+            if bytes.is_empty() {
+                return Ok(to.shutdown().await?);
+            }
+            tokio::select! {
+                done = to.write_all(&bytes) => done?,
+                cut = until_cut(state.clone()) => cut?,
+            }
+            counter.fetch_add(bytes.len() as u64, Ordering::Relaxed);
+            continue;
         }
+        let has_ended = in_flight.back().is_some_and(|(_, bytes)| bytes.is_empty());
         tokio::select! {
-            done = to.write_all(&buffer[..n]) => done?,
-            cut = until_cut(state.clone()) => cut?,
+            changed = state.changed() => changed?,
+            () = sleep_until(next.unwrap_or_else(Instant::now)), if next.is_some() => {}
+            n = from.read(&mut buffer), if !has_ended && in_flight.len() < IN_FLIGHT => {
+                let due = Instant::now() + *round_trip.lock() / 2;
+                in_flight.push_back((due, buffer[..n?].to_vec()));
+            }
         }
-        counter.fetch_add(n as u64, Ordering::Relaxed);
     }
 }
 
@@ -313,6 +359,20 @@ mod tests {
         assert!(held.is_err(), "nothing passes while paused");
         proxy.set(LinkState::Open);
         stream.read_exact(&mut [0]).await?;
+        Ok(())
+    }
+
+    #[tokio::test]
+    async fn a_delayed_link_takes_its_round_trip_and_keeps_the_order() -> Result<()> {
+        let (proxy, mut stream) = echo().await?;
+        let (time, began) = (Duration::from_millis(100), Instant::now());
+        proxy.set_round_trip(time);
+        let sent: Vec<u8> = (0..50_000_u32).map(|i| (i % 251) as u8).collect();
+        stream.write_all(&sent).await?;
+        stream.shutdown().await?;
+        let mut received = Vec::new();
+        stream.read_to_end(&mut received).await?;
+        assert!(received == sent && began.elapsed() >= time);
         Ok(())
     }
 

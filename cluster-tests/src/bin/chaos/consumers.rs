@@ -1,5 +1,6 @@
 //! Official clients as separate programs. They print the lists that their application gets.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::process::Stdio;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -12,10 +13,6 @@ use tokio::io::{AsyncBufReadExt, BufReader};
 use tokio::process::{Child, Command};
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep};
-
-use crate::expected_lists::ServiceId;
-use crate::findings::Fault;
-use crate::providers::World;
 
 /// Time in which a program must have a first list of every service.
 const STARTED_WITHIN: Duration = Duration::from_secs(60);
@@ -31,12 +28,17 @@ pub(crate) struct Consumer {
 }
 
 impl Consumer {
-    /// Starts a client, given as `NAME=PROGRAM ARGUMENT...`, with subscriptions to these services. Their instances must
-    /// not change.
+    /// Starts a client, given as `NAME=PROGRAM ARGUMENT...`, that knows these servers. It subscribes to the services, each
+    /// given with its number of instances, which must not change. `told` gets each list, with a description if it is short.
     ///
     /// # Errors
     /// The program cannot be started, or does not get lists of all services.
-    pub(crate) async fn start(world: &Arc<World>, line: &str, services: &[ServiceId]) -> Result<Self> {
+    pub(crate) async fn start(
+        line: &str,
+        servers: &[String],
+        services: BTreeMap<String, usize>,
+        told: impl Fn(Option<String>) + Send + 'static,
+    ) -> Result<Self> {
         let (name, command) = line
             .split_once('=')
             .context("a consumer is NAME=PROGRAM ARGUMENT...")?;
@@ -45,10 +47,10 @@ impl Consumer {
         let mut command = Command::new(words.next().context("a consumer without a program")?);
         command
             .args(words)
-            .arg(world.names.join(","))
+            .arg(servers.join(","))
             .arg(scratch.path())
             .arg("watch");
-        command.args(services.iter().map(|service| &world.expected.name(*service).name));
+        command.args(services.keys());
         // The clients store caches and logs in the home directory.
         command
             .env("HOME", scratch.path())
@@ -65,10 +67,10 @@ impl Consumer {
         let output = child.stdout.take().context("no standard output")?;
         let has_all = Arc::new(AtomicBool::new(false));
         let mut reading = Reading {
-            world: Arc::clone(world),
+            told: Box::new(told),
             name: name.to_owned(),
-            waits_for: services.to_vec(),
-            services: services.to_vec(),
+            waits_for: services.keys().cloned().collect(),
+            services,
             has_all: Arc::clone(&has_all),
         };
         let reader = tokio::spawn(async move {
@@ -120,39 +122,30 @@ impl Drop for Consumer {
 
 /// Reads the output of a program.
 struct Reading {
-    world: Arc<World>,
+    told: Box<dyn Fn(Option<String>) + Send>,
     name: String,
-    services: Vec<ServiceId>,
+    services: BTreeMap<String, usize>,
     /// Services without a complete list so far.
-    waits_for: Vec<ServiceId>,
+    waits_for: BTreeSet<String>,
     has_all: Arc<AtomicBool>,
 }
 
 impl Reading {
     /// A line `listed SERVICE COUNT` means that the application got a list with this number of healthy instances.
     fn take(&mut self, line: &str) {
-        let expected = &self.world.expected;
         let words: Vec<&str> = line.split(' ').collect();
         let &["listed", name, count] = words.as_slice() else {
             return;
         };
-        let Some(service) = self
-            .services
-            .iter()
-            .find(|service| expected.name(**service).name == name)
-        else {
+        let Some(&wanted) = self.services.get(name) else {
             return;
         };
-        let wanted = expected.rows_of(*service).len();
         let is_whole = count.parse::<usize>().is_ok_and(|count| count >= wanted);
-        self.world.findings.told();
         if is_whole {
-            self.waits_for.retain(|waiting| waiting != service);
+            self.waits_for.remove(name);
             self.has_all.store(self.waits_for.is_empty(), Ordering::Relaxed);
-        } else if !self.waits_for.contains(service) && expected.is_whole() {
-            self.world.findings.fault(Fault::ShortListTold, || {
-                format!("{} got {count} of {wanted} instances of {name}", self.name)
-            });
         }
+        let is_short = !is_whole && !self.waits_for.contains(name);
+        (self.told)(is_short.then(|| format!("{} got {count} of {wanted} instances of {name}", self.name)));
     }
 }

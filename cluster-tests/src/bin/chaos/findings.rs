@@ -8,6 +8,8 @@ use cluster_tests::Times;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
+/// Number of nodes in the scenarios under load.
+pub(crate) const N_NODES: u8 = 3;
 /// Number of examples that are stored and printed for each kind of fault in a scenario.
 const MAX_EXAMPLES: usize = 5;
 
@@ -30,10 +32,14 @@ pub(crate) enum Fault {
     Unequal,
     /// A node ended by itself, panicked, or did not become ready.
     BrokenNode,
+    /// A node listed an instance again after its deregistration had removed it there.
+    Revival,
+    /// The store took no write for too long at a node that reaches a majority.
+    LateWrite,
 }
 
 /// All kinds, in the order of tables.
-pub(crate) const FAULTS: [Fault; 8] = [
+pub(crate) const FAULTS: [Fault; 10] = [
     Fault::EmptyList,
     Fault::ShortList,
     Fault::ShortListTold,
@@ -42,6 +48,8 @@ pub(crate) const FAULTS: [Fault; 8] = [
     Fault::DeadRow,
     Fault::Unequal,
     Fault::BrokenNode,
+    Fault::Revival,
+    Fault::LateWrite,
 ];
 
 impl fmt::Display for Fault {
@@ -55,6 +63,8 @@ impl fmt::Display for Fault {
             Fault::DeadRow => "dead rows",
             Fault::Unequal => "times unequal",
             Fault::BrokenNode => "broken nodes",
+            Fault::Revival => "revivals",
+            Fault::LateWrite => "late writes",
         })
     }
 }
@@ -78,6 +88,8 @@ pub(crate) enum Measure {
     AfterGrpcDeath,
     /// The same from the death of an HTTP provider.
     AfterHttpDeath,
+    /// From a fault until the store has taken a write at a node that reaches a majority.
+    WritesResume,
 }
 
 /// The results of one scenario.
@@ -85,6 +97,8 @@ pub(crate) enum Measure {
 pub(crate) struct Outcome {
     /// Name of the scenario.
     pub(crate) name: String,
+    /// Number of its nodes.
+    pub(crate) n_nodes: u8,
     /// Duration of the scenario.
     pub(crate) took: Duration,
     /// Number of checked lists.
@@ -105,6 +119,7 @@ impl Outcome {
     fn new(name: &str) -> Self {
         Outcome {
             name: name.to_owned(),
+            n_nodes: N_NODES,
             took: Duration::ZERO,
             lists: 0,
             refused: 0,

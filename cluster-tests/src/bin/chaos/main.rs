@@ -1,7 +1,7 @@
-//! Puts three real nodes under load, breaks them, and checks the lists of every node all the time. `scripts/chaos.sh`
-//! starts this program. `docs/reliability.md` has the rules and the results.
+//! Puts three real nodes under load and breaks them, cuts the links between five, and checks the lists of every node all
+//! the time. `scripts/chaos.sh` starts this program. `docs/reliability.md` has the rules and the results.
 //!
-//! - `chaos [--quick] [--scenario NAME]... [--providers GRPC HTTP] [--namespaces NAME=A.B.C] [--without-gate]
+//! - `chaos [--quick | --partitions] [--scenario NAME]... [--providers GRPC HTTP] [--namespaces NAME=A.B.C] [--without-gate]
 //!   [--consumer NAME=PROGRAM...]... [--table FILE]`
 //! - `chaos --figures`: runs no scenario and prints a table of measurements
 //!
@@ -12,14 +12,17 @@ mod checker;
 mod consumers;
 mod convergence;
 mod departures;
+mod equality;
 mod expected_lists;
 mod figures;
 mod findings;
 mod network;
+mod partitions;
 mod providers;
 mod report;
 mod scenarios;
 
+use std::collections::BTreeMap;
 use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::Duration;
@@ -31,13 +34,12 @@ use checker::{Checker, exact_everywhere};
 use consumers::Consumer;
 use convergence::Convergence;
 use expected_lists::{ExpectedLists, Protocol, ServiceId};
-use findings::{Fault, Findings, Outcome};
+use findings::{Fault, Findings, N_NODES, Outcome};
 use network::Namespaces;
+use partitions::{PARTITIONS, Partition};
 use providers::{Provider, Role, World, all_registered};
 use scenarios::{SCENARIOS, Scenario, Stage};
 
-/// Number of nodes.
-const N_NODES: u8 = 3;
 /// One additional provider for this number of providers leaves in each scenario and comes back.
 const LEAVERS: usize = 25;
 /// Smallest number of providers of each protocol that stay when a third of all is lost. With fewer, less than 21 would fall
@@ -60,6 +62,7 @@ struct Options {
     has_gate: bool,
     takes_figures: bool,
     scenarios: Vec<Scenario>,
+    partitions: Vec<Partition>,
     n_grpc: usize,
     n_http: usize,
     namespaces: Option<Namespaces>,
@@ -74,25 +77,31 @@ impl Options {
             has_gate: true,
             takes_figures: false,
             scenarios: Vec::new(),
+            partitions: Vec::new(),
             n_grpc: 2_000,
             n_http: 500,
             namespaces: None,
             consumers: Vec::new(),
             table: None,
         };
-        let mut size = None;
+        let (mut size, mut only_partitions) = (None, false);
         while let Some(arg) = args.next() {
             let mut value = || args.next().with_context(|| format!("{arg} needs a value"));
             match arg.as_str() {
                 "--quick" => options.is_quick = true,
+                "--partitions" => only_partitions = true,
                 "--without-gate" => options.has_gate = false,
                 "--figures" => options.takes_figures = true,
                 "--scenario" => {
                     let name = value()?;
-                    let found = SCENARIOS.into_iter().find(|scenario| scenario.name() == name);
-                    options
-                        .scenarios
-                        .push(found.with_context(|| format!("no scenario is called {name}"))?);
+                    let scenario = SCENARIOS.into_iter().find(|scenario| scenario.name() == name);
+                    let partition = PARTITIONS.into_iter().find(|partition| partition.name() == name);
+                    ensure!(
+                        scenario.is_some() || partition.is_some(),
+                        "no scenario is called {name}"
+                    );
+                    options.scenarios.extend(scenario);
+                    options.partitions.extend(partition);
                 }
                 "--providers" => size = Some((value()?.parse()?, value()?.parse()?)),
                 "--namespaces" => options.namespaces = Some(Namespaces::read(&value()?, N_NODES)?),
@@ -108,8 +117,13 @@ impl Options {
             "there must be providers of both protocols"
         );
         let can_run = |scenario: &Scenario| options.namespaces.is_some() || !scenario.needs_namespaces();
-        if options.scenarios.is_empty() {
-            options.scenarios = SCENARIOS.into_iter().filter(can_run).collect();
+        if options.scenarios.is_empty() && options.partitions.is_empty() {
+            if !only_partitions {
+                options.scenarios = SCENARIOS.into_iter().filter(can_run).collect();
+            }
+            if only_partitions || !options.is_quick {
+                options.partitions = PARTITIONS.into();
+            }
         }
         ensure!(
             options.scenarios.iter().all(can_run),
@@ -171,6 +185,7 @@ async fn run(options: &Options) -> Result<Vec<Outcome>> {
     for scenario in &options.scenarios {
         outcomes.extend(perform(options, *scenario).await?);
     }
+    outcomes.extend(partitions::run(&options.partitions, &options.consumers).await);
     Ok(outcomes)
 }
 
@@ -216,10 +231,24 @@ async fn perform(options: &Options, scenario: Scenario) -> Result<Vec<Outcome>> 
     exact_everywhere(&world, LOADED).await;
 
     let mut consumers = Vec::new();
-    let services: Vec<ServiceId> = world.expected.services().take(SUBSCRIPTIONS).collect();
+    let subscribed = world.expected.services().take(SUBSCRIPTIONS);
+    let sizes = subscribed.map(|id| {
+        (
+            world.expected.name(id).name.clone(),
+            world.expected.rows_of(id).len(),
+        )
+    });
+    let services: BTreeMap<String, usize> = sizes.collect();
     for line in &options.consumers {
         for _ in 0..CONSUMERS {
-            consumers.push(Consumer::start(&world, line, &services).await?);
+            let judge = Arc::clone(&world);
+            let told = move |short: Option<String>| {
+                judge.findings.told();
+                if let Some(short) = short.filter(|_| judge.expected.is_whole()) {
+                    judge.findings.fault(Fault::ShortListTold, || short);
+                }
+            };
+            consumers.push(Consumer::start(line, &world.names, services.clone(), told).await?);
         }
     }
     let _checker = Checker::start(&world);
@@ -317,6 +346,12 @@ mod tests {
         assert_eq!(options.scenarios, [Scenario::Kill]);
         assert_eq!(read(&["--quick"])?.n_grpc, 80);
         assert_eq!(read(&["--namespaces", "chaos=10.1.2"])?.scenarios, SCENARIOS);
+        assert_eq!(read(&[])?.partitions, PARTITIONS);
+        assert_eq!(read(&["--quick"])?.partitions, []);
+        let only = read(&["--partitions"])?;
+        assert!(only.scenarios.is_empty() && only.partitions == PARTITIONS);
+        let one = read(&["--scenario", "zones"])?;
+        assert!(one.scenarios.is_empty() && one.partitions == [Partition::Zones]);
         for wrong in [
             &["--scenario", "partition"][..],
             &["--scenario", "none"],

@@ -12,10 +12,9 @@ use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::N_NODES;
 use crate::departures::Departures;
 use crate::expected_lists::{ExpectedLists, Protocol, RowId};
-use crate::findings::{Fault, Findings, Measure};
+use crate::findings::{Fault, Findings, Measure, N_NODES};
 
 /// Longest wait of a client for an answer.
 const ANSWER: Duration = Duration::from_secs(3);

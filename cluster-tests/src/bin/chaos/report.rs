@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use cluster_tests::Times;
 
-use crate::N_NODES;
 use crate::findings::{FAULTS, Measure, Outcome};
 
 /// The results of scenarios as a table.
@@ -17,8 +16,8 @@ pub(crate) fn table(outcomes: &[Outcome]) -> String {
         let _ = write!(text, " {fault} |");
     }
     text.push_str(" listed after deregistration ms | after gRPC death s | after HTTP death s |");
-    text.push_str(" detection s | start to ready s | equal after s | convergence p50, p99 ms | in the fault p50, p99 ms |\n");
-    text.push_str(&"| --- ".repeat(7 + FAULTS.len() + 8));
+    text.push_str(" detection s | start to ready s | equal after s | writes resume s | convergence p50, p99 ms | in the fault p50, p99 ms |\n");
+    text.push_str(&"| --- ".repeat(7 + FAULTS.len() + 9));
     text.push_str("|\n");
     for outcome in outcomes {
         let Outcome {
@@ -32,7 +31,7 @@ pub(crate) fn table(outcomes: &[Outcome]) -> String {
         } = outcome;
         let seconds = took.as_secs_f64();
         #[expect(clippy::cast_precision_loss)]
-        let pace = (lists + refused) as f64 / f64::from(N_NODES) / seconds;
+        let pace = (lists + refused) as f64 / f64::from(outcome.n_nodes) / seconds;
         let _ = write!(
             text,
             "| {name} | {seconds:.0} | {pace:.0} | {lists} | {refused} | {told} | {registrations} |"
@@ -53,6 +52,7 @@ pub(crate) fn table(outcomes: &[Outcome]) -> String {
             Measure::Detection,
             Measure::Start,
             Measure::Equal,
+            Measure::WritesResume,
         ] {
             let longest = times(measure).longest();
             let _ = write!(
@@ -109,7 +109,7 @@ mod tests {
         );
         let table = table(&outcomes);
         let columns: Vec<usize> = table.lines().map(|row| row.matches('|').count()).collect();
-        assert_eq!(columns, [24; 4]);
+        assert_eq!(columns, [27; 4]);
         assert!(
             table.contains(" | 1 | 0 | 0 | 0 | 0 | 1 | 0 |") && table.contains("| 3.2 |"),
             "{table}"

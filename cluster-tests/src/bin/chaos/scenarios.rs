@@ -6,14 +6,14 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use cluster_tests::wait::try_eventually;
 use cluster_tests::{Cluster, Http, Node, binary};
-use futures_util::future::{join_all, try_join_all};
+use futures_util::future::join_all;
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep, sleep_until};
 
 use crate::checker::exact_everywhere;
 use crate::convergence::Convergence;
 use crate::departures::DeathLimits;
-use crate::expected_lists::HEALED_WITHIN;
+use crate::equality::become_equal;
 use crate::findings::{Fault, Measure};
 use crate::network::Namespaces;
 use crate::providers::{Provider, Wish, World, all_registered};
@@ -265,22 +265,22 @@ impl Stage<'_> {
                 self.detect(1, stopped).await;
                 sleep_until(stopped + if self.is_quick { 6 * second } else { 30 * second }).await;
                 node.thaw();
-                self.become_equal(Instant::now()).await;
+                become_equal(self.cluster, &self.world.findings).await;
             }
             Scenario::Partition => {
                 self.cut(&[(0, 2), (2, 0), (1, 2), (2, 1)], 40 * second).await?;
-                self.become_equal(Instant::now()).await;
+                become_equal(self.cluster, &self.world.findings).await;
             }
             Scenario::OneWay => {
                 self.cut(&[(0, 1)], 40 * second).await?;
-                self.become_equal(Instant::now()).await;
+                become_equal(self.cluster, &self.world.findings).await;
             }
             Scenario::Flapping => {
                 for _ in 0..6 {
                     self.cut(&[(0, 1), (1, 0), (1, 2), (2, 1)], 3 * second).await?;
                     sleep(3 * second).await;
                 }
-                self.become_equal(Instant::now()).await;
+                become_equal(self.cluster, &self.world.findings).await;
             }
         }
         Ok(())
@@ -346,7 +346,7 @@ impl Stage<'_> {
                 format!("{} is not ready: {error:#}", node.address())
             }),
         }
-        self.become_equal(Instant::now()).await;
+        become_equal(self.cluster, &self.world.findings).await;
     }
 
     /// Measures the time until all other nodes show a node as `DOWN`.
@@ -371,31 +371,6 @@ impl Stage<'_> {
             Err(error) => self.world.findings.fault(Fault::BrokenNode, || {
                 format!("{address} is dead and not marked as DOWN after {DETECTED:?}: {error:#}")
             }),
-        }
-    }
-
-    /// Measures the time until all nodes serve, show each other as up and have the same data.
-    async fn become_equal(&self, since: Instant) {
-        let https: Vec<Http> = self.cluster.nodes().iter().map(Node::http).collect();
-        let equal = try_eventually(READY, || async {
-            let states = try_join_all(https.iter().map(Http::state)).await?;
-            for state in &states {
-                let is_up = state.ready && state.members.iter().all(|m| m.state == "UP" && m.ready);
-                ensure!(is_up, "{} sees {:?}", state.address, state.members);
-                ensure!(state.digests == states[0].digests, "digests differ");
-            }
-            Ok(())
-        });
-        let result = equal.await;
-        let took = since.elapsed();
-        self.world.findings.time(Measure::Equal, took);
-        let late = match result {
-            Err(error) => Some(format!("nodes have different data after {took:?}: {error:#}")),
-            Ok(()) if took > HEALED_WITHIN => Some(format!("nodes had the same data only after {took:?}")),
-            Ok(()) => None,
-        };
-        if let Some(late) = late {
-            self.world.findings.fault(Fault::Unequal, || late);
         }
     }
 

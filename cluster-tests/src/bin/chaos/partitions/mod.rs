@@ -1,0 +1,49 @@
+//! Scenarios with five nodes and default settings, whose links are cut, blocked in one direction or delayed. Each is a script
+//! that says which node must list which instance from when on. Proxies carry the links, so these scenarios need no root.
+//!
+//! | file | what it has |
+//! |---|---|
+//! | `scripts` | the scenarios |
+//! | `stage` | the nodes and their providers, and the steps that scripts share |
+//! | `observers` | a reader and a subscriber at each node |
+//! | `demands` | what each of them must see |
+
+mod demands;
+mod observers;
+mod scripts;
+mod stage;
+
+use std::sync::Arc;
+
+use futures_util::{StreamExt, stream};
+
+pub(crate) use self::scripts::{PARTITIONS, Partition};
+use self::stage::{N_NODES, Stage};
+use crate::findings::{Fault, Findings, Outcome};
+
+/// Number of scenarios that run at a time. They mostly wait.
+const AT_ONCE: usize = 3;
+
+/// Runs the scenarios, each on new nodes. `consumers` are official clients, as `NAME=PROGRAM ARGUMENT...`.
+pub(crate) async fn run(partitions: &[Partition], consumers: &[String]) -> Vec<Outcome> {
+    let runs = partitions.iter().map(|partition| perform(*partition, consumers));
+    let mut outcomes: Vec<Outcome> = stream::iter(runs).buffer_unordered(AT_ONCE).collect().await;
+    outcomes.sort_by_key(|outcome| partitions.iter().position(|known| known.name() == outcome.name));
+    outcomes
+}
+
+async fn perform(partition: Partition, consumers: &[String]) -> Outcome {
+    eprintln!("{}: {N_NODES} nodes", partition.name());
+    let findings = Arc::new(Findings::new(partition.name()));
+    let mut stage = Stage::start(&findings).await;
+    let played = Box::pin(partition.play(&mut stage, consumers)).await;
+    if let Err(error) = played.and_then(|()| stage.cluster.check()) {
+        findings.fault(Fault::BrokenNode, || format!("{error:#}"));
+    }
+    let mut outcome = findings.next("");
+    outcome.n_nodes = N_NODES;
+    if !outcome.is_good() {
+        stage.cluster.print_logs();
+    }
+    outcome
+}
