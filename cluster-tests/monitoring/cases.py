@@ -64,6 +64,7 @@ CASES = [
     *(flag("RollcallDiskFailing", 5, f"rollcall_{name}", 1) for name in ["store_waiting", "copy_failing", "impaired"]),
     *(counter("RollcallJournalLosesEvents", 11, one, *set(LOSSES) - {one}) for one in LOSSES),
     flag("RollcallMemberUnreachable", 5, LINK, 0),
+    flag("RollcallListsUnconfirmed", 1, "rollcall_lists_unconfirmed", 1),
     Case("RollcallMemberBehind", 5, {BEHIND: "2000x60", LINK: "1x60"}, {BEHIND: "900x60", LINK: "1x60"}),
     Case("RollcallMemberBehind", 5, {BEHIND: "2000x60", LINK: "1x60"}, {BEHIND: "2000x60", LINK: "0x60"}),
     counter("RollcallMembersDisagree", 6, "rollcall_digests_differed_total"),

@@ -101,6 +101,17 @@ groups:
             If that member runs, check its peer port (main port + 1001), both clocks and the cluster secret. If it is gone
             for good, remove it from the member lists.
 
+      - alert: RollcallListsUnconfirmed
+        expr: rollcall_lists_unconfirmed == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: >-
+            {{ $labels.instance }} receives no data from most members. Its lists may have dead instances, and lack new ones.
+          action: >-
+            Run `rollcall members` on this node, which names the members that it does not hear. Mend the network to its peer
+            port, or start them. If they are gone for good, remove them from the member lists.
+
       - alert: RollcallMemberBehind
         expr: rollcall_peer_log_behind > 1000 and rollcall_peer_link_up == 1
         for: 5m
