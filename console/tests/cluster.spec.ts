@@ -7,6 +7,7 @@ import { Cluster, WITH_LOGINS } from './harness/cluster';
 import { expect, test } from './harness/fixtures';
 import { rowsOf, searchFor, sideLink } from './harness/locators';
 import { freePorts, program } from './harness/node';
+import { expectOnlyText, hostile } from './hostile';
 
 test('task 1: without Node, the printed URL shows three nodes, within a first load of 300 KB @long', async ({
   page,
@@ -141,3 +142,24 @@ apart(
     user.expectClicks(2);
   },
 );
+
+test('a node says on each page that its lists are unconfirmed, and whom it does not hear @long', async ({ page, user }) => {
+  let hidesSilent = false;
+  await page.route(/rollcall\/v1\/nodes\?/, async (route) => {
+    const json = await (await route.fetch()).json();
+    const unconfirmed = { since: new Date().toISOString(), hidesSilent, unheard: [hostile('a', 60), 'b:8848'] };
+    for (const node of json.items) if (node.asked) Object.assign(node.report, { minority: true, unconfirmed });
+    await route.fulfill({ json });
+  });
+  await user.open({ path: '/services' });
+  await expect(page.getByText('It keeps silent instances')).toContainText(', b:8848.');
+  await expect(page.getByText('This node is cut off')).toHaveCount(0);
+  await expectOnlyText(page, 'a');
+  await user.checkAccessibility();
+  hidesSilent = true;
+  await page.reload();
+  await expect(page.getByText('It hides silent instances')).toBeVisible();
+  await page.getByRole('button', { name: '中文' }).click();
+  await expect(page.getByText('无心跳的实例已被隐藏')).toContainText('、b:8848。');
+  await page.unrouteAll({ behavior: 'ignoreErrors' });
+});

@@ -45,5 +45,6 @@ mod switches;
 mod tls;
 mod tools;
 mod udp_push;
+mod unconfirmed_lists;
 mod unreached_members;
 mod users;

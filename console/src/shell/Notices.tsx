@@ -8,6 +8,7 @@ import { useSession } from '@/session/session';
 import { askToSignIn } from '@/session/sign-in-request';
 import { Button } from '@/ui/Button';
 import { commonMessages } from '@/ui/messages';
+import { SafeText } from '@/ui/SafeText';
 import { Banner } from '@/ui/states';
 import { OWN_BUILD } from './build';
 import { shellMessages } from './messages';
@@ -44,7 +45,13 @@ export function Notices() {
         </Banner>
       )}
       {session.caller?.provider && session.caller.roles.length === 0 && <Banner tone="warning">{t.noRole}</Banner>}
-      {own?.minority && <Banner tone="bad">{t.minority}</Banner>}
+      {own?.unconfirmed && (
+        <Banner tone="bad">
+          {own.unconfirmed.hidesSilent ? t.unconfirmedHiding : t.unconfirmed}{' '}
+          {own.unconfirmed.unheard.length > 0 && <SafeText>{t.unheard(own.unconfirmed.unheard)}</SafeText>}
+        </Banner>
+      )}
+      {own?.minority && !own.unconfirmed && <Banner tone="bad">{t.minority}</Banner>}
       {lacksLeader && <Banner tone="warning">{t.noLeader}</Banner>}
       {warnsOfLogins && (
         <Banner tone="neutral" action={button(t.dismiss, () => loginNotice.set('hidden'))}>

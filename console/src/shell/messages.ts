@@ -56,6 +56,11 @@ export const shellMessages = defineMessages({
     newVersion: 'The node has another version of the console.',
     reload: 'Reload',
     minority: 'This node is cut off from most of the cluster. What it shows may be out of date.',
+    unconfirmed:
+      'This node lacks the data of most nodes. It keeps silent instances, so its lists may have dead ones and lack new ones.',
+    unconfirmedHiding:
+      'This node lacks the data of most nodes. It hides silent instances unless none would remain, so its lists may be incomplete.',
+    unheard: (nodes: string[]) => `No data arrive from ${nodes.join(', ')}.`,
     noLeader: 'The store has no leader. Configurations, users and persistent instances cannot be changed now.',
     notFound: 'There is no such page',
     broken: 'This page cannot be shown',
@@ -114,6 +119,9 @@ export const shellMessages = defineMessages({
     newVersion: '节点上的控制台版本已变化。',
     reload: '刷新页面',
     minority: '此节点与集群多数节点失联，显示的数据可能已过时。',
+    unconfirmed: '此节点未收到多数节点的数据。无心跳的实例仍被保留，实例列表可能包含已失效的实例，或缺少新实例。',
+    unconfirmedHiding: '此节点未收到多数节点的数据。无心跳的实例已被隐藏（服务因此没有实例时除外），实例列表可能不完整。',
+    unheard: (nodes: string[]) => `未收到以下节点的数据：${nodes.join('、')}。`,
     noLeader: '存储当前没有 Leader，暂时无法修改配置、用户和持久化实例。',
     notFound: '页面不存在',
     broken: '无法显示此页面',

@@ -18,7 +18,7 @@ export const overviewMessages = defineMessages({
       noLeader: () => 'The store has no leader, so it takes no writes',
       nodeAway: () => 'is away',
       memoryShort: () => 'is short of memory',
-      unconfirmedLists: () => 'has started without most other nodes, so its lists may be old or incomplete',
+      unconfirmedLists: () => 'lacks the data of most nodes, so its lists may have dead instances and lack new ones',
       awaitsImport: () =>
         'The import is not complete, so missing configurations get 503. See “rollcall config complete”',
       noHealthyInstance: () => 'has no healthy instance',
@@ -89,7 +89,7 @@ export const overviewMessages = defineMessages({
       noLeader: () => '存储没有 Leader，暂时无法写入',
       nodeAway: () => '不可用',
       memoryShort: () => '内存不足',
-      unconfirmedLists: () => '启动后尚未联系上多数节点，其实例列表可能过期或不完整',
+      unconfirmedLists: () => '未收到多数节点的数据，其实例列表可能包含已失效的实例，或缺少新实例',
       awaitsImport: () => '导入尚未完成，读取不存在的配置会得到 503。参见“rollcall config complete”',
       noHealthyInstance: () => '没有健康实例',
       keptList: () => '已无实例，推空保护正在保留最后的列表',

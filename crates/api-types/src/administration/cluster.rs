@@ -72,10 +72,26 @@ pub struct NodeReport {
     pub instances: u64,
     /// True while it is cut off with the smaller part of the cluster.
     pub minority: bool,
+    /// Present while its lists are unconfirmed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unconfirmed: Option<UnconfirmedLists>,
     /// What it does in the store.
     pub store_role: StoreRole,
     /// What is wrong with its store, in words.
     pub problems: Vec<String>,
+}
+
+/// The state of a node that serves without the data of a majority. It keeps instances that are silent, because their
+/// clients may be at other members, and lacks what has changed there.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct UnconfirmedLists {
+    /// When this has begun.
+    pub since: Time,
+    /// True after `unconfirmed_limit`: the node hides silent instances, unless a service would have none left.
+    pub hides_silent: bool,
+    /// The members whose data do not arrive.
+    pub unheard: Vec<String>,
 }
 
 /// What a node does in the replicated store.

@@ -7,6 +7,7 @@ use super::advice::Advice;
 use super::event::{Cause, Event, EventAuthor};
 use super::list::{Gap, SubjectFilter};
 use super::refusal::RefusalInfo;
+use crate::administration::UnconfirmedLists;
 use crate::naming::ClientIdentity;
 use crate::{Limit, MissingMember, Name, Time, U64};
 
@@ -41,6 +42,9 @@ pub struct Explanation {
     /// most. An `ip` in the query may also be that of the sender.
     #[serde(default)]
     pub refusals: Vec<RefusalInfo>,
+    /// Present while the lists of the node that responds are unconfirmed. Other members may then list other instances.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unconfirmed: Option<UnconfirmedLists>,
     /// The members that were asked for events or subscribers, and have not responded.
     pub missing: Vec<MissingMember>,
     /// The times of which no member that responded has all events, the newest first.

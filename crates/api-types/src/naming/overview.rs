@@ -105,7 +105,7 @@ pub enum ProblemKind {
     NodeAway,
     /// The member is short of memory.
     MemoryShort,
-    /// The member has started without contact to most others, so the cluster has not confirmed its lists.
+    /// The member lacks the data of a majority, so its lists may have dead instances, and lack new ones.
     UnconfirmedLists,
     /// With `awaits_import`, the import is not declared complete. Reads of missing configurations get 503.
     AwaitsImport,

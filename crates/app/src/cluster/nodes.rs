@@ -1,6 +1,6 @@
 //! The members with what each says about itself, and their repairs.
 
-use rollcall_api_types::administration::{ClusterNode, NodeReport, NodeState, Repair};
+use rollcall_api_types::administration::{ClusterNode, NodeReport, NodeState, Repair, UnconfirmedLists};
 use rollcall_api_types::{ApiError, MissingMember, MissingReason, Time};
 use rollcall_node::MemberState;
 use rollcall_node::rights::Scope;
@@ -28,10 +28,22 @@ impl Question for Report {
             services: metrics.get("rollcall_services").unwrap_or_default(),
             instances: metrics.get("rollcall_instances").unwrap_or_default(),
             minority: node.minority.is_here(),
+            unconfirmed: unconfirmed(app),
             store_role: store.role,
             problems: store.problems,
         }
     }
+}
+
+/// The state of this node's lists, while they are unconfirmed.
+pub(crate) fn unconfirmed(app: &Application) -> Option<UnconfirmedLists> {
+    let now = app.executor().now();
+    let state = app.executor().node().reports.unconfirmed(now)?;
+    Some(UnconfirmedLists {
+        since: Time(now.wall.0.saturating_sub(state.lasted.0)),
+        hides_silent: state.hides_silent,
+        unheard: state.unheard.into_iter().map(String::from).collect(),
+    })
 }
 
 /// Asks a member for its last repairs.

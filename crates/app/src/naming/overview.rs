@@ -14,10 +14,11 @@ use rollcall_consensus::Role;
 use rollcall_core::registry::{RowCounts, ServiceStatus};
 use rollcall_core::{ConfigurationKey, Now, Selection, ServiceKey};
 use rollcall_node::rights::Scope;
-use rollcall_node::{Basis, MemberState, Node};
+use rollcall_node::{MemberState, Node};
 use serde::{Deserialize, Serialize};
 
 use crate::application::Application;
+use crate::cluster::nodes;
 use crate::member_questions::{Question, ask_all};
 use crate::naming::clients::{ClientFilter, Clients};
 use crate::naming::filters::ServiceFilter;
@@ -80,8 +81,9 @@ pub async fn get(app: &Application, sender: &Sender, query: &OverviewQuery) -> R
             .answers
             .iter()
             .filter(|(_, part)| part.has_unconfirmed_lists);
-        problems.extend(unconfirmed.map(|(member, _)| Problem {
+        problems.extend(unconfirmed.map(|(member, part)| Problem {
             node: Some(member.to_string()),
+            since: part.unconfirmed_since,
             ..problem(ProblemKind::UnconfirmedLists)
         }));
     }
@@ -281,6 +283,9 @@ pub(crate) struct OverviewPart {
     /// Not among the problems, which members of earlier releases would pass on to consoles that lack words for it.
     #[serde(default)]
     has_unconfirmed_lists: bool,
+    /// Members of 0.2.0 do not tell it.
+    #[serde(default)]
+    unconfirmed_since: Option<Time>,
 }
 
 impl Question for OverviewHere {
@@ -304,10 +309,12 @@ impl Question for OverviewHere {
             node: Some(node.address().to_owned()),
             ..problem(kind)
         }));
+        let unconfirmed_since = nodes::unconfirmed(app).map(|state| state.since);
         OverviewPart {
             clients,
             minutes: app.series().newest(self.n_minutes),
-            has_unconfirmed_lists: node.basis() != Basis::Cluster,
+            has_unconfirmed_lists: unconfirmed_since.is_some(),
+            unconfirmed_since,
         }
     }
 }

@@ -7,6 +7,7 @@ use rollcall_api_types::administration::{AtNode, ClusterNode, DrainNode, EndDrai
 use rollcall_api_types::{Paging, Span};
 use tokio::time::{Instant, sleep};
 
+use super::unconfirmed;
 use crate::connection::node_url::NodeUrl;
 use crate::error::CommandError;
 use crate::invocation::{Invocation, Outcome, api_name};
@@ -56,10 +57,14 @@ fn row(member: &ClusterNode) -> Vec<Cell> {
         member.report.as_ref(),
         if member.drained { ",drained" } else { "" },
     );
+    let unconfirmed = report
+        .and_then(|report| report.unconfirmed.as_ref())
+        .map(unconfirmed::describe);
     let mut problems: Vec<_> = member.trouble.iter().map(String::as_str).collect();
     match report {
         Some(report) => {
             problems.extend(report.minority.then_some("cut off from most members"));
+            problems.extend(unconfirmed.as_deref());
             problems.extend(report.problems.iter().map(String::as_str));
         }
         None => problems.push("does not answer, or runs an older release"),

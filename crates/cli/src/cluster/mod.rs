@@ -4,3 +4,4 @@ pub(crate) mod members;
 pub(crate) mod namespaces;
 pub(crate) mod status;
 pub(crate) mod switches;
+pub(crate) mod unconfirmed;

@@ -106,7 +106,7 @@ fn sentence(problem: &Problem) -> String {
         ),
         ProblemKind::UnconfirmedLists => (
             format!(
-                "the cluster has not confirmed the lists of {node}, which has started without most members"
+                "the cluster has not confirmed the lists of {node}, which lacks the data of most members"
             ),
             "members".into(),
         ),

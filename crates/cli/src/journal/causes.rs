@@ -32,7 +32,7 @@ pub(super) fn cause(instance: &InstanceExplanation) -> String {
         (Disabled, Cause::Registered) => "Its own client has registered it as disabled.".into(),
         (Weightless, Cause::Operator) => format!("The weight was set{by}, so clients send it nothing."),
         (Weightless | Unhealthy, Cause::Registered) => "Its own client has registered it so.".into(),
-        (Orphaned, _) => format!("Its client was connected to {node}, which is lost. It goes soon, unless the client registers again."),
+        (Orphaned, _) => format!("Its client was connected to {node}, which is lost."),
         (_, Cause::NodeLost) => format!("Its client was connected to {node}, which was lost, and has not registered at another node in time."),
         (_, Cause::MoveFailed) => format!("Its client has left {node} on request, and has not registered at another node in time."),
         (_, Cause::Deregistered) => format!("It was deregistered{by}, as an application does when it shuts down."),

@@ -11,6 +11,7 @@ use rollcall_platform::printable::Printable;
 use rollcall_settings::address::join;
 
 use super::{causes, wording};
+use crate::cluster::unconfirmed;
 use crate::common_flags::{json, limit};
 use crate::error::CommandError;
 use crate::invocation::{Invocation, Outcome};
@@ -62,7 +63,9 @@ pub(crate) async fn run(call: &Invocation, arguments: WhyArguments) -> Result<Ou
             .gaps
             .iter()
             .take(GAPS_SHOWN)
-            .map(|gap| format!("; {}", wording::gap(gap)))
+            .map(wording::gap)
+            .chain(doubt(&found))
+            .map(|remark| format!("; {remark}"))
             .collect();
         let text = format!(
             "there is no instance{selection}, and the history since {since} has none{gaps}{elsewhere}"
@@ -72,8 +75,14 @@ pub(crate) async fn run(call: &Invocation, arguments: WhyArguments) -> Result<Ou
     Ok(Outcome::without(call.show(&found, lines), &found.missing))
 }
 
+/// Says that other members may list something else.
+fn doubt(found: &Explanation) -> Option<String> {
+    let state = unconfirmed::describe(found.unconfirmed.as_ref()?);
+    Some(format!("this node's {state}. Ask another node too"))
+}
+
 fn lines(found: &Explanation) -> Output {
-    let mut lines = Vec::new();
+    let mut lines = Vec::from_iter(doubt(found).map(|doubt| (Tone::Warning, format!("Note: {doubt}."))));
     for service in &found.services {
         let refusals = found
             .refusals
@@ -92,7 +101,7 @@ fn lines(found: &Explanation) -> Output {
     }
     for instance in &found.items {
         lines.push((Tone::Plain, String::new()));
-        lines.extend(about_instance(instance));
+        lines.extend(about_instance(instance, found.unconfirmed.is_none()));
     }
     let n_more = found.total.saturating_sub(found.items.len());
     let mut remarks: Vec<_> = found.gaps.iter().take(GAPS_SHOWN).map(wording::gap).collect();
@@ -268,7 +277,7 @@ fn about_service(found: &ServiceExplanation, is_refused: bool, searched_since: T
     (Tone::Bad, format!("{name}: {sentences}"))
 }
 
-fn about_instance(instance: &InstanceExplanation) -> Vec<(Tone, String)> {
+fn about_instance(instance: &InstanceExplanation, is_confirmed: bool) -> Vec<(Tone, String)> {
     let (tone, state) = match instance.state {
         ExplainedState::Gone => (Tone::Bad, "is gone"),
         ExplainedState::Quarantined => (Tone::Warning, "is in quarantine"),
@@ -297,8 +306,13 @@ fn about_instance(instance: &InstanceExplanation) -> Vec<(Tone, String)> {
     } else {
         ""
     };
+    let fate = match instance.state {
+        ExplainedState::Orphaned if is_confirmed => " It goes soon, unless the client registers again.",
+        ExplainedState::Orphaned => " Its client may be well at a member that this node does not hear.",
+        _ => "",
+    };
     let mut below = vec![format!(
-        "{}{}{called}",
+        "{}{fate}{}{called}",
         causes::cause(instance),
         end.unwrap_or_default()
     )];
@@ -355,7 +369,7 @@ mod tests {
             "service": {"namespace": "dev", "name": "a;b"}, "ip": "10.0.0.7", "port": 80, "cluster": "DEFAULT",
             "state": state, "cause": cause, "by": {"user": "ann"}, "node": "n1:1", "events": [],
         });
-        let lines = about_instance(&serde_json::from_value(instance).unwrap());
+        let lines = about_instance(&serde_json::from_value(instance).unwrap(), true);
         lines.into_iter().map(|(_, line)| line + "\n").collect()
     }
 
@@ -452,7 +466,7 @@ mod tests {
             "state": "up", "cause": "registered", "events": events,
         });
         let instance: InstanceExplanation = serde_json::from_value(instance).unwrap();
-        let lines: Vec<_> = about_instance(&instance)
+        let lines: Vec<_> = about_instance(&instance, true)
             .into_iter()
             .map(|(_, line)| line)
             .collect();

@@ -20,6 +20,7 @@ use rollcall_core::registry::RowDetails;
 
 use self::instance::{EVENTS_EACH, Evidence, Histories};
 use crate::application::Application;
+use crate::cluster::nodes;
 use crate::events::convert;
 use crate::events::history::{self, ClusterHistory, EventSearch, MAX_EVENTS};
 use crate::naming::{instances, similar_names, subscribers};
@@ -118,6 +119,7 @@ pub async fn explain(app: &Application, sender: &Sender, query: WhyQuery) -> Res
         services,
         similar,
         refusals,
+        unconfirmed: nodes::unconfirmed(app),
         missing: found.missing,
         gaps: found.gaps,
         searched_since,
