@@ -5,6 +5,7 @@
 //!
 //! ```text
 //! engine   what happens when members come, go, die or answer again
+//! hearing  whether the lists are confirmed
 //! links    what flows between two members
 //! start    when this member may serve
 //! orphans  rows of members that do not live
@@ -26,6 +27,7 @@ use smol_str::SmolStr;
 use crate::codec::OLDEST_FORMAT;
 use crate::config::DistroConfig;
 use crate::disk_format::CopyPart;
+use crate::hearing::Hearing;
 use crate::life::{Basis, Stage};
 use crate::links::inbound::LinkId;
 use crate::links::peers::Peers;
@@ -53,6 +55,7 @@ pub struct Engine {
     copies: Arc<Copies>,
     copy_writer: CopyWriter,
     unheard: Arc<Unheard>,
+    hearing: Hearing,
     start: Arc<Start>,
     links: Links,
 }
@@ -89,6 +92,7 @@ impl Engine {
                 orphans.clone(),
                 start.clone(),
             ),
+            hearing: Hearing::new(&this, members.clone(), peers.clone()),
             copy_writer: CopyWriter::new(&this, members.clone(), unheard.clone()),
             this,
             members,
@@ -112,6 +116,7 @@ impl Engine {
         self.carry_out(false, turn);
         self.copies.tick(turn.now.mono);
         self.unheard.tick(turn);
+        self.hearing.tick(turn);
         let mut next = self.members.table().plan_tick();
         for due in [self.links.tick(turn), self.orphans.step(turn)]
             .into_iter()
@@ -174,6 +179,22 @@ impl Engine {
     /// What the lists of this member rest on.
     pub fn basis(&self) -> Basis {
         self.this.life.basis()
+    }
+
+    /// True while the data of a majority confirm the lists of this member. Only then it expires instances.
+    pub fn is_confirmed(&self) -> bool {
+        self.this.life.is_confirmed()
+    }
+
+    /// For how long the lists have been unconfirmed.
+    pub fn unconfirmed_for(&self, now: Now) -> Option<Millis> {
+        let since = self.this.life.unconfirmed_since().unwrap_or(now.mono);
+        (!self.is_confirmed()).then(|| now.mono.since(since))
+    }
+
+    /// True when data of a member have arrived lately, over its own link or through a relay.
+    pub fn hears(&self, member: &Member, now: Now) -> bool {
+        self.hearing.hears(member, now.mono)
     }
 
     /// True after a cold start, while the copy of a missing member may still bring rows.

@@ -12,6 +12,7 @@
 //! | `links/` | what flows between two members, and the state of it |
 //! | `orphans` | rows of members that do not live |
 //! | `start` | when a member that starts may serve |
+//! | `hearing` | whose data arrive, and whether the lists of this member are confirmed |
 //! | `engine` | all of this together |
 //!
 //! Each file uses only files below it: `engine`, then `links`, then `start`, and so on up this table.
@@ -23,6 +24,7 @@ pub mod disk_format;
 mod engine;
 mod epoch;
 mod faults;
+mod hearing;
 mod life;
 mod links;
 mod members;

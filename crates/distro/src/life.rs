@@ -15,6 +15,9 @@ pub(crate) const STALL: Millis = Millis(2_000);
 /// It serves no list before it has caught up.
 const LONG_STALL: Millis = Millis(2_900);
 
+/// In place of the time since which the lists are unconfirmed.
+const CONFIRMED: u64 = u64::MAX;
+
 /// How far a member is in its life.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Stage {
@@ -67,6 +70,8 @@ pub(crate) struct Life {
     is_leaving: AtomicBool,
     /// A [`Basis`].
     basis: AtomicU8,
+    /// Since when the lists are unconfirmed; [`CONFIRMED`] while they are not.
+    unconfirmed_since: AtomicU64,
     /// Hybrid time from which on this process writes; 0 before. Older rows of this member are those of earlier
     /// processes.
     first_write: AtomicU64,
@@ -85,6 +90,7 @@ impl Life {
             is_unlisted: AtomicBool::new(false),
             is_leaving: AtomicBool::new(false),
             basis: AtomicU8::new(Basis::Cluster as u8),
+            unconfirmed_since: AtomicU64::new(CONFIRMED),
             first_write: AtomicU64::new(0),
             last_tick: AtomicU64::new(now.0),
             went_on: AtomicU64::new(0),
@@ -141,6 +147,17 @@ impl Life {
 
     pub(crate) fn basis(&self) -> Basis {
         basis_from(self.basis.load(Ordering::Relaxed))
+    }
+
+    /// Since when this member lacks the data of a majority.
+    pub(crate) fn unconfirmed_since(&self) -> Option<Millis> {
+        let since = self.unconfirmed_since.load(Ordering::Relaxed);
+        (since != CONFIRMED).then_some(Millis(since))
+    }
+
+    /// True while the data of a majority confirm the lists of this member.
+    pub(crate) fn is_confirmed(&self) -> bool {
+        self.unconfirmed_since().is_none() && self.basis() == Basis::Cluster
     }
 
     pub(crate) fn last_tick(&self) -> Millis {
@@ -207,6 +224,12 @@ impl Life {
         basis_from(self.basis.swap(basis as u8, Ordering::Relaxed))
     }
 
+    /// Notes since when the lists are unconfirmed.
+    pub(crate) fn set_unconfirmed(&self, since: Option<Millis>) {
+        self.unconfirmed_since
+            .store(since.map_or(CONFIRMED, |since| since.0), Ordering::Relaxed);
+    }
+
     /// What this member holds may be old.
     pub(crate) fn catch_up(&self) {
         self.is_complete.store(false, Ordering::Relaxed);
@@ -246,8 +269,8 @@ impl Life {
         out.flag("rollcall_ready", "1 while this node serves", self.is_serving());
         out.flag(
             "rollcall_lists_unconfirmed",
-            "1 while this node serves although most members have not answered since its start",
-            self.basis() != Basis::Cluster,
+            "1 while this node serves without the data of a majority of the members",
+            !self.is_confirmed(),
         );
     }
 }

@@ -10,6 +10,7 @@
 //! | file | subject |
 //! |---|---|
 //! | `beat_queue`, `staged` | beats, frames and rows that wait on a link |
+//! | `arrivals` | when data of another member last arrived |
 //! | `inbound`, `outbound` | the state of a link from and to another member |
 //! | `peers` | the links with all other members |
 //! | `repair_reports` | what digests have found and repaired |
@@ -20,6 +21,7 @@
 //! | `compare` | digests are compared, and what differs is asked for |
 //! | `receive` | what comes in on a link from another member |
 
+pub(crate) mod arrivals;
 pub(crate) mod beat_queue;
 mod compare;
 pub(crate) mod inbound;

@@ -54,6 +54,8 @@ pub enum Report {
     Barred,
     /// The lists of this member rest on something else from now on.
     Basis(Basis),
+    /// This member has the data of a majority again (true), or lacks them from now on.
+    Confirmed(bool),
     /// The process of this member stood still for long. It catches up before it serves again.
     CatchingUp,
     /// Another member counts as dead.

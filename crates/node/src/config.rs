@@ -69,6 +69,8 @@ pub struct NodeConfig {
     pub orphan_unreachable: Millis,
     /// Additional time for rows of clients that need half a minute to register again. Default 25 s.
     pub orphan_slow_extra: Millis,
+    /// Time for which a node without the data of a majority lists silent instances. Default 5 min.
+    pub unconfirmed_limit: Millis,
     /// Time between two copies of ephemeral instances to disk; 0 for no copies. Default 0.
     pub copy_period: Millis,
     /// Time between two probes to a member. Default 1 s.
@@ -148,6 +150,7 @@ impl NodeConfig {
             orphan_gone: Millis::secs(15),
             orphan_unreachable: Millis::secs(30),
             orphan_slow_extra: Millis::secs(25),
+            unconfirmed_limit: Millis::secs(300),
             copy_period: Millis(0),
             probe_interval: Millis::secs(1),
             probe_timeout: Millis(900),

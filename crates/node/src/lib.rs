@@ -53,7 +53,7 @@ pub use pattern_watches::FuzzyMessage;
 pub use pushes::Poll;
 pub use pushes::latencies::{PushWay, RecentCosts};
 pub use reports::clients::{ClientKind, ClientStatus, ConnectionStatus, ServicePublisher, ServiceSubscriber};
-pub use reports::{MemberStatus, OriginDigest, PublisherStatus, RowStatus};
+pub use reports::{MemberStatus, OriginDigest, PublisherStatus, RowStatus, Unconfirmed};
 pub use request::{ConnectionId, ConnectionInfo, HttpWrite, RowTarget, ServiceNames, UdpTarget, WriteDone};
 pub use rollcall_core::Metrics;
 pub use rollcall_core::metrics::{Family, Sample, Value};

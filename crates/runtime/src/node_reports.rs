@@ -28,6 +28,11 @@ pub(crate) fn log(report: Report, address: impl Fn(MemberId) -> Option<SmolStr>)
              that a list is empty until they do, for five minutes at most"
         ),
         Report::Basis(Basis::Cluster) => info!("no longer waiting for the data of other members"),
+        Report::Confirmed(false) => warn!(
+            "the data of most members do not arrive: this node keeps its lists, which may be old, and expires no instance; \
+             after unconfirmed_limit it hides silent ones"
+        ),
+        Report::Confirmed(true) => info!("the data of most members arrive again: the lists are confirmed"),
         Report::CatchingUp => {
             warn!("this process stood still: it serves nothing until it has the newest data")
         }

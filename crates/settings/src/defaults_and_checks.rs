@@ -189,7 +189,8 @@ fn node(draft: &Draft, advertise: &str, members: &[SmolStr]) -> Result<NodeConfi
         gate_limit,
         orphan_gone,
         orphan_unreachable,
-        orphan_slow_extra
+        orphan_slow_extra,
+        unconfirmed_limit
     );
     take!(
         probe_interval,

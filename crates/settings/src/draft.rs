@@ -172,6 +172,7 @@ draft! {
     orphan_gone: Millis,
     orphan_unreachable: Millis,
     orphan_slow_extra: Millis,
+    unconfirmed_limit: Millis,
     probe_interval: Millis,
     probe_timeout: Millis,
     probe_misses: u32,

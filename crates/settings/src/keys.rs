@@ -409,6 +409,10 @@ keys! {
     orphan_slow_extra, "time", "25s",
         "additional time for instances of clients that register again only every 30 s (the official Python SDK)",
         time;
+    unconfirmed_limit, "time", "5m",
+        "time for which a node without the data of a majority lists silent instances. Then it hides them, unless none \
+         would remain",
+        time;
     probe_interval, "time", "1s", "time between two rounds of probes to other members", positive_time;
     probe_timeout, "time", "900ms", "time to wait for the answer to a probe. Below `probe_interval`", positive_time;
     probe_misses, "probes", "3", "a member that answers nobody for this number of rounds is dead",

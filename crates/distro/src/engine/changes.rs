@@ -166,6 +166,7 @@ impl Engine {
         let stall = self.this.life.tick(now);
         if stall > Stall::None {
             self.members.forget_beats(now);
+            self.hearing.forget_silence(now);
         }
         if stall == Stall::Long && self.this.life.takes_part() {
             let was_serving = self.this.life.is_serving();

@@ -11,6 +11,7 @@ use rollcall_core::{Count, Latencies, LatencyCounts, MemberId, Metrics, Millis, 
 use smol_str::SmolStr;
 
 use crate::epoch::Process;
+use crate::links::arrivals::Arrivals;
 use crate::links::inbound::{Inbound, LinkId};
 use crate::links::outbound::Outbound;
 use crate::members::member::Member;
@@ -28,6 +29,8 @@ pub(crate) struct Peer {
     pub(crate) inbound: Mutex<Inbound>,
     /// How far the member's log is followed here. The innermost of all locks.
     followed: Mutex<Followed>,
+    /// No other lock is taken while this one is held.
+    pub(crate) arrivals: Mutex<Arrivals>,
     /// When a digest of the member last agreed with what is held of it here, as monotonic time; 0 for never.
     agreed: AtomicU64,
     /// Time from a write of this member until the peer has acknowledged it.
@@ -44,6 +47,7 @@ impl Peer {
             outbound: Mutex::default(),
             inbound: Mutex::new(Inbound::of(known)),
             followed: Mutex::default(),
+            arrivals: Mutex::default(),
             agreed: AtomicU64::new(0),
             synced: Latencies::default(),
             silence: Mutex::default(),
@@ -77,7 +81,7 @@ impl Peer {
     }
 
     /// True when a digest of the member has agreed within this time.
-    pub(super) fn has_agreed(&self, now: Millis, within: Millis) -> bool {
+    pub(crate) fn has_agreed(&self, now: Millis, within: Millis) -> bool {
         let agreed = self.agreed.load(Ordering::Relaxed);
         agreed > 0 && now.since(Millis(agreed)) <= within
     }

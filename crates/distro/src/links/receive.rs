@@ -131,6 +131,7 @@ impl Links {
             return Err(LinkError::Closed);
         }
         inbound.note_frame(turn.now.mono);
+        peer.arrivals.lock().note_frame(turn.now.mono);
         if let Frame::Beats {
             owner: Some(owner),
             rows,

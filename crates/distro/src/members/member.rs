@@ -60,6 +60,8 @@ pub struct Member {
     pub disowns: bool,
     /// It has answered that it belongs to another cluster, or follows other rules than this member.
     pub differs: bool,
+    /// It answers probes, but its data do not arrive on any way.
+    pub(crate) is_silent: bool,
     /// What it said of itself last, to this member or to others.
     pub said: Option<State>,
     /// Its member list, as far as known here.
@@ -99,6 +101,7 @@ impl Member {
             is_listed,
             disowns: false,
             differs: false,
+            is_silent: false,
             said: None,
             list: None,
             format: None,
@@ -127,6 +130,15 @@ impl Member {
     /// It has never answered and counts as dead, but others may reach it: its name may lead to an old address here.
     pub(crate) fn is_death_unconfirmed(&self, now: Millis) -> bool {
         self.death.is_some() && self.said.is_none() && self.watch.witnessed.is_none_or(|since| now < since)
+    }
+
+    /// It is listed, and may have clients. One whose address refuses connections has none, nor has one that has said that it
+    /// leaves.
+    pub(crate) fn counts_for_majority(&self) -> bool {
+        self.is_listed
+            && !self.disowns
+            && self.death != Some(Death::Gone)
+            && !self.said.is_some_and(|s| s.leaving)
     }
 
     /// Clients may be sent to it, also when it does not list this member.

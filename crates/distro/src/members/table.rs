@@ -250,6 +250,13 @@ impl MemberTable {
         }
     }
 
+    /// Notes whether the data of a member that answers probes fail to arrive.
+    pub(crate) fn note_silent(&mut self, id: MemberId, is_silent: bool) {
+        if let Some(member) = self.peer_mut(id) {
+            member.is_silent = is_silent;
+        }
+    }
+
     /// Notes the newest format version that both this member and another one speak.
     pub(crate) fn note_format(&mut self, id: MemberId, format: u8) {
         if let Some(member) = self.peer_mut(id) {

@@ -36,6 +36,19 @@ pub struct MemberStatus {
     pub last_seen: Option<Millis>,
 }
 
+/// The state of a node that serves without the data of a majority.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Unconfirmed {
+    /// For how long this has lasted.
+    pub lasted: Millis,
+    /// True after `unconfirmed_limit`: the node hides silent instances, unless none would remain.
+    pub hides_silent: bool,
+    /// The other listed members whose data arrive, sorted.
+    pub heard: Vec<SmolStr>,
+    /// The listed members whose data do not arrive, sorted.
+    pub unheard: Vec<SmolStr>,
+}
+
 /// Digest of all rows of an origin.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct OriginDigest {
@@ -123,6 +136,25 @@ impl Reports {
         });
         members.sort_by(|a, b| a.address.cmp(&b.address));
         members
+    }
+
+    /// Since when the lists of this node are unconfirmed, and whom it hears. `None` while they are confirmed.
+    pub fn unconfirmed(&self, now: Now) -> Option<Unconfirmed> {
+        let engine = &self.base.engine;
+        let lasted = engine.unconfirmed_for(now)?;
+        let members = engine.members();
+        let addresses = |is_heard: bool| {
+            let meant = members
+                .iter()
+                .filter(|m| m.is_listed && engine.hears(m, now) == is_heard);
+            meant.map(|m| m.address.clone()).collect()
+        };
+        Some(Unconfirmed {
+            lasted,
+            hides_silent: lasted >= self.base.config.unconfirmed_limit,
+            heard: addresses(true),
+            unheard: addresses(false),
+        })
     }
 
     /// The state of this node; `DOWN` while it leaves, `ISOLATION` while it is unlisted.

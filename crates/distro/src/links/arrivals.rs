@@ -1,0 +1,75 @@
+//! When data of another member last arrived: over its own link, or through a relay.
+
+use rollcall_core::{MemberId, Millis};
+
+/// The last arrivals of one member's data.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Arrivals {
+    /// When the last frame of its own link came.
+    direct: Option<Millis>,
+    /// Silence before this time says nothing: the member did not answer probes, or this process stood still.
+    expected: Option<Millis>,
+    /// The last answer of a relay since that frame.
+    relayed: Option<Relayed>,
+}
+
+/// The answer of a member that has compared its rows with those of the silent one a moment ago.
+#[derive(Clone, Copy, Debug)]
+struct Relayed {
+    by: MemberId,
+    at: Millis,
+    /// It holds the same rows of the silent member as this one.
+    agrees: bool,
+}
+
+impl Arrivals {
+    /// Notes a frame of the member's own link. What relays say from now on may be older.
+    pub(super) fn note_frame(&mut self, now: Millis) {
+        self.direct = Some(now);
+        self.relayed = None;
+    }
+
+    /// Notes the answer of a relay.
+    #[expect(dead_code)]
+    pub(super) fn note_relayed(&mut self, by: MemberId, agrees: bool, now: Millis) {
+        self.relayed = Some(Relayed { by, at: now, agrees });
+    }
+
+    /// Counts silence from now on, or from the first call unless `anew`.
+    pub(crate) fn expect(&mut self, anew: bool, now: Millis) {
+        self.expected = self.expected.filter(|_| !anew).or(Some(now));
+    }
+
+    /// For how long the member's own link has brought nothing although it should.
+    #[expect(dead_code)]
+    pub(super) fn link_silence(&self, now: Millis) -> Millis {
+        now.since(self.direct.max(self.expected).unwrap_or(now))
+    }
+
+    /// For how long nothing has come on any way although it should.
+    pub(crate) fn silence(&self, now: Millis) -> Millis {
+        now.since(self.last().max(self.expected).unwrap_or(now))
+    }
+
+    /// True when data came within this time, on any way.
+    pub(crate) fn is_recent(&self, now: Millis, within: Millis) -> bool {
+        self.last().is_some_and(|last| now.since(last) <= within)
+    }
+
+    /// The relay that has answered within this time.
+    #[expect(dead_code)]
+    pub(super) fn relay(&self, now: Millis, within: Millis) -> Option<MemberId> {
+        let recent = self.relayed.filter(|relayed| now.since(relayed.at) <= within);
+        recent.map(|relayed| relayed.by)
+    }
+
+    /// True when a relay has held the same rows within this time.
+    pub(crate) fn has_relay_agreed(&self, now: Millis, within: Millis) -> bool {
+        self.relayed
+            .is_some_and(|relayed| relayed.agrees && now.since(relayed.at) <= within)
+    }
+
+    fn last(&self) -> Option<Millis> {
+        self.relayed.map(|relayed| relayed.at).or(self.direct)
+    }
+}
