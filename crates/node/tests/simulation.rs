@@ -2,6 +2,7 @@
 //!
 //! `ROLLCALL_SIM_SEED=n` runs one seed, `ROLLCALL_SIM_SEEDS=n` runs that many instead of the default, from
 //! `ROLLCALL_SIM_FROM` on; `ROLLCALL_SIM_TRACE=1` prints every event, `ROLLCALL_SIM_ROW` one row (`sim/watch.rs`).
+//! Of the long run, `ROLLCALL_SIM_PLAN` chooses one plan, and `SIM_PART=K/N` the K-th of N equal shares of the seeds.
 
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
@@ -81,22 +82,54 @@ const MANY_SEEDS: u64 = 4_000;
 #[test]
 #[ignore = "run by scripts/test.sh --sim"]
 fn invariants_hold_in_many_seeds() {
-    let plans: [(&str, PlanOf); 6] = [
+    let plans: [(&str, PlanOf); 8] = [
         ("standard", Plan::of),
         ("changing", Plan::changing),
         ("disturbed", Plan::disturbed),
         ("partitioned", Plan::partitioned),
+        ("parted_for_long", Plan::parted_for_long),
+        ("filtered", Plan::filtered),
         ("dark", Plan::dark),
         ("stormy", Plan::stormy),
     ];
-    let runs = plans.map(|(name, plan)| {
-        println!("plan {name}");
-        run_seeds(plan, &[], MANY_SEEDS)
-    });
+    let chosen = std::env::var("ROLLCALL_SIM_PLAN").ok();
+    let part = std::env::var("SIM_PART").unwrap_or_else(|_| "1/1".into());
+    let seeds = share_of(seeds(&[], MANY_SEEDS), &part).expect("SIM_PART is K/N, with K from 1 to N");
+    let plans = plans
+        .iter()
+        .filter(|(name, _)| chosen.as_ref().is_none_or(|chosen| chosen == name));
+    let runs: Vec<Runs> = plans
+        .map(|(name, plan)| {
+            println!("plan {name}");
+            run_seeds(*plan, &seeds)
+        })
+        .collect();
+    assert!(!runs.is_empty(), "there is no plan {chosen:?}");
     let n_seeds: usize = runs.iter().map(|run| run.n_seeds).sum();
     let n_failed: usize = runs.iter().map(|run| run.failed.len()).sum();
     println!("invariants held in {} of {n_seeds} seeds", n_seeds - n_failed);
     assert_eq!(n_failed, 0, "an invariant broke");
+}
+
+/// The share `K/N` of the seeds. Runs of neighbouring seeds stay together, since the kind of a run follows from its seed.
+fn share_of(seeds: Vec<u64>, part: &str) -> Option<Vec<u64>> {
+    let (k, n) = part.split_once('/')?;
+    let (k, n): (usize, usize) = (k.parse().ok()?, n.parse().ok()?);
+    let bound = |k: usize| seeds.len() * k / n;
+    (1..=n)
+        .contains(&k)
+        .then(|| seeds[bound(k - 1)..bound(k)].to_vec())
+}
+
+#[test]
+fn the_shares_of_a_run_have_each_seed_once() {
+    let seeds: Vec<u64> = (1..=10).collect();
+    let shares = ["1/3", "2/3", "3/3"].map(|part| share_of(seeds.clone(), part).unwrap());
+    assert_eq!(shares.each_ref().map(Vec::len), [3, 3, 4]);
+    assert_eq!(shares.concat(), seeds);
+    for wrong in ["0/3", "4/3", "1/0", "1", "a/b"] {
+        assert_eq!(share_of(seeds.clone(), wrong), None);
+    }
 }
 
 /// The plan of each seed.
@@ -112,7 +145,7 @@ struct Runs {
 
 /// Runs the plans of all seeds that are asked for, on all cores; the invariants must hold in all of them.
 fn run_all(plan: PlanOf, failed_once: &[u64], default: u64) -> (usize, Report) {
-    let runs = run_seeds(plan, failed_once, default);
+    let runs = run_seeds(plan, &seeds(failed_once, default));
     assert!(
         runs.failed.is_empty(),
         "an invariant broke in seeds {:?}",
@@ -121,8 +154,9 @@ fn run_all(plan: PlanOf, failed_once: &[u64], default: u64) -> (usize, Report) {
     (runs.n_seeds, runs.total)
 }
 
-fn run_seeds(plan: PlanOf, failed_once: &[u64], default: u64) -> Runs {
-    let seeds: Vec<u64> = match from_env("ROLLCALL_SIM_SEED") {
+/// The seeds that are asked for.
+fn seeds(failed_once: &[u64], default: u64) -> Vec<u64> {
+    match from_env("ROLLCALL_SIM_SEED") {
         Some(seed) => vec![seed],
         None => {
             let n_seeds = from_env("ROLLCALL_SIM_SEEDS").unwrap_or(default);
@@ -133,7 +167,10 @@ fn run_seeds(plan: PlanOf, failed_once: &[u64], default: u64) -> Runs {
                 .chain(first..first + n_seeds)
                 .collect()
         }
-    };
+    }
+}
+
+fn run_seeds(plan: PlanOf, seeds: &[u64]) -> Runs {
     let n_threads = std::thread::available_parallelism()
         .map_or(1, usize::from)
         .min(seeds.len());

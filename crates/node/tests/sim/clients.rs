@@ -12,7 +12,7 @@ use rollcall_node::{
 use smol_str::SmolStr;
 
 use super::Broken;
-use super::invariants::{BEATEN_AGAIN, had_log_gap};
+use super::invariants::BEATEN_AGAIN;
 use super::network::SETTLED;
 use super::on_time::Leave;
 use super::oracle::Home;
@@ -37,6 +37,8 @@ pub(super) struct Sdk {
     pub(super) publishes: BTreeMap<ServiceKey, BTreeMap<u16, u64>>,
     pub(super) subscribes: BTreeMap<ServiceKey, Held>,
     is_waiting: bool,
+    /// The node that a script has chosen for its next connection.
+    pub(super) goes_to: Option<usize>,
     /// It registers again only at the next turn of a timer, as the official Python client does.
     is_slow: bool,
     /// When that turn is.
@@ -52,8 +54,8 @@ pub(super) struct Sdk {
 pub(super) struct Beating {
     pub(super) registered: Option<(ServiceKey, u64)>,
     /// The node it turns to as long as that is ready; others turn to any.
-    home: Option<usize>,
-    is_homely: bool,
+    pub(super) home: Option<usize>,
+    pub(super) is_homely: bool,
     /// What is on its way, and since when.
     pending: Option<Pending>,
     pub(super) pending_since: u64,
@@ -146,11 +148,11 @@ impl World {
         }
     }
 
-    fn connect(&mut self, client: usize) {
+    pub(super) fn connect(&mut self, client: usize) {
         if self.clients.sdk[client].connection.is_some() {
             return;
         }
-        let Some(n) = self.pick_ready() else {
+        let Some(n) = self.clients.sdk[client].goes_to.or_else(|| self.pick_ready()) else {
             return self.retry(client);
         };
         let is_slow = self.clients.sdk[client].is_slow;
@@ -176,7 +178,9 @@ impl World {
         self.at(self.clients.sdk[client].redo_at, Event::Redo(client, id));
         // Some clients deregister a service before they have registered it again.
         let first = self.clients.sdk[client].publishes.keys().next().cloned();
-        if let Some(service) = first.filter(|_| self.is_busy() && self.rng.u32(0..3) == 0) {
+        if let Some(service) =
+            first.filter(|_| self.is_busy() && !self.plan.is_scripted && self.rng.u32(0..3) == 0)
+        {
             self.report.deregistered_elsewhere += 1;
             self.deregister(client, &service);
         }
@@ -216,7 +220,7 @@ impl World {
         // there, and its own older version of the row lives.
         let (network, now) = (&self.network, self.now);
         let is_cut_off = (0..self.slots.len()).any(|m| network.settled_until(m, n, now) != now);
-        if is_cut_off || had_log_gap(&self.ready()) {
+        if is_cut_off || self.had_log_gap() {
             let here = Home::Connection(n);
             let rows = self.oracle.rows.values_mut();
             rows.filter(|promise| promise.home == here)
@@ -336,7 +340,8 @@ impl World {
                         .get(&row.ip, row.port, &row.cluster)
                         .is_some_and(|i| **i == row);
                     let home = Home::Connection(n);
-                    let is_behind = self.is_clock_behind(service, &row, n);
+                    let is_behind = self.is_clock_behind(service, &row, n)
+                        || self.is_outstamped(n, &(service.clone(), row.row_key()));
                     self.leave_home(service, &row, home);
                     self.oracle
                         .registered(service, &row, home, is_listed, is_whole, self.now);
@@ -414,7 +419,12 @@ impl World {
         }
     }
 
-    fn change_publication(&mut self, client: usize, service: &ServiceKey, rows: BTreeMap<u16, u64>) {
+    pub(super) fn change_publication(
+        &mut self,
+        client: usize,
+        service: &ServiceKey,
+        rows: BTreeMap<u16, u64>,
+    ) {
         if self.clients.sdk[client].connection.is_none() {
             return;
         }
@@ -433,7 +443,7 @@ impl World {
     }
 
     /// Deregisters all instances of a service, one by one.
-    fn deregister(&mut self, client: usize, service: &ServiceKey) {
+    pub(super) fn deregister(&mut self, client: usize, service: &ServiceKey) {
         let Some((n, _, id)) = self.clients.sdk[client].connection else {
             return;
         };
@@ -449,6 +459,7 @@ impl World {
             });
             if done == Some(Ok(())) {
                 self.note_leave(service, &row, Leave::Deregistered(n));
+                self.note_deregistration(n, (service.clone(), row.row_key()));
             }
         }
     }
@@ -490,7 +501,7 @@ impl World {
     }
 
     /// The client stops for good, or for a while: everything it published goes with its connection.
-    fn hang_up(&mut self, client: usize) {
+    pub(super) fn hang_up(&mut self, client: usize) {
         let Some((n, _, id)) = self.clients.sdk[client].connection.take() else {
             return;
         };
@@ -575,22 +586,8 @@ impl World {
             return;
         }
         match (self.clients.beating[at].registered.clone(), self.rng.u32(0..10)) {
-            (Some((service, weight)), 0..3) => {
-                self.oracle
-                    .withdrawn(&service, &instance(at + 100, 9000, weight), self.now);
-                self.clients.beating[at].registered = None;
-                self.clients.beating[at].pending = Some(Pending::Deregister(service.clone()));
-                let target = target(at);
-                self.write(client, HttpWrite::Deregister { service, target });
-            }
-            (Some((service, weight)), 3) => {
-                // It falls silent: the registry has to find out by itself.
-                let row = instance(at + 100, 9000, weight);
-                self.oracle.silenced(&service, &row, self.now);
-                self.note_leave(&service, &row, Leave::Silent);
-                self.clients.beating[at].registered = None;
-                self.clients.beating[at].is_silent = true;
-            }
+            (Some((service, weight)), 0..3) => self.deregister_beating(client, service, weight),
+            (Some((service, weight)), 3) => self.fall_silent(at, &service, weight),
             (Some((service, _)), _) => {
                 let weight = self.rng.u64(1..10_000);
                 self.register_beating(client, service, weight);
@@ -605,7 +602,26 @@ impl World {
         }
     }
 
-    fn register_beating(&mut self, client: usize, service: ServiceKey, weight: u64) {
+    pub(super) fn deregister_beating(&mut self, client: usize, service: ServiceKey, weight: u64) {
+        let at = client - self.clients.sdk.len();
+        self.oracle
+            .withdrawn(&service, &instance(at + 100, 9000, weight), self.now);
+        self.clients.beating[at].registered = None;
+        self.clients.beating[at].pending = Some(Pending::Deregister(service.clone()));
+        let target = target(at);
+        self.write(client, HttpWrite::Deregister { service, target });
+    }
+
+    /// The registry has to find out by itself.
+    pub(super) fn fall_silent(&mut self, at: usize, service: &ServiceKey, weight: u64) {
+        let row = instance(at + 100, 9000, weight);
+        self.oracle.silenced(service, &row, self.now);
+        self.note_leave(service, &row, Leave::Silent);
+        self.clients.beating[at].registered = None;
+        self.clients.beating[at].is_silent = true;
+    }
+
+    pub(super) fn register_beating(&mut self, client: usize, service: ServiceKey, weight: u64) {
         let at = client - self.clients.sdk.len();
         let row = instance(at + 100, 9000, weight);
         self.oracle.uncertain(&service, &row);
@@ -657,12 +673,13 @@ impl World {
     /// it had died.
     fn leave_home(&mut self, service: &ServiceKey, row: &Instance, home: Home) {
         let Home::Connection(to) = home else { return };
+        let keeping: Vec<usize> = (0..self.slots.len()).filter(|n| self.must_keep(*n)).collect();
         let promise = self.oracle.rows.get_mut(&(service.clone(), row.row_key()));
         if let Some(promise) = promise.filter(|promise| promise.home != home) {
             let (network, now) = (&self.network, self.now);
             promise
                 .shown_by
-                .retain(|n| network.settled_until(*n, to, now) == now);
+                .retain(|n| network.settled_until(*n, to, now) == now || keeping.contains(n));
         }
     }
 
@@ -749,6 +766,9 @@ impl World {
                 self.clients.beating[at].registered = Some((service, weight));
             }
             (Pending::Deregister(service), Ok(_)) => {
+                if let Some(n) = by {
+                    self.note_deregistration(n, (service.clone(), instance(at + 100, 9000, 1).row_key()));
+                }
                 self.note_leave(
                     &service,
                     &instance(at + 100, 9000, 1),

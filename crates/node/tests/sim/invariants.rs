@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use rollcall_core::registry::{Publication, Publisher};
-use rollcall_core::{MemberId, Now, RowKey, ServiceKey, ServiceView};
+use rollcall_core::{MemberId, RowKey, ServiceKey, ServiceView};
 use rollcall_node::{Basis, Node};
 
 use super::Broken;
@@ -31,6 +31,8 @@ pub(super) const BEAT_GRACE: u64 = 9_000;
 pub(super) const BEATEN_AGAIN: u64 = 12_000;
 /// Graces and time-outs that began in a partition have ended.
 const FORGOTTEN: u64 = 70_000;
+/// A node has found out within this time whose data arrive.
+const NOTICED: u64 = 9_000;
 /// A write is answered within this time, however many members do not answer.
 const ANSWERED: u64 = 8_000;
 
@@ -38,17 +40,13 @@ fn broken(invariant: &'static str, what: String) -> Result<(), Broken> {
     Err(Broken { invariant, what })
 }
 
-/// Some node fell out of another's log. What was published and withdrawn meanwhile it never heard of, so that an orphan
-/// which that replaced stays there until its grace ends.
-pub(super) fn had_log_gap(ready: &[(usize, &Node)]) -> bool {
-    ready.iter().any(|(_, node)| {
-        node.metrics(Now::default())
-            .get("rollcall_log_gaps")
-            .is_some_and(|n| n > 0)
-    })
-}
-
 impl World {
+    /// A node has fallen out of another's log within the longest grace. What was published and closed meanwhile it has never
+    /// heard of, so that an orphan which that replaced stays there until its grace ends.
+    pub(super) fn had_log_gap(&self) -> bool {
+        self.log_gap_at.is_some_and(|at| self.now <= at + FORGOTTEN_AFTER)
+    }
+
     /// The nodes that would serve a read now and are in the cluster. A node that stood still is asked as a client would
     /// ask it.
     pub(super) fn ready(&self) -> Vec<(usize, &Node)> {
@@ -81,6 +79,8 @@ impl World {
             self.oracle.ready_at.entry(*n).or_insert(now);
         }
         self.check_writes()?;
+        self.check_knowledge()?;
+        self.check_confirmed()?;
         let mut rows = std::mem::take(&mut self.oracle.rows);
         let result = self.check_rows(&mut rows, now);
         self.oracle.rows = rows;
@@ -101,6 +101,29 @@ impl World {
                     "a write is answered in bounded time",
                     format!("{client}: {beating:?}"),
                 );
+            }
+        }
+        Ok(())
+    }
+
+    /// Lists are unconfirmed while a node cannot hear a majority, and not for long after that.
+    fn check_confirmed(&self) -> Result<(), Broken> {
+        let (network, now) = (&self.network, self.now);
+        let is_calm = network.is_quiet_for(NOTICED, now)
+            && self.storm_until + NOTICED < now
+            && self.list_busy_until <= now
+            && self
+                .wanted
+                .iter()
+                .all(|n| self.oracle.ready_at.get(n).is_some_and(|at| at + NOTICED < now));
+        for (n, node) in self.ready() {
+            let is_apart = self.knowledge.apart.contains(&n) && network.is_steady_for(NOTICED, now);
+            let unconfirmed = node.reports.unconfirmed(self.clock(n));
+            if (is_apart && unconfirmed.is_none())
+                || (is_calm && self.wanted.contains(&n) && unconfirmed.is_some())
+            {
+                let what = format!("node {n} at {now}: {unconfirmed:?}");
+                return broken("a node knows whether a majority confirms its lists", what);
             }
         }
         Ok(())
@@ -139,7 +162,7 @@ impl World {
             }
         }
         // Rows of a node that ended stay for different graces, which a partition begins anew.
-        if self.report.crashed + self.report.paused > 0 || self.storm_until > 0 || had_log_gap(nodes) {
+        if self.report.crashed + self.report.paused > 0 || self.storm_until > 0 || self.had_log_gap() {
             return None;
         }
         let services: std::collections::BTreeSet<&ServiceKey> =
@@ -170,7 +193,8 @@ impl World {
         let (now, network) = (self.now, &self.network);
         let is_settled = |a: usize, b: usize| network.settled_until(a, b, now) == now;
         match promise.home {
-            Home::Connection(home) if is_settled(n, home) => true,
+            _ if is_held && self.must_keep(n) => true,
+            Home::Connection(home) if self.is_informed(n, home) => true,
             Home::Connection(home) => is_held && now < network.settled_until(n, home, now) + GRACE,
             // Who owns the service hears of the beats only if all that reach each other agree on who that is.
             Home::Beats(home) if is_settled(n, home) && network.has_clean_sides(now) => true,
@@ -197,6 +221,9 @@ impl World {
     fn check_rows(&self, rows: &mut BTreeMap<(ServiceKey, RowKey), Promise>, now: u64) -> Result<(), Broken> {
         let ready = self.ready();
         let all_run = self.all_run();
+        // `check_confirmed` holds them to the truth.
+        let is_unconfirmed = |(n, node): &(usize, &Node)| node.reports.unconfirmed(self.clock(*n)).is_some();
+        let unconfirmed: Vec<bool> = ready.iter().map(is_unconfirmed).collect();
         // A change of the network begins graces and time-outs anew.
         let changed_at = self.network.changed_at;
         let mut views: Vec<Option<Arc<ServiceView>>> = Vec::new();
@@ -227,7 +254,7 @@ impl World {
             };
             let may_come_back = outdated_until > 0 && now <= outdated_until + GONE_AFTER;
             let mut n_listed = 0;
-            for ((n, _), view) in ready.iter().zip(&views) {
+            for (((n, _), view), is_unconfirmed) in ready.iter().zip(&views).zip(&unconfirmed) {
                 let node = (*n, self.slots[*n].life);
                 let listed = view.as_ref().and_then(|v| promise.look_up(node, v, key));
                 n_listed += usize::from(listed.is_some());
@@ -257,7 +284,7 @@ impl World {
                         // which all have to hold the same; an end that follows it in the log may come before.
                         let network = &self.network;
                         let is_healing = network.is_whole() && !network.is_quiet_for(SETTLED, now);
-                        let has_missed = is_healing && had_log_gap(&ready);
+                        let has_missed = is_healing && self.had_log_gap();
                         if (is_held || is_known || has_spread) && !has_missed {
                             return broken(
                                 "a live provider is in every ready node's list",
@@ -268,7 +295,7 @@ impl World {
                         }
                     }
                     State::Dead { left: true, .. }
-                        if listed.is_some() && !may_come_back && !had_log_gap(&ready) =>
+                        if listed.is_some() && !may_come_back && !self.had_log_gap() =>
                     {
                         return broken(
                             "a removed row does not come back",
@@ -276,10 +303,9 @@ impl World {
                         );
                     }
                     State::Dead { since, .. }
-                        if listed.is_some()
-                            && now > gone_after.max(since + GONE_AFTER)
+                        if listed.is_some() && !is_unconfirmed && now > gone_after.max(since + GONE_AFTER)
                             // Each fault of a node that missed the withdrawal begins another grace of what it holds.
-                            && (!had_log_gap(&ready) || now > since + FORGOTTEN_AFTER) =>
+                            && (!self.had_log_gap() || now > since + FORGOTTEN_AFTER) =>
                     {
                         return broken(
                             "a dead provider leaves every list in time",

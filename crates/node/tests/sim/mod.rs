@@ -5,13 +5,17 @@
 pub(crate) mod blackout;
 pub(crate) mod clients;
 pub(crate) mod clocks;
+pub(crate) mod healing;
 pub(crate) mod invariants;
+pub(crate) mod knowledge;
 pub(crate) mod lists;
 pub(crate) mod names;
 pub(crate) mod network;
 pub(crate) mod on_time;
 pub(crate) mod oracle;
+mod partition_scripts;
 pub(crate) mod replay;
+pub(crate) mod script;
 pub(crate) mod snapshot_floor;
 pub(crate) mod storm;
 pub(crate) mod watch;
@@ -45,6 +49,12 @@ pub(crate) struct Plan {
     pub(crate) n_disturbances: usize,
     /// Partitions of the network, each healed before the next.
     pub(crate) n_partitions: usize,
+    /// The partition outlasts every timer of the nodes.
+    pub(crate) has_long_partition: bool,
+    /// Partitions let no new connection through in one direction, and those of the other direction work.
+    pub(crate) filters_dials: bool,
+    /// Clients and faults follow a script.
+    pub(crate) is_scripted: bool,
     /// Losses of power of all nodes at once.
     pub(crate) n_blackouts: usize,
     /// The power stays away for so long that the copies on disk grow too old.
@@ -88,6 +98,9 @@ impl Plan {
             n_list_changes: 0,
             n_disturbances: 0,
             n_partitions: 0,
+            has_long_partition: false,
+            filters_dials: false,
+            is_scripted: false,
             n_blackouts: 0,
             has_long_blackout: false,
             has_storm: false,
@@ -154,6 +167,24 @@ impl Plan {
 }
 
 impl Plan {
+    /// A run with one partition of up to seven minutes.
+    pub(crate) fn parted_for_long(seed: u64) -> Self {
+        Plan {
+            n_partitions: 1,
+            has_long_partition: true,
+            n_operations: 800,
+            ..Plan::partitioned(seed)
+        }
+    }
+
+    /// A run in which some nodes cannot dial others, as behind a firewall.
+    pub(crate) fn filtered(seed: u64) -> Self {
+        Plan {
+            filters_dials: true,
+            ..Plan::partitioned(seed)
+        }
+    }
+
     /// A run in which all nodes lose power at once, most of them with copies on disk.
     pub(crate) fn dark(seed: u64) -> Self {
         Plan {

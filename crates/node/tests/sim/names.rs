@@ -14,6 +14,8 @@ pub(super) enum OldAnswer {
     Silent,
     /// The address belongs to another program by now.
     Refuses,
+    /// A firewall drops all packets to the peer port, also those of open links.
+    Filtered,
 }
 
 impl World {
@@ -34,7 +36,11 @@ impl World {
 
     /// A link has come, and with it the address of its node.
     pub(super) fn note_link_source(&mut self, from: usize, to: usize) {
-        if self.network.old_answer(to, from).is_some() {
+        if self
+            .network
+            .old_answer(to, from)
+            .is_some_and(|answer| answer != OldAnswer::Filtered)
+        {
             let delay = self.rng.u64(0..BYPASSED);
             self.after(delay, Event::NameLeads(to, from, self.slots[from].life));
         }

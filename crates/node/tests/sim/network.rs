@@ -15,11 +15,14 @@ use super::world::{Event, World};
 /// After so long without a cut, a pair of nodes has found each other again and holds the same.
 pub(super) const SETTLED: u64 = 5_000;
 /// After so long every client has beaten once since they found each other, and that is told.
-const BEATS_TOLD: u64 = SETTLED + 2_000;
+pub(super) const BEATS_TOLD: u64 = SETTLED + 2_000;
 /// The system gives a stream up whose messages nobody acknowledges, on either side.
 const STREAM_STALL: u64 = 10_000;
 /// Longest pause between two attempts of the system to send again, in a stream that is not given up yet.
 const RESEND: u64 = 3_000;
+
+/// Longest partition of a plan with long ones.
+pub(super) const LONG_PARTITION: u64 = 420_000;
 
 /// Links that are cut, by the direction of the messages that are lost.
 pub(super) type Cuts = BTreeSet<(usize, usize)>;
@@ -47,6 +50,8 @@ pub(super) struct Network {
     /// Who dials whose name in vain.
     old_answers: BTreeMap<(usize, usize), OldAnswer>,
     pairs: BTreeMap<(usize, usize), Pair>,
+    /// Since when the link from one node to another can be dialled and used.
+    flows_since: BTreeMap<(usize, usize), u64>,
     /// Messages that wait for a stream to get through, by its number and direction: frames, or replies.
     held: BTreeMap<(u64, bool), VecDeque<Event>>,
     pub(super) changed_at: u64,
@@ -73,6 +78,9 @@ impl Network {
             cuts: Cuts::new(),
             old_answers: BTreeMap::new(),
             pairs: pairs.map(|pair| (pair, whole)).collect(),
+            flows_since: (0..n_nodes)
+                .flat_map(|a| (0..n_nodes).map(move |b| ((a, b), 0)))
+                .collect(),
             held: BTreeMap::new(),
             changed_at: 0,
         }
@@ -95,6 +103,17 @@ impl Network {
     /// Nothing has been cut for so long.
     pub(super) fn is_quiet_for(&self, span: u64, now: u64) -> bool {
         self.changed_at == 0 || (self.is_whole() && self.changed_at + span <= now)
+    }
+
+    /// Nothing has been cut or healed for so long.
+    pub(super) fn is_steady_for(&self, span: u64, now: u64) -> bool {
+        is_long_whole(self.changed_at, span, now)
+    }
+
+    /// The link from one node to the other has been usable for [`SETTLED`].
+    pub(super) fn has_flowed(&self, from: usize, to: usize, now: u64) -> bool {
+        let since = self.flows_since.get(&(from, to));
+        since.is_some_and(|since| is_long_whole(*since, SETTLED, now)) && self.is_steady_for(SETTLED, now)
     }
 
     pub(super) fn is_pair_whole(&self, a: usize, b: usize) -> bool {
@@ -158,6 +177,16 @@ impl Network {
             .map(|(a, b)| self.settled_until(*a, *b, now))
             .collect();
         change(self);
+        for (from, to) in (0..self.n_nodes)
+            .flat_map(|a| (0..self.n_nodes).map(move |b| (a, b)))
+            .collect::<Pairs>()
+        {
+            if self.passes(from, to) && self.passes(to, from) && self.old_answer(from, to).is_none() {
+                self.flows_since.entry((from, to)).or_insert(now);
+            } else {
+                self.flows_since.remove(&(from, to));
+            }
+        }
         let whole: Vec<bool> = self
             .pairs
             .keys()
@@ -223,7 +252,10 @@ impl World {
         let old_answer = route
             .filter(|_| dials)
             .and_then(|(from, to)| self.network.old_answer(from, to));
-        let passes = route.is_none_or(|(from, to)| self.network.passes(from, to));
+        let stream = held_in.and_then(|(id, _)| self.streams.get(&id));
+        let is_filtered =
+            stream.is_some_and(|s| self.network.old_answer(s.from, s.to) == Some(OldAnswer::Filtered));
+        let passes = !is_filtered && route.is_none_or(|(from, to)| self.network.passes(from, to));
         if passes && old_answer.is_none() && !must_wait {
             return Some(event);
         }
@@ -246,7 +278,12 @@ impl World {
 
     /// Cuts these links and heals all others.
     pub(super) fn set_cuts(&mut self, cuts: Cuts) {
-        self.change_network(|network| network.cuts = cuts);
+        match self.plan.filters_dials {
+            true => self.change_network(|network| {
+                network.old_answers = cuts.into_iter().map(|cut| (cut, OldAnswer::Filtered)).collect();
+            }),
+            false => self.change_network(|network| network.cuts = cuts),
+        }
     }
 
     /// Lets the name of a node lead another one astray, or to it.
@@ -261,7 +298,11 @@ impl World {
 
     fn change_network(&mut self, change: impl FnOnce(&mut Network)) {
         let now = self.now;
+        let was_calm = self.network.is_quiet_for(BEATS_TOLD, now) && self.storm_until == 0;
+        let right = (!self.network.is_whole() && self.storm_until == 0).then(|| self.right_lists());
         let (cut, healed) = self.network.change(change, now);
+        self.healing = right.filter(|_| self.network.is_whole()).unwrap_or_default();
+        self.find_apart(was_calm);
         let is_between = |pairs: &[(usize, usize)], from, to| pairs.contains(&pair(from, to));
         let streams: Vec<_> = self.streams.iter().map(|(id, s)| (*id, s.from, s.to)).collect();
         for (id, from, to) in streams {
@@ -322,13 +363,14 @@ impl World {
         let cuts = self.some_cuts();
         let rest = self.busy_until().saturating_sub(self.now);
         let span = match self.rng.u32(0..3) {
+            _ if self.plan.has_long_partition => self.rng.u64(130_000..LONG_PARTITION),
             0 => self.rng.u64(1_000..8_000),
             1 => self.rng.u64(8_000..25_000),
             _ => self.rng.u64(25_000..50_000),
         };
         let span = span.min(rest);
         let mut at = 0;
-        if self.rng.u32(0..3) == 0 {
+        if self.rng.u32(0..3) == 0 && !self.plan.has_long_partition {
             self.report.flapping += 1;
             while at < span {
                 self.after(at, Event::Cut(cuts.clone()));

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use rollcall_core::{Instance, RowKey, ServiceKey};
 
 use super::Broken;
-use super::invariants::had_log_gap;
+
 use super::oracle::State;
 use super::world::World;
 
@@ -90,7 +90,7 @@ impl World {
         let has_any_failed = |span: u64| (0..self.slots.len()).any(|n| has_failed(n, span));
         let is_disturbed = !self.network.is_quiet_for(CALM + self.now - at, self.now)
             || is_after(self.list_busy_until, CALM)
-            || had_log_gap(&self.ready());
+            || self.had_log_gap();
         is_disturbed
             || match leave {
                 Leave::Deregistered(n) => has_failed(n, 0),

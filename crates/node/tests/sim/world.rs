@@ -17,9 +17,11 @@ use rollcall_node::{
 };
 use xxhash_rust::xxh3::Xxh3;
 
-use super::clients::Clients;
+use super::clients::{Clients, N_SERVICES, service};
 use super::clocks::Clocks;
-use super::network::{Cuts, Network};
+use super::healing::Healing;
+use super::knowledge::Knowledge;
+use super::network::{Cuts, LONG_PARTITION, Network};
 use super::on_time::Leavers;
 use super::oracle::Oracle;
 use super::replay::{ROLLING_BEGINS, ROLLING_BUSY, Replay};
@@ -185,6 +187,7 @@ pub(super) struct World {
     next_event: u64,
     pub(super) slots: Vec<Slot>,
     pub(super) addresses: Vec<String>,
+    pub(super) services: Vec<ServiceKey>,
     /// The member list that operators want.
     pub(super) wanted: Vec<usize>,
     /// Until then some list is not yet as they want it.
@@ -199,6 +202,10 @@ pub(super) struct World {
     pub(super) storm_until: u64,
     /// When a node last kept its copy from expiring, as it had not heard the others.
     pub(super) held_at: u64,
+    /// When a node last fell out of the log of another.
+    pub(super) log_gap_at: Option<u64>,
+    pub(super) knowledge: Knowledge,
+    pub(super) healing: Healing,
     /// Who dials whom again and again, by number and life.
     dialers: BTreeSet<(usize, usize, u64)>,
     pub(super) network: Network,
@@ -252,6 +259,7 @@ impl World {
             next_event: 0,
             slots: (0..n_slots).map(|_| slot()).collect(),
             addresses,
+            services: (0..N_SERVICES).map(service).collect(),
             wanted: (0..plan.n_nodes).collect(),
             list_busy_until: 0,
             list_changes_left: plan.n_list_changes,
@@ -260,6 +268,9 @@ impl World {
             outdated_until: 0,
             storm_until: 0,
             held_at: 0,
+            log_gap_at: None,
+            knowledge: Knowledge::default(),
+            healing: Healing::default(),
             dialers: BTreeSet::new(),
             network: Network::new(n_slots),
             partitions_left: plan.n_partitions,
@@ -287,7 +298,14 @@ impl World {
         if plan.is_rolling {
             world.at(ROLLING_BEGINS, Event::Roll(0));
         }
-        let busy = if plan.is_rolling { ROLLING_BUSY } else { BUSY };
+        let busy = match plan {
+            Plan { is_rolling: true, .. } => ROLLING_BUSY,
+            Plan {
+                has_long_partition: true,
+                ..
+            } => LONG_PARTITION,
+            _ => BUSY,
+        };
         for _ in 0..plan.n_operations {
             let at = start + world.rng.u64(0..busy);
             world.at(at, Event::Operation);
@@ -297,7 +315,12 @@ impl World {
             world.at(at, Event::Client(n));
         }
         if plan.n_crashes > 0 {
-            let at = start + world.rng.u64(8_000..20_000);
+            let latest = if plan.has_long_partition {
+                LONG_PARTITION
+            } else {
+                20_000
+            };
+            let at = start + world.rng.u64(8_000..latest);
             world.at(at, Event::Crash);
         }
         if plan.n_list_changes > 0 {
@@ -335,11 +358,17 @@ impl World {
     }
 
     pub(super) fn run(mut self) -> Result<Report, Broken> {
-        let end = self.busy_until() + QUIET;
-        while let Some(Reverse((time, id))) = self.queue.pop() {
-            if time > end {
-                break;
-            }
+        self.run_until(self.busy_until() + QUIET)?;
+        self.check_at_rest()?;
+        self.check_replays()?;
+        self.report.trace = self.trace.digest();
+        Ok(self.report)
+    }
+
+    /// Handles all events up to this time.
+    pub(super) fn run_until(&mut self, end: u64) -> Result<(), Broken> {
+        while let Some(&Reverse((time, id))) = self.queue.peek().filter(|next| next.0.0 <= end) {
+            self.queue.pop();
             self.now = time;
             let Some(event) = self.events.remove(&id) else {
                 continue;
@@ -355,10 +384,8 @@ impl World {
             self.look();
             result?;
         }
-        self.check_at_rest()?;
-        self.check_replays()?;
-        self.report.trace = self.trace.digest();
-        Ok(self.report)
+        self.now = end;
+        Ok(())
     }
 
     pub(super) fn is_busy(&self) -> bool {
@@ -370,7 +397,12 @@ impl World {
             true => LONGEST_BLACKOUT,
             false => 0,
         };
-        5_000 + BUSY + dark + if self.plan.has_storm { STORM / 2 } else { 0 }
+        let busy = if self.plan.has_long_partition {
+            LONG_PARTITION + 30_000
+        } else {
+            BUSY
+        };
+        5_000 + busy + dark + if self.plan.has_storm { STORM / 2 } else { 0 }
     }
 
     pub(super) fn clock(&self, n: usize) -> Now {
@@ -402,6 +434,7 @@ impl World {
         let mut actions = Actions::default();
         let result = node.run(now, &mut actions, |turn| call(&node, turn));
         self.replay(n, &node);
+        self.check_right_lists(n, &node);
         self.slots[n].node = Some(node);
         for action in actions.0 {
             self.perform(n, action);
@@ -737,6 +770,7 @@ impl World {
             Event::Check => {
                 self.report.checks += 1;
                 self.check()?;
+                self.broken_replay.take().map_or(Ok(()), Err)?;
                 // A difference stays, so a look now and then is enough.
                 if self.report.checks.is_multiple_of(100) {
                     self.check_replays()?;
@@ -908,6 +942,9 @@ impl World {
     }
 
     fn frame(&mut self, id: u64, frame: Frame) {
+        if matches!(frame, Frame::Jump { .. }) {
+            self.log_gap_at = Some(self.now);
+        }
         let Some(stream) = self.streams.get(&id).copied() else {
             return;
         };
@@ -1004,6 +1041,7 @@ impl World {
 
     /// The process is gone from one moment to the next.
     pub(super) fn take_down(&mut self, n: usize) {
+        self.healing = Healing::default();
         self.healed_at = None;
         self.slots[n].node = None;
         self.slots[n].life += 1;
@@ -1029,6 +1067,7 @@ impl World {
     /// three unanswered health checks; its peers find it unreachable.
     fn pause(&mut self, n: usize) -> u64 {
         self.report.paused += 1;
+        self.healing = Healing::default();
         self.healed_at = None;
         let life = self.slots[n].life;
         let span = self.rng.u64(5_000..25_000);
@@ -1079,7 +1118,7 @@ impl World {
         let members: Vec<&str> = list.collect();
         let mut config = NodeConfig::new(&self.addresses[n], &members, self.plan.seed);
         config.mapper = self.plan.mapper();
-        if self.plan.seed.is_multiple_of(2) {
+        if self.plan.seed.is_multiple_of(2) && !self.plan.is_scripted {
             // So small that a member that stands still falls out of it: the rest is up to the digests.
             config.log_capacity = 16;
         }

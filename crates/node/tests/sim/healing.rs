@@ -1,0 +1,131 @@
+//! A healing never makes a right list wrong. Checked after each call of a node, since a subscriber sees every version.
+
+use std::collections::BTreeMap;
+
+use rollcall_core::Instance;
+use rollcall_node::Node;
+
+use super::Broken;
+use super::knowledge::Row;
+use super::oracle::{Home, Promise, State};
+use super::snapshot_floor::lists;
+use super::world::World;
+
+/// All that a healing brings about has happened within this time.
+const HEALING: u64 = 20_000;
+/// The former node of a client that has moved keeps its row for so long at most.
+const LEFT_BEHIND: u64 = 60_000;
+
+/// What was right at a node when the network became whole.
+#[derive(Debug)]
+struct Right {
+    n: usize,
+    row: Row,
+    state: State,
+    /// What the node has listed; `None` for a row that is gone.
+    listed: Option<Instance>,
+}
+
+/// The last healing, until another fault follows.
+#[derive(Debug, Default)]
+pub(super) struct Healing {
+    until: u64,
+    right: Vec<Right>,
+    /// The versions of each node's lists at its last check.
+    versions: BTreeMap<usize, Vec<u64>>,
+}
+
+impl World {
+    /// What is right in the lists of all nodes, a moment before the network heals.
+    pub(super) fn right_lists(&self) -> Healing {
+        let mut right = Vec::new();
+        for (n, node) in self.ready() {
+            for (row, promise) in &self.oracle.rows {
+                let listed = match promise.state {
+                    State::Alive { .. } if self.must_stay(n, promise) => Some(promise.instance.clone()),
+                    State::Dead { .. } if self.must_stay_away(row, promise) => None,
+                    _ => continue,
+                };
+                let (row, state) = (row.clone(), promise.state);
+                right.extend(
+                    Some(Right {
+                        n,
+                        row,
+                        state,
+                        listed,
+                    })
+                    .filter(|right| right.holds(node)),
+                );
+            }
+        }
+        Healing {
+            until: self.now + HEALING,
+            right,
+            versions: BTreeMap::new(),
+        }
+    }
+
+    /// A node with a majority may drop a row from beyond the cut at any moment, also just before its data arrive.
+    fn must_stay(&self, n: usize, promise: &Promise) -> bool {
+        let is_on_this_side = match promise.home {
+            Home::Connection(home) => self.is_informed(n, home),
+            Home::Beats(home) => self.is_informed(n, home) && self.network.has_clean_sides(self.now),
+            Home::Anywhere => false,
+        };
+        let is_ordered = !promise.is_contested && promise.doubtful_until <= self.now;
+        is_ordered && promise.shown_by.contains(&n) && (self.must_keep(n) || is_on_this_side)
+    }
+
+    /// A client that dies says nothing. So a node beyond the cut cannot know that it is dead, if the client has sent its beats
+    /// there, or has just come from there.
+    fn must_stay_away(&self, row: &Row, promise: &Promise) -> bool {
+        let has_one_home = matches!(promise.home, Home::Connection(_))
+            && promise
+                .moved_at
+                .is_none_or(|at| at + LEFT_BEHIND < self.network.changed_at);
+        self.knowledge.deregistered.contains_key(row) || has_one_home
+    }
+
+    /// Checks a node whose lists may have changed.
+    pub(super) fn check_right_lists(&mut self, n: usize, node: &Node) {
+        if self.now > self.healing.until {
+            return;
+        }
+        let services = self
+            .services
+            .iter()
+            .filter_map(|service| node.registry().service(service));
+        let versions: Vec<u64> = services.map(|service| service.view().version()).collect();
+        if self.healing.versions.insert(n, versions.clone()) == Some(versions) {
+            return;
+        }
+        let is_unchanged = |right: &&Right| {
+            let promise = &self.oracle.rows[&right.row];
+            promise.state == right.state && promise.doubtful_until <= self.now
+        };
+        let of_node = self.healing.right.iter().filter(|right| right.n == n);
+        if let Some(wrong) = of_node.filter(|right| !right.holds(node)).find(is_unchanged) {
+            self.broken_replay.get_or_insert(Broken {
+                invariant: "a healing never makes a right list wrong",
+                what: format!(
+                    "at {}: {wrong:?} for {:?}",
+                    self.now, self.oracle.rows[&wrong.row]
+                ),
+            });
+        }
+    }
+}
+
+impl Right {
+    fn holds(&self, node: &Node) -> bool {
+        let Some(listed) = &self.listed else {
+            return !lists(node, &self.row);
+        };
+        let (service, key) = &self.row;
+        let view = node.registry().service(service).map(|service| service.view());
+        view.is_some_and(|view| {
+            view.get(&key.ip, key.port, &key.cluster)
+                .is_some_and(|shown| **shown == *listed)
+        })
+    }
+}
