@@ -6,6 +6,7 @@ import sys
 
 from v2.nacos import (
     ClientConfigBuilder,
+    GRPCConfig,
     Instance,
     NacosConfigService,
     NacosNamingService,
@@ -23,7 +24,9 @@ async def print_content(_namespace: str, _group: str, _name: str, content: str) 
 
 
 async def main(server: str, folder: str, name: str, ip: str) -> None:
-    settings = ClientConfigBuilder().server_address(server).log_dir(folder).cache_dir(f"{folder}/cache").build()
+    # With the default timeout the client can cancel its own listening: see docs/reference/guarantees.md.
+    builder = ClientConfigBuilder().grpc_config(GRPCConfig(capability_negotiation_timeout=7500))
+    settings = builder.server_address(server).log_dir(folder).cache_dir(f"{folder}/cache").build()
     # By default the client hides an empty list from the application.
     settings.set_update_cache_when_empty(True)
     naming = await NacosNamingService.create_naming_service(settings)

@@ -19,8 +19,7 @@ struct Cut {
     cluster: Cluster,
     both: Service,
     far: Service,
-    near_client: Client,
-    _far_client: Client,
+    _clients: [Client; 2],
 }
 
 async fn cut(unconfirmed_limit: &str) -> Result<Cut> {
@@ -47,8 +46,7 @@ async fn cut(unconfirmed_limit: &str) -> Result<Cut> {
         cluster,
         both,
         far,
-        near_client,
-        _far_client: far_client,
+        _clients: [far_client, near_client],
     })
 }
 
@@ -88,8 +86,9 @@ async fn only_the_majority_expires_instances_and_the_other_node_says_so() -> Res
     })
     .await;
     let new = Service::unique("new");
-    cut.near_client
-        .register(&new, &Instance::at("192.0.2.1", 2))
+    // A new client gets the abilities of the node, and may register.
+    let newcomer = node.client().await?;
+    newcomer.register(&new, &Instance::at("192.0.2.1", 2))
         .await?;
     http.list(&new).await?.expect(&[NEAR])?;
 
