@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, ensure};
 use cluster_tests::http::joined;
 use cluster_tests::ports::Block;
+use cluster_tests::speed::ensure_within;
 use cluster_tests::{Cluster, Instance, Node, Service, binary, eventually};
 use reqwest::Method;
 use serde_json::Value;
@@ -92,6 +93,7 @@ async fn members_that_hold_the_same_agree_and_a_dead_one_is_named() -> Result<()
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn a_silent_member_leaves_it_unknown_after_one_short_wait_in_time() -> Result<()> {
     let cluster = Cluster::start(3).await;
@@ -108,17 +110,15 @@ async fn a_silent_member_leaves_it_unknown_after_one_short_wait_in_time() -> Res
     silent.thaw();
     ensure!(is_unknown(&found), "{found}");
     // Two seconds, one more for a last answer, and time for a machine that is busy with other tests.
-    ensure!(took < Duration::from_secs(5), "{took:?}");
+    ensure_within("the comparison", took, Duration::from_secs(5))?;
 
     silent.kill();
     let (found, took) = agreement(cluster.node(0)).await?;
-    ensure!(
-        is_unknown(&found) && took < Duration::from_secs(5),
-        "{took:?}: {found}"
-    );
-    Ok(())
+    ensure!(is_unknown(&found), "{found}");
+    ensure_within("the comparison", took, Duration::from_secs(5))
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn what_is_no_address_is_a_usage_error_and_nodes_that_are_not_there_agree_on_nothing() -> Result<()> {
     for wrong in [
@@ -145,6 +145,7 @@ async fn what_is_no_address_is_a_usage_error_and_nodes_that_are_not_there_agree_
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn nodes_that_hold_something_else_differ_by_service() -> Result<()> {
     // Two nodes in separate clusters.

@@ -9,6 +9,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use cluster_tests::cluster::SOON;
 use cluster_tests::command_line::{TOKEN, rollcall};
+use cluster_tests::speed::{deadline, ensure_within};
 use cluster_tests::{
     Cluster, ConfigurationListener, Http, LinkState, Reply, SharedCluster, binary, eventually, unique,
 };
@@ -146,6 +147,7 @@ async fn a_removed_configuration_is_missing_at_every_node_at_once() -> Result<()
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_text_of_ten_megabytes_is_kept_to_the_byte() -> Result<()> {
     let cluster = Cluster::start(3).await;
@@ -226,7 +228,7 @@ async fn a_waiting_request_is_answered_when_the_text_changes() -> Result<()> {
         answer?.contains(&data_id),
         "the answer does not name the configuration"
     );
-    ensure!(began.elapsed() < SOON, "answered after {:?}", began.elapsed());
+    ensure_within("the answer", began.elapsed(), SOON)?;
 
     // A node that stops sends its clients away at once.
     is_one_at_node_2().await;
@@ -235,7 +237,7 @@ async fn a_waiting_request_is_answered_when_the_text_changes() -> Result<()> {
         cluster.node(2).terminate();
     };
     let (answer, ()) = tokio::join!(
-        timeout(Duration::from_secs(15), poll(&http, &data_id, true)),
+        timeout(deadline(Duration::from_secs(15)), poll(&http, &data_id, true)),
         stop
     );
     drop(answer.context("the node let its client wait")?);
@@ -283,6 +285,7 @@ fn md5_of_number(number: u64) -> String {
     digest.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn whatever_fails_every_listener_ends_with_the_newest_text() -> Result<()> {
     let cluster = Arc::new(Cluster::builder(3).proxied().start().await);
@@ -538,6 +541,7 @@ async fn post(http: &Http, query: &str) -> Result<Reply> {
     http.call(&format!("POST {V1}?group={GROUP}&{query}")).await
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn undo_takes_back_the_last_real_change_also_of_a_gray_release() -> Result<()> {
     let cluster = strict_node().await;

@@ -4,6 +4,7 @@ use std::time::{Duration, Instant as Clock};
 
 use anyhow::{Result, ensure};
 use cluster_tests::cluster::SOON;
+use cluster_tests::speed::ensure_within;
 use cluster_tests::{Cluster, Http, Instance, LinkState, Reply, Service, SharedCluster, eventually};
 use reqwest::Method;
 use serde_json::json;
@@ -175,6 +176,7 @@ async fn no_list_is_short_after_all_nodes_were_killed() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_with_an_empty_disk_serves_no_list_without_persistent_instances() -> Result<()> {
     let cluster = Cluster::start(3).await;
@@ -209,7 +211,7 @@ async fn without_a_majority_only_changes_of_persistent_instances_fail_in_time() 
         send(&http, method, &stored, &Instance::at("10.40.2.1", 2))
             .await?
             .refused(500, "did not find the Leader node")?;
-        ensure!(asked.elapsed() < Duration::from_secs(4), "{:?}", asked.elapsed());
+        ensure_within("the refusal", asked.elapsed(), Duration::from_secs(4))?;
     }
     http.register(&other, &Instance::at("10.40.2.2", 1)).await?.ok()?;
     ensure!(http.list(&other).await?.hosts.len() == 1);
@@ -247,6 +249,7 @@ async fn both_kinds_from_two_sides_of_a_cut_stay_and_the_younger_one_gets_no_mor
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn health_follows_the_status_that_an_instance_answers() -> Result<()> {
     let cluster = CLUSTER.get().await;

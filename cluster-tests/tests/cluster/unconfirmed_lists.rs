@@ -51,14 +51,14 @@ async fn cut(unconfirmed_limit: &str) -> Result<Cut> {
 }
 
 async fn lists(node: &Node, service: &Service, addresses: &[&str]) {
-    eventually("the list", 6 * SOON, || async {
+    eventually("the list", 3 * SOON, || async {
         node.http().list(service).await?.expect(addresses)
     })
     .await;
 }
 
 async fn says(node: &Node, arguments: &[&str], text: &str) {
-    eventually(text, 6 * SOON, || async {
+    eventually(text, 3 * SOON, || async {
         let printed = rollcall(node, arguments).await?;
         ensure!(printed.output.contains(text), "{printed:?}");
         Ok(())
@@ -67,7 +67,7 @@ async fn says(node: &Node, arguments: &[&str], text: &str) {
 }
 
 async fn confirms(node: &Node) {
-    eventually("the lists are confirmed", 6 * SOON, || async {
+    eventually("the lists are confirmed", 3 * SOON, || async {
         ensure!(node.http().metric(UNCONFIRMED).await? == 0.0);
         Ok(())
     })
@@ -88,8 +88,7 @@ async fn only_the_majority_expires_instances_and_the_other_node_says_so() -> Res
     let new = Service::unique("new");
     // A new client gets the abilities of the node, and may register.
     let newcomer = node.client().await?;
-    newcomer.register(&new, &Instance::at("192.0.2.1", 2))
-        .await?;
+    newcomer.register(&new, &Instance::at("192.0.2.1", 2)).await?;
     http.list(&new).await?.expect(&[NEAR])?;
 
     let unheard = format!("{}, {}", cluster.node(0).address(), cluster.node(1).address());

@@ -17,7 +17,8 @@ pub struct AtNode {
 }
 
 /// A member of the cluster.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct ClusterNode {
     /// Its address, as `host:port`.
@@ -43,7 +44,8 @@ pub struct ClusterNode {
 }
 
 /// The state of a member.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum NodeState {
     /// It loads data, or has not responded yet.
@@ -59,7 +61,8 @@ pub enum NodeState {
 }
 
 /// What a member says about itself.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct NodeReport {
     /// Its version.
@@ -83,7 +86,8 @@ pub struct NodeReport {
 
 /// The state of a node that serves without the data of a majority. It keeps instances that are silent, because their
 /// clients may be at other members, and lacks what has changed there.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct UnconfirmedLists {
     /// When this has begun.
@@ -95,7 +99,8 @@ pub struct UnconfirmedLists {
 }
 
 /// What a node does in the replicated store.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum StoreRole {
     /// It has no store, because `data_dir` is `none`.
@@ -113,7 +118,8 @@ pub enum StoreRole {
 }
 
 /// The replicated store, as one node sees it.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct StoreStatus {
     /// The node whose view this is.
@@ -139,7 +145,8 @@ pub struct StoreStatus {
 }
 
 /// A member of the replicated store.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct StoreMember {
     /// The id of its data directory, in hexadecimal digits.
@@ -165,7 +172,8 @@ pub struct StoreMemberId {
 }
 
 /// Whether all members hold the same data.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Agreement {
     /// The result for instances, operator data and the stores together.
@@ -181,7 +189,8 @@ pub struct Agreement {
 }
 
 /// The result of a comparison of the members.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum AgreementVerdict {
     /// All serve, and hold the same data.
@@ -193,7 +202,8 @@ pub enum AgreementVerdict {
 }
 
 /// A member in a comparison.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct ComparedNode {
     /// Its address.
@@ -205,7 +215,8 @@ pub struct ComparedNode {
 }
 
 /// Data that differ between members.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct DataDifference {
     /// The service, namespace or switch, or the part of the store.
@@ -219,7 +230,8 @@ pub struct DataDifference {
 }
 
 /// Rows that a member had to take from another, because its own differed.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Repair {
     /// When.
@@ -237,7 +249,8 @@ pub struct Repair {
 }
 
 /// A setting that operators change while the nodes run.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Switch {
     /// Its name.
@@ -259,7 +272,8 @@ pub struct SwitchName {
 }
 
 /// A new value for a switch.
-#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct SwitchValue {
     /// The value, such as `false` or `5000`.
@@ -267,7 +281,8 @@ pub struct SwitchValue {
 }
 
 /// The settings of a node.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct NodeSettings {
     /// Its address.
@@ -277,7 +292,8 @@ pub struct NodeSettings {
 }
 
 /// One setting.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct NodeSetting {
     /// Its key.
@@ -295,7 +311,8 @@ pub struct NodeSetting {
 }
 
 /// What a node writes to its log.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct LogFilter {
     /// Its address.
@@ -305,7 +322,8 @@ pub struct LogFilter {
 }
 
 /// A new level for the log.
-#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct LogLevelChange {
     /// The level.
@@ -316,7 +334,8 @@ pub struct LogLevelChange {
 }
 
 /// How much a log has.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum LogLevel {
     /// Nothing.
@@ -335,7 +354,8 @@ pub enum LogLevel {
 }
 
 /// Which clients of a node are to move: give `connection` or `keep`.
-#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct ClientMove {
     /// The id of one connection.
@@ -350,7 +370,8 @@ pub struct ClientMove {
 }
 
 /// Clients that are asked to move. They do so within seconds.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct MovedClients {
     /// Their number.

@@ -33,9 +33,10 @@ pub(crate) async fn run(partitions: &[Partition], consumers: &[String]) -> Vec<O
 }
 
 async fn perform(partition: Partition, consumers: &[String]) -> Outcome {
-    eprintln!("{}: {N_NODES} nodes", partition.name());
     let findings = Arc::new(Findings::new(partition.name()));
     let mut stage = Stage::start(&findings).await;
+    eprintln!("{}: {N_NODES} nodes", partition.name());
+    findings.next(partition.name());
     let played = Box::pin(partition.play(&mut stage, consumers)).await;
     if let Err(error) = played.and_then(|()| stage.cluster.check()) {
         findings.fault(Fault::BrokenNode, || format!("{error:#}"));

@@ -9,6 +9,7 @@ use anyhow::{Context, Result, bail, ensure};
 use cluster_tests::wait::try_eventually;
 use cluster_tests::{BeatingInstance, Client, Cluster, Instance, LinkState, Node, SdkClient, Service};
 use futures_util::future::join_all;
+use tokio::sync::Mutex;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, sleep_until};
 
@@ -65,13 +66,18 @@ pub(super) struct Stage {
 }
 
 impl Stage {
-    /// Starts the nodes.
+    /// Starts the nodes, and waits until all of them vote.
     pub(super) async fn start(findings: &Arc<Findings>) -> Stage {
+        // A start takes more processor time than all that follows, and would disturb other starts.
+        static STARTING: Mutex<()> = Mutex::const_new(());
+        let _turn = STARTING.lock().await;
+        let cluster = Cluster::builder(N_NODES.into()).proxied().start().await;
+        cluster.all_vote().await;
         Stage {
             tasks: JoinSet::new(),
             connected: Vec::new(),
             beating: Vec::new(),
-            cluster: Cluster::builder(N_NODES.into()).proxied().start().await,
+            cluster,
             findings: Arc::clone(findings),
             demands: Arc::default(),
             observers: Vec::new(),
@@ -86,7 +92,6 @@ impl Stage {
     /// Starts the observers, and the providers that stay: gRPC clients that begin at the nodes `connected` and move as
     /// official ones do, and HTTP clients that beat at the nodes `beating`.
     pub(super) async fn populate(&mut self, connected: &[usize], beating: &[usize]) -> Result<()> {
-        self.cluster.all_vote().await;
         for owner in ALL {
             self.stable
                 .push(self.cluster.service_owned_by(owner, "stable").await?);
