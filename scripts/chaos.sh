@@ -8,7 +8,7 @@
 #   scripts/chaos.sh --partitions           only the scenarios with five nodes, without root; about four minutes
 #   scripts/chaos.sh --scenario NAME        only this one (repeatable): quiet rolling kill restart drop loss stop partition
 #                                           one-way flapping slow-start; with five nodes: cut-off returning zones
-#                                           undialled-leader undialled restart-in-cut lost-origin crossed
+#                                           undialled-leader undialled restart-in-cut lost-origin crossed moved
 #   scripts/chaos.sh --providers GRPC HTTP  another load
 #   scripts/chaos.sh --without-gate         nodes serve before they have loaded their data; the checker must report faults
 #   scripts/chaos.sh --figures              measures large clusters, prints a table; about four minutes, without root

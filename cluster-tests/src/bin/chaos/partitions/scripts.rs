@@ -44,12 +44,14 @@ pub(crate) enum Partition {
     RestartInCut,
     /// An instance deregisters on the smaller side, and its node dies before the cut ends.
     LostOrigin,
-    /// Instances that are registered on the smaller side deregister on the larger one.
+    /// An HTTP instance registers on the smaller side, and deregisters on the larger one.
     Crossed,
+    /// A gRPC client moves to the larger side, and deregisters there.
+    Moved,
 }
 
 /// All scenarios, the long ones first.
-pub(crate) const PARTITIONS: [Partition; 8] = [
+pub(crate) const PARTITIONS: [Partition; 9] = [
     Partition::CutOff,
     Partition::Returning,
     Partition::Zones,
@@ -58,6 +60,7 @@ pub(crate) const PARTITIONS: [Partition; 8] = [
     Partition::RestartInCut,
     Partition::LostOrigin,
     Partition::Crossed,
+    Partition::Moved,
 ];
 
 impl Partition {
@@ -72,6 +75,7 @@ impl Partition {
             Partition::RestartInCut => "restart-in-cut",
             Partition::LostOrigin => "lost-origin",
             Partition::Crossed => "crossed",
+            Partition::Moved => "moved",
         }
     }
 
@@ -89,6 +93,7 @@ impl Partition {
             Partition::RestartInCut => restart_in_cut(stage).await,
             Partition::LostOrigin => lost_origin(stage).await,
             Partition::Crossed => crossed(stage).await,
+            Partition::Moved => moved(stage).await,
         }
     }
 }
@@ -240,19 +245,29 @@ async fn lost_origin(stage: &mut Stage) -> Result<()> {
 
 async fn crossed(stage: &mut Stage) -> Result<()> {
     stage.populate(&MOST, &MOST).await?;
-    let (moving, former) = stage.provide(4).await?;
     stage.cut_off(&FEW);
-    asked_to_move(&former).await?;
-    let client = stage.connect(&moving, 0).await?;
-    drop(former);
-
+    stage.noticed(0, 3).await?;
     let row = stage.new_row();
     let http = |node: usize| stage.cluster.node(node).http();
     http(3).register(&row.service, &row.instance).await?.ok()?;
     stage.shown(&FEW).await?;
     stage.demand(&row, Presence::Gone);
     http(1).deregister(&row.service, &row.instance).await?.ok()?;
-    stage.deregister(&moving, &client).await?;
+    stage.due(&row, &MOST, Duration::ZERO);
+    stage.heal().await;
+    stage.finish().await;
+    Ok(())
+}
+
+async fn moved(stage: &mut Stage) -> Result<()> {
+    stage.populate(&MOST, &MOST).await?;
+    let (row, former) = stage.provide(4).await?;
+    stage.cut_off(&FEW);
+    asked_to_move(&former).await?;
+    let client = stage.connect(&row, 0).await?;
+    drop(former);
+    sleep(HEALED_WITHIN).await;
+    stage.deregister(&row, &client).await?;
     stage.shown(&MOST).await?;
     stage.heal().await;
     stage.finish().await;
