@@ -2,10 +2,10 @@
 # Puts three real nodes under load and breaks them in turn, cuts the links between five, and checks every list that they return.
 # docs/internals/reliability.md has the rules and the results.
 #
-#   scripts/chaos.sh                        all scenarios: 2,000 gRPC and 500 HTTP providers; about 20 minutes.
+#   scripts/chaos.sh                        all scenarios: 2,000 gRPC and 500 HTTP providers; about 25 minutes.
 #                                           Needs root, because the nodes run in network namespaces
 #   scripts/chaos.sh --quick                100 providers, without network cuts, the Rust SDK and root; about four minutes
-#   scripts/chaos.sh --partitions           only the scenarios with five nodes, without root; about four minutes
+#   scripts/chaos.sh --partitions           only the scenarios with five nodes, without root; about nine minutes
 #   scripts/chaos.sh --scenario NAME        only this one (repeatable): quiet rolling kill restart drop loss stop partition
 #                                           one-way flapping slow-start; with five nodes: cut-off returning zones
 #                                           undialled-leader undialled restart-in-cut lost-origin crossed moved

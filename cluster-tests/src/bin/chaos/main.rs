@@ -185,7 +185,9 @@ async fn run(options: &Options) -> Result<Vec<Outcome>> {
     for scenario in &options.scenarios {
         outcomes.extend(perform(options, *scenario).await?);
     }
-    outcomes.extend(partitions::run(&options.partitions, &options.consumers).await);
+    for partition in &options.partitions {
+        outcomes.push(partitions::perform(*partition, &options.consumers).await);
+    }
     Ok(outcomes)
 }
 

@@ -15,28 +15,15 @@ mod stage;
 
 use std::sync::Arc;
 
-use futures_util::{StreamExt, stream};
-
 pub(crate) use self::scripts::{PARTITIONS, Partition};
 use self::stage::{N_NODES, Stage};
 use crate::findings::{Fault, Findings, Outcome};
 
-/// Number of scenarios that run at a time. They mostly wait.
-const AT_ONCE: usize = 3;
-
-/// Runs the scenarios, each on new nodes. `consumers` are official clients, as `NAME=PROGRAM ARGUMENT...`.
-pub(crate) async fn run(partitions: &[Partition], consumers: &[String]) -> Vec<Outcome> {
-    let runs = partitions.iter().map(|partition| perform(*partition, consumers));
-    let mut outcomes: Vec<Outcome> = stream::iter(runs).buffer_unordered(AT_ONCE).collect().await;
-    outcomes.sort_by_key(|outcome| partitions.iter().position(|known| known.name() == outcome.name));
-    outcomes
-}
-
-async fn perform(partition: Partition, consumers: &[String]) -> Outcome {
+/// Runs a scenario on new nodes. `consumers` are official clients, as `NAME=PROGRAM ARGUMENT...`.
+pub(crate) async fn perform(partition: Partition, consumers: &[String]) -> Outcome {
     let findings = Arc::new(Findings::new(partition.name()));
     let mut stage = Stage::start(&findings).await;
     eprintln!("{}: {N_NODES} nodes", partition.name());
-    findings.next(partition.name());
     let played = Box::pin(partition.play(&mut stage, consumers)).await;
     if let Err(error) = played.and_then(|()| stage.cluster.check()) {
         findings.fault(Fault::BrokenNode, || format!("{error:#}"));

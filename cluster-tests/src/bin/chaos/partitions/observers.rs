@@ -1,5 +1,6 @@
 //! A reader and a subscriber at one node. Both stay there when the node asks them to move.
 
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -59,15 +60,22 @@ impl Observers {
         for service in &self.services {
             client.subscribe(service, "").await?; // A push of the same list follows.
         }
+        let mut last: BTreeMap<&str, List> = BTreeMap::new();
         loop {
-            let Ok(push) = client.next_push(Duration::from_secs(60)).await else {
+            let Ok(push) = client.next_push(PAUSE).await else {
                 ensure!(!client.is_closed(), "the stream has ended");
+                // A list that the subscriber holds may meet a new demand. Its faults were counted when it came.
+                for (service, list) in &last {
+                    self.demands
+                        .judge((self.node, Way::Pushes), service, list, Instant::now());
+                }
                 continue;
             };
             if let Ok(list) = push.list()
                 && let Some(service) = self.services.iter().find(|service| list.is_of(service))
             {
                 self.judge(Way::Pushes, service, &list, push.at);
+                last.insert(&service.name, list);
             }
         }
     }

@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use cluster_tests::{Client, LinkState};
+use cluster_tests::{Client, LinkState, Service};
 use tokio::time::{Instant, sleep, sleep_until};
 
 use super::demands::Presence;
-use super::stage::{ALL, Stage, all_but};
+use super::stage::{ALL, CHANGING, Stage, all_but};
 use crate::expected_lists::HEALED_WITHIN;
 
 /// The smaller side of a cut.
@@ -18,6 +18,8 @@ const MOST: [usize; 3] = [0, 1, 2];
 const LONG: Duration = Duration::from_secs(60);
 /// Time in which a node has written a change into its disk snapshot.
 const COPIED: Duration = Duration::from_secs(6);
+/// Time after which the nodes have got used to a cut that they have noticed.
+const SETTLED: Duration = Duration::from_secs(7);
 /// The nodes of three sites.
 const SITES: [&[usize]; 3] = [&[0, 1], &[2, 3], &[4]];
 /// Pairs of sites, and their round-trip times in milliseconds.
@@ -50,7 +52,7 @@ pub(crate) enum Partition {
     Moved,
 }
 
-/// All scenarios, the long ones first.
+/// All scenarios, in the order in which they run.
 pub(crate) const PARTITIONS: [Partition; 9] = [
     Partition::CutOff,
     Partition::Returning,
@@ -247,6 +249,7 @@ async fn crossed(stage: &mut Stage) -> Result<()> {
     stage.populate(&MOST, &MOST).await?;
     stage.cut_off(&FEW);
     stage.noticed(0, 3).await?;
+    sleep(SETTLED).await;
     let row = stage.new_row();
     let http = |node: usize| stage.cluster.node(node).http();
     http(3).register(&row.service, &row.instance).await?.ok()?;
@@ -261,13 +264,20 @@ async fn crossed(stage: &mut Stage) -> Result<()> {
 
 async fn moved(stage: &mut Stage) -> Result<()> {
     stage.populate(&MOST, &MOST).await?;
-    let (row, former) = stage.provide(4).await?;
+    let (known, former) = stage.provide(4).await?;
     stage.cut_off(&FEW);
+    // The larger side learns of this registration only after the cut.
+    let unknown = stage.new_row_of(Service::new(CHANGING[1]));
+    former.register(&unknown.service, &unknown.instance).await?;
     asked_to_move(&former).await?;
-    let client = stage.connect(&row, 0).await?;
+    let client = stage.connect(&known, 0).await?;
+    client.register(&unknown.service, &unknown.instance).await?;
     drop(former);
-    sleep(HEALED_WITHIN).await;
-    stage.deregister(&row, &client).await?;
+    sleep(SETTLED).await;
+    stage.shown(&MOST).await?;
+    for row in [&known, &unknown] {
+        stage.deregister(row, &client).await?;
+    }
     stage.shown(&MOST).await?;
     stage.heal().await;
     stage.finish().await;

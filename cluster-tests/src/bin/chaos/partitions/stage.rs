@@ -9,7 +9,6 @@ use anyhow::{Context, Result, bail, ensure};
 use cluster_tests::wait::try_eventually;
 use cluster_tests::{BeatingInstance, Client, Cluster, Instance, LinkState, Node, SdkClient, Service};
 use futures_util::future::join_all;
-use tokio::sync::Mutex;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, sleep_until};
 
@@ -24,6 +23,8 @@ use crate::findings::{Fault, Findings, Measure};
 pub(super) const N_NODES: u8 = 5;
 /// All nodes.
 pub(super) const ALL: [usize; N_NODES as usize] = [0, 1, 2, 3, 4];
+/// The services of the instances that scripts add and remove. A connection has one instance in each service.
+pub(super) const CHANGING: [&str; 2] = ["changing-0", "changing-1"];
 /// Time in which the store must take writes again.
 const WRITES_RESUME: Duration = Duration::from_secs(10);
 /// Time after which a step counts as hanging.
@@ -60,17 +61,12 @@ pub(super) struct Stage {
     observers: Vec<Arc<Observers>>,
     /// Services whose instances stay: one for each node as its owner.
     stable: Vec<Service>,
-    /// The service of the instances that scripts add and remove.
-    changing: Service,
     rows: Vec<Row>,
 }
 
 impl Stage {
     /// Starts the nodes, and waits until all of them vote.
     pub(super) async fn start(findings: &Arc<Findings>) -> Stage {
-        // A start takes more processor time than all that follows, and would disturb other starts.
-        static STARTING: Mutex<()> = Mutex::const_new(());
-        let _turn = STARTING.lock().await;
         let cluster = Cluster::builder(N_NODES.into()).proxied().start().await;
         cluster.all_vote().await;
         Stage {
@@ -82,7 +78,6 @@ impl Stage {
             demands: Arc::default(),
             observers: Vec::new(),
             stable: Vec::new(),
-            changing: Service::new("changing"),
             rows: Vec::new(),
         }
     }
@@ -119,7 +114,12 @@ impl Stage {
     fn observe(&mut self, node: usize) {
         let observers = Arc::new(Observers {
             node,
-            services: self.stable.iter().chain([&self.changing]).cloned().collect(),
+            services: self
+                .stable
+                .iter()
+                .cloned()
+                .chain(CHANGING.map(Service::new))
+                .collect(),
             demands: Arc::clone(&self.demands),
             findings: Arc::clone(&self.findings),
             must_serve: AtomicBool::new(true),
@@ -133,10 +133,11 @@ impl Stage {
 
     /// An instance that the script registers next. Each node that has listed it must go on to.
     pub(super) fn new_row(&mut self) -> Row {
-        self.new_row_of(self.changing.clone())
+        self.new_row_of(Service::new(CHANGING[0]))
     }
 
-    fn new_row_of(&mut self, service: Service) -> Row {
+    /// The same in this service.
+    pub(super) fn new_row_of(&mut self, service: Service) -> Row {
         let port = u16::try_from(self.rows.len() + 1).unwrap_or(u16::MAX);
         let instance = Instance::at("192.0.2.1", port);
         let row = Row { service, instance };
