@@ -19,8 +19,9 @@ pub(crate) mod changes;
 
 use std::sync::Arc;
 
-use rollcall_core::events::Provenance;
+use rollcall_core::events::{Cause, Provenance};
 use rollcall_core::expiry::silence::Silence;
+use rollcall_core::registry::ClientId;
 use rollcall_core::{MemberId, Metrics, Millis, Now, Registry, RowKey, ServiceKey};
 use smol_str::SmolStr;
 
@@ -92,7 +93,7 @@ impl Engine {
                 orphans.clone(),
                 start.clone(),
             ),
-            hearing: Hearing::new(&this, members.clone(), peers.clone()),
+            hearing: Hearing::new(&this, members.clone(), peers.clone(), orphans.clone()),
             copy_writer: CopyWriter::new(&this, members.clone(), unheard.clone()),
             this,
             members,
@@ -116,12 +117,9 @@ impl Engine {
         self.carry_out(false, turn);
         self.copies.tick(turn.now.mono);
         self.unheard.tick(turn);
-        self.hearing.tick(turn);
+        let hearing_due = self.hearing.tick(turn);
         let mut next = self.members.table().plan_tick();
-        for due in [self.links.tick(turn), self.orphans.step(turn)]
-            .into_iter()
-            .flatten()
-        {
+        for due in [self.links.tick(turn), hearing_due].into_iter().flatten() {
             next = next.min(due);
         }
         self.start.step(turn);
@@ -181,7 +179,7 @@ impl Engine {
         self.this.life.basis()
     }
 
-    /// True while the data of a majority confirm the lists of this member. Only then it expires instances.
+    /// True while the data of a majority confirm the lists of this member.
     pub fn is_confirmed(&self) -> bool {
         self.this.life.is_confirmed()
     }
@@ -197,15 +195,31 @@ impl Engine {
         self.hearing.hears(member, now.mono)
     }
 
-    /// True after a cold start, while the copy of a missing member may still bring rows.
-    pub fn awaits_copies(&self) -> bool {
-        self.unheard.awaits_any()
+    /// True while this member may take the silence of a client for its death.
+    pub fn may_expire(&self) -> bool {
+        self.orphans.may_expire()
     }
 
-    /// True while a member leaves, and for some seconds after one has died. Its copy may have rows that are too young to
-    /// count as removed only because a newer copy lacks them. And it may have told its last rows only to some members.
-    pub fn has_just_lost_member(&self, now: Now) -> bool {
-        self.copies.has_just_lost_member(now.mono)
+    /// True when a member that may have clients was cut off from this one within this time.
+    pub fn was_cut(&self, within: Millis, now: Now) -> bool {
+        self.hearing.was_cut(within, now.mono)
+    }
+
+    /// The members whose orphans have some of their grace left.
+    pub fn members_in_grace(&self, now: Now) -> Vec<MemberId> {
+        self.orphans.graces().running(now.mono)
+    }
+
+    /// True while orphans whose grace is over are being dropped.
+    pub fn is_dropping_orphans(&self) -> bool {
+        self.orphans.graces().is_dropping()
+    }
+
+    /// Removes the rows of a connection of this member that has ended. They stay here as orphans if the client may be at a
+    /// member that this one does not hear. Returns their number.
+    pub fn close_client(&self, client: ClientId, cause: Cause, turn: &mut Turn<'_>) -> usize {
+        let kept = self.orphans.keep_ended(client, cause, turn);
+        kept.unwrap_or_else(|| self.this.registry.close_client(client, cause, turn))
     }
 
     /// True when this member serves at this very moment.

@@ -49,6 +49,10 @@ pub enum Fault {
     CopyExpiresAlone = 1 << 28,
     /// A member that serves does not load from those that its cold start went without.
     NoLateLoad = 1 << 29,
+    /// A member without a majority expires instances.
+    MinorityExpires = 1 << 12,
+    /// Readers see each step of the backlog of a member that returns.
+    NoDeferral = 1 << 13,
 }
 
 /// The faults of one node.

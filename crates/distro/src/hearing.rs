@@ -2,19 +2,24 @@
 //!
 //! An answered probe proves only that a member lives. This member *hears* it while its data arrive, over its own link or
 //! through a relay. Without a majority that it hears, its lists are *unconfirmed*: a client that is silent here may be
-//! well at the other members.
+//! well at the other members. So it expires nothing, and leaves its services to them.
+//!
+//! When members return, their backlogs arrive in any order. Readers see the result in one step.
 
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use rollcall_core::Millis;
+use rollcall_core::{Millis, Registry};
 
 use crate::config::DistroConfig;
+use crate::faults::Fault;
 use crate::life::{Basis, Life};
 use crate::links::peers::Peers;
 use crate::members::Members;
 use crate::members::member::Member;
 use crate::members::sides::Sides;
+use crate::members::watch::Death;
+use crate::orphans::Orphans;
 use crate::this_member::ThisMember;
 use crate::turn::{Effect, Report, Turn};
 
@@ -24,24 +29,39 @@ const SILENT_PERIODS: u64 = 5;
 /// seconds of each other, and a client may be at the last of them.
 const LAST_MEMBERS_WAIT: Millis = Millis::secs(10);
 
+/// Longest time for which the backlog of one member waits for those of the others. That is enough for a broken link to come up.
+const BACKLOG_WAIT: Millis = Millis::secs(2);
+
 /// Decides whether the lists of this member are confirmed.
 pub(crate) struct Hearing {
     config: Arc<DistroConfig>,
+    registry: Arc<Registry>,
     life: Arc<Life>,
+    orphans: Arc<Orphans>,
     members: Arc<Members>,
     peers: Arc<Peers>,
     /// Since when a majority is heard again, while the lists are not confirmed yet.
     majority_since: Mutex<Option<Millis>>,
+    /// When a member was last cut off from this one.
+    last_cut: Mutex<Option<Millis>>,
 }
 
 impl Hearing {
-    pub(crate) fn new(this: &ThisMember, members: Arc<Members>, peers: Arc<Peers>) -> Self {
+    pub(crate) fn new(
+        this: &ThisMember,
+        members: Arc<Members>,
+        peers: Arc<Peers>,
+        orphans: Arc<Orphans>,
+    ) -> Self {
         Hearing {
             config: this.config.clone(),
             life: this.life.clone(),
             members,
             peers,
             majority_since: Mutex::default(),
+            last_cut: Mutex::default(),
+            registry: this.registry.clone(),
+            orphans,
         }
     }
 
@@ -73,11 +93,49 @@ impl Hearing {
         }
     }
 
-    pub(crate) fn tick(&self, turn: &mut Turn<'_>) {
+    /// True when a member that may have clients was cut off from this one within this time.
+    pub(crate) fn was_cut(&self, within: Millis, now: Millis) -> bool {
+        self.last_cut.lock().is_some_and(|last| now.since(last) <= within)
+    }
+
+    /// Judges the members and the lists, and lets the orphans take their next step. Returns when to come back.
+    pub(crate) fn tick(&self, turn: &mut Turn<'_>) -> Option<Millis> {
+        let now = turn.now.mono;
         self.note_silent(turn);
-        if !self.life.is_new() {
-            self.judge(turn);
+        let members = self.members.others();
+        if members.iter().any(Member::is_cut_off) {
+            *self.last_cut.lock() = Some(now);
         }
+        let is_new = self.life.is_new();
+        if !is_new {
+            self.judge(&members, turn);
+        }
+        let with_backlog: Vec<_> = { members.iter() }
+            .filter(|member| member.counts_for_majority())
+            .filter_map(|member| self.peers.get(member.id))
+            .filter(|peer| peer.arrivals.lock().has_backlog(now))
+            .collect();
+        // Orphans that live again may be ended by the backlog of their member.
+        turn.defers = self.life.is_complete()
+            && !self.config.faults.has(Fault::NoDeferral)
+            && with_backlog.iter().any(|peer| {
+                peer.inbound.lock().link().is_some() && self.orphans.graces().is_marking(peer.id)
+            });
+        // A member that starts may be about to find itself in a minority.
+        let orphans_due = self.orphans.step(is_new && !self.is_in_step(&members, now), turn);
+        turn.defers = false;
+        let shown_due = self.show_backlogs(!with_backlog.is_empty(), turn);
+        orphans_due.into_iter().chain(shown_due).min()
+    }
+
+    /// Shows readers what backlogs have changed, once all have come or have been awaited for long enough. Returns when to go on.
+    fn show_backlogs(&self, is_any_missing: bool, turn: &mut Turn<'_>) -> Option<Millis> {
+        let due = self.registry.deferred_since()? + BACKLOG_WAIT;
+        if is_any_missing && turn.now.mono < due {
+            return Some(due);
+        }
+        self.registry.show_deferred(self.config.rows_at_a_time, turn);
+        self.registry.deferred_since().map(|_| turn.now.mono)
     }
 
     /// Finds the members that answer probes, and whose data do not arrive.
@@ -95,23 +153,29 @@ impl Hearing {
             if is_silent != member.is_silent {
                 self.members.table().note_silent(member.id, is_silent);
             }
+            if is_silent && !member.is_silent {
+                // Nobody would tell the end of its connections.
+                self.orphans.begin(member.id, Death::Unreachable, turn);
+            }
         }
     }
 
     /// The lists become unconfirmed in a minority. They are confirmed again when the data of the others are here.
-    fn judge(&self, turn: &mut Turn<'_>) {
-        let (now, members) = (turn.now.mono, self.members.others());
+    fn judge(&self, members: &[Member], turn: &mut Turn<'_>) {
+        let now = turn.now.mono;
         let is_apart = self.life.basis() != Basis::Cluster
-            || Sides::of(&self.config.address, &members).is_minority_here();
+            || Sides::of(&self.config.address, members).is_minority_here();
         let was_confirmed = self.life.unconfirmed_since().is_none();
         let is_confirmed = {
             let mut majority_since = self.majority_since.lock();
             *majority_since = (!is_apart && !was_confirmed).then(|| majority_since.unwrap_or(now));
             let has_waited = majority_since.is_some_and(|since| now.since(since) >= LAST_MEMBERS_WAIT);
-            !is_apart && (was_confirmed || has_waited || self.is_in_step(&members, now))
+            !is_apart && (was_confirmed || has_waited || self.is_in_step(members, now))
         };
         if is_confirmed != was_confirmed {
             self.life.set_unconfirmed((!is_confirmed).then_some(now));
+            self.members.renew_view(now);
+            self.members.probe_all(turn);
             turn.push(Effect::Report(Report::Confirmed(is_confirmed)));
         }
     }

@@ -11,19 +11,21 @@
 //! |---|---|
 //! | `beat_queue`, `staged` | beats, frames and rows that wait on a link |
 //! | `arrivals` | when data of another member last arrived |
+//! | `deregistrations` | tombstones that are passed on for a log that does not arrive |
 //! | `inbound`, `outbound` | the state of a link from and to another member |
 //! | `peers` | the links with all other members |
 //! | `repair_reports` | what digests have found and repaired |
 //! | `silence_reports` | how many instances with beats are silent at each owner |
 //! | `snapshot` | all rows, for a member that has none |
 //! | `send` | what goes out on a link to another member, and the answers to its questions |
-//! | `relay` | members that live and cannot be reached from here |
+//! | `relay` | members that live, and whose own link brings nothing |
 //! | `compare` | digests are compared, and what differs is asked for |
 //! | `receive` | what comes in on a link from another member |
 
 pub(crate) mod arrivals;
 pub(crate) mod beat_queue;
 mod compare;
+mod deregistrations;
 pub(crate) mod inbound;
 pub(crate) mod outbound;
 pub(crate) mod peers;
@@ -132,6 +134,17 @@ impl Links {
             }
         }
         next
+    }
+
+    /// Passes the deregistrations of a member that has died on to all others. It may have told only some.
+    pub(crate) fn pass_on_deregistrations(&self, writer: MemberId, turn: &mut Turn<'_>) {
+        for peer in self.peers.all().values().filter(|peer| peer.id != writer) {
+            let mut outbound = peer.outbound.lock();
+            if outbound.is_up() {
+                outbound.passed_on.add(writer);
+                turn.push(Effect::LinkReady(peer.id));
+            }
+        }
     }
 
     /// Wakes the links if this member has written.

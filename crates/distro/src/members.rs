@@ -81,6 +81,7 @@ impl Members {
             id: this.registry.me(),
             serves: life.is_serving(),
             is_impaired: false,
+            is_confirmed: true,
         };
         let view = OwnershipView::new(me, &table, config.mapper.clone(), None, now);
         Members {
@@ -149,12 +150,12 @@ impl Members {
         }
     }
 
-    /// The members that only `relay` reaches, each with its process.
-    pub(crate) fn reached_through(&self, relay: MemberId) -> Vec<(MemberId, Process)> {
+    /// The members but `other` that anybody reaches, each with its process, and whether only others reach it.
+    pub(crate) fn reachable_beside(&self, other: MemberId) -> Vec<(MemberId, Process, bool)> {
         let table = self.table();
-        let absent = table.peers().iter().filter(|m| m.relay() == Some(relay));
-        absent
-            .filter_map(|m| Some((m.id, process_in(&m.said?))))
+        let reachable = table.peers().iter().filter(|m| m.id != other && m.is_reachable());
+        reachable
+            .filter_map(|m| Some((m.id, process_in(&m.said?), m.relay().is_some())))
             .collect()
     }
 
@@ -194,7 +195,8 @@ impl Members {
         let me = Participant {
             id: self.registry.me(),
             serves: self.life.is_serving(),
-            is_impaired: self.is_impaired(),
+            is_impaired: self.shall_own_nothing(),
+            is_confirmed: self.life.is_confirmed(),
         };
         let view = OwnershipView::new(me, &table, self.config.mapper.clone(), Some(&former), since);
         *self.view.write() = Arc::new(view);
@@ -255,6 +257,11 @@ impl Members {
         self.is_impaired.load(Ordering::Relaxed)
     }
 
+    /// A member with unconfirmed lists expires no instance, so others must judge the beats of its services.
+    fn shall_own_nothing(&self) -> bool {
+        self.is_impaired() || !self.life.is_confirmed()
+    }
+
     fn state(&self, table: &MemberTable) -> State {
         State {
             epoch: self.identity.epoch(),
@@ -262,7 +269,7 @@ impl Members {
             incarnation: table.incarnation(),
             ready: self.life.is_serving(),
             leaving: self.life.is_leaving(),
-            impaired: self.is_impaired(),
+            impaired: self.shall_own_nothing(),
             rows: self.registry.n_rows() as u64,
             connections: self.n_connections.load(Ordering::Relaxed),
             sdk_connections: self.n_sdk_connections.load(Ordering::Relaxed),

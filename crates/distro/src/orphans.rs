@@ -32,7 +32,7 @@ pub(crate) struct Orphans {
     peers: Arc<Peers>,
     graces: Graces,
     /// Orphans from the copy on disk that no other member has shown, each with the hash of its row. Empty once this
-    /// member serves.
+    /// member awaits no data any more.
     only_in_copy: Mutex<BTreeMap<(ClientId, ServiceKey, u64), Stamp>>,
     dropped: Count,
 }
@@ -128,6 +128,24 @@ impl Orphans {
         ends
     }
 
+    /// Keeps the rows of a connection that has ended, if its client may be at a member that this one does not hear. They are
+    /// orphans without a grace, and so go when the lists are confirmed. Returns their number, or `None` if they must go now.
+    pub(crate) fn keep_ended(&self, client: ClientId, cause: Cause, turn: &mut Turn<'_>) -> Option<usize> {
+        let may_live = matches!(cause, Cause::ConnectionSilent | Cause::MoveFailed);
+        if !may_live || self.may_expire() || self.registry.n_published(client) == 0 {
+            return None;
+        }
+        let n_rows = self.registry.abandon_client(client, cause, turn);
+        self.graces.grant_rest(client.origin, Millis(0), turn.now.mono);
+        Some(n_rows)
+    }
+
+    /// Only a member whose lists a majority confirms takes silence for death.
+    pub(crate) fn may_expire(&self) -> bool {
+        let faults = self.config.faults;
+        self.life.is_confirmed() || faults.has(Fault::MinorityExpires) || faults.has(Fault::CopyExpiresAlone)
+    }
+
     /// Takes orphans that another member shows, or a copy on disk holds. `rest` is how much longer they stay there.
     pub(crate) fn take(
         &self,
@@ -137,6 +155,9 @@ impl Orphans {
         rows: Vec<Op>,
         turn: &mut Turn<'_>,
     ) {
+        if rest == Millis(0) && self.life.is_complete() && self.may_expire() {
+            return; // The other member keeps them only because it has no majority.
+        }
         let rest = rest.min(self.config.longest_grace());
         self.graces.grant_rest(origin, rest, turn.now.mono);
         for op in rows {
@@ -173,15 +194,21 @@ impl Orphans {
         }
     }
 
-    /// Ends the start from a copy on disk. Of the orphans that only this copy has, drops those that were removed after it
-    /// was written. `was_removed` gets the member of the connection, and the hybrid time of the registration.
-    pub(crate) fn end_copy(&self, was_removed: impl Fn(MemberId, Millis) -> bool, turn: &mut Turn<'_>) {
-        let only_in_copy = std::mem::take(&mut *self.only_in_copy.lock());
-        for ((client, service, hash), stamp) in only_in_copy {
-            if was_removed(client.origin, Millis(stamp.time >> 16)) {
-                self.registry.drop_orphan(client, &service, hash, turn);
-            }
+    /// Of the orphans that only the copy on disk has, drops those that were removed after it was written. `was_removed` gets
+    /// the member of the connection, and the hybrid time of the registration.
+    pub(crate) fn compare_copy(&self, was_removed: impl Fn(MemberId, Millis) -> bool, turn: &mut Turn<'_>) {
+        let is_removed = |(client, ..): &(ClientId, _, _), stamp: &mut Stamp| {
+            was_removed(client.origin, Millis(stamp.time >> 16))
+        };
+        let removed: Vec<_> = self.only_in_copy.lock().extract_if(.., is_removed).collect();
+        for ((client, service, hash), _) in removed {
+            self.registry.drop_orphan(client, &service, hash, turn);
         }
+    }
+
+    /// No further member will be compared with the copy on disk.
+    pub(crate) fn end_copy(&self) {
+        self.only_in_copy.lock().clear();
     }
 
     /// True when this process holds or held the connection, and not an earlier process of the same member.
@@ -191,10 +218,13 @@ impl Orphans {
 
     // === some at a time ===
 
-    /// Lets some rows become orphans or live again, and drops some orphans whose grace is over. Returns when to go on.
-    pub(crate) fn step(&self, turn: &mut Turn<'_>) -> Option<Millis> {
+    /// Lets some rows become orphans or live again, and drops some orphans whose grace is over, unless `keeps`. Returns when to
+    /// go on.
+    pub(crate) fn step(&self, keeps: bool, turn: &mut Turn<'_>) -> Option<Millis> {
         self.mark_rows(self.config.rows_at_a_time, turn);
-        let due = self.end_graces(turn);
+        let due = (!keeps && self.may_expire())
+            .then(|| self.end_graces(turn))
+            .flatten();
         match self.graces.is_any_marking() {
             true => Some(turn.now.mono),
             false => due,

@@ -154,7 +154,6 @@ impl Start {
     /// Notes that a member is dead. If not all of its rows are here, the load begins again later: then the others have
     /// found out too, and send its rows as orphans.
     pub(crate) fn note_lost(&self, id: MemberId, death: Death, now: Millis) {
-        self.copies.note_lost(now);
         let is_here = |peer: Arc<Peer>| peer.inbound.lock().is_current();
         if self.life.is_complete() || self.peers.get(id).is_none_or(is_here) {
             return;

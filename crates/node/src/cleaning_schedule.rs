@@ -13,6 +13,9 @@ use crate::turn::Turn;
 
 /// Time in which every bucket is cleaned once.
 const ROUND: Millis = Millis(10_000);
+/// Time for which removals are remembered while a member is cut off. It still lists what was removed, and brings that back if
+/// nobody remembers.
+const TOMBSTONE_LIFE_IN_CUT: Millis = Millis::secs(3_600);
 /// Number of buckets after which operator data are cleaned, about once a second. This also ends quarantines.
 const BUCKETS_PER_RECORDS: usize = N_BUCKETS / 10;
 
@@ -50,7 +53,10 @@ impl Room for Cleaning {
         let owns = |service: &ServiceKey| engine.is_ready() && view.owner(service) == Some(engine.me());
         let lives = Lives {
             empty_service: config.empty_service_life,
-            tombstone: config.tombstone_life,
+            tombstone: match engine.was_cut(config.tombstone_life, turn.now) {
+                true => config.tombstone_life.max(TOMBSTONE_LIFE_IN_CUT),
+                false => config.tombstone_life,
+            },
             operator_tombstone: config.operator_tombstone_life,
             over: config.override_life,
         };

@@ -126,7 +126,7 @@ impl Node {
         let moves = Arc::new(MoveRequests::new(&base, &connections));
         let minority = Arc::new(Minority::new(&base, &connections, &moves));
         let departures = Arc::new(Departures::new(&base, &connections, &minority));
-        let deregistrations = Arc::new(Deregistrations::new(&base, &connections, &memory));
+        let deregistrations = Arc::new(Deregistrations::new(&base, &connections));
         let watches = Watches::new(&base, &connections);
         watches.set_names(base.registry.clone());
         Node {
@@ -211,6 +211,7 @@ impl Node {
         loop {
             self.deregistrations.check_own_connections(turn);
             self.base.engine.signal_writes(turn);
+            self.base.registry.bound_tombstones(turn);
             self.watches.names_changed(turn);
             let durable = self.base.registry.take_durable();
             if !durable.is_empty() {

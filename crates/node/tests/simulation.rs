@@ -347,6 +347,8 @@ fn every_planted_fault_is_caught() {
         Fault::NoCopyAlone,
         Fault::CopyExpiresAlone,
         Fault::NoLateLoad,
+        Fault::MinorityExpires,
+        Fault::NoDeferral,
     ];
     let mut missed = Vec::new();
     for fault in faults {
@@ -362,7 +364,7 @@ fn every_planted_fault_is_caught() {
                     Plan::dark(seed)
                 }
                 Fault::NoCopyAlone | Fault::CopyExpiresAlone | Fault::NoLateLoad => Plan::stormy(seed),
-                Fault::NoReturn => Plan::partitioned(seed),
+                Fault::NoReturn | Fault::MinorityExpires | Fault::NoDeferral => Plan::partitioned(seed),
                 _ => Plan::of(seed),
             };
             let plan = Plan {

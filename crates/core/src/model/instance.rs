@@ -7,7 +7,7 @@ use xxhash_rust::xxh3::xxh3_64;
 use crate::clock::Millis;
 use crate::limit_table::Limit;
 use crate::model::metadata::Metadata;
-use crate::model::service_key::ServiceKey;
+use crate::model::service_key::{DEFAULT_CLUSTER, ServiceKey};
 
 /// Time between two beats of an instance, unless its metadata say otherwise.
 pub const DEFAULT_BEAT_INTERVAL: Millis = Millis(5_000);
@@ -53,7 +53,7 @@ impl Instance {
         Instance {
             ip: SmolStr::new(ip),
             port,
-            cluster: SmolStr::new_static(crate::model::service_key::DEFAULT_CLUSTER),
+            cluster: SmolStr::new_static(DEFAULT_CLUSTER),
             weight: 1.0,
             enabled: true,
             healthy: true,
@@ -131,6 +131,17 @@ pub struct RowKey {
     pub port: u16,
     /// Cluster; never blank.
     pub cluster: SmolStr,
+}
+
+impl RowAddress<'_> {
+    /// The row at this address; without a cluster, the one in cluster `DEFAULT`.
+    pub fn row_key(&self) -> RowKey {
+        RowKey {
+            ip: self.ip.into(),
+            port: self.port,
+            cluster: self.cluster.unwrap_or(DEFAULT_CLUSTER).into(),
+        }
+    }
 }
 
 impl RowKey {

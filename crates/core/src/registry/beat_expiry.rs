@@ -12,6 +12,7 @@ use crate::model::instance::{BeatTimes, Instance, RowAddress, RowKey};
 use crate::model::service_key::ServiceKey;
 use crate::registry::beat_schedule::{BeatEntry, Standing};
 use crate::registry::edit::{Author, Edit};
+use crate::registry::masks::Mask;
 use crate::registry::operation::{Versioned, VersionedValue};
 use crate::registry::row::{BeatsHeard, Heard, Publisher};
 use crate::registry::service::Service;
@@ -64,6 +65,14 @@ impl Seen {
     }
 }
 
+/// False for an instance that stays when its beats are missing.
+pub(super) fn is_judged(instance: &Instance) -> bool {
+    !instance
+        .metadata
+        .get(KEY_NOT_JUDGED)
+        .is_some_and(|v| v.eq_ignore_ascii_case("true"))
+}
+
 /// The silence after which a row with this time limit counts as about to expire.
 fn nearly_over(limit: Millis) -> Millis {
     Millis(limit.0 / 3 * 2)
@@ -91,6 +100,9 @@ impl Registry {
                 self.write_health(edit, &key, judged, VersionedValue::Beat(healthy));
             }
             self.hear(edit, hash, heard, edit.now.mono);
+            if edit.rows.masks.get(&key) == Some(&Mask::Silent) {
+                edit.touch(hash, &key);
+            }
             edit.rows.overlaid(hash, &key)
         })?
     }
@@ -171,10 +183,7 @@ impl Registry {
         };
         let visible = edit.rows.overlaid(hash, &key)?;
         let BeatTimes { timeout, delete, .. } = visible.beat_times();
-        let is_judged = !visible
-            .metadata
-            .get(KEY_NOT_JUDGED)
-            .is_some_and(|v| v.eq_ignore_ascii_case("true"));
+        let is_judged = is_judged(&visible);
         let base = last.max(since);
         // If an earlier owner has marked the row as unhealthy, only the rest of the time until its removal is left.
         let is_taken_over = since > last;

@@ -13,8 +13,9 @@ use crate::registry::edit::{Author, Edit};
 use crate::registry::operation::{RowOp, Versioned, VersionedKind, VersionedValue};
 use crate::registry::overrides::OverrideEdit;
 use crate::registry::row::{Heard, MirroredRow, Publication, Publisher, overlaid};
-use crate::registry::service::{OverrideRow, Rows, Tombstone};
+use crate::registry::service::{OverrideRow, Rows};
 use crate::registry::state::Registry;
+use crate::registry::tombstones::Tombstone;
 use crate::registry::turn::Turn;
 use crate::registry::write_rules::{Refusal, WriteRules};
 
@@ -139,8 +140,13 @@ impl Registry {
     pub fn target(&self, service: &ServiceKey, address: RowAddress<'_>) -> Option<RowKey> {
         let RowAddress { ip, port, cluster } = address;
         let service = self.service(service)?;
-        if let Some(hidden) = service.rows.lock().hidden_target(address) {
-            return Some(hidden);
+        let unlisted = {
+            let rows = service.rows.lock();
+            rows.masked_target(address)
+                .or_else(|| rows.hidden_target(address))
+        };
+        if unlisted.is_some() {
+            return unlisted;
         }
         let view = service.view();
         if let Some(cluster) = cluster {
@@ -231,7 +237,7 @@ impl Registry {
     /// ones. So this function refuses a write that is not newer than the row. It also refuses equal times, because two
     /// members may take two writes at the same time. A sender that still waits sends its write again with a newer
     /// time.
-    fn write_versioned(
+    pub(super) fn write_versioned(
         &self,
         edit: &mut Edit<'_>,
         key: &RowKey,
@@ -331,14 +337,15 @@ impl Registry {
         let Versioned { stamp, value } = versioned;
         let now = edit.now.mono;
         let hash = key.stable_hash(&edit.service.key);
-        let grave = (value.kind(), key.clone());
+
         let is_live = !value.is_removal();
         if is_live {
-            edit.rows.tombstones.remove(&grave);
+            edit.rows.tombstones.remove(value.kind(), key);
         } else {
             let is_expiry = matches!(value, VersionedValue::NoBeat { expired: true });
             edit.rows.tombstones.insert(
-                grave,
+                value.kind(),
+                key,
                 Tombstone {
                     stamp,
                     is_expiry,
@@ -346,6 +353,7 @@ impl Registry {
                 },
             );
         }
+        self.count_tombstones(edit);
         match value {
             VersionedValue::Beat(instance) => {
                 edit.set(hash, key, Publication::new(Publisher::Beats, stamp, instance));
@@ -425,7 +433,7 @@ fn refuse_outdated(
 
 /// The stamp of the newest version of one kind of row, or of its removal.
 fn newest_stamp(rows: &Rows, kind: VersionedKind, key: &RowKey, hash: u64) -> Option<Stamp> {
-    let dead = rows.tombstones.get(&(kind, key.clone())).map(|t| t.stamp);
+    let dead = rows.tombstones.get(kind, key).map(|t| t.stamp);
     live_stamp(rows, kind, key, hash).max(dead)
 }
 
@@ -460,7 +468,7 @@ impl Registry {
                 .map(|m| (m.stamp, VersionedValue::Mirror(m.instance.clone()))),
         };
         let dead = || {
-            let grave = rows.tombstones.get(&(kind, key.clone()))?;
+            let grave = rows.tombstones.get(kind, key)?;
             let value = kind.removal(grave.is_expiry);
             Some((grave.stamp, value))
         };

@@ -1,12 +1,19 @@
 //! Removes services that have been empty for a while, old tombstones, and overrides whose rows have been gone for
 //! long.
 
+use std::sync::Arc;
+
 use crate::clock::Millis;
 use crate::events::Cause;
+use crate::model::service_key::N_BUCKETS;
 use crate::model::service_key::ServiceKey;
 use crate::registry::operation::VersionedKind;
+use crate::registry::service::Service;
 use crate::registry::state::Registry;
 use crate::registry::turn::Turn;
+
+/// Most bytes of memory for the tombstones of instances. That is room for about 200,000.
+pub const TOMBSTONE_BUDGET: usize = 32 << 20;
 
 /// Times for which old data stay.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -31,23 +38,24 @@ impl Registry {
         owns: &dyn Fn(&ServiceKey) -> bool,
         turn: &mut Turn<'_>,
     ) {
-        let due = self.to_clean.get(bucket);
-        for service in due
-            .map(|due| std::mem::take(&mut *due.lock()))
-            .unwrap_or_default()
-        {
+        let Some(to_clean) = self.to_clean.get(bucket) else {
+            return;
+        };
+        let due = to_clean.lock().clone();
+        for service in due {
             let is_owner = owns(&service);
             self.edit_existing(&service, turn, |edit| {
                 // The end of the edit notes the service again, if anything is left that expires.
                 edit.rows.awaits_cleaning = false;
+                to_clean.lock().remove(&service);
                 let now = edit.now.mono;
-                edit.rows.tombstones.retain(|(kind, _), grave| {
-                    let life = match kind {
-                        VersionedKind::Beat | VersionedKind::Mirror => lives.tombstone,
-                        VersionedKind::Override => lives.operator_tombstone,
-                    };
-                    now.since(grave.at) <= life
-                });
+                edit.rows
+                    .tombstones
+                    .forget_instances_before(now - lives.tombstone);
+                edit.rows
+                    .tombstones
+                    .forget_overrides_before(now - lives.operator_tombstone);
+                self.count_tombstones(edit);
                 let mut ended = Vec::new();
                 let keys: Vec<_> = edit.rows.overrides.keys().cloned().collect();
                 for key in keys {
@@ -66,11 +74,69 @@ impl Registry {
                     self.end_override(edit, &key, None);
                 }
             });
-            self.clean_empty(&service, lives.empty_service, turn.now.mono);
+            self.clean_empty(&service, Some(lives.empty_service), turn.now.mono);
         }
     }
 
-    fn clean_empty(&self, key: &ServiceKey, life: Millis, now: Millis) {
+    /// Forgets the older half of the tombstones of instances, if they need more than [`TOMBSTONE_BUDGET`].
+    #[inline]
+    pub fn bound_tombstones(&self, turn: &mut Turn<'_>) {
+        if self.tombstone_bytes() > TOMBSTONE_BUDGET {
+            self.forget_older_tombstones(turn);
+        }
+    }
+
+    #[cold]
+    fn forget_older_tombstones(&self, turn: &mut Turn<'_>) {
+        // One thread is enough, and a second would forget the other half.
+        let Some(_only_one) = self
+            .forgetting
+            .try_lock()
+            .filter(|_| self.tombstone_bytes() > TOMBSTONE_BUDGET)
+        else {
+            return;
+        };
+        let services: Vec<_> = (0..N_BUCKETS)
+            .flat_map(|bucket| self.services_to_clean(bucket))
+            .collect();
+        let mut times = Vec::new();
+        for service in &services {
+            let rows = service.rows.lock();
+            let of_instances = rows
+                .tombstones
+                .iter()
+                .filter(|(kind, ..)| *kind != VersionedKind::Override);
+            times.extend(of_instances.map(|(.., tombstone)| tombstone.at));
+        }
+        times.sort_unstable();
+        let kept_from = times
+            .get(times.len() / 2)
+            .map_or(Millis(0), |middle| *middle + Millis(1));
+        self.tombstones_dropped
+            .add_many(times.partition_point(|time| *time < kept_from));
+        for service in services {
+            let is_listed = self.edit_existing(&service.key, turn, |edit| {
+                edit.rows.tombstones.forget_instances_before(kept_from);
+                self.count_tombstones(edit);
+                edit.rows.listed.is_some()
+            });
+            if is_listed == Some(false) {
+                self.clean_empty(&service.key, None, turn.now.mono);
+            }
+        }
+    }
+
+    /// The services of a bucket in which something can expire, sorted.
+    pub(super) fn services_to_clean(&self, bucket: usize) -> Vec<Arc<Service>> {
+        let keys = self.to_clean.get(bucket).map(|keys| keys.lock().clone());
+        keys.iter()
+            .flatten()
+            .filter_map(|key| self.service(key))
+            .collect()
+    }
+
+    /// Removes a service that has been empty for its `life`, or at once.
+    fn clean_empty(&self, key: &ServiceKey, life: Option<Millis>, now: Millis) {
         let mut shard = self.shard(key).write();
         let Some(service) = shard.get(key).cloned() else {
             return;
@@ -79,7 +145,10 @@ impl Registry {
         let is_over = rows.len() == 0
             && rows.settings.is_none()
             && service.held_until().is_none()
-            && rows.empty_since.is_some_and(|since| now.since(since) > life);
+            && rows
+                .empty_since
+                .is_some_and(|since| Some(now.since(since)) > life)
+            && rows.masks.is_empty();
         if !is_over {
             return;
         }
@@ -90,6 +159,9 @@ impl Registry {
         if rows.overrides.is_empty() && rows.tombstones.is_empty() && rows.mirrored.is_empty() {
             rows.is_gone = true;
             shard.remove(key);
+            if let Some(to_clean) = self.to_clean.get(service.bucket) {
+                to_clean.lock().remove(key);
+            }
             self.change_counts.note_dropped(service.bucket, rows.last_change);
         }
     }

@@ -53,8 +53,7 @@ pub(crate) struct Published {
     pub(crate) is_gone: bool,
     /// True once the connection has had a row. From then on other members know it, and must hear of its end.
     pub(crate) has_published: bool,
-    /// True once the connection has registered a row that another connection published. A member that is out of reach
-    /// may still hold the former publication.
+    /// True once the connection has registered a row that another connection published.
     pub(crate) has_taken_over: bool,
 }
 

@@ -1,11 +1,12 @@
-//! Deregistration of a row that other connections still publish. One of them may be the former connection of the same
-//! client, at a member that has stopped or died.
+//! Deregistration of a row, whoever publishes it: the former connection of the same client may be at a member that has
+//! stopped, has died or is out of reach.
 //!
 //! The member that takes the deregistration writes a tombstone: the same one that removes a row with beats. Each older
 //! publication of a connection is *deregistered* from then on:
 //!
 //! | publication | what happens |
 //! |---|---|
+//! | it is not here yet | every member leaves it out |
 //! | an orphan, or it becomes one | every member removes it |
 //! | its connection has ended | its origin withdraws it |
 //! | its client answers | its origin publishes it again, with a newer stamp |
@@ -15,6 +16,7 @@ use crate::events::Cause;
 use crate::member_id::MemberId;
 use crate::model::instance::RowKey;
 use crate::model::service_key::ServiceKey;
+use crate::registry::beat_rows_and_overrides::Unwritten;
 use crate::registry::client_id::ClientId;
 use crate::registry::clients::RowHashes;
 use crate::registry::edit::Edit;
@@ -71,8 +73,26 @@ impl Registry {
         });
     }
 
-    /// True for an operation that publishes a row which was deregistered later.
-    pub fn is_deregistered(&self, op: &RowOp) -> bool {
+    /// Writes the tombstone of a row that has no instance with beats here. Another member may have one, or a disk snapshot.
+    /// `taken` is as in [`Registry::register_beat_row`].
+    ///
+    /// # Errors
+    /// [`Unwritten::Outdated`].
+    pub fn deregister_unknown_row(
+        &self,
+        service: &ServiceKey,
+        row: &RowKey,
+        taken: Option<u64>,
+        turn: &mut Turn<'_>,
+    ) -> Result<(), Unwritten> {
+        self.edit(service, turn, |edit| {
+            edit.because(Cause::Deregistered);
+            self.write_versioned(edit, row, VersionedValue::NoBeat { expired: false }, taken)
+        })
+    }
+
+    /// The later deregistration of the row that an operation publishes, as an operation.
+    pub fn deregistration_of(&self, op: &RowOp) -> Option<RowOp> {
         let RowOp::Publish {
             service,
             instance,
@@ -80,10 +100,15 @@ impl Registry {
             ..
         } = op
         else {
-            return false;
+            return None;
         };
-        let service = self.service(service);
-        service.is_some_and(|service| service.rows.lock().is_deregistered_after(instance, *stamp))
+        let deregistered = self.service(service)?.rows.lock().deregistered(instance);
+        Some(RowOp::Versioned {
+            service: service.clone(),
+            row: instance.row_key(),
+            stamp: deregistered.filter(|deregistered| deregistered > stamp)?,
+            value: VersionedValue::NoBeat { expired: false },
+        })
     }
 
     /// Removes the override of a row that has no publisher any more.

@@ -13,6 +13,8 @@ use crate::member_id::MemberId;
 use crate::model::instance::{Instance, RowKey};
 use crate::model::service_key::ServiceKey;
 use crate::registry::event_recording::RowChange;
+use crate::registry::listing;
+use crate::registry::masks::Mask;
 use crate::registry::record::{HiddenRows, Quarantine, ServiceSettings};
 use crate::registry::row::{MirroredRow, Publication, Publisher};
 use crate::registry::service::{Rows, Service};
@@ -42,6 +44,10 @@ pub(crate) struct Edit<'a> {
     touched: Vec<Touched>,
     /// Hashes of the touched rows, if there are more than [`FEW`].
     touched_hashes: HashSet<u64, FixedState>,
+    /// Entries for the list whose masks this edit has begun or ended.
+    pub(crate) relisted: Vec<(RowKey, Option<Arc<Instance>>)>,
+    /// See [`Turn::defers`].
+    defers: bool,
     /// True when a client or an operator has asked for this change, for example to deregister or hide rows. Then
     /// readers see the new list at once, even with a guard against empty lists.
     pub(crate) is_wanted: bool,
@@ -99,22 +105,30 @@ impl Edit<'_> {
         self.touched_hashes.insert(hash)
     }
 
-    /// Sets a publication. A live publication replaces all orphans of its row. But newer orphans stay if another
-    /// publisher has registered the row since then.
+    /// Sets a publication, in place of the orphans that it replaces.
     pub(crate) fn set(&mut self, hash: u64, key: &RowKey, publication: Publication) -> Option<Publication> {
         self.touch(hash, key);
-        let is_live = publication.is_alive();
-        let (publisher, stamp) = (publication.publisher, publication.stamp);
-        let former = self.rows.set(hash, publication);
-        if is_live && let Some(row) = self.rows.find_mut(hash) {
-            let set = row.publication(publisher);
-            let is_superseded = set.is_some_and(|p| p.is_superseded);
-            let stays = |p: &Publication| {
-                !p.is_orphan || p.publisher == publisher || (is_superseded && p.stamp > stamp)
-            };
-            row.publications.retain(|p| stays(p));
+        if let Some(row) = self.rows.find_mut(hash) {
+            row.publications
+                .retain(|p| p.publisher == publication.publisher || !listing::replaces(&publication, p));
         }
-        former
+        self.rows.set(hash, publication)
+    }
+
+    /// Ends the masks of one kind.
+    pub(crate) fn unmask(&mut self, mask: Mask) {
+        self.relisted.extend(self.rows.unmask(mask, &self.service.key));
+    }
+
+    /// Defers the change of a touched row, or ends its mask. `listed`: what the list would have for it.
+    #[cold]
+    fn settle_mask(&mut self, key: RowKey, listed: Option<Arc<Instance>>) {
+        if self.defers {
+            self.rows.masks.insert(key, Mask::Deferred);
+        } else {
+            self.rows.masks.remove(&key);
+            self.relisted.push((key, listed));
+        }
     }
 
     /// Sets or removes a mirrored row. It replaces no orphan, because it may be what the same provider has left at Nacos.
@@ -221,6 +235,8 @@ impl Registry {
             rows,
             touched: Vec::new(),
             touched_hashes: HashSet::with_hasher(FixedState::with_seed(self.seed)),
+            relisted: Vec::new(),
+            defers: turn.defers,
             is_wanted: false,
             provenance: self.provenance_in(turn, time),
             is_loading: !self.events.is_serving(),
@@ -252,6 +268,16 @@ impl Registry {
                 (Some(before), Some(after)) => before.reads_like(after),
                 (before, after) => before.is_none() && after.is_none(),
             };
+            let is_masked = (edit.defers && !is_same) || edit.rows.masks.contains_key(&touched.key);
+            if is_masked {
+                edit.settle_mask(
+                    touched.key.clone(),
+                    after.as_ref().and_then(InstanceView::listed).cloned(),
+                );
+                if edit.defers {
+                    self.masked.note_deferred(&edit.service.key, edit.now.mono);
+                }
+            }
             if is_same {
                 continue;
             }
@@ -263,7 +289,9 @@ impl Registry {
             if let Some(listed) = &listed {
                 self.watch_sooner(edit, hash, listed);
             }
-            if listed.is_some() || before.as_ref().is_some_and(|before| !before.is_quarantined) {
+            if !is_masked
+                && (listed.is_some() || before.as_ref().is_some_and(|before| !before.is_quarantined))
+            {
                 visible_changes.push((touched.key, listed));
             }
             if !edit.is_loading {
@@ -294,7 +322,10 @@ impl Registry {
         if !edit.touched.is_empty() {
             edit.rows.last_change = self.change_counts.add(edit.service.bucket, &edit.service.key);
         }
-        let visible_changes = self.settle_rows(&mut edit);
+        let mut visible_changes = self.settle_rows(&mut edit);
+        if !edit.relisted.is_empty() || !edit.rows.masks.is_empty() {
+            add_relisted(&mut edit, &mut visible_changes);
+        }
         let Edit {
             service,
             mut rows,
@@ -345,6 +376,15 @@ impl Registry {
         changes.push(service.key.clone());
     }
 
+    /// Counts the memory of a service's tombstones after they have changed.
+    pub(crate) fn count_tombstones(&self, edit: &mut Edit<'_>) {
+        let (before, after) = edit.rows.tombstones.recount(edit.service.key.size());
+        if before != after {
+            self.n_tombstone_bytes
+                .fetch_add(after.wrapping_sub(before), Ordering::Relaxed);
+        }
+    }
+
     #[cold]
     fn clean_later(&self, service: &Service) {
         if let Some(to_clean) = self.to_clean.get(service.bucket) {
@@ -360,5 +400,26 @@ impl Registry {
             self.held_lists.note_let_go(until, &service.key);
         }
         held.is_some()
+    }
+}
+
+/// Adds the entries of rows whose masks have begun or ended to the `changes` of a list. Silent rows are listed again when the last
+/// usable instance goes.
+#[cold]
+fn add_relisted(edit: &mut Edit<'_>, changes: &mut Vec<(RowKey, Option<Arc<Instance>>)>) {
+    let view = edit.service.view();
+    let differs = |(key, listed): &(RowKey, Option<Arc<Instance>>)| match (
+        view.get(&key.ip, key.port, &key.cluster),
+        listed,
+    ) {
+        (Some(shown), Some(listed)) => !shown.reads_like(listed),
+        (shown, listed) => shown.is_some() != listed.is_some(),
+    };
+    changes.extend(edit.relisted.drain(..).filter(differs));
+    let is_of_no_use =
+        |(_, listed): &(_, Option<Arc<Instance>>)| !listed.as_ref().is_some_and(|i| i.is_usable());
+    if changes.iter().any(is_of_no_use) && !view.changed(0, changes, None).instances().any(|i| i.is_usable())
+    {
+        changes.extend(edit.rows.unmask(Mask::Silent, &edit.service.key));
     }
 }

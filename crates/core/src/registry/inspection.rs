@@ -72,7 +72,10 @@ impl Service {
                 healthy,
                 unhealthy: view.len() - healthy - disabled,
                 disabled,
-                quarantined: rows.len().saturating_sub(view.len()),
+                quarantined: match rows.hidden.is_empty() {
+                    true => 0,
+                    false => rows.len().saturating_sub(view.len() + rows.masks.len()),
+                },
                 weightless: healthy.saturating_sub(rows.n_usable),
             },
             is_listed: rows.listed.is_some(),
@@ -95,7 +98,8 @@ impl Service {
             return (Vec::new(), view);
         }
         let registered = rows.iter().filter_map(|row| Some(&row.shown()?.instance));
-        let hidden = registered.filter(|i| view.get(&i.ip, i.port, &i.cluster).is_none());
+        let hidden = registered
+            .filter(|i| rows.is_quarantined(&i.row_key()) && view.get(&i.ip, i.port, &i.cluster).is_none());
         let mut hidden: Vec<_> = hidden
             .map(|i| overlaid(i, rows.overrides.get(&i.row_key()).map(|over| &*over.value)))
             .collect();
@@ -114,7 +118,7 @@ impl Service {
         Some(RowDetails {
             others: others.map(|p| rows.dated(p)).collect(),
             effective: rows.overlaid(hash, key)?,
-            is_hidden: self.view().get(&key.ip, key.port, &key.cluster).is_none(),
+            is_hidden: rows.is_quarantined(key),
             since: row.since.get(),
             shown,
         })

@@ -2,12 +2,12 @@
 //!
 //! | files | contents |
 //! |---|---|
-//! | `client_id`, `row`, `overrides`, `record`, `operation`, `sizes`, `turn`, `selection`, `write_rules` | plain types |
-//! | `service`, `view`, `host_texts`, `clients`, `catalog`, `change_counts`, `row_counts`, `listing_observer`, `digest`, `record_table`, `beat_schedule`, `held_lists`, `metadata_pool`, `supersessions` | the parts of the state |
+//! | `client_id`, `row`, `listing`, `overrides`, `record`, `operation`, `sizes`, `turn`, `selection`, `write_rules` | plain types |
+//! | `tombstones`, `masks`, `service`, `view`, `host_texts`, `clients`, `catalog`, `change_counts`, `row_counts`, `listing_observer`, `digest`, `record_table`, `beat_schedule`, `held_lists`, `metadata_pool`, `supersessions` | the parts of the state |
 //! | `state` | [`Registry`]: all parts together |
 //! | `event_recording` | makes events of changes |
 //! | `edit` | one change of one service; every change of rows uses this file |
-//! | `publish`, `beat_rows_and_overrides`, `mirrored_rows`, `deregistration`, `beat_expiry`, `records`, `empty_list_guard`, `cleaning` | writes of this member |
+//! | `publish`, `beat_rows_and_overrides`, `mirrored_rows`, `deregistration`, `beat_expiry`, `records`, `empty_list_guard`, `masking`, `cleaning` | writes of this member |
 //! | `publish_from_members`, `apply_operation`, `connection_rows`, `orphans`, `rows_by_origin` | data from other members |
 //! | `changed_services` | what background work asks for |
 //! | `publishers`, `census`, `inspection`, `operator_data` | reports for operators, and backups |
@@ -34,7 +34,10 @@ mod event_recording;
 mod held_lists;
 mod host_texts;
 mod inspection;
+mod listing;
 mod listing_observer;
+mod masking;
+mod masks;
 mod metadata_pool;
 mod mirrored_rows;
 mod operation;
@@ -56,6 +59,7 @@ mod service;
 mod sizes;
 mod state;
 mod supersessions;
+mod tombstones;
 mod turn;
 mod view;
 mod write_rules;
@@ -65,7 +69,7 @@ pub use beat_expiry::{Judge, KEY_NOT_JUDGED};
 pub use beat_rows_and_overrides::Unwritten;
 pub use catalog::Catalog;
 pub use census::{Census, N_BUSIEST};
-pub use cleaning::Lives;
+pub use cleaning::{Lives, TOMBSTONE_BUDGET};
 pub use client_id::ClientId;
 pub use connection_rows::connection_rows;
 pub use deregistration::RowHolder;
@@ -74,6 +78,7 @@ pub use held_lists::GUARD_MAX;
 pub use host_texts::HostTexts;
 pub use inspection::{RowDetails, RowOverride, ServiceStatus};
 pub use listing_observer::ListingObserver;
+pub use masking::SilenceRules;
 pub use mirrored_rows::{BridgedRows, MirrorWrite, NativeRow};
 pub use operation::{RowOp, Versioned, VersionedKind, VersionedValue};
 pub use orphans::Fleet;

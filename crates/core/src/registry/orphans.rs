@@ -54,8 +54,8 @@ impl Registry {
     /// Marks the rows of connections as orphans, or removes the marks when the member answers again. Handles about
     /// `limit` rows, at least one service of one connection. Returns the number of changed rows.
     ///
-    /// The digest of an origin does not include orphans. An orphan stays listed, but readers prefer a live publication
-    /// of the same row.
+    /// The digest of an origin does not include orphans. An orphan stays listed, until a newer live publication
+    /// replaces it.
     pub fn set_orphans(
         &self,
         fleet: &mut Fleet,
@@ -72,6 +72,22 @@ impl Registry {
             let n_changed = self.edit_existing(service, turn, set);
             n_changed.unwrap_or(0)
         })
+    }
+
+    /// Makes orphans of the rows of a connection that has ended. For one of this member, the log has its end as usual.
+    /// Returns the number of rows.
+    pub fn abandon_client(&self, client: ClientId, cause: Cause, turn: &mut Turn<'_>) -> usize {
+        let is_own = client.origin == self.me;
+        if is_own && let Some(mut published) = self.clients.open(client) {
+            published.is_gone = true;
+        }
+        let n_rows = self.set_orphans(&mut Fleet::from_iter([client]), true, usize::MAX, turn);
+        if is_own {
+            let provenance = self.provenance(cause, turn);
+            turn.journal
+                .record(RowOp::ClientGone { client }, provenance, &self.digests, 0, 0);
+        }
+        n_rows
     }
 
     /// Removes the orphans of connections, about `limit` rows at a time. Returns the number of removed rows.

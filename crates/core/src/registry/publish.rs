@@ -13,7 +13,7 @@ use crate::registry::client_id::ClientId;
 use crate::registry::clients::{Published, RowHashes};
 use crate::registry::digest::{connection_row_id, contribution};
 use crate::registry::edit::Edit;
-use crate::registry::operation::RowOp;
+use crate::registry::operation::{RowOp, VersionedValue};
 use crate::registry::row::{Publication, Publisher};
 use crate::registry::state::Registry;
 use crate::registry::turn::Turn;
@@ -56,7 +56,7 @@ impl Registry {
             .map(drop)
     }
 
-    /// Does the same as [`Registry::publish`]. Returns the removed rows that other connections may still publish.
+    /// Does the same as [`Registry::publish`]. Returns the removed rows that other publishers have too; those need a tombstone.
     ///
     /// Clients deregister a part of a batch by registering the rest. So only a batch with a new row *replaces* the rows
     /// that it leaves out.
@@ -97,11 +97,6 @@ impl Registry {
                 let is_new = |hash: &&u64| !is_batch || edit.rows.publication_of(client, **hash).is_none();
                 let first_new = rows.iter().find(is_new).and_then(|hash| wanted.get(hash));
                 successor = first_new.map(|instance| instance.row_key());
-                shared.extend(
-                    going
-                        .iter()
-                        .filter_map(|hash| shared_row(edit, client, &published, *hash)),
-                );
             }
             // Other members apply the rows one by one. With the new ones first, their list is never empty in between.
             for hash in &rows {
@@ -113,9 +108,11 @@ impl Registry {
             }
             if !going.is_empty() {
                 explain_withdrawal(edit, successor);
-                for hash in going {
-                    self.withdraw_own(edit, client, hash);
-                }
+                shared.extend(
+                    going
+                        .into_iter()
+                        .filter_map(|hash| self.deregister_own(edit, client, hash)),
+                );
             }
             edit.service.key.clone()
         });
@@ -141,8 +138,8 @@ impl Registry {
         Ok(())
     }
 
-    /// Does the same as [`Registry::unpublish`]. Returns the rows that other connections may still publish: removed
-    /// ones, and the named one.
+    /// Does the same as [`Registry::unpublish`]. Returns the rows that still need a tombstone: removed ones that other publishers
+    /// have too, and the named one if the connection did not publish it.
     ///
     /// # Errors
     /// [`UnknownClient`] when the connection was never opened or is closed.
@@ -161,8 +158,12 @@ impl Registry {
             ..RowAddress::from(row)
         };
         let found = has_no_cluster.then(|| self.target(service, anywhere)).flatten();
-        let hash = found.as_ref().unwrap_or(row).stable_hash(service);
-        Ok(self.remove_named(client, &mut published, service, hash, turn))
+        let named = found.as_ref().unwrap_or(row);
+        let hash = named.stable_hash(service);
+        let is_own = published.rows(service).contains(&hash);
+        let mut rows = self.remove_named(client, &mut published, service, hash, turn);
+        rows.extend((!is_own).then(|| named.clone()));
+        Ok(rows)
     }
 
     fn remove_named(
@@ -183,21 +184,14 @@ impl Registry {
         self.edit_existing(service, turn, |edit| {
             edit.is_wanted = !going.is_empty();
             edit.because(Cause::Deregistered);
-            if !going.contains(&row_hash) {
-                let named = edit
-                    .rows
-                    .find(row_hash)
-                    .filter(|row| row.has_other_connection(client));
-                shared.extend(named.and_then(|row| Some(row.shown()?.instance.row_key())));
-            }
+
             for hash in going {
-                shared.extend(shared_row(edit, client, published, hash));
-                let key = edit
+                let overridden = edit
                     .rows
-                    .find(hash)
-                    .and_then(|r| r.shown())
-                    .map(|p| p.instance.row_key());
-                self.withdraw_own(edit, client, hash);
+                    .publication_of(client, hash)
+                    .filter(|_| !edit.rows.overrides.is_empty());
+                let key = overridden.map(|own| own.instance.row_key());
+                shared.extend(self.deregister_own(edit, client, hash));
                 if let Some(key) = key {
                     self.end_override(edit, &key, None);
                 }
@@ -364,6 +358,20 @@ impl Registry {
         );
     }
 
+    /// Withdraws a row at the request of its client, and writes its tombstone. If the row has other publishers, returns its key
+    /// instead: the caller must know who they are before a tombstone removes them.
+    fn deregister_own(&self, edit: &mut Edit<'_>, client: ClientId, hash: u64) -> Option<RowKey> {
+        let row = edit.rows.find(hash)?;
+        let key = row.publication(Publisher::Connection(client))?.instance.row_key();
+        let is_shared = row.publications.len() > 1;
+        self.withdraw_own(edit, client, hash);
+        if is_shared {
+            return Some(key);
+        }
+        self.write_newest(edit, &key, VersionedValue::NoBeat { expired: false });
+        None
+    }
+
     pub(super) fn withdraw_own(&self, edit: &mut Edit<'_>, client: ClientId, hash: u64) {
         let Some(removed) = edit.remove(hash, Publisher::Connection(client)) else {
             return;
@@ -415,11 +423,4 @@ fn explain_withdrawal(edit: &mut Edit<'_>, successor: Option<RowKey>) {
         edit.provenance.cause = Cause::Replaced;
         edit.provenance.by = Some(Author::of_replacement(edit.provenance.by.as_deref(), &successor));
     }
-}
-
-/// The key of a row of `client`, if another connection may publish the row too.
-fn shared_row(edit: &Edit<'_>, client: ClientId, published: &Published, hash: u64) -> Option<RowKey> {
-    let row = edit.rows.find(hash)?;
-    let is_shared = published.has_taken_over || row.has_other_connection(client);
-    row.shown().filter(|_| is_shared).map(|p| p.instance.row_key())
 }

@@ -10,6 +10,7 @@ use crate::model::service_key::ServiceKey;
 use crate::registry::client_id::ClientId;
 use crate::registry::digest::{connection_row_id, contribution};
 use crate::registry::edit::Edit;
+use crate::registry::listing;
 use crate::registry::row::{Publication, Publisher};
 use crate::registry::state::Registry;
 use crate::registry::turn::Turn;
@@ -22,21 +23,14 @@ pub(super) type Publications = SmallVec<[Received; 8]>;
 /// Way on which a publication from another member has arrived.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Source {
-    /// From the log of its origin, in order. So this member has no newer publication of the same connection.
+    /// From its origin or a relay: the connection is open.
     Log,
-    /// As a repair, because digests differed. The publication may be out of date. If the row has a newer orphan,
-    /// readers still see the orphan.
-    Repair,
     /// As an orphan, because the member with the connection is not alive.
     Orphans,
 }
 
 impl Registry {
-    /// Applies a publication of a connection of another member.
-    ///
-    /// An orphan does not replace a newer live publication, nor a newer version of itself, and a deregistered
-    /// one is left out. But an orphan is added beside an older live publication. The older publisher may have removed
-    /// the row since, and this member hears of that later.
+    /// Applies a publication of a connection of another member, unless what is known of its row outdates it.
     pub fn apply_publish(
         &self,
         source: Source,
@@ -90,27 +84,20 @@ impl Registry {
         let instance = self.pooled_arc(instance);
         let key = instance.row_key();
         let (hash, publisher) = (key.stable_hash(&edit.service.key), Publisher::Connection(client));
-        let publications = edit.rows.find(hash).map(|row| row.publications.as_slice());
-        let publications = publications.unwrap_or_default();
-        let is_newer = |p: &Publication| p.publisher != publisher && p.stamp > stamp;
-        let known = publications.iter().find(|p| p.publisher == publisher);
-        let is_outdated = known.is_some_and(|p| p.stamp > stamp);
-        let mut publication = Publication::new(publisher, stamp, instance);
-        if source == Source::Orphans {
-            let is_live = known.is_some_and(|p| !p.is_orphan);
-            let is_replaced = publications.iter().any(|p| p.is_alive() && is_newer(p));
-            if is_live || is_outdated || is_replaced || edit.rows.is_deregistered(&publication) {
-                return None;
-            }
-            publication.is_orphan = true;
-            edit.set(hash, &key, publication);
-            return Some(hash);
+        let is_orphan = source == Source::Orphans;
+        let publication = Publication {
+            is_orphan,
+            ..Publication::new(publisher, stamp, instance)
+        };
+        let held = edit.rows.find(hash).map(|row| row.publications.as_slice());
+        let deregistered = edit.rows.deregistered(&publication.instance);
+        if !listing::admits(held.unwrap_or_default(), deregistered, &publication) {
+            return None;
         }
-        if is_outdated {
-            return Some(hash);
-        }
-        publication.is_superseded = source == Source::Repair && publications.iter().any(is_newer);
         let former = edit.set(hash, &key, publication).filter(|p| !p.is_orphan);
+        if is_orphan {
+            return Some(hash);
+        }
         let id = connection_row_id(hash, client);
         let less = former.map_or(0, |p| contribution(id, p.stamp));
         let delta = contribution(id, stamp).wrapping_sub(less);

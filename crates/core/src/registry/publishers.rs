@@ -30,7 +30,7 @@ impl Registry {
                 continue;
             };
             let mut publications = row.publications.to_vec();
-            publications.sort_by_key(|p| Reverse((!p.is_orphan, p.stamp)));
+            publications.sort_by_key(|p| Reverse(p.stamp));
             found.push((key, visible, publications));
         }
         drop(rows);

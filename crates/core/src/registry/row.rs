@@ -149,25 +149,6 @@ impl Row {
         let is_here = |p: &Publication| matches!(p.publisher, Publisher::Connection(other) if other.origin == client.origin);
         Some(newer.any(is_here))
     }
-
-    /// The publication that readers see: the newest one whose publisher is alive. Without such a publisher, readers see
-    /// the newest orphan, and at last the instance whose beats are missing. So a row stays healthy while any of its
-    /// publishers is alive.
-    ///
-    /// A newer orphan also wins over a superseded live publication. In that case the client had moved away from a
-    /// member that stands still, and the orphan is its last registration.
-    pub(crate) fn shown(&self) -> Option<&Publication> {
-        let newest = |is_meant: fn(&Publication) -> bool| {
-            let meant = self.publications.iter().filter(move |p| is_meant(p));
-            meant.max_by_key(|p| p.stamp)
-        };
-        let orphan = newest(|p| p.is_orphan);
-        let Some(live) = newest(Publication::is_alive) else {
-            return orphan.or_else(|| newest(Publication::is_silent));
-        };
-        let is_left_behind = |orphan: &&Publication| live.is_superseded && orphan.stamp > live.stamp;
-        orphan.filter(is_left_behind).or(Some(live))
-    }
 }
 
 /// The instance that readers see: the instance from the publisher, with the values of the override.

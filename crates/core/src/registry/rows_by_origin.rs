@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use hashbrown::HashSet;
 
-use crate::clock::Stamp;
+use crate::clock::{Millis, Stamp};
 use crate::events::{Cause, Provenance};
 use crate::member_id::MemberId;
 use crate::model::instance::RowKey;
@@ -12,8 +12,9 @@ use crate::registry::client_id::ClientId;
 use crate::registry::digest::{connection_row_id, contribution, version_of, versioned_row_id};
 use crate::registry::operation::{RowOp, VersionedKind, VersionedValue};
 use crate::registry::row::{Publication, Publisher};
-use crate::registry::service::{Service, Tombstone};
+use crate::registry::service::Service;
 use crate::registry::state::Registry;
+use crate::registry::tombstones::Tombstone;
 use crate::registry::turn::Turn;
 
 /// Selects rows of a bucket.
@@ -48,6 +49,21 @@ impl Registry {
             }
         }
         ops
+    }
+
+    /// The deregistrations in a bucket that `writer` has taken and that have come here at `since` or later, as operations.
+    pub fn bucket_deregistrations(&self, bucket: usize, writer: MemberId, since: Millis) -> Vec<RowOp> {
+        let is_meant = |kind, tombstone: &Tombstone| {
+            kind == VersionedKind::Beat
+                && !tombstone.is_expiry
+                && tombstone.stamp.member == writer
+                && tombstone.at >= since
+        };
+        let services = self.services_to_clean(bucket);
+        services
+            .iter()
+            .flat_map(|service| graves_where(service, is_meant))
+            .collect()
     }
 
     /// Id and version of every row of an origin in a bucket, sorted.
@@ -212,12 +228,17 @@ pub fn versioned_rows(service: &Service) -> impl Iterator<Item = RowOp> + use<> 
 }
 
 fn graves_of(service: &Service, scope: Scope) -> Vec<RowOp> {
+    graves_where(service, |_, tombstone| takes(scope, tombstone.stamp.member))
+}
+
+fn graves_where(service: &Service, is_meant: impl Fn(VersionedKind, &Tombstone) -> bool) -> Vec<RowOp> {
     let rows = service.rows.lock();
-    let mut graves: Vec<_> = rows
+    let meant = rows
         .tombstones
         .iter()
-        .filter(|(_, t)| takes(scope, t.stamp.member))
-        .map(|((kind, key), t)| (key.clone(), *kind, *t))
+        .filter(|(kind, _, tombstone)| is_meant(*kind, tombstone));
+    let mut graves: Vec<_> = meant
+        .map(|(kind, key, tombstone)| (key.clone(), kind, *tombstone))
         .collect();
     drop(rows);
     graves.sort_by(|a, b| (&a.0, a.1).cmp(&(&b.0, b.1)));

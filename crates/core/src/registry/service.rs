@@ -13,10 +13,12 @@ use crate::events::{InstanceView, Since};
 use crate::model::instance::{Instance, RowAddress, RowKey};
 use crate::model::service_key::{DEFAULT_CLUSTER, ServiceKey};
 use crate::registry::client_id::ClientId;
+use crate::registry::masks::Mask;
 use crate::registry::operation::VersionedKind;
 use crate::registry::overrides::Override;
 use crate::registry::record::{HiddenRows, Quarantine, ServiceSettings};
 use crate::registry::row::{MirroredRow, Publication, Publisher, Row, overlaid};
+use crate::registry::tombstones::Tombstones;
 use crate::registry::view::ServiceView;
 
 /// A service with its rows and its view.
@@ -46,7 +48,9 @@ pub(crate) struct Rows {
     table: HashTable<Box<Row>>,
     pub(crate) overrides: HashMap<RowKey, OverrideRow, FixedState>,
     pub(crate) mirrored: BTreeMap<RowKey, MirroredRow>,
-    pub(crate) tombstones: HashMap<(VersionedKind, RowKey), Tombstone, FixedState>,
+    pub(crate) tombstones: Tombstones,
+    /// The rows that the list does not show as they are.
+    pub(crate) masks: BTreeMap<RowKey, Mask>,
     /// Settings of the service.
     pub(crate) settings: Option<Arc<ServiceSettings>>,
     /// Rows that are hidden from readers, with their quarantines.
@@ -88,13 +92,6 @@ pub(crate) struct OverrideRow {
     pub(crate) row_seen: Millis,
 }
 
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Tombstone {
-    pub(crate) stamp: Stamp,
-    pub(crate) is_expiry: bool,
-    pub(crate) at: Millis,
-}
-
 impl Service {
     pub(crate) fn new(key: ServiceKey, view: ServiceView, seed: u64) -> Self {
         let hasher = FixedState::with_seed(seed);
@@ -106,7 +103,8 @@ impl Service {
             rows: Mutex::new(Rows {
                 table: HashTable::new(),
                 overrides: HashMap::with_hasher(hasher.clone()),
-                tombstones: HashMap::with_hasher(hasher),
+                tombstones: Tombstones::new(hasher),
+                masks: BTreeMap::new(),
                 settings: None,
                 hidden: Vec::new(),
                 n_beating: 0,
@@ -197,16 +195,16 @@ impl Rows {
 
     /// True when a client has deregistered the row after this publication.
     pub(crate) fn is_deregistered(&self, publication: &Publication) -> bool {
-        self.is_deregistered_after(&publication.instance, publication.stamp)
+        self.deregistered(&publication.instance) > Some(publication.stamp)
     }
 
-    /// True when a client has deregistered the row of an instance after `stamp`.
-    pub(crate) fn is_deregistered_after(&self, instance: &Instance, stamp: Stamp) -> bool {
+    /// The stamp of the last deregistration of an instance's row, while that is remembered.
+    pub(crate) fn deregistered(&self, instance: &Instance) -> Option<Stamp> {
         if self.tombstones.is_empty() {
-            return false;
+            return None;
         }
-        let tombstone = self.tombstones.get(&(VersionedKind::Beat, instance.row_key()));
-        tombstone.is_some_and(|tombstone| !tombstone.is_expiry && tombstone.stamp > stamp)
+        let tombstone = self.tombstones.get(VersionedKind::Beat, &instance.row_key())?;
+        (!tombstone.is_expiry).then_some(tombstone.stamp)
     }
 
     /// The number of orphans of a row.
@@ -312,11 +310,38 @@ impl Rows {
 
     /// The instance of a row with the values of its override, and whether a quarantine hides it.
     pub(crate) fn instance_view(&self, hash: u64, key: &RowKey) -> Option<InstanceView> {
-        let is_hidden = |(rows, _): &(HiddenRows, _)| rows.has(&key.ip, key.port, &key.cluster);
         Some(InstanceView {
             instance: self.overlaid(hash, key)?,
-            is_quarantined: self.hidden.iter().any(is_hidden),
+            is_quarantined: self.is_quarantined(key),
         })
+    }
+
+    pub(crate) fn is_quarantined(&self, key: &RowKey) -> bool {
+        self.hidden
+            .iter()
+            .any(|(rows, _)| rows.has(&key.ip, key.port, &key.cluster))
+    }
+
+    /// Ends the masks of one kind. Returns what the list must have for their rows.
+    pub(crate) fn unmask(
+        &mut self,
+        mask: Mask,
+        service: &ServiceKey,
+    ) -> Vec<(RowKey, Option<Arc<Instance>>)> {
+        let keys: Vec<_> = self.masks.extract_if(.., |_, of_row| *of_row == mask).collect();
+        let entry = |(key, _): (RowKey, Mask)| {
+            let row = self.instance_view(key.stable_hash(service), &key);
+            (key, row.and_then(|row| row.listed().cloned()))
+        };
+        keys.into_iter().map(entry).collect()
+    }
+
+    /// Finds the masked row for an address in a request.
+    pub(crate) fn masked_target(&self, address: RowAddress<'_>) -> Option<RowKey> {
+        if self.masks.is_empty() {
+            return None;
+        }
+        Some(address.row_key()).filter(|key| self.masks.contains_key(key))
     }
 
     /// Finds the hidden row for an address in a request. The rules are the same as for visible rows.

@@ -15,7 +15,7 @@ use parking_lot::{Mutex, RwLock};
 use crate::clock::{HybridClock, Millis, Now, Stamp};
 use crate::events::{Announcements, Recorder};
 use crate::member_id::MemberId;
-use crate::metrics::Metrics;
+use crate::metrics::{Count, Metrics};
 use crate::model::instance::Instance;
 use crate::model::service_key::N_BUCKETS;
 use crate::model::service_key::ServiceKey;
@@ -27,6 +27,7 @@ use crate::registry::clients::Clients;
 use crate::registry::digest::Digests;
 use crate::registry::held_lists::HeldLists;
 use crate::registry::listing_observer::ListingObserver;
+use crate::registry::masks::MaskedServices;
 use crate::registry::metadata_pool::MetadataPool;
 use crate::registry::operation::RowOp;
 use crate::registry::record_table::RecordTable;
@@ -59,6 +60,13 @@ pub struct Registry {
     pub(super) beat_watch: Mutex<BeatWatch>,
     pub(super) records: RecordTable,
     pub(super) held_lists: HeldLists,
+    pub(super) masked: MaskedServices,
+    /// Memory of the tombstones of instances.
+    pub(super) n_tombstone_bytes: AtomicUsize,
+    /// Tombstones that were forgotten early, to keep the budget.
+    pub(super) tombstones_dropped: Count,
+    /// Held by the thread that does so.
+    pub(super) forgetting: Mutex<()>,
     /// The services that have an override of a row.
     pub(super) overridden: Mutex<BTreeSet<ServiceKey>>,
     /// True once this member has all persistent instances of its copy of the store.
@@ -99,6 +107,10 @@ impl Registry {
             beat_watch: Mutex::new(BeatWatch::new(now)),
             records: RecordTable::default(),
             held_lists: HeldLists::default(),
+            masked: MaskedServices::default(),
+            n_tombstone_bytes: AtomicUsize::new(0),
+            tombstones_dropped: Count::default(),
+            forgetting: Mutex::default(),
             overridden: Mutex::default(),
             has_persistent: AtomicBool::new(false),
             events: Recorder::default(),
@@ -172,6 +184,11 @@ impl Registry {
         self.answers.used()
     }
 
+    /// The number of bytes for the remembered removals of instances.
+    pub fn tombstone_bytes(&self) -> usize {
+        self.n_tombstone_bytes.load(Ordering::Relaxed)
+    }
+
     /// The service, if it exists.
     pub fn service(&self, key: &ServiceKey) -> Option<Arc<Service>> {
         self.shard(key).read().get(key).cloned()
@@ -230,6 +247,16 @@ impl Registry {
             "rollcall_clients",
             "Known clients with instances, of all members",
             self.n_clients(),
+        );
+        out.gauge(
+            "rollcall_tombstone_bytes",
+            "Memory for the remembered removals of instances",
+            self.tombstone_bytes(),
+        );
+        out.counter(
+            "rollcall_tombstones_dropped",
+            "Removals of instances forgotten before their time, for lack of room",
+            &self.tombstones_dropped,
         );
         out.gauge(
             "rollcall_answer_bytes",

@@ -743,7 +743,8 @@ fn what_a_client_left_behind_does_not_show_before_a_newer_orphan() {
 }
 
 #[test]
-fn a_client_that_comes_to_a_member_whose_clock_is_behind_takes_the_place_of_its_orphan() {
+fn a_client_that_comes_to_a_member_whose_clock_is_behind_is_listed_during_the_grace_of_its_orphan_and_after_it()
+ {
     let (a, b) = (Fixture::new(A), Fixture::new(B));
     a.publish(a.client(1), &[at(1, 1.0)]);
     b.follow(&a);
@@ -752,10 +753,16 @@ fn a_client_that_comes_to_a_member_whose_clock_is_behind_takes_the_place_of_its_
     let client = ClientId::new(member, 1);
     let (stamp, instance) = (Stamp { time: 1, member }, Arc::new(at(1, 2.0)));
     let (r, turn) = (&b.registry, &mut b.turn());
-    r.apply_publish(Source::Repair, client, &service(), instance.clone(), stamp, turn);
+    r.apply_publish(Source::Log, client, &service(), instance.clone(), stamp, turn);
     assert_eq!(b.weights(), [1.0], "what a repair tells may be long past");
     b.apply(RowOp::ClientGone { client });
     r.apply_publish(Source::Log, client, &service(), instance, stamp, turn);
+    assert_eq!(
+        b.weights(),
+        [1.0],
+        "the greater stamp counts, however a row arrives"
+    );
+    assert_eq!(b.drop_orphans(r.fleet_of(A)), 1);
     assert_eq!(b.weights(), [2.0]);
     assert_eq!(r.n_orphans(), 0);
     b.assert_digests_are_true();

@@ -31,6 +31,8 @@ pub struct Turn<'a> {
     pub changes: Changes,
     /// The author of the request that this call serves.
     pub by: Option<Arc<Author>>,
+    /// While true, rows change, but lists keep their entries until [`Registry::show_deferred`](crate::Registry::show_deferred).
+    pub defers: bool,
     /// The provenance of the changes that are being made, if the caller knows it better than the registry.
     pub(crate) provenance: Option<Provenance>,
 }
@@ -43,6 +45,7 @@ impl<'a> Turn<'a> {
             journal,
             changes: Changes::new(),
             by: None,
+            defers: false,
             provenance: None,
         }
     }

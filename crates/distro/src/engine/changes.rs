@@ -283,10 +283,7 @@ impl Engine {
         for (id, death) in &steps.died {
             self.start.note_lost(*id, *death, turn.now.mono);
         }
-        // Its process ends before it counts as dead.
-        if self.members.table().peers().iter().any(Member::is_leaving) {
-            self.copies.note_lost(turn.now.mono);
-        }
+
         let has_changed =
             steps.is_news || !steps.died.is_empty() || !steps.back.is_empty() || !steps.cut.is_empty();
         if may_have_others || has_changed {
@@ -311,6 +308,7 @@ impl Engine {
         for (id, death) in steps.died {
             turn.push(Effect::Report(Report::MemberDead(id, death)));
             self.orphans.begin(id, death, turn);
+            self.links.pass_on_deregistrations(id, turn);
         }
         for id in steps.probes {
             self.members.probe(id, turn);

@@ -2,6 +2,9 @@
 
 use rollcall_core::{MemberId, Millis};
 
+/// Time without a frame after which a member has a backlog: what it has written meanwhile. A digest comes each second.
+const AWAY: Millis = Millis::secs(3);
+
 /// The last arrivals of one member's data.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Arrivals {
@@ -11,6 +14,8 @@ pub(crate) struct Arrivals {
     expected: Option<Millis>,
     /// The last answer of a relay since that frame.
     relayed: Option<Relayed>,
+    /// The member was away, and no digest has agreed since.
+    is_returning: bool,
 }
 
 /// The answer of a member that has compared its rows with those of the silent one a moment ago.
@@ -25,12 +30,28 @@ struct Relayed {
 impl Arrivals {
     /// Notes a frame of the member's own link. What relays say from now on may be older.
     pub(super) fn note_frame(&mut self, now: Millis) {
+        self.is_returning = self.has_backlog(now);
         self.direct = Some(now);
         self.relayed = None;
     }
 
+    /// Notes that a digest of the member has agreed. Returns true if that ends its backlog.
+    pub(super) fn note_agreed(&mut self) -> bool {
+        std::mem::take(&mut self.is_returning)
+    }
+
+    /// True while the member is away, or sends what it has written meanwhile.
+    pub(crate) fn has_backlog(&self, now: Millis) -> bool {
+        self.is_returning || !self.has_link_spoken(now, AWAY)
+    }
+
+    /// True when a frame of the member's own link came within this time.
+    pub(super) fn has_link_spoken(&self, now: Millis, within: Millis) -> bool {
+        self.direct.is_some_and(|direct| now.since(direct) <= within)
+    }
+
     /// Notes the answer of a relay.
-    #[expect(dead_code)]
+
     pub(super) fn note_relayed(&mut self, by: MemberId, agrees: bool, now: Millis) {
         self.relayed = Some(Relayed { by, at: now, agrees });
     }
@@ -41,7 +62,7 @@ impl Arrivals {
     }
 
     /// For how long the member's own link has brought nothing although it should.
-    #[expect(dead_code)]
+
     pub(super) fn link_silence(&self, now: Millis) -> Millis {
         now.since(self.direct.max(self.expected).unwrap_or(now))
     }
@@ -56,11 +77,15 @@ impl Arrivals {
         self.last().is_some_and(|last| now.since(last) <= within)
     }
 
-    /// The relay that has answered within this time.
-    #[expect(dead_code)]
-    pub(super) fn relay(&self, now: Millis, within: Millis) -> Option<MemberId> {
-        let recent = self.relayed.filter(|relayed| now.since(relayed.at) <= within);
-        recent.map(|relayed| relayed.by)
+    /// The relay that has answered last, unless the member's own link has spoken since.
+    pub(super) fn relay(&self) -> Option<MemberId> {
+        self.relayed.map(|relayed| relayed.by)
+    }
+
+    /// True unless another relay has answered within this time.
+    pub(super) fn may_relay(&self, relay: MemberId, now: Millis, within: Millis) -> bool {
+        self.relayed
+            .is_none_or(|last| last.by == relay || now.since(last.at) > within)
     }
 
     /// True when a relay has held the same rows within this time.

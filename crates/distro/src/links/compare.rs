@@ -12,7 +12,7 @@ use crate::links::inbound::Inbound;
 use crate::links::peers::Peer;
 use crate::links::send::{MAX_IDS, MAX_WANTED};
 use crate::links::staged::RowsIn;
-use crate::members::member::Member;
+
 use crate::message::convert::row_op;
 use crate::message::{Fixed64, Op, Reply};
 use crate::turn::{Effect, Turn};
@@ -26,9 +26,10 @@ impl Links {
         inbound: &mut Inbound,
         root: u64,
         absent: &[(Fixed64, Fixed64)],
-        now: Now,
+        turn: &mut Turn<'_>,
     ) {
         if self.config.faults.has(Fault::NoRepair) {
+            peer.arrivals.lock().note_agreed();
             inbound.is_stale = false;
             return;
         }
@@ -46,7 +47,10 @@ impl Links {
             inbound.reply(Reply::WantBuckets { origin: peer.id.0 });
         } else {
             inbound.is_stale = false;
-            peer.note_agreed(now.mono);
+            peer.note_agreed(turn.now.mono);
+            if peer.arrivals.lock().note_agreed() {
+                turn.wake();
+            }
         }
         // Both count these members as dead, so nobody else speaks for their rows.
         for (origin, theirs) in absent {
@@ -60,10 +64,22 @@ impl Links {
     }
 
     /// Compares the digests of buckets, and asks for the ids of rows where they differ.
-    pub(super) fn compare_buckets(&self, inbound: &mut Inbound, origin: u64, theirs: &[u64]) {
+    pub(super) fn compare_buckets(
+        &self,
+        peer: &Peer,
+        inbound: &mut Inbound,
+        origin: u64,
+        theirs: &[u64],
+        now: Now,
+    ) {
         let ours = self.registry.digests().all(MemberId(origin));
         let differing = ours.iter().zip(theirs).enumerate().filter(|(_, (a, b))| a != b);
         let buckets: Vec<u16> = differing.map(|(bucket, _)| bucket as u16).collect();
+        let id = MemberId(origin);
+        let is_relayed = id != peer.id && !inbound.absent.contains(&id) && self.members.has_alive(id);
+        if is_relayed && !self.note_relayed(id, peer.id, buckets.is_empty(), now.mono) {
+            return;
+        }
         if !buckets.is_empty() {
             inbound.reply(Reply::WantIds { origin, buckets });
         }
@@ -109,7 +125,7 @@ impl Links {
         }
         let rows = self.registry.rows_with_ids(at, id, &extra);
         // The peer may have become the relay while these ids were on their way.
-        let is_relayed = self.members.relay_of(id) == Some(peer.id) && !inbound.absent.contains(&id);
+        let is_relayed = self.is_relay_of(id, peer.id) && !inbound.absent.contains(&id);
         let speaks_for_it = id == peer.id || is_relayed;
         // Rows that are asked for may be the same instances, published by another connection. No list may lack them
         // meanwhile, so the next digest removes these.
@@ -145,7 +161,8 @@ impl Links {
         let mut back = Vec::new();
         for op in rows {
             let offered = row_op(op, origin);
-            if self.registry.is_deregistered(&offered) && self.may_be_behind(peer.id) {
+            if let Some(deregistration) = self.registry.deregistration_of(&offered) {
+                back.push(deregistration);
                 continue; // The member will withdraw the row, or publish it again.
             }
             self.repairs.rows.add();
@@ -158,15 +175,10 @@ impl Links {
                 continue;
             }
             turn.with_provenance(Provenance::at(origin, Cause::Repair), |turn| {
-                self.registry.apply(offered, Source::Repair, turn);
+                self.registry.apply(offered, Source::Log, turn);
             });
         }
         inbound.offer(back);
-    }
-
-    /// True when a member may not have heard of recent deregistrations: it stood still and catches up, or it stops.
-    fn may_be_behind(&self, id: MemberId) -> bool {
-        !self.members.table().peer(id).is_some_and(Member::is_trusted)
     }
 
     /// Takes rows that the peer holds and this member did not list. Applies newer rows. For older rows, sends the peer

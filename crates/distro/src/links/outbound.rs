@@ -6,6 +6,7 @@ use rollcall_core::{Latencies, MemberId, Micros, Millis, Now};
 
 use crate::codec::Message;
 use crate::links::beat_queue::BeatQueue;
+use crate::links::deregistrations::PassedOn;
 use crate::links::inbound::LinkId;
 use crate::links::staged::Staged;
 use crate::message::{Frame, Reply, Resume};
@@ -45,6 +46,7 @@ pub(crate) struct Outbound {
     /// The members that the last digest named as dead.
     pub(super) absent: Vec<MemberId>,
     pub(super) beats: BeatQueue,
+    pub(super) passed_on: PassedOn,
     /// Last sequence number that the peer has acknowledged.
     pub(super) acked: u64,
     /// Where this member's log stood after some of its writes, and when they were made, until they are acknowledged.
@@ -142,5 +144,6 @@ impl Outbound {
             || !self.wants.is_empty()
             || self.own_bucket.is_some()
             || self.all_bucket.is_some()
+            || self.passed_on.has_work()
     }
 }

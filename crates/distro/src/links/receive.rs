@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use rollcall_core::events::{Cause, Provenance};
-use rollcall_core::registry::{Heard, Source};
+use rollcall_core::registry::{Heard, RowOp, Source};
 use rollcall_core::{MemberId, Millis, RowKey, ServiceKey};
 
 use crate::epoch::Process;
@@ -131,7 +131,11 @@ impl Links {
             return Err(LinkError::Closed);
         }
         inbound.note_frame(turn.now.mono);
-        peer.arrivals.lock().note_frame(turn.now.mono);
+        let is_backlog = {
+            let mut arrivals = peer.arrivals.lock();
+            arrivals.note_frame(turn.now.mono);
+            arrivals.has_backlog(turn.now.mono)
+        };
         if let Frame::Beats {
             owner: Some(owner),
             rows,
@@ -141,7 +145,10 @@ impl Links {
             self.pass_on_beats(MemberId(owner), rows, turn.now);
             return Ok(());
         }
-        self.take_frame(&peer, &mut inbound, frame, turn)?;
+        turn.defers = is_backlog && self.life.is_complete() && !self.config.faults.has(Fault::NoDeferral);
+        let taken = self.take_frame(&peer, &mut inbound, frame, turn);
+        turn.defers = false;
+        taken?;
         for reply in replies {
             inbound.reply(reply);
         }
@@ -210,17 +217,19 @@ impl Links {
                 // While rows of the member become orphans or live again, digests cannot be compared.
                 let is_whole = inbound.loading.is_none() && !self.orphans.graces().is_marking(peer.id);
                 if u64::from(seq) == inbound.applied && is_whole {
-                    self.compare_digest(peer, inbound, root.into(), &absent, turn.now);
+                    self.compare_digest(peer, inbound, root.into(), &absent, turn);
                 }
             }
-            Frame::Buckets { origin, digests } => self.compare_buckets(inbound, origin, &digests),
+            Frame::Buckets { origin, digests } => {
+                self.compare_buckets(peer, inbound, origin, &digests, turn.now)
+            }
             Frame::Ids { origin, bucket, rows } => {
                 self.compare_ids(peer, inbound, origin, bucket, rows, turn);
             }
             Frame::Rows { rows } => self.take_rows(peer, inbound, peer.id, rows, turn),
             Frame::RowsOf { origin, rows } => {
                 let origin = MemberId(origin);
-                if self.members.relay_of(origin) == Some(peer.id) {
+                if self.is_relay_of(origin, peer.id) {
                     self.repairs.relayed.add_many(rows.len());
                     self.take_rows(peer, inbound, origin, rows, turn);
                 }
@@ -253,6 +262,11 @@ impl Links {
             let op = row_op(op, peer.id);
             let told = provenances.next().flatten().map(|told| told.at(peer.id));
             let provenance = told.unwrap_or_else(|| op.implied_provenance());
+            if let RowOp::ClientGone { client } = op
+                && self.orphans.keep_ended(client, provenance.cause, turn).is_some()
+            {
+                continue;
+            }
             turn.with_provenance(provenance, |turn| self.registry.apply(op, Source::Log, turn));
         }
         inbound.is_ack_due = true;

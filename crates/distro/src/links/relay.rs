@@ -1,9 +1,10 @@
-//! Members that live and cannot be reached from here: their rows come through a third member that reaches both.
+//! Members that live, and whose own link brings nothing: their rows come through a third member that hears them, the *relay*.
 //!
-//! The failure detector finds the third member, the *relay*. This member asks it after each of its digests. It answers
-//! with digests of buckets if it follows the same process of the absent member and holds other rows of it, and the
-//! usual questions for ids and rows follow. Beats for rows that the absent member owns go through the relay too, as
-//! their owner would otherwise take them for silent.
+//! This member asks the others after each of their digests, and then only the first that has answered. A relay answers with
+//! digests of buckets if it follows the same process of the silent member, and the usual questions for ids and rows follow.
+//!
+//! For the other direction the failure detector finds the third member. Beats for rows that a member owns which this one
+//! cannot reach go through it, as their owner would otherwise take them for silent.
 
 use rollcall_core::{MemberId, Millis, Now, RowKey, ServiceKey};
 
@@ -12,14 +13,24 @@ use crate::message::{Reply, WireRow, WireService};
 use crate::turn::Turn;
 
 impl Links {
-    /// Asks `relay` how the rows of those members stand that only it reaches.
+    /// Asks `relay` how the rows of those members stand whose own links bring nothing.
     pub(super) fn questions_to_relay(&self, relay: MemberId, turn: &mut Turn<'_>) -> Vec<Reply> {
         let mut questions = Vec::new();
-        for (id, process) in self.members.reached_through(relay) {
+        let now = turn.now.mono;
+        for (id, process, is_cut) in self.members.reachable_beside(relay) {
             let Some(peer) = self.peers.get(id) else { continue };
+            let arrivals = *peer.arrivals.lock();
+            // A member that has only just answered a probe is about to dial.
+            let is_silent = match is_cut {
+                true => !arrivals.has_link_spoken(now, self.recent()),
+                false => arrivals.link_silence(now) > self.recent(),
+            };
+            if !is_silent || !arrivals.may_relay(relay, now, self.recent()) {
+                continue;
+            }
             let mut inbound = peer.inbound.lock();
-            if turn.now.mono.since(inbound.heard) <= self.recent() {
-                continue; // Its own link may still work.
+            if now.since(inbound.heard) <= self.recent() {
+                continue; // It has just dialed.
             }
             if inbound.follows_later_than(process) {
                 continue; // What the relay says is older than what the member has said itself.
@@ -28,10 +39,31 @@ impl Links {
             questions.push(Reply::Relay {
                 origin: id.0,
                 boot: process.boot,
-                root: self.registry.digests().root(id),
+                // A relay is silent when the roots are equal, as it is when it knows nothing. So this one differs.
+                root: !self.registry.digests().root(id),
             });
         }
         questions
+    }
+
+    /// Notes that `relay` has answered for `origin`. Returns false when the answer does not count, as newer data may have come.
+    pub(super) fn note_relayed(&self, origin: MemberId, relay: MemberId, agrees: bool, now: Millis) -> bool {
+        let Some(peer) = self.peers.get(origin) else {
+            return false;
+        };
+        let mut arrivals = peer.arrivals.lock();
+        let counts =
+            !arrivals.has_link_spoken(now, self.recent()) && arrivals.may_relay(relay, now, self.recent());
+        if counts {
+            arrivals.note_relayed(relay, agrees, now);
+        }
+        counts
+    }
+
+    /// True when `relay` speaks for the rows of a member that lives.
+    pub(super) fn is_relay_of(&self, origin: MemberId, relay: MemberId) -> bool {
+        let peer = self.peers.get(origin);
+        peer.is_some_and(|peer| peer.arrivals.lock().relay() == Some(relay)) && self.members.has_alive(origin)
     }
 
     /// True when this member knows the rows of that process of another one, and they differ from `root`.

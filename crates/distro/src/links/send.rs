@@ -36,6 +36,11 @@ impl Links {
     pub(crate) fn link_up(&self, to: MemberId, format: u8, welcome: &Welcome, turn: &mut Turn<'_>) -> LinkId {
         let link = self.new_link(to);
         self.members.table().note_owned(to);
+        let members = self.members.others().into_iter();
+        let dead: Vec<_> = members
+            .filter(|m| m.death.is_some() && m.id != to)
+            .map(|m| m.id)
+            .collect();
         if let Some(peer) = self.peers.get(to)
             && let mut outbound = peer.outbound.lock()
             && !outbound.is_retired
@@ -48,6 +53,7 @@ impl Links {
             #[cfg(feature = "next-format")]
             outbound.tell(Frame::Nothing);
             outbound.resume(&welcome.resume, self.log.head());
+            dead.into_iter().for_each(|writer| outbound.passed_on.add(writer));
         }
         turn.push(Effect::LinkReady(to));
         link
@@ -92,6 +98,8 @@ impl Links {
             outbound.own_bucket = self.stage_bucket(outbound, bucket, false, now);
         } else if let Some(bucket) = outbound.all_bucket {
             outbound.all_bucket = self.stage_bucket(outbound, bucket, true, now);
+        } else if let Some((bucket, rows)) = outbound.passed_on.next(&self.registry, now.mono) {
+            outbound.staged.rows(RowsIn::Aside { bucket }, rows);
         }
         if let Some(frame) = outbound.staged.next() {
             return Some(frame);
@@ -120,6 +128,7 @@ impl Links {
             Next::Nothing => None,
             Next::Gap(head) => {
                 outbound.sent = head;
+                outbound.passed_on.add(self.registry.me());
                 outbound.last_digest = None;
                 Some(Frame::Jump { seq: head })
             }
@@ -265,6 +274,7 @@ impl Links {
                 let can_correct = self.can_correct(MemberId(origin), boot, root, turn.now);
                 if can_correct && outbound.wants.len() < MAX_WANTS {
                     outbound.wants.push_back(Reply::WantBuckets { origin });
+                    outbound.passed_on.add(MemberId(origin));
                     turn.push(Effect::LinkReady(peer.id));
                 }
             }

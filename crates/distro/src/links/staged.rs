@@ -14,6 +14,8 @@ use crate::message::{Frame, Op};
 pub(super) enum RowsIn {
     /// [`Frame::SnapshotRows`]
     Snapshot { bucket: u16, all: bool },
+    /// [`Frame::SnapshotRows`] that end no bucket. Members of all versions apply them, and count no repair.
+    Aside { bucket: u16 },
     /// [`Frame::Orphans`]
     Orphans { origin: u64, remaining: u64 },
     /// [`Frame::Rows`]
@@ -35,6 +37,12 @@ impl RowsIn {
                 origin,
                 remaining,
                 rows,
+            },
+            RowsIn::Aside { bucket } => Frame::SnapshotRows {
+                bucket,
+                all: false,
+                rows,
+                last: false,
             },
             RowsIn::Rows => Frame::Rows { rows },
             RowsIn::RowsOf { origin } => Frame::RowsOf { origin, rows },

@@ -141,14 +141,14 @@ impl Member {
             && !self.said.is_some_and(|s| s.leaving)
     }
 
+    /// It may run and have clients, but nobody reaches it or its data do not arrive.
+    pub(crate) fn is_cut_off(&self) -> bool {
+        self.counts_for_majority() && (self.death == Some(Death::Unreachable) || self.is_silent)
+    }
+
     /// Clients may be sent to it, also when it does not list this member.
     pub fn takes_clients(&self) -> bool {
         self.death.is_none() && self.said.as_ref().is_some_and(|s| s.ready && !s.leaving)
-    }
-
-    /// It says that it leaves, and does not count as dead yet.
-    pub(crate) fn is_leaving(&self) -> bool {
-        self.death.is_none() && self.said.as_ref().is_some_and(|s| s.leaving)
     }
 
     /// It may own services.
@@ -166,7 +166,7 @@ impl Member {
         self.watch.relay.filter(|_| self.is_reachable())
     }
 
-    /// It says that others shall own its services.
+    /// It says that others shall own its services: its disk hangs, or its lists are unconfirmed.
     pub fn is_impaired(&self) -> bool {
         self.said.as_ref().is_some_and(|s| s.impaired)
     }

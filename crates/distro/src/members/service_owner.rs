@@ -28,6 +28,8 @@ pub struct OwnershipView {
     serves_since: Option<Millis>,
     /// Set while this member and all others that serve are impaired: since when just these have served.
     alone_since: Option<Millis>,
+    /// A majority confirms the lists of this member.
+    is_confirmed: bool,
     /// The last period in which lists differed, so that all members got all beats.
     differed: Option<Period>,
 }
@@ -38,6 +40,7 @@ pub(crate) struct Participant {
     pub(crate) id: MemberId,
     pub(crate) serves: bool,
     pub(crate) is_impaired: bool,
+    pub(crate) is_confirmed: bool,
 }
 
 /// A period of time; without an end while it lasts.
@@ -133,6 +136,7 @@ impl OwnershipView {
             alone_since: (me.serves && me.is_impaired && is_alone).then(alone_since),
             listed,
             guests: guests.map(|m| (m.id, m.address.clone())).collect(),
+            is_confirmed: me.is_confirmed,
             differed,
             ids,
         }
@@ -154,6 +158,7 @@ impl OwnershipView {
             serves_since: self.serves_since.map(|_| now),
             alone_since: self.alone_since.map(|_| now),
             differed: self.differed,
+            is_confirmed: self.is_confirmed,
         }
     }
 
@@ -179,9 +184,14 @@ impl OwnershipView {
 
     /// The members that get every beat of `service`: its owner, and the deputy, who must know after the owner's death
     /// who has been silent. While lists differ, some member may take any other for the owner, so all of them get every
-    /// beat.
+    /// beat. They also do without a majority: each then finds the silent instances by itself, and objects to what the majority
+    /// has expired meanwhile.
     pub fn hearers(&self, service: &ServiceKey) -> impl Iterator<Item = MemberId> + '_ {
-        let n_listed = if self.lists_agree() { N_HEARERS } else { usize::MAX };
+        let n_listed = if self.lists_agree() && self.is_confirmed {
+            N_HEARERS
+        } else {
+            usize::MAX
+        };
         let n_guests = if self.lists_agree() { 0 } else { usize::MAX };
         let guests = self.guests.iter().map(|guest| guest.0).take(n_guests);
         self.ranked(service).take(n_listed).chain(guests)

@@ -3,23 +3,22 @@
 use smol_str::SmolStr;
 
 use crate::members::member::Member;
-use crate::members::watch::Death;
 
 /// The members on both sides of a cut, by address.
 #[derive(Debug, Default)]
 pub struct Sides<'a> {
-    /// This member, and the members that it reaches.
+    /// This member, and the members that it reaches and hears.
     pub here: Vec<&'a SmolStr>,
-    /// The members that are unreachable. One whose address refuses connections is on neither side.
+    /// The members that are unreachable, or whose data do not arrive. One that has no clients is on neither side.
     pub beyond: Vec<&'a SmolStr>,
 }
 
 impl<'a> Sides<'a> {
     /// The sides as the member `me` sees the other `members`.
     pub fn of(me: &'a SmolStr, members: &'a [Member]) -> Self {
-        let listed = || members.iter().filter(|m| m.is_listed);
-        let is_cut_off = |m: &&Member| m.death == Some(Death::Unreachable);
-        let reached = listed().filter(|m| m.is_reachable());
+        let listed = || members.iter().filter(|m| m.counts_for_majority());
+        let is_cut_off = |m: &&Member| m.is_cut_off();
+        let reached = listed().filter(|m| m.is_reachable() && !m.is_silent);
         Sides {
             here: reached.map(|m| &m.address).chain([me]).collect(),
             beyond: listed().filter(is_cut_off).map(|m| &m.address).collect(),

@@ -96,6 +96,7 @@ fn me(serves: bool, is_impaired: bool) -> Participant {
         id: MemberId::of("b:1"),
         serves,
         is_impaired,
+        is_confirmed: true,
     }
 }
 

@@ -361,6 +361,17 @@ impl Graces {
         over
     }
 
+    /// The members whose orphans have some of their grace left.
+    pub(crate) fn running(&self, now: Millis) -> Vec<MemberId> {
+        let members = self.members.lock();
+        let runs = |orphaned: &Orphaned| orphaned.grace.is_some_and(|grace| grace.slow_until > now);
+        members
+            .iter()
+            .filter(|(_, orphaned)| runs(orphaned))
+            .map(|(id, _)| *id)
+            .collect()
+    }
+
     /// When the next part of a grace ends.
     pub(crate) fn next_due(&self) -> Option<Millis> {
         let members = self.members.lock();

@@ -13,7 +13,6 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 use rollcall_core::registry::Source;
@@ -50,8 +49,6 @@ pub(crate) struct Copies {
     peers: Arc<Peers>,
     orphans: Arc<Orphans>,
     progress: Mutex<Progress>,
-    /// [`REPLICATION_LAG`] after a member last left or died.
-    just_lost_until: AtomicU64,
 }
 
 /// How far the reading of the copy is.
@@ -90,24 +87,11 @@ impl Copies {
             peers,
             orphans,
             progress: Mutex::default(),
-            just_lost_until: AtomicU64::new(0),
         }
     }
 
     pub(super) fn has_copies(&self) -> bool {
         self.config.copy_period > Millis(0)
-    }
-
-    /// Notes that a member leaves or has died. Its copy, and what it has told each member, stay as they are.
-    pub(crate) fn note_lost(&self, now: Millis) {
-        if self.life.is_complete() {
-            self.just_lost_until
-                .store((now + REPLICATION_LAG).0, Ordering::Relaxed);
-        }
-    }
-
-    pub(crate) fn has_just_lost_member(&self, now: Millis) -> bool {
-        now.0 < self.just_lost_until.load(Ordering::Relaxed)
     }
 
     /// Notes whether a process serves that is heard of for the first time.
@@ -284,7 +268,7 @@ impl Copies {
                 !source.has_started_cold() || origin == source.id || has_arrived
             })
         };
-        self.orphans.end_copy(was_removed, turn);
+        self.orphans.compare_copy(was_removed, turn);
         for origin in read.told_of {
             let graces = self.orphans.graces();
             graces.grant_rest(origin, self.config.longest_grace(), turn.now.mono);

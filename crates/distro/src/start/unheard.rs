@@ -48,6 +48,8 @@ struct Awaited {
     starting: Vec<u64>,
     /// The rank of the newest copy whose rows are here.
     copy_rank: Option<Millis>,
+    /// Members that have served all along and have sent all that they hold. What they lack of their own connections is gone.
+    compared: Vec<MemberId>,
     /// When this member began to serve.
     since: Millis,
     /// By then all clients that live have registered again, so that the copies of others add only dead instances.
@@ -114,6 +116,7 @@ impl Unheard {
         let awaited = Awaited {
             members: peers.iter().filter_map(await_member).collect(),
             starting: others.iter().filter_map(starting_process).collect(),
+            compared: Vec::new(),
             copy_rank,
             since: turn.now.mono,
             until: turn.now.mono + self.config.longest_grace(),
@@ -130,7 +133,7 @@ impl Unheard {
     }
 
     /// True while a member may still bring rows.
-    pub(crate) fn awaits_any(&self) -> bool {
+    fn awaits_any(&self) -> bool {
         !self.awaited.lock().members.is_empty()
     }
 
@@ -159,12 +162,14 @@ impl Unheard {
             .is_some_and(|member| member.asked == Some(link))
         {
             awaited.members.remove(&link.member);
+            awaited.compared.extend((!told.is_read()).then_some(link.member));
             awaited.copy_rank = awaited.copy_rank.max(told.copy_rank());
         }
     }
 
     /// Asks the members that serve by now for their data, and keeps the rows of the copy from expiring.
     pub(crate) fn tick(&self, turn: &mut Turn<'_>) {
+        self.compare_copy(turn);
         if self.life.basis() == Basis::Cluster && !self.awaits_any() {
             return;
         }
@@ -175,7 +180,6 @@ impl Unheard {
                 self.orphans
                     .graces()
                     .hold_all(now + self.config.orphan_unreachable);
-                self.members.forget_beats(now);
             }
             self.awaited.lock().until = now + self.config.longest_grace();
             self.set_basis(basis_of(&awaited, &others, now), turn);
@@ -193,6 +197,23 @@ impl Unheard {
                     self.ask(member.id, awaited.asked, turn);
                 }
             }
+        }
+    }
+
+    /// Drops the orphans of the copy that their own members no longer know. That waits until the lists are confirmed, as a client
+    /// may have moved to a member whose rows are not here yet.
+    fn compare_copy(&self, turn: &mut Turn<'_>) {
+        if !self.life.is_complete() || !self.life.is_confirmed() {
+            return;
+        }
+        let mut compared = std::mem::take(&mut self.awaited.lock().compared);
+        compared.retain(|id| self.members.has_alive(*id));
+        if !compared.is_empty() {
+            self.orphans
+                .compare_copy(|origin, _| compared.contains(&origin), turn);
+        }
+        if !self.awaits_any() {
+            self.orphans.end_copy();
         }
     }
 

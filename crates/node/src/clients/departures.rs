@@ -279,7 +279,7 @@ impl Departures {
             };
             let outer = std::mem::replace(&mut turn.by, by);
             // A client without rows takes time as well.
-            n_seen += 1 + self.base.registry.close_client(client, cause, turn);
+            n_seen += 1 + self.base.engine.close_client(client, cause, turn);
             turn.by = outer;
         }
     }
@@ -313,10 +313,7 @@ impl Departures {
             {
                 departed.until = departed.ended + LATE_RETURN;
             }
-            if matches!(departed.reason, Reason::Moves) && self.base.engine.basis() == Basis::Copy {
-                // This member cannot hear whether the client has arrived.
-                departed.until = now + self.grace(client);
-            }
+
             if is_over || departed.is_late(now) {
                 self.leaving.lock().push_back((departed.client, departed.ending));
             } else {

@@ -11,17 +11,17 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 use rollcall_core::events::Cause;
-use rollcall_core::model::service_key::DEFAULT_CLUSTER;
+
 use rollcall_core::registry::ClientId;
-use rollcall_core::{Count, Limit, MemberId, Metrics, Millis, Now, RowAddress, RowKey, ServiceKey};
+use rollcall_core::{Count, Limit, MemberId, Metrics, Millis, Now, RowKey, ServiceKey};
 use rollcall_distro::Fault;
 
 use crate::action::{Action, Ticket};
 use crate::base::Base;
 use crate::clients::connection::{Awaited, Connection};
 use crate::clients::connections::Connections;
-use crate::memory::Memory;
-use crate::request::WriteDone;
+
+use crate::request::{ConnectionId, WriteDone};
 use crate::room::Room;
 use crate::turn::Turn;
 
@@ -29,6 +29,8 @@ use crate::turn::Turn;
 const ORIGIN_WAIT: Millis = Millis(500);
 /// Time between two checks of the deregistrations that wait.
 const CHECK_PERIOD: Millis = Millis(5);
+/// Time after which a client is asked again whether it lives. Members that do not list its row wait for the answer.
+const ASK_AGAIN: Millis = Millis(3_000);
 /// Largest number of deregistrations that wait. Further ones are answered at once, and evict nothing.
 const WAITING_MAX: usize = 16_384;
 
@@ -53,19 +55,22 @@ struct Waiting {
 pub(crate) struct Deregistrations {
     base: Arc<Base>,
     connections: Arc<Connections>,
-    memory: Arc<Memory>,
+
     waiting: Mutex<BTreeMap<PendingRemoval, Waiting>>,
+    /// Open connections with a deregistered row, each with the time at which its client is asked again.
+    unconfirmed: Mutex<BTreeMap<ConnectionId, Millis>>,
     next_number: AtomicU64,
     evictions: Count,
 }
 
 impl Deregistrations {
-    pub(crate) fn new(base: &Arc<Base>, connections: &Arc<Connections>, memory: &Arc<Memory>) -> Self {
+    pub(crate) fn new(base: &Arc<Base>, connections: &Arc<Connections>) -> Self {
         Deregistrations {
             base: base.clone(),
             connections: connections.clone(),
-            memory: memory.clone(),
+
             waiting: Mutex::default(),
+            unconfirmed: Mutex::default(),
             next_number: AtomicU64::new(0),
             evictions: Count::default(),
         }
@@ -125,39 +130,16 @@ impl Deregistrations {
         if self.base.config.faults.has(Fault::OwnRowsOnly) {
             return None;
         }
-        rows.retain(|row| !self.base.registry.has_beats(service, row));
+        let registry = &self.base.registry;
+        let is_meant =
+            |row: &RowKey| self.may_exist(service, row) || !registry.holders(service, row).is_empty();
+        rows.retain(|row| is_meant(row) && !registry.has_beats(service, row));
         self.begin(service, rows, Cause::Deregistered, turn)
     }
 
-    /// Writes the tombstone of a deregistered row that is not here, if a missing member may have left it elsewhere: in its
-    /// disk snapshot, or at other members.
-    pub(crate) fn cover_unknown_row(
-        &self,
-        service: &ServiceKey,
-        address: RowAddress<'_>,
-        turn: &mut Turn<'_>,
-    ) {
-        let Base {
-            registry,
-            engine,
-            limits,
-            ..
-        } = &*self.base;
-        if !(engine.has_just_lost_member(turn.now) || engine.awaits_copies())
-            || !engine.is_ready_at(turn.now)
-            || registry.target(service, address).is_some()
-        {
-            return;
-        }
-        let row = RowKey {
-            ip: address.ip.into(),
-            port: address.port,
-            cluster: address.cluster.unwrap_or(DEFAULT_CLUSTER).into(),
-        };
-        // Removals pass the limits that bound registrations.
-        if !self.memory.is_short() && service.size() + row.size() <= limits.max(Limit::RowBytes) {
-            registry.write_tombstone(service, &row, Cause::Deregistered, turn);
-        }
+    /// True when a row is small enough to have been registered. Removals pass the limits that bound registrations.
+    pub(crate) fn may_exist(&self, service: &ServiceKey, row: &RowKey) -> bool {
+        service.size() + row.size() <= self.base.limits.max(Limit::RowBytes)
     }
 
     /// Answers `ticket` when a deregistration is complete: at once if `pending` is `None`.
@@ -219,10 +201,19 @@ impl Deregistrations {
         let Some(connection) = self.connections.of_client(client) else {
             return false;
         };
-        let was_in_doubt = connection.is_in_doubt.swap(true, Ordering::SeqCst);
+        if !connection.is_in_doubt.swap(true, Ordering::SeqCst) {
+            self.unconfirmed
+                .lock()
+                .insert(connection.id, turn.now.mono + ASK_AGAIN);
+            self.ask(&connection, turn);
+        }
+        // The connection may have ended before it was marked.
+        !connection.is_closed()
+    }
+
+    fn ask(&self, connection: &Connection, turn: &mut Turn<'_>) {
         // A client that moves may still answer on its former connection, a moment before it closes it.
-        if !was_in_doubt
-            && !connection.is_moving(turn.now.mono)
+        if !connection.is_moving(turn.now.mono)
             && let Some(request_id) = self.connections.expect(connection.id, Awaited::Confirmation)
         {
             let connection = connection.id;
@@ -231,8 +222,22 @@ impl Deregistrations {
                 request_id,
             });
         }
-        // The connection may have ended before it was marked.
-        !connection.is_closed()
+    }
+
+    /// Asks the clients again that have not answered, or that were expected to move and have stayed.
+    fn ask_again(&self, turn: &mut Turn<'_>) {
+        let now = turn.now.mono;
+        self.unconfirmed.lock().retain(|id, due| {
+            let connection = self
+                .connections
+                .get(*id)
+                .filter(|c| c.is_in_doubt.load(Ordering::SeqCst));
+            if let Some(connection) = connection.as_ref().filter(|_| *due <= now) {
+                *due = now + ASK_AGAIN;
+                self.ask(connection, turn);
+            }
+            connection.is_some()
+        });
     }
 
     /// Publishes the deregistered rows of a client again, because it has answered.
@@ -254,6 +259,7 @@ impl Deregistrations {
 
 impl Room for Deregistrations {
     fn tick(&self, turn: &mut Turn<'_>) -> Option<Millis> {
+        self.ask_again(turn);
         let mut all = self.waiting.lock();
         all.retain(|_, waiting| {
             let is_done = self.advance(waiting, turn);

@@ -207,7 +207,7 @@ impl Clients {
         let client = self.connections.naming(id, turn.now)?.client;
         let removed = self.base.registry.deregister_row(client, service, row, turn);
         let removed = removed.map_err(|_| NodeError::UnknownConnection)?;
-        self.deregistrations.cover_unknown_row(service, row.into(), turn);
+
         Ok(self.deregistrations.begin_for_connection(service, removed, turn))
     }
 

@@ -1,10 +1,12 @@
 //! Finds instances without beats and clients with idle connections.
 
+mod hidden_instances;
 mod idle_connections;
 mod mass_expiry;
 
 use std::sync::Arc;
 
+use rollcall_core::registry::Judge;
 use rollcall_core::{Count, Metrics, Millis, Now, ServiceKey};
 use rollcall_distro::Fault;
 
@@ -12,6 +14,7 @@ use crate::action::Silenced;
 use crate::base::Base;
 use crate::clients::close_reason::CloseReason;
 use crate::clients::connections::Connections;
+use crate::health::hidden_instances::HiddenInstances;
 use crate::health::idle_connections::IdleWatch;
 use crate::health::mass_expiry::{Brake, is_suspect};
 use crate::operators::switches::Switches;
@@ -24,6 +27,7 @@ pub(crate) struct Health {
     base: Arc<Base>,
     switches: Arc<Switches>,
     idle: IdleWatch,
+    hidden: HiddenInstances,
     beats_brake: Brake,
     idle_brake: Brake,
     instances_removed: Count,
@@ -41,6 +45,7 @@ impl Health {
             base: base.clone(),
             switches: switches.clone(),
             idle: IdleWatch::new(&base.config, connections, now.mono),
+            hidden: HiddenInstances::new(base),
             beats_brake: Brake::new(Silenced::Beats),
             idle_brake: Brake::new(Silenced::Connections),
             instances_removed: Count::default(),
@@ -66,7 +71,14 @@ impl Health {
             return None;
         }
         let view = engine.view();
-        let judge = |service: &ServiceKey| view.judge(service);
+        let may_expire = engine.may_expire();
+        let judge = |service: &ServiceKey| {
+            if may_expire {
+                view.judge(service)
+            } else {
+                Judge::Elsewhere
+            }
+        };
         let silence = registry.beat_silence();
         // Beats arrive through any member. So a large share at one owner alone says nothing about the network: the owner
         // may have the services that have died.
@@ -96,7 +108,12 @@ impl Health {
 
 impl Room for Health {
     fn tick(&self, turn: &mut Turn<'_>) -> Option<Millis> {
-        let due = [self.expire_beats(turn), self.close_idle(turn)];
+        let judges_beats = self.switches.heeded().judges_beats;
+        let due = [
+            self.expire_beats(turn),
+            self.hidden.tick(judges_beats, turn),
+            self.close_idle(turn),
+        ];
         due.into_iter().flatten().min()
     }
 

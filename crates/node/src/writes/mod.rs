@@ -72,10 +72,7 @@ impl Writes {
         {
             return answer(ticket, Ok(WriteDone::BeatKnown { interval }), None, turn);
         }
-        if let HttpWrite::Deregister { service, target } = &write {
-            self.deregistrations
-                .cover_unknown_row(service, target.address(), turn);
-        }
+
         // The owner cannot decide about a row that connections publish, so such a deregistration is not forwarded.
         if let HttpWrite::Deregister { service, target } = &write
             && self.base.engine.is_ready_at(turn.now)

@@ -2,7 +2,7 @@
 
 use rollcall_core::model::service_key::DEFAULT_CLUSTER;
 use rollcall_core::registry::{Heard, Kind, OverrideEdit, Unwritten};
-use rollcall_core::{Instance, Millis, ServiceKey};
+use rollcall_core::{Instance, Millis, RowAddress, ServiceKey};
 use rollcall_distro::Fault;
 
 use crate::action::Accepted;
@@ -83,7 +83,7 @@ impl Writes {
                 Ok(WriteDone::Ok)
             }
             HttpWrite::Deregister { service, target } => {
-                let done = registry.deregister_beat_row(&service, target.address(), taken, turn);
+                let done = self.deregister(&service, target.address(), taken, turn);
                 done.map_err(|why| unwritten(why, &service))?;
                 Ok(WriteDone::Ok)
             }
@@ -138,6 +138,27 @@ impl Writes {
         let registry = &self.base.registry;
         let done = registry.register_beat_row(service, instance, taken, turn);
         done.map_err(|why| unwritten(why, service))
+    }
+
+    /// Leaves a tombstone also if the row is unknown here.
+    fn deregister(
+        &self,
+        service: &ServiceKey,
+        address: RowAddress<'_>,
+        taken: Option<u64>,
+        turn: &mut Turn<'_>,
+    ) -> Result<(), Unwritten> {
+        let registry = &self.base.registry;
+        if registry.deregister_beat_row(service, address, taken, turn)? {
+            return Ok(());
+        }
+        let row = registry
+            .target(service, address)
+            .unwrap_or_else(|| address.row_key());
+        match self.deregistrations.may_exist(service, &row) {
+            true => registry.deregister_unknown_row(service, &row, taken, turn),
+            false => Ok(()),
+        }
     }
 
     /// Takes a beat of a row that this node knows, and tells the owner of the service. Returns the beat interval, or

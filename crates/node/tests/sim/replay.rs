@@ -24,12 +24,16 @@ pub(super) struct Replay(Lists);
 fn lists_of(node: &Node) -> Lists {
     let mut lists = Lists::new();
     for found in (0..N_SERVICES).filter_map(|n| node.registry().service(&service(n))) {
-        for instance in found.view().instances() {
-            let view = InstanceView {
-                instance: instance.clone(),
-                is_quarantined: false,
-            };
-            lists.insert((found.key.clone(), instance.row_key()), view);
+        // Events tell of rows. A list may show a change a moment later, or hide silent rows.
+        for (instance, _) in node.registry().publications(&found.key) {
+            let key = (found.key.clone(), instance.row_key());
+            lists.insert(
+                key,
+                InstanceView {
+                    instance,
+                    is_quarantined: false,
+                },
+            );
         }
     }
     lists

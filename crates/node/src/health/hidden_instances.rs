@@ -1,0 +1,64 @@
+//! A node without a majority expires no instance. After `unconfirmed_limit` it hides the silent ones from its own readers.
+
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+use rollcall_core::Millis;
+use rollcall_core::registry::{N_BUCKETS, SilenceRules};
+
+use crate::base::Base;
+use crate::turn::Turn;
+
+/// Time between two buckets, so that each is looked at every 10 s.
+const STEP: Millis = Millis(10_000 / N_BUCKETS as u64);
+
+/// Hides silent instances, and shows them again when the lists are confirmed.
+pub(super) struct HiddenInstances {
+    base: Arc<Base>,
+    /// The next bucket to look at, and the time for it; `None` while nothing is hidden.
+    next: Mutex<Option<(usize, Millis)>>,
+}
+
+impl HiddenInstances {
+    pub(super) fn new(base: &Arc<Base>) -> Self {
+        HiddenInstances {
+            base: base.clone(),
+            next: Mutex::default(),
+        }
+    }
+
+    /// `judges_beats`: operators have not switched the expiry of instances off. Returns when to come back.
+    pub(super) fn tick(&self, judges_beats: bool, turn: &mut Turn<'_>) -> Option<Millis> {
+        let Base {
+            config,
+            registry,
+            engine,
+            ..
+        } = &*self.base;
+        let (now, mut next) = (turn.now.mono, self.next.lock());
+        let Some(lasted) = engine
+            .unconfirmed_for(turn.now)
+            .filter(|lasted| *lasted >= config.unconfirmed_limit)
+        else {
+            // Orphans that are about to go need not be shown first.
+            let is_awaited = next.is_some() && engine.is_confirmed() && engine.is_dropping_orphans();
+            if next.is_some() && !is_awaited && !registry.show_silent(config.rows_at_a_time, turn) {
+                *next = None;
+            }
+            return next.map(|_| now);
+        };
+        let in_grace = engine.members_in_grace(turn.now);
+        let rules = SilenceRules {
+            beats_since: judges_beats.then_some(now - lasted),
+            in_grace: &in_grace,
+        };
+        let (bucket, due) = next.get_or_insert((0, now));
+        // A process that has stood still makes up for one second at most.
+        *due = (*due).max(now - Millis::secs(1));
+        while *due <= now {
+            registry.hide_silent(*bucket, rules, turn);
+            (*bucket, *due) = ((*bucket + 1) % N_BUCKETS, *due + STEP);
+        }
+        None
+    }
+}
