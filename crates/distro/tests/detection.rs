@@ -10,7 +10,7 @@ use std::sync::Arc;
 use rollcall_core::{MemberId, Metrics, Millis, Now, Registry};
 use rollcall_distro::codec::{FORMAT, encode};
 use rollcall_distro::message::Probe;
-use rollcall_distro::{Death, Effect, Engine, MemberState, ProbeResult, Report, Turn};
+use rollcall_distro::{Death, DistroConfig, Effect, Engine, MemberState, ProbeResult, Report, Turn};
 use smol_str::SmolStr;
 
 use common::config;
@@ -62,7 +62,8 @@ impl Cluster {
             .map(|n| SmolStr::from(format!("10.8.0.{n:03}:8848")))
             .collect();
         let engine = |at: usize| {
-            let config = config(addresses[at].clone(), addresses.clone(), FORMAT);
+            // No digest is due while a test runs, so none is missed.
+            let config = DistroConfig { verify_interval: Millis::secs(86_400), ..config(addresses[at].clone(), addresses.clone(), FORMAT) };
             let now = Now::at(Millis(0), Millis(WALL));
             let registry = Arc::new(Registry::new(MemberId::of(&addresses[at]), 1, 0, now.mono));
             Engine::new(config, registry, at as u64 * 7_919 + 1, now)

@@ -30,7 +30,7 @@ const DEFAULT_CHANGING: u64 = 10;
 const DISTURBED_FAILED_ONCE: &[u64] = &[
     5, 41, 56, 70, 108, 137, 149, 168, 174, 182, 221, 383, 477, 583, 719, 756, 1071, 1241, 1296, 1319, 1414,
     1730, 1898, 1948, 2012, 2167, 3130, 742, 3481, 4160, 4425, 4621, 4711, 10008, 10092, 10115, 10291, 10325,
-    10476, 3496,
+    10476, 3496, 2140,
 ];
 
 const DEFAULT_DISTURBED: u64 = 15;
@@ -43,6 +43,12 @@ const PARTITIONED_FAILED_ONCE: &[u64] = &[
 
 const DEFAULT_PARTITIONED: u64 = 27;
 
+/// The same, of seeds with a long partition.
+const LONG_FAILED_ONCE: &[u64] = &[1, 3, 7];
+const DEFAULT_LONG: u64 = 0;
+/// The same, of seeds in which nodes cannot be dialled.
+const FILTERED_FAILED_ONCE: &[u64] = &[];
+const DEFAULT_FILTERED: u64 = 8;
 /// The same, of seeds in which all nodes lose power.
 const DARK_FAILED_ONCE: &[u64] = &[
     2, 4, 21, 46, 74, 10284, 10290, 10403, 10537, 258, 312, 936, 1110, 1382, 2465, 2582, 212, 449, 497, 582,
@@ -53,7 +59,7 @@ const DEFAULT_DARK: u64 = 15;
 
 /// The same, of seeds in which faults overlap.
 const STORMY_FAILED_ONCE: &[u64] = &[
-    66, 106, 177, 179, 295, 298, 48, 244, 433, 229, 249, 1515, 1524, 1730, 3389,
+    66, 106, 177, 179, 295, 298, 48, 244, 433, 229, 249, 1515, 1524, 1730, 3389, 176, 2100, 2218, 3055,
 ];
 
 const DEFAULT_STORMY: u64 = 15;
@@ -269,6 +275,18 @@ fn invariants_hold_while_the_network_falls_apart() {
             "a kind of partition never happened: {total:?}"
         );
     }
+}
+
+#[test]
+fn invariants_hold_in_a_partition_that_outlasts_every_timer() {
+    let (_, total) = run_all(Plan::parted_for_long, LONG_FAILED_ONCE, DEFAULT_LONG);
+    assert!(total.partitions > 0, "{total:?}");
+}
+
+#[test]
+fn invariants_hold_while_nodes_cannot_be_dialled() {
+    let (_, total) = run_all(Plan::filtered, FILTERED_FAILED_ONCE, DEFAULT_FILTERED);
+    assert!(total.partitions > 0 && total.cut_off > 0, "{total:?}");
 }
 
 #[test]

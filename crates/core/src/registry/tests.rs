@@ -258,7 +258,7 @@ fn a_second_registration_of_a_connection_replaces_the_first() {
         f.publish(client, &[at(2, 2.0)]).is_empty(),
         "an identical registration changes nothing"
     );
-    assert_eq!(f.journal.ops.lock().len(), 3, "publish, withdraw, publish");
+    assert_eq!(f.journal.ops.lock().len(), 4, "publish, publish, withdraw, tombstone");
 }
 
 #[test]
@@ -696,7 +696,7 @@ fn an_orphan_is_taken_beside_an_older_living_publisher_only() {
     tell(elsewhere(8), 1);
     assert_eq!(b.registry.n_orphans(), 0);
     tell(elsewhere(9), u64::MAX >> 1);
-    assert_eq!(b.weights(), [1.0], "the living one comes first");
+    assert_eq!(b.weights(), [2.0], "the newest registration counts");
     b.apply(RowOp::ClientGone { client: living });
     assert_eq!(b.weights(), [2.0]);
     b.assert_digests_are_true();

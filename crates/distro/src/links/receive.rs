@@ -11,6 +11,7 @@ use crate::faults::Fault;
 use crate::links::inbound::{Inbound, LinkId};
 use crate::links::peers::Peer;
 use crate::links::{LinkError, Links};
+use crate::members::member::Member;
 use crate::message::convert::row_op;
 use crate::message::{
     Frame, LinkHello, LinkRefusal, Op, Reply, Welcome, WireProvenance, WireRow, WireService,
@@ -47,9 +48,10 @@ impl Links {
         };
         let known = inbound.known();
         if known.is_some_and(|known| known.boot == process.boot) {
-            // Some orphans may be of an earlier process. Then digests tell which rows live.
-            if self.orphans.end(peer.id, turn) {
-                inbound.note_return();
+            // A member that is cut off may get its hello through, and nothing more. Its first frame is awaited.
+            let is_cut_off = self.members.table().peer(peer.id).is_some_and(Member::is_cut_off);
+            if !is_cut_off {
+                self.end_orphans(&peer, &mut inbound, turn);
             }
         } else if let Some(known) = known
             && !self.config.faults.has(Fault::ReusedEpoch)
@@ -72,6 +74,13 @@ impl Links {
         let Process { epoch, boot } = self.members.own_process();
         let welcome = Welcome { resume, epoch, boot };
         Ok((link, peer.id, welcome))
+    }
+
+    /// The process that is followed is back. Some orphans may be of an earlier one: then digests tell which rows live.
+    fn end_orphans(&self, peer: &Peer, inbound: &mut Inbound, turn: &mut Turn<'_>) {
+        if self.orphans.end(peer.id, turn) {
+            inbound.note_return();
+        }
     }
 
     fn check_hello(&self, hello: &LinkHello) -> Result<Arc<Peer>, LinkRefusal> {
@@ -130,7 +139,9 @@ impl Links {
         if inbound.link() != Some(link) {
             return Err(LinkError::Closed);
         }
-        inbound.note_frame(turn.now.mono);
+        if inbound.note_frame(turn.now.mono) {
+            self.end_orphans(&peer, &mut inbound, turn);
+        }
         let is_backlog = {
             let mut arrivals = peer.arrivals.lock();
             arrivals.note_frame(turn.now.mono);

@@ -29,9 +29,7 @@ impl Links {
                 continue;
             }
             let mut inbound = peer.inbound.lock();
-            if now.since(inbound.heard) <= self.recent() {
-                continue; // It has just dialed.
-            }
+            
             if inbound.follows_later_than(process) {
                 continue; // What the relay says is older than what the member has said itself.
             }

@@ -227,8 +227,14 @@ impl Cluster {
     fn with<R>(&mut self, n: usize, call: impl FnOnce(&Engine, &mut Turn<'_>) -> R) -> R {
         let (result, effects) = self.call(n, call);
         self.perform(n, effects);
-        result
-    }
+        // In place of a node, which asks the clients of deregistered rows whether they live.
+        let doubted = self.engine(n).map(|_| self.registry(n).take_deregistered());
+        for (client, _) in doubted.into_iter().flatten() {
+            let registry = self.registry(n).clone();
+            let (_, effects) = self.call(n, |_, turn| registry.confirm_rows(client, turn));
+            self.perform(n, effects);
+        }
+        result }
 
     fn stream(&self, from: usize, to: usize) -> Option<u64> {
         let mut all = self.streams.iter();

@@ -470,8 +470,11 @@ fn a_row_that_a_dead_member_told_only_to_some_is_deregistered_at_any() {
         trio.cut = Some((0, 2));
         trio.register(0, provider, &service(), 1);
         trio.run(ROUND_TRIP);
-        (trio.cut, trio.dead) = (None, Some(0));
-        trio.run(4 * SECOND);
+        // Node 1 would pass the row on as a relay.
+        (trio.cut, trio.dead) = (Some((1, 2)), Some(0));
+        trio.run(2_500);
+        trio.cut = None;
+        trio.run(10 * SECOND);
         assert_eq!([1, 2].map(|n| trio.ports(n, &service())), [vec![1], vec![]]);
         trio.deregister(2, way);
         trio.assert_ports(&[], way);

@@ -104,12 +104,15 @@ impl Survivor {
 }
 
 #[test]
-fn its_snapshot_stays_for_five_minutes_and_then_expires_as_usual() {
+fn its_snapshot_stays_after_five_minutes_too_if_no_other_instance_would_remain() {
     let mut survivor = Survivor::start(Some(snapshot()), ProbeResult::Missed);
     survivor.run(UNHEARD_LIMIT.0 - 2_000);
     assert_eq!((survivor.node.basis(), survivor.read()), (Basis::Copy, Ok(1)));
     survivor.run(35_000);
-    assert_eq!((survivor.node.basis(), survivor.read()), (Basis::Cluster, Ok(0)));
+    assert_eq!((survivor.node.basis(), survivor.read()), (Basis::Cluster, Ok(1)));
+    survivor.probed = ProbeResult::Refused;
+    survivor.run(35_000);
+    assert_eq!(survivor.read(), Ok(0), "members that do not run have no clients");
 }
 
 #[test]
@@ -137,7 +140,7 @@ fn a_dropped_member_does_not_take_over_when_the_others_stop() {
 }
 
 #[test]
-fn deregistrations_of_unknown_rows_are_kept_only_while_members_are_awaited() {
+fn deregistrations_of_unknown_rows_are_kept_unless_no_such_row_can_exist() {
     let mut survivor = Survivor::start(None, ProbeResult::Refused);
     let is_kept = |Survivor { node, now, .. }: &Survivor, name: &str, ip: &str| {
         let target = RowTarget {
@@ -162,7 +165,7 @@ fn deregistrations_of_unknown_rows_are_kept_only_while_members_are_awaited() {
     assert!(is_kept(&survivor, "early", "10.1.0.1"));
     assert!(!is_kept(&survivor, "long", &"x".repeat(1 << 20)));
     survivor.run(60_000);
-    assert!(!is_kept(&survivor, "late", "10.1.0.1"));
+    assert!(is_kept(&survivor, "late", "10.1.0.1"));
 }
 
 #[test]

@@ -15,7 +15,7 @@ use super::Broken;
 use super::invariants::BEATEN_AGAIN;
 use super::network::SETTLED;
 use super::on_time::Leave;
-use super::oracle::Home;
+use super::oracle::{Home, Promise, State};
 use super::world::{Event, World};
 
 pub(super) const N_SERVICES: u64 = 12;
@@ -324,6 +324,13 @@ impl World {
             .collect();
         let rows = instances.clone();
         self.note_takeover(client, n, service, &rows);
+        for row in &rows {
+            let row_id = (service.clone(), row.row_key());
+            let is_same = |p: &Promise| p.instance == *row && matches!(p.state, State::Alive { .. });
+            if !self.oracle.rows.get(&row_id).is_some_and(is_same) {
+                self.healing.forget(&row_id);
+            }
+        }
         let is_whole = self.is_network_settled();
         let done = self.with(n, |node, turn| {
             let done = node

@@ -35,6 +35,13 @@ pub(super) struct Healing {
     versions: BTreeMap<usize, Vec<u64>>,
 }
 
+impl Healing {
+    /// Forgets a row that its client is about to write.
+    pub(super) fn forget(&mut self, row: &Row) {
+        self.right.retain(|right| right.row != *row);
+    }
+}
+
 impl World {
     /// What is right in the lists of all nodes, a moment before the network heals.
     pub(super) fn right_lists(&self) -> Healing {

@@ -220,10 +220,11 @@ impl World {
 
     fn check_rows(&self, rows: &mut BTreeMap<(ServiceKey, RowKey), Promise>, now: u64) -> Result<(), Broken> {
         let ready = self.ready();
-        let all_run = self.all_run();
         // `check_confirmed` holds them to the truth.
         let is_unconfirmed = |(n, node): &(usize, &Node)| node.reports.unconfirmed(self.clock(*n)).is_some();
         let unconfirmed: Vec<bool> = ready.iter().map(is_unconfirmed).collect();
+        // A node without a majority may hold a row that it hides.
+        let all_run = self.all_run() && !unconfirmed.contains(&true);
         // A change of the network begins graces and time-outs anew.
         let changed_at = self.network.changed_at;
         let mut views: Vec<Option<Arc<ServiceView>>> = Vec::new();
