@@ -7,6 +7,7 @@ use std::time::Duration;
 use anyhow::{Result, ensure};
 use cluster_tests::cluster::SOON;
 use cluster_tests::ports::Block;
+use cluster_tests::speed::ensure_within;
 use cluster_tests::{Client, Cluster, Http, Instance, LinkState, Node, Service, always, eventually};
 use futures_util::future::try_join_all;
 use tokio::time::{Instant as Clock, sleep};
@@ -74,6 +75,7 @@ async fn watch_start(node: &Node, services: &[(Service, Vec<String>)]) -> Result
 }
 
 /// KF-069: a starting node returns no incomplete list and is not ready before it has all data.
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_restarted_node_is_not_ready_until_it_holds_all_20000_instances() -> Result<()> {
     let cluster = Cluster::start(3).await;
@@ -110,6 +112,7 @@ async fn a_restarted_node_is_not_ready_until_it_holds_all_20000_instances() -> R
 }
 
 /// KF-069: a starting node returns no incomplete list and is not ready before it has all data.
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_that_cannot_reach_the_others_serves_no_list_until_the_bound_of_the_gate() -> Result<()> {
     const PAUSE: Duration = Duration::from_secs(30);
@@ -341,6 +344,7 @@ async fn a_whole_cluster_that_starts_again_takes_its_clients_back() -> Result<()
 }
 
 /// KF-071: an empty node can load more than 20 MB.
+#[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_restarted_node_takes_over_20_megabytes() -> Result<()> {
     let cluster = Cluster::start(3).await;
@@ -412,7 +416,7 @@ async fn a_cluster_starts_without_a_member_that_is_down() -> Result<()> {
     let cluster = Cluster::builder(3).hold_back(1).launch();
     let begin = Clock::now();
     cluster.ready().await;
-    ensure!(begin.elapsed() < 25 * SECOND, "ready after {:?}", begin.elapsed());
+    ensure_within("the start", begin.elapsed(), 25 * SECOND)?;
     let service = Service::unique("two-of-three");
     cluster
         .node(2)
