@@ -143,7 +143,10 @@ apart(
   },
 );
 
-test('a node says on each page that its lists are unconfirmed, and whom it does not hear @long', async ({ page, user }) => {
+test('a node says on each page that its lists are unconfirmed, and whom it does not hear @long', async ({
+  page,
+  user,
+}) => {
   let hidesSilent = false;
   await page.route(/rollcall\/v1\/nodes\?/, async (route) => {
     const json = await (await route.fetch()).json();

@@ -120,7 +120,8 @@ export const shellMessages = defineMessages({
     reload: '刷新页面',
     minority: '此节点与集群多数节点失联，显示的数据可能已过时。',
     unconfirmed: '此节点未收到多数节点的数据。无心跳的实例仍被保留，实例列表可能包含已失效的实例，或缺少新实例。',
-    unconfirmedHiding: '此节点未收到多数节点的数据。无心跳的实例已被隐藏（服务因此没有实例时除外），实例列表可能不完整。',
+    unconfirmedHiding:
+      '此节点未收到多数节点的数据。无心跳的实例已被隐藏（服务因此没有实例时除外），实例列表可能不完整。',
     unheard: (nodes: string[]) => `未收到以下节点的数据：${nodes.join('、')}。`,
     noLeader: '存储当前没有 Leader，暂时无法修改配置、用户和持久化实例。',
     notFound: '页面不存在',
