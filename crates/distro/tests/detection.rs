@@ -63,7 +63,10 @@ impl Cluster {
             .collect();
         let engine = |at: usize| {
             // No digest is due while a test runs, so none is missed.
-            let config = DistroConfig { verify_interval: Millis::secs(86_400), ..config(addresses[at].clone(), addresses.clone(), FORMAT) };
+            let config = DistroConfig {
+                verify_interval: Millis::secs(86_400),
+                ..config(addresses[at].clone(), addresses.clone(), FORMAT)
+            };
             let now = Now::at(Millis(0), Millis(WALL));
             let registry = Arc::new(Registry::new(MemberId::of(&addresses[at]), 1, 0, now.mono));
             Engine::new(config, registry, at as u64 * 7_919 + 1, now)

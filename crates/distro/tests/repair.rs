@@ -35,7 +35,11 @@ struct Linked {
 
 /// The digest of a member without rows.
 fn no_rows(seq: u64) -> Frame {
-    Frame::Digest { seq: seq.into(), root: 0.into(), absent: Vec::new() }
+    Frame::Digest {
+        seq: seq.into(),
+        root: 0.into(),
+        absent: Vec::new(),
+    }
 }
 
 /// The other member dials: the link, and from where it is to go on.
@@ -73,7 +77,8 @@ impl Linked {
         linked.take(Frame::SnapshotBegin { seq: 0 });
         linked.take(Frame::SnapshotEnd);
         linked.take(no_rows(0));
-        linked }
+        linked
+    }
 
     fn take(&self, frame: Frame) {
         let taken = self.engine.on_frame(self.link, frame, &mut self.engine.turn(NOW));
@@ -177,8 +182,14 @@ fn rows_are_orphans_again_when_a_dead_member_dials_and_dies_before_it_answers_a_
     };
     assert_eq!(orphans_after_ten_silent_seconds().0, 1);
     let (link, _) = dialed(engine);
-    assert_eq!(orphans_after_ten_silent_seconds().0, 1, "a link that brings nothing proves nothing");
-    engine.on_frame(link, no_rows(1), &mut engine.turn(NOW)).expect("the link is in use");
+    assert_eq!(
+        orphans_after_ten_silent_seconds().0,
+        1,
+        "a link that brings nothing proves nothing"
+    );
+    engine
+        .on_frame(link, no_rows(1), &mut engine.turn(NOW))
+        .expect("the link is in use");
     let (n_orphans, now) = orphans_after_ten_silent_seconds();
     assert_eq!(n_orphans, 0);
     engine.inbound_down(link, &mut engine.turn(now));

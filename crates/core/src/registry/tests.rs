@@ -258,7 +258,11 @@ fn a_second_registration_of_a_connection_replaces_the_first() {
         f.publish(client, &[at(2, 2.0)]).is_empty(),
         "an identical registration changes nothing"
     );
-    assert_eq!(f.journal.ops.lock().len(), 4, "publish, publish, withdraw, tombstone");
+    assert_eq!(
+        f.journal.ops.lock().len(),
+        4,
+        "publish, publish, withdraw, tombstone"
+    );
 }
 
 #[test]

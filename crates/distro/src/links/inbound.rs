@@ -55,8 +55,8 @@ pub(crate) struct Inbound {
     has_orphans: bool,
     pub(super) is_ack_due: bool,
     /// No frame has come on the link yet.
- is_unused: bool,
-/// When the last frame came, or the link was taken.
+    is_unused: bool,
+    /// When the last frame came, or the link was taken.
     pub(super) heard: Millis,
     /// Frames that come before this time may be old.
     backlog_until: Millis,
@@ -106,7 +106,8 @@ impl Inbound {
     /// Takes a new link of the process that is followed.
     pub(super) fn open(&mut self, link: LinkId, process: Process, now: Millis) {
         self.known = Some(process);
-        self.link = Some(link); self.is_unused = true;
+        self.link = Some(link);
+        self.is_unused = true;
         self.cold = ColdStart::Reading;
         self.heard = now;
         self.backlog_until = now + BACKLOG;
@@ -115,13 +116,15 @@ impl Inbound {
     }
 
     /// Notes that a frame has come. Returns true for the first one of the link.
- pub(super) fn note_frame(&mut self, now: Millis) -> bool {
+    pub(super) fn note_frame(&mut self, now: Millis) -> bool {
         if now.since(self.heard) > STANDSTILL {
             self.backlog_until = now + BACKLOG;
         }
-        self.heard = now; std::mem::take(&mut self.is_unused) }
+        self.heard = now;
+        std::mem::take(&mut self.is_unused)
+    }
 
- /// How the beats in the last frame were heard.
+    /// How the beats in the last frame were heard.
     pub(super) fn beats_heard(&self) -> Heard {
         match self.heard < self.backlog_until {
             true => Heard::Delayed,

@@ -29,7 +29,7 @@ impl Links {
                 continue;
             }
             let mut inbound = peer.inbound.lock();
-            
+
             if inbound.follows_later_than(process) {
                 continue; // What the relay says is older than what the member has said itself.
             }

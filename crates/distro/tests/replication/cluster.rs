@@ -230,11 +230,12 @@ impl Cluster {
         // In place of a node, which asks the clients of deregistered rows whether they live.
         let doubted = self.engine(n).map(|_| self.registry(n).take_deregistered());
         for (client, _) in doubted.into_iter().flatten() {
-            let registry = self.registry(n).clone();
+            let registry = self.slots[n].process.as_ref().expect("a process").1.clone();
             let (_, effects) = self.call(n, |_, turn| registry.confirm_rows(client, turn));
             self.perform(n, effects);
         }
-        result }
+        result
+    }
 
     fn stream(&self, from: usize, to: usize) -> Option<u64> {
         let mut all = self.streams.iter();

@@ -27,8 +27,8 @@ fn member_of(members: &[&str]) -> Alone {
     let mut config = NodeConfig::new("10.0.0.1:8848", members, 1);
     config.gate_limit = Millis(0);
     config.expiry_brake = 0;
-// The tests play the other member, and send no digests.
- config.verify_interval = Millis::secs(3_600);
+    // The tests play the other member, and send no digests.
+    config.verify_interval = Millis::secs(3_600);
     Alone::of(config)
 }
 
