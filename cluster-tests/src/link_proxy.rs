@@ -6,17 +6,19 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use anyhow::{Result, bail};
+use futures_util::FutureExt;
 use parking_lot::Mutex;
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::io::{AsyncReadExt, AsyncWriteExt, Interest};
 use tokio::net::tcp::{ReadHalf, WriteHalf};
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::runtime::{Builder, Handle, Runtime};
 use tokio::sync::watch;
+use tokio::task::unconstrained;
 use tokio::time::{Instant, sleep, sleep_until};
 
 use crate::ports::Block;
@@ -93,6 +95,14 @@ impl Links {
         self.proxies[&(b, a)].set_round_trip(time);
     }
 
+    /// Lets a connection never arrive that is begun and given up while its link is paused, as when packets are lost.
+    /// Otherwise each attempt of a long pause arrives at its end, as at a process that was frozen.
+    pub fn lose_abandoned_connections(&self) {
+        for proxy in self.proxies.values() {
+            proxy.traffic.loses_abandoned.store(true, Ordering::Relaxed);
+        }
+    }
+
     /// Opens all links.
     pub fn heal(&self) {
         for proxy in self.proxies.values() {
@@ -115,6 +125,7 @@ struct Traffic {
     there: AtomicU64,
     back: AtomicU64,
     round_trip: Mutex<Duration>,
+    loses_abandoned: AtomicBool,
 }
 
 /// A TCP proxy with a switch.
@@ -224,7 +235,8 @@ async fn serve(
     mut state: watch::Receiver<LinkState>,
     traffic: Arc<Traffic>,
 ) -> Result<()> {
-    if until_open(&mut state).await.is_err() {
+    let may_be_lost = *state.borrow() == LinkState::Paused && traffic.loses_abandoned.load(Ordering::Relaxed);
+    if until_open(&mut state).await.is_err() || (may_be_lost && is_abandoned(&dialler)) {
         return reset(&dialler);
     }
     let handshake = *traffic.round_trip.lock();
@@ -259,6 +271,12 @@ async fn serve(
         reset(&acceptor)?;
     }
     Ok(())
+}
+
+/// True when the other end has closed the connection, whatever it has sent before.
+fn is_abandoned(stream: &TcpStream) -> bool {
+    let ready = unconstrained(stream.ready(Interest::READABLE)).now_or_never();
+    ready.is_some_and(|ready| ready.is_ok_and(|ready| ready.is_read_closed()))
 }
 
 /// Makes the connection end by a reset instead of an orderly close, as a broken cable does.

@@ -69,6 +69,7 @@ impl Stage {
     pub(super) async fn start(findings: &Arc<Findings>) -> Stage {
         let cluster = Cluster::builder(N_NODES.into()).proxied().start().await;
         cluster.all_vote().await;
+        cluster.links().lose_abandoned_connections();
         Stage {
             tasks: JoinSet::new(),
             connected: Vec::new(),
