@@ -14,7 +14,7 @@ use rollcall_core::{Millis, Registry};
 use crate::config::DistroConfig;
 use crate::faults::Fault;
 use crate::life::{Basis, Life};
-use crate::links::peers::Peers;
+use crate::links::peers::{Peer, Peers};
 use crate::members::Members;
 use crate::members::member::Member;
 use crate::members::sides::Sides;
@@ -30,7 +30,10 @@ const SILENT_PERIODS: u64 = 5;
 const LAST_MEMBERS_WAIT: Millis = Millis::secs(10);
 
 /// Longest time for which the backlog of one member waits for those of the others. That is enough for a broken link to come up.
+/// A backlog that has begun to arrive gets twice as long.
 const BACKLOG_WAIT: Millis = Millis::secs(2);
+/// Time between two looks at the backlogs that are awaited.
+const BACKLOG_LOOK: Millis = Millis(100);
 
 /// Decides whether the lists of this member are confirmed.
 pub(crate) struct Hearing {
@@ -124,15 +127,19 @@ impl Hearing {
         // A member that starts may be about to find itself in a minority.
         let orphans_due = self.orphans.step(is_new && !self.is_in_step(&members, now), turn);
         turn.defers = false;
-        let shown_due = self.show_backlogs(!with_backlog.is_empty(), turn);
+        let shown_due = self.show_backlogs(&with_backlog, turn);
         orphans_due.into_iter().chain(shown_due).min()
     }
 
     /// Shows readers what backlogs have changed, once all have come or have been awaited for long enough. Returns when to go on.
-    fn show_backlogs(&self, is_any_missing: bool, turn: &mut Turn<'_>) -> Option<Millis> {
-        let due = self.registry.deferred_since()? + BACKLOG_WAIT;
-        if is_any_missing && turn.now.mono < due {
-            return Some(due);
+    fn show_backlogs(&self, with_backlog: &[Arc<Peer>], turn: &mut Turn<'_>) -> Option<Millis> {
+        let (now, since) = (turn.now.mono, self.registry.deferred_since()?);
+        let wait = |peer: &Arc<Peer>| match peer.arrivals.lock().sends_backlog(now) {
+            true => BACKLOG_WAIT + BACKLOG_WAIT,
+            false => BACKLOG_WAIT,
+        };
+        if with_backlog.iter().any(|peer| now < since + wait(peer)) {
+            return Some(now + BACKLOG_LOOK);
         }
         self.registry.show_deferred(self.config.rows_at_a_time, turn);
         self.registry.deferred_since().map(|_| turn.now.mono)

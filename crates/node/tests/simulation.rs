@@ -44,10 +44,10 @@ const PARTITIONED_FAILED_ONCE: &[u64] = &[
 const DEFAULT_PARTITIONED: u64 = 27;
 
 /// The same, of seeds with a long partition.
-const LONG_FAILED_ONCE: &[u64] = &[1, 3, 7];
+const LONG_FAILED_ONCE: &[u64] = &[1, 3, 7, 19];
 const DEFAULT_LONG: u64 = 0;
 /// The same, of seeds in which nodes cannot be dialled.
-const FILTERED_FAILED_ONCE: &[u64] = &[];
+const FILTERED_FAILED_ONCE: &[u64] = &[43];
 const DEFAULT_FILTERED: u64 = 8;
 /// The same, of seeds in which all nodes lose power.
 const DARK_FAILED_ONCE: &[u64] = &[

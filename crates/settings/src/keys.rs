@@ -424,7 +424,7 @@ keys! {
         "number of changes kept for members that are behind. Digests repair members that are further behind",
         |text: &str| number(text, 16, 1 << 26).map(|n| n as usize);
     tombstone_life, "time", "2m",
-        "time for which the removal of an HTTP instance is remembered. Above `verify_interval`",
+        "time for which the removal of an instance is remembered; at least an hour while a member is cut off. Above `verify_interval`",
         positive_time;
     replicate_wait, "time", "20ms",
         "longest time that an HTTP write waits until a second member has the change. Below 500ms",

@@ -148,7 +148,10 @@ impl Service {
         self.held.swap(None).map(|held| held.until)
     }
 
-    /// The current list.
+    /// The number of removals that the service remembers.
+ pub fn n_tombstones(&self) -> usize { self.rows.lock().tombstones.len() }
+
+/// The current list.
     pub fn view(&self) -> Arc<ServiceView> {
         self.view.load_full()
     }

@@ -45,7 +45,9 @@ impl Tombstones {
         self.of_instances.is_empty() && self.of_overrides.is_empty()
     }
 
-    pub(crate) fn get(&self, kind: VersionedKind, row: &RowKey) -> Option<&Tombstone> {
+    pub(crate) fn len(&self) -> usize { self.of_instances.len() + self.of_overrides.len() }
+
+pub(crate) fn get(&self, kind: VersionedKind, row: &RowKey) -> Option<&Tombstone> {
         match kind {
             VersionedKind::Override => self.of_overrides.get(row),
             _ if self.of_instances.is_empty() => None,

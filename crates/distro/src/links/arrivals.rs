@@ -5,6 +5,9 @@ use rollcall_core::{MemberId, Millis};
 /// Time without a frame after which a member has a backlog: what it has written meanwhile. A digest comes each second.
 const AWAY: Millis = Millis::secs(3);
 
+/// Time in which the frames arrive that a link has held during a cut. Old digests are among them.
+const RESENT: Millis = Millis(300);
+
 /// The last arrivals of one member's data.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Arrivals {
@@ -16,6 +19,8 @@ pub(crate) struct Arrivals {
     relayed: Option<Relayed>,
     /// The member was away, and no digest has agreed since.
     is_returning: bool,
+    /// Frames that come before this time may have waited in the link.
+    resent_until: Millis,
 }
 
 /// The answer of a member that has compared its rows with those of the silent one a moment ago.
@@ -29,8 +34,11 @@ struct Relayed {
 
 impl Arrivals {
     /// Notes a frame of the member's own link. What relays say from now on may be older.
-    pub(super) fn note_frame(&mut self, now: Millis) {
-        self.is_returning = self.has_backlog(now);
+    pub(super) fn note_frame(&mut self, is_new_link: bool, now: Millis) {
+        if !self.has_link_spoken(now, AWAY) {
+            self.is_returning = true;
+            self.resent_until = if is_new_link { now } else { now + RESENT };
+        }
         self.direct = Some(now);
         self.relayed = None;
     }
@@ -42,7 +50,12 @@ impl Arrivals {
 
     /// True while the member is away, or sends what it has written meanwhile.
     pub(crate) fn has_backlog(&self, now: Millis) -> bool {
-        self.is_returning || !self.has_link_spoken(now, AWAY)
+        self.sends_backlog(now) || !self.has_link_spoken(now, AWAY)
+    }
+
+    /// True while the member sends what it has written while it was away.
+    pub(crate) fn sends_backlog(&self, now: Millis) -> bool {
+        (self.is_returning && self.has_link_spoken(now, AWAY)) || now < self.resent_until
     }
 
     /// True when a frame of the member's own link came within this time.

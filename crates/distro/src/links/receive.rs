@@ -139,12 +139,13 @@ impl Links {
         if inbound.link() != Some(link) {
             return Err(LinkError::Closed);
         }
-        if inbound.note_frame(turn.now.mono) {
+        let is_new_link = inbound.note_frame(turn.now.mono);
+        if is_new_link {
             self.end_orphans(&peer, &mut inbound, turn);
         }
         let is_backlog = {
             let mut arrivals = peer.arrivals.lock();
-            arrivals.note_frame(turn.now.mono);
+            arrivals.note_frame(is_new_link, turn.now.mono);
             arrivals.has_backlog(turn.now.mono)
         };
         if let Frame::Beats {

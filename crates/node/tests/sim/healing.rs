@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use rollcall_core::Instance;
+use rollcall_core::registry::RowHolder;
 use rollcall_node::Node;
 
 use super::Broken;
@@ -13,8 +14,8 @@ use super::world::World;
 
 /// All that a healing brings about has happened within this time.
 const HEALING: u64 = 20_000;
-/// The former node of a client that has moved keeps its row for so long at most.
-const LEFT_BEHIND: u64 = 60_000;
+/// A shorter cut is a delay: what it has held up arrives one change after the other.
+const DELAY: u64 = 3_500;
 
 /// What was right at a node when the network became whole.
 #[derive(Debug)]
@@ -83,14 +84,18 @@ impl World {
         is_ordered && promise.shown_by.contains(&n) && (self.must_keep(n) || is_on_this_side)
     }
 
-    /// A client that dies says nothing. So a node beyond the cut cannot know that it is dead, if the client has sent its beats
-    /// there, or has just come from there.
+    /// A client that dies says nothing. So nobody can know of its death while it is awaited where it has sent its beats, or by
+    /// the node that it has left.
     fn must_stay_away(&self, row: &Row, promise: &Promise) -> bool {
-        let has_one_home = matches!(promise.home, Home::Connection(_))
-            && promise
-                .moved_at
-                .is_none_or(|at| at + LEFT_BEHIND < self.network.changed_at);
-        self.knowledge.deregistered.contains_key(row) || has_one_home
+        let is_awaited = |node: &Node| {
+            let registry = node.registry();
+            let is_own = |holder: &RowHolder| holder.client.origin == registry.me();
+            registry.holders(&row.0, &row.1).iter().any(is_own)
+        };
+        let mut nodes = self.slots.iter().filter_map(|slot| slot.node.as_ref());
+        let is_closed = matches!(promise.home, Home::Connection(_)) && !nodes.any(is_awaited);
+        self.network.is_steady_for(DELAY, self.now)
+            && (self.knowledge.deregistered.contains_key(row) || is_closed)
     }
 
     /// Checks a node whose lists may have changed.

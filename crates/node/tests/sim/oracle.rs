@@ -14,8 +14,7 @@ pub(super) struct Promise {
     pub(super) home: Home,
     /// Since when it lives there in this version.
     pub(super) home_since: u64,
-    /// When its client last came from another node.
-    pub(super) moved_at: Option<u64>,
+
     pub(super) state: State,
     /// It was last written while the network was cut, by a client that turns to both sides: their clocks differ, so
     /// that an older write of the other side may win over it. Or a loss of power has left an earlier version of it, or the
@@ -130,7 +129,7 @@ impl Oracle {
             instance: instance.clone(),
             home: Home::Anywhere,
             home_since: 0,
-            moved_at: None,
+
             is_contested: false,
             doubtful_until: 0,
             state,
@@ -162,9 +161,7 @@ impl Oracle {
                 .push(format!("{service} {:?} at {now}", instance.row_key()));
         }
         let key = (service.clone(), instance.row_key());
-        if let Some(promise) = self.rows.get_mut(&key).filter(|promise| promise.home != home) {
-            promise.moved_at = Some(now);
-        }
+
         let is_same = self
             .rows
             .get(&key)
