@@ -10,7 +10,7 @@ use std::sync::Arc;
 use rollcall_core::{MemberId, Metrics, Millis, Now, Registry};
 use rollcall_distro::codec::{FORMAT, encode};
 use rollcall_distro::message::Probe;
-use rollcall_distro::{Death, DistroConfig, Effect, Engine, MemberState, ProbeResult, Report, Turn};
+use rollcall_distro::{Death, DistroConfig, Effect, Engine, MemberState, ProbeResult, Report, Turn, UNHEARD_LIMIT};
 use smol_str::SmolStr;
 
 use common::config;
@@ -104,6 +104,13 @@ impl Cluster {
         cluster.run_until(5_000);
         cluster.deaths.clear();
         cluster.backs.clear();
+        cluster
+    }
+
+    /// Three members that no longer wait for each other's data, and so own services.
+    fn serving_three() -> Self {
+        let mut cluster = Cluster::new(3);
+        cluster.run_until(UNHEARD_LIMIT.0 + 15_000);
         cluster
     }
 
@@ -342,8 +349,7 @@ fn lost_messages_and_a_short_pause_kill_nobody() {
 #[test]
 fn a_member_that_others_reach_is_not_dead_whatever_happens_on_the_way_from_here() {
     for cut in [vec![(0, 1)], vec![(1, 0)], vec![(0, 1), (1, 0)]] {
-        let mut cluster = Cluster::new(3);
-        cluster.cuts = cut;
+        let mut cluster = Cluster::serving_three(); cluster.cuts = cut;
         cluster.run_until(cluster.now + 30_000);
         assert_eq!(cluster.deaths, []);
         assert_eq!(cluster.state(0, 1), MemberState::Suspicious);
@@ -362,9 +368,7 @@ fn a_member_that_others_reach_is_not_dead_whatever_happens_on_the_way_from_here(
 
 #[test]
 fn one_members_refusal_is_not_believed_of_a_member_that_others_reach() {
-    let mut cluster = Cluster::new(3);
-    for _ in 0..10 {
-        let refused = Event::Done(0, 1, ProbeResult::Refused);
+    let mut cluster = Cluster::serving_three(); for _ in 0..10 { let refused = Event::Done(0, 1, ProbeResult::Refused);
         cluster.at(cluster.now + 500, refused);
         cluster.run_until(cluster.now + 1_000);
     }

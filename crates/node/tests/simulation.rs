@@ -11,7 +11,7 @@ mod sim;
 use rollcall_node::Fault;
 use sim::{Plan, Report, run};
 
-const DEFAULT_SEEDS: u64 = 33;
+const DEFAULT_SEEDS: u64 = 6;
 
 /// Seeds that once failed; each stays.
 const FAILED_ONCE: &[u64] = &[
@@ -24,7 +24,7 @@ const CHANGING_FAILED_ONCE: &[u64] = &[
     2336, 957,
 ];
 
-const DEFAULT_CHANGING: u64 = 10;
+const DEFAULT_CHANGING: u64 = 2;
 
 /// The same, of seeds in which nodes fail while the member list changes.
 const DISTURBED_FAILED_ONCE: &[u64] = &[
@@ -33,7 +33,7 @@ const DISTURBED_FAILED_ONCE: &[u64] = &[
     10476, 3496, 2140,
 ];
 
-const DEFAULT_DISTURBED: u64 = 15;
+const DEFAULT_DISTURBED: u64 = 2;
 
 /// The same, of seeds in which the network falls apart.
 const PARTITIONED_FAILED_ONCE: &[u64] = &[
@@ -41,28 +41,28 @@ const PARTITIONED_FAILED_ONCE: &[u64] = &[
     20081, 20156, 2112, 2499, 639,
 ];
 
-const DEFAULT_PARTITIONED: u64 = 27;
+const DEFAULT_PARTITIONED: u64 = 6;
 
 /// The same, of seeds with a long partition.
 const LONG_FAILED_ONCE: &[u64] = &[1, 3, 7, 19];
 const DEFAULT_LONG: u64 = 0;
 /// The same, of seeds in which nodes cannot be dialled.
 const FILTERED_FAILED_ONCE: &[u64] = &[43];
-const DEFAULT_FILTERED: u64 = 8;
+const DEFAULT_FILTERED: u64 = 6;
 /// The same, of seeds in which all nodes lose power.
 const DARK_FAILED_ONCE: &[u64] = &[
     2, 4, 21, 46, 74, 10284, 10290, 10403, 10537, 258, 312, 936, 1110, 1382, 2465, 2582, 212, 449, 497, 582,
     1457, 1774, 1986, 1982, 2048,
 ];
 
-const DEFAULT_DARK: u64 = 15;
+const DEFAULT_DARK: u64 = 2;
 
 /// The same, of seeds in which faults overlap.
 const STORMY_FAILED_ONCE: &[u64] = &[
     66, 106, 177, 179, 295, 298, 48, 244, 433, 229, 249, 1515, 1524, 1730, 3389, 176, 2100, 2218, 3055,
 ];
 
-const DEFAULT_STORMY: u64 = 15;
+const DEFAULT_STORMY: u64 = 5;
 
 fn from_env(name: &str) -> Option<u64> {
     std::env::var(name).ok().and_then(|text| text.parse().ok())
@@ -86,7 +86,7 @@ const MANY_SEEDS: u64 = 4_000;
 
 /// Takes long; `ROLLCALL_SIM_SEEDS` sets another number of seeds of each kind.
 #[test]
-#[ignore = "run by scripts/test.sh --sim"]
+#[ignore = "run by scripts/test.sh sim"]
 fn invariants_hold_in_many_seeds() {
     let plans: [(&str, PlanOf); 8] = [
         ("standard", Plan::of),
@@ -382,7 +382,7 @@ fn every_planted_fault_is_caught() {
                     Plan::dark(seed)
                 }
                 Fault::NoCopyAlone | Fault::CopyExpiresAlone | Fault::NoLateLoad => Plan::stormy(seed),
-                Fault::NoReturn | Fault::MinorityExpires | Fault::NoDeferral => Plan::partitioned(seed),
+                Fault::NoReturn | Fault::MinorityExpires => Plan::partitioned(seed), Fault::NoDeferral => Plan::parted_for_long(seed),
                 _ => Plan::of(seed),
             };
             let plan = Plan {

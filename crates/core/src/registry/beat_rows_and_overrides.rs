@@ -115,7 +115,9 @@ impl Registry {
         taken: Option<u64>,
         turn: &mut Turn<'_>,
     ) -> Result<(), Unwritten> {
-        if !self.is_listed(service) { return Err(Unwritten::NoService); }
+        if !self.is_listed(service) {
+            return Err(Unwritten::NoService);
+        }
         let key = self.target(service, address).ok_or(Unwritten::NoRow)?;
         let hash = key.stable_hash(service);
         self.edit_existing(service, turn, |edit| {

@@ -149,9 +149,11 @@ impl Service {
     }
 
     /// The number of removals that the service remembers.
- pub fn n_tombstones(&self) -> usize { self.rows.lock().tombstones.len() }
+    pub fn n_tombstones(&self) -> usize {
+        self.rows.lock().tombstones.len()
+    }
 
-/// The current list.
+    /// The current list.
     pub fn view(&self) -> Arc<ServiceView> {
         self.view.load_full()
     }

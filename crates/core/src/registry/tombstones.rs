@@ -45,9 +45,11 @@ impl Tombstones {
         self.of_instances.is_empty() && self.of_overrides.is_empty()
     }
 
-    pub(crate) fn len(&self) -> usize { self.of_instances.len() + self.of_overrides.len() }
+    pub(crate) fn len(&self) -> usize {
+        self.of_instances.len() + self.of_overrides.len()
+    }
 
-pub(crate) fn get(&self, kind: VersionedKind, row: &RowKey) -> Option<&Tombstone> {
+    pub(crate) fn get(&self, kind: VersionedKind, row: &RowKey) -> Option<&Tombstone> {
         match kind {
             VersionedKind::Override => self.of_overrides.get(row),
             _ if self.of_instances.is_empty() => None,
@@ -97,9 +99,11 @@ pub(crate) fn get(&self, kind: VersionedKind, row: &RowKey) -> Option<&Tombstone
     /// The bytes that count for the budget: those at the last call, and those of now. `n_name_bytes`: the size of the
     /// service's name.
     pub(crate) fn recount(&mut self, n_name_bytes: usize) -> (usize, usize) {
+        // A full table doubles with the next tombstone.
+        let growth = if self.of_instances.len() == self.of_instances.capacity() { 2 } else { 1 };
         let n_bytes = match self.of_instances.allocation_size() {
             0 => 0,
-            table => table + self.n_text_bytes + SERVICE_BYTES + n_name_bytes,
+            table => table * growth + self.n_text_bytes + SERVICE_BYTES + n_name_bytes,
         };
         (std::mem::replace(&mut self.n_counted, n_bytes), n_bytes)
     }

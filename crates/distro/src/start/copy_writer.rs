@@ -142,7 +142,10 @@ impl CopyWriter {
         let former = self.progress.lock().last.take();
         let changed = former.and_then(|former| self.registry.changed_since(&former.changes));
         let n_rows = match &changed {
-            Some(changed) => changed.iter().map(|service| service.view().len() + service.n_tombstones()).sum(),
+            Some(changed) => changed
+                .iter()
+                .map(|service| service.view().len() + service.n_tombstones())
+                .sum(),
             None => self.registry.n_rows(),
         };
         let for_rows = Millis((n_rows * 1000 / ROWS_A_SECOND) as u64).min(LONGEST_REST);

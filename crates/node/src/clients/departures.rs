@@ -261,12 +261,14 @@ impl Departures {
     /// long ago, and may have deregistered there.
     pub(crate) fn let_all_go(&self, turn: &mut Turn<'_>) {
         let staying = std::mem::take(&mut self.staying.lock().clients);
-        let clients = staying
-            .into_iter()
-            .map(|departed| (departed.client, departed.ending));
-        self.leaving.lock().extend(clients);
+        let leaving = std::mem::take(&mut *self.leaving.lock());
+        let staying = staying.into_iter().map(|departed| (departed.client, departed.ending));
         // Remove all rows now, before other members get them. This node serves nobody yet, so the work may take long.
-        self.remove_some(usize::MAX, turn);
+        for (client, Ending { cause, by }) in leaving.into_iter().chain(staying) {
+            let outer = std::mem::replace(&mut turn.by, by);
+            self.base.registry.close_client(client, cause, turn);
+            turn.by = outer;
+        }
     }
 
     /// Removes clients until about `limit` rows are gone, at least one client. All rows of a client go together,

@@ -181,6 +181,22 @@ fn a_node_that_returns_shortens_no_list() {
 }
 
 #[test]
+fn nobody_sees_the_steps_of_a_backlog() {
+    let mut script = five();
+    script.cut_off(&[3]);
+    script.register(2, 0, 0);
+    // So many ends of connections that the backlog takes several frames.
+    for _ in 0..20 {
+        script.register(4, 0, 1);
+        script.run(1);
+    }
+    script.deregister(2, 0);
+    script.heal();
+    script.run(5);
+    script.assert_everywhere(0, &[0, 1, HTTP]);
+}
+
+#[test]
 fn a_node_that_has_restarted_in_a_cut_drops_what_has_left_meanwhile() {
     let mut script = five();
     script.register(2, 1, 0);
