@@ -10,7 +10,9 @@ use std::sync::Arc;
 use rollcall_core::{MemberId, Metrics, Millis, Now, Registry};
 use rollcall_distro::codec::{FORMAT, encode};
 use rollcall_distro::message::Probe;
-use rollcall_distro::{Death, DistroConfig, Effect, Engine, MemberState, ProbeResult, Report, Turn, UNHEARD_LIMIT};
+use rollcall_distro::{
+    Death, DistroConfig, Effect, Engine, MemberState, ProbeResult, Report, Turn, UNHEARD_LIMIT,
+};
 use smol_str::SmolStr;
 
 use common::config;
@@ -349,7 +351,8 @@ fn lost_messages_and_a_short_pause_kill_nobody() {
 #[test]
 fn a_member_that_others_reach_is_not_dead_whatever_happens_on_the_way_from_here() {
     for cut in [vec![(0, 1)], vec![(1, 0)], vec![(0, 1), (1, 0)]] {
-        let mut cluster = Cluster::serving_three(); cluster.cuts = cut;
+        let mut cluster = Cluster::serving_three();
+        cluster.cuts = cut;
         cluster.run_until(cluster.now + 30_000);
         assert_eq!(cluster.deaths, []);
         assert_eq!(cluster.state(0, 1), MemberState::Suspicious);
@@ -368,7 +371,9 @@ fn a_member_that_others_reach_is_not_dead_whatever_happens_on_the_way_from_here(
 
 #[test]
 fn one_members_refusal_is_not_believed_of_a_member_that_others_reach() {
-    let mut cluster = Cluster::serving_three(); for _ in 0..10 { let refused = Event::Done(0, 1, ProbeResult::Refused);
+    let mut cluster = Cluster::serving_three();
+    for _ in 0..10 {
+        let refused = Event::Done(0, 1, ProbeResult::Refused);
         cluster.at(cluster.now + 500, refused);
         cluster.run_until(cluster.now + 1_000);
     }

@@ -382,7 +382,8 @@ fn every_planted_fault_is_caught() {
                     Plan::dark(seed)
                 }
                 Fault::NoCopyAlone | Fault::CopyExpiresAlone | Fault::NoLateLoad => Plan::stormy(seed),
-                Fault::NoReturn | Fault::MinorityExpires => Plan::partitioned(seed), Fault::NoDeferral => Plan::parted_for_long(seed),
+                Fault::NoReturn | Fault::MinorityExpires => Plan::partitioned(seed),
+                Fault::NoDeferral => Plan::parted_for_long(seed),
                 _ => Plan::of(seed),
             };
             let plan = Plan {

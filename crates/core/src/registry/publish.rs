@@ -13,7 +13,7 @@ use crate::registry::client_id::ClientId;
 use crate::registry::clients::{Published, RowHashes};
 use crate::registry::digest::{connection_row_id, contribution};
 use crate::registry::edit::Edit;
-use crate::registry::operation::{RowOp, VersionedValue};
+use crate::registry::operation::RowOp;
 use crate::registry::row::{Publication, Publisher};
 use crate::registry::state::Registry;
 use crate::registry::turn::Turn;
@@ -368,7 +368,7 @@ impl Registry {
         if is_shared {
             return Some(key);
         }
-        self.write_newest(edit, &key, VersionedValue::NoBeat { expired: false });
+        self.bury(edit, key);
         None
     }
 

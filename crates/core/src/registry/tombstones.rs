@@ -100,7 +100,11 @@ impl Tombstones {
     /// service's name.
     pub(crate) fn recount(&mut self, n_name_bytes: usize) -> (usize, usize) {
         // A full table doubles with the next tombstone.
-        let growth = if self.of_instances.len() == self.of_instances.capacity() { 2 } else { 1 };
+        let growth = if self.of_instances.len() == self.of_instances.capacity() {
+            2
+        } else {
+            1
+        };
         let n_bytes = match self.of_instances.allocation_size() {
             0 => 0,
             table => table * growth + self.n_text_bytes + SERVICE_BYTES + n_name_bytes,

@@ -262,7 +262,9 @@ impl Departures {
     pub(crate) fn let_all_go(&self, turn: &mut Turn<'_>) {
         let staying = std::mem::take(&mut self.staying.lock().clients);
         let leaving = std::mem::take(&mut *self.leaving.lock());
-        let staying = staying.into_iter().map(|departed| (departed.client, departed.ending));
+        let staying = staying
+            .into_iter()
+            .map(|departed| (departed.client, departed.ending));
         // Remove all rows now, before other members get them. This node serves nobody yet, so the work may take long.
         for (client, Ending { cause, by }) in leaving.into_iter().chain(staying) {
             let outer = std::mem::replace(&mut turn.by, by);
