@@ -121,14 +121,7 @@ impl Store {
             let raft = raft.map_err(|error| OpenError::Raft(error.to_string()))?;
             replication.state.note_started();
             info!(id = format!("{:016x}", identity.id()), dir = %settings.dir.display(), "store");
-            // The list may have changed while the files were opened.
-            self.0.listed.send_if_modified(|listed| {
-                let is_unset = listed.members.is_empty();
-                if is_unset {
-                    *listed = settings.listed;
-                }
-                is_unset
-            });
+            self.set_first_listed(settings.listed);
             let group = Arc::new(Group::new(
                 (settings.address, self.0.listed.clone()),
                 (identity, raft, log),
@@ -179,6 +172,17 @@ impl Store {
             }));
             set.map_err(|_| OpenError::Raft("it runs already".into()))
         })
+    }
+
+    /// Takes the list of the settings, unless a newer one has come while the files were opened.
+    fn set_first_listed(&self, first: Listed) {
+        self.0.listed.send_if_modified(|listed| {
+            let is_unset = listed.members.is_empty();
+            if is_unset {
+                *listed = first;
+            }
+            is_unset
+        });
     }
 
     /// Completes when the store has stopped by itself, for good. Then the node must stop to serve, because its data get

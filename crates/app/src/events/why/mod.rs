@@ -112,12 +112,11 @@ pub async fn explain(app: &Application, sender: &Sender, query: WhyQuery) -> Res
     });
     let (mut items, total, services, refusals) = explaining.await;
     fetched::add(app, sender, &mut items).await;
-    let similar = similar(app, sender, &subject, &services).await;
     Ok(Explanation {
         items,
         total,
+        similar: similar(app, sender, &subject, &services).await,
         services,
-        similar,
         refusals,
         unconfirmed: nodes::unconfirmed(app),
         missing: found.missing,
