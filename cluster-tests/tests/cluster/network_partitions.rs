@@ -5,7 +5,7 @@ use std::time::Duration;
 use anyhow::{Result, ensure};
 use cluster_tests::cluster::SOON;
 use cluster_tests::speed::ensure_within;
-use cluster_tests::{BeatingInstance, Cluster, Instance, LinkState, Service, eventually};
+use cluster_tests::{BeatingInstance, Cluster, Instance, LinkState, Service, always, eventually};
 
 /// After a cut all nodes must have the same data within 5 s. This is twice that time, for a busy machine.
 const HEALED: Duration = Duration::from_secs(10);
@@ -160,14 +160,15 @@ async fn an_instance_that_beats_on_one_side_is_on_both_after_healing() -> Result
 
     cluster.links().set_around(2, LinkState::Paused);
 
-    for (http, service) in [(&here, &cut_off), (&there, &staying)] {
-        eventually(
-            "the side without beats removes the instance",
-            2 * SOON,
-            || async { http.list(service).await?.expect(&[""; 0]) },
-        )
-        .await;
-    }
+    eventually("the majority removes the silent instance", 2 * SOON, || async {
+        here.list(&cut_off).await?.expect(&[""; 0])
+    })
+    .await;
+    // Its silence may have made it unhealthy before the node noticed the cut.
+    always("the smaller side keeps the silent instance", SOON / 2, || async {
+        there.list(&staying).await?.expect(&["10.11.0.5:80"])
+    })
+    .await;
     for (http, service) in [(&there, &cut_off), (&here, &staying)] {
         ensure!(
             http.list(service).await?.at("10.11.0.5:80")?.healthy,
