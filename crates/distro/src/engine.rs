@@ -5,6 +5,7 @@
 //!
 //! ```text
 //! engine   what happens when members come, go, die or answer again
+//! hearing  whether the lists are confirmed
 //! links    what flows between two members
 //! start    when this member may serve
 //! orphans  rows of members that do not live
@@ -18,14 +19,16 @@ pub(crate) mod changes;
 
 use std::sync::Arc;
 
-use rollcall_core::events::Provenance;
+use rollcall_core::events::{Cause, Provenance};
 use rollcall_core::expiry::silence::Silence;
+use rollcall_core::registry::ClientId;
 use rollcall_core::{MemberId, Metrics, Millis, Now, Registry, RowKey, ServiceKey};
 use smol_str::SmolStr;
 
 use crate::codec::OLDEST_FORMAT;
 use crate::config::DistroConfig;
 use crate::disk_format::CopyPart;
+use crate::hearing::Hearing;
 use crate::life::{Basis, Stage};
 use crate::links::inbound::LinkId;
 use crate::links::peers::Peers;
@@ -53,6 +56,7 @@ pub struct Engine {
     copies: Arc<Copies>,
     copy_writer: CopyWriter,
     unheard: Arc<Unheard>,
+    hearing: Hearing,
     start: Arc<Start>,
     links: Links,
 }
@@ -89,6 +93,7 @@ impl Engine {
                 orphans.clone(),
                 start.clone(),
             ),
+            hearing: Hearing::new(&this, members.clone(), peers.clone(), orphans.clone()),
             copy_writer: CopyWriter::new(&this, members.clone(), unheard.clone()),
             this,
             members,
@@ -112,11 +117,9 @@ impl Engine {
         self.carry_out(false, turn);
         self.copies.tick(turn.now.mono);
         self.unheard.tick(turn);
+        let hearing_due = self.hearing.tick(turn);
         let mut next = self.members.table().plan_tick();
-        for due in [self.links.tick(turn), self.orphans.step(turn)]
-            .into_iter()
-            .flatten()
-        {
+        for due in [self.links.tick(turn), hearing_due].into_iter().flatten() {
             next = next.min(due);
         }
         self.start.step(turn);
@@ -176,15 +179,47 @@ impl Engine {
         self.this.life.basis()
     }
 
-    /// True after a cold start, while the copy of a missing member may still bring rows.
-    pub fn awaits_copies(&self) -> bool {
-        self.unheard.awaits_any()
+    /// True while the data of a majority confirm the lists of this member.
+    pub fn is_confirmed(&self) -> bool {
+        self.this.life.is_confirmed()
     }
 
-    /// True while a member leaves, and for some seconds after one has died. Its copy may have rows that are too young to
-    /// count as removed only because a newer copy lacks them. And it may have told its last rows only to some members.
-    pub fn has_just_lost_member(&self, now: Now) -> bool {
-        self.copies.has_just_lost_member(now.mono)
+    /// For how long the lists have been unconfirmed.
+    pub fn unconfirmed_for(&self, now: Now) -> Option<Millis> {
+        let since = self.this.life.unconfirmed_since().unwrap_or(now.mono);
+        (!self.is_confirmed()).then(|| now.mono.since(since))
+    }
+
+    /// True when data of a member have arrived lately, over its own link or through a relay.
+    pub fn hears(&self, member: &Member, now: Now) -> bool {
+        self.hearing.hears(member, now.mono)
+    }
+
+    /// True while this member may take the silence of a client for its death.
+    pub fn may_expire(&self) -> bool {
+        self.orphans.may_expire()
+    }
+
+    /// True when a member that may have clients was cut off from this one within this time.
+    pub fn was_cut(&self, within: Millis, now: Now) -> bool {
+        self.hearing.was_cut(within, now.mono)
+    }
+
+    /// The members whose orphans have some of their grace left.
+    pub fn members_in_grace(&self, now: Now) -> Vec<MemberId> {
+        self.orphans.graces().running(now.mono)
+    }
+
+    /// True while orphans whose grace is over are being dropped.
+    pub fn is_dropping_orphans(&self) -> bool {
+        self.orphans.graces().is_dropping()
+    }
+
+    /// Removes the rows of a connection of this member that has ended. They stay here as orphans if the client may be at a
+    /// member that this one does not hear. Returns their number.
+    pub fn close_client(&self, client: ClientId, cause: Cause, turn: &mut Turn<'_>) -> usize {
+        let kept = self.orphans.keep_ended(client, cause, turn);
+        kept.unwrap_or_else(|| self.this.registry.close_client(client, cause, turn))
     }
 
     /// True when this member serves at this very moment.

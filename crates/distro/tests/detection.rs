@@ -10,7 +10,9 @@ use std::sync::Arc;
 use rollcall_core::{MemberId, Metrics, Millis, Now, Registry};
 use rollcall_distro::codec::{FORMAT, encode};
 use rollcall_distro::message::Probe;
-use rollcall_distro::{Death, Effect, Engine, MemberState, ProbeResult, Report, Turn};
+use rollcall_distro::{
+    Death, DistroConfig, Effect, Engine, MemberState, ProbeResult, Report, Turn, UNHEARD_LIMIT,
+};
 use smol_str::SmolStr;
 
 use common::config;
@@ -62,7 +64,11 @@ impl Cluster {
             .map(|n| SmolStr::from(format!("10.8.0.{n:03}:8848")))
             .collect();
         let engine = |at: usize| {
-            let config = config(addresses[at].clone(), addresses.clone(), FORMAT);
+            // No digest is due while a test runs, so none is missed.
+            let config = DistroConfig {
+                verify_interval: Millis::secs(86_400),
+                ..config(addresses[at].clone(), addresses.clone(), FORMAT)
+            };
             let now = Now::at(Millis(0), Millis(WALL));
             let registry = Arc::new(Registry::new(MemberId::of(&addresses[at]), 1, 0, now.mono));
             Engine::new(config, registry, at as u64 * 7_919 + 1, now)
@@ -100,6 +106,13 @@ impl Cluster {
         cluster.run_until(5_000);
         cluster.deaths.clear();
         cluster.backs.clear();
+        cluster
+    }
+
+    /// Three members that no longer wait for each other's data, and so own services.
+    fn serving_three() -> Self {
+        let mut cluster = Cluster::new(3);
+        cluster.run_until(UNHEARD_LIMIT.0 + 15_000);
         cluster
     }
 
@@ -338,7 +351,7 @@ fn lost_messages_and_a_short_pause_kill_nobody() {
 #[test]
 fn a_member_that_others_reach_is_not_dead_whatever_happens_on_the_way_from_here() {
     for cut in [vec![(0, 1)], vec![(1, 0)], vec![(0, 1), (1, 0)]] {
-        let mut cluster = Cluster::new(3);
+        let mut cluster = Cluster::serving_three();
         cluster.cuts = cut;
         cluster.run_until(cluster.now + 30_000);
         assert_eq!(cluster.deaths, []);
@@ -358,7 +371,7 @@ fn a_member_that_others_reach_is_not_dead_whatever_happens_on_the_way_from_here(
 
 #[test]
 fn one_members_refusal_is_not_believed_of_a_member_that_others_reach() {
-    let mut cluster = Cluster::new(3);
+    let mut cluster = Cluster::serving_three();
     for _ in 0..10 {
         let refused = Event::Done(0, 1, ProbeResult::Refused);
         cluster.at(cluster.now + 500, refused);

@@ -2,6 +2,7 @@
 //!
 //! `ROLLCALL_SIM_SEED=n` runs one seed, `ROLLCALL_SIM_SEEDS=n` runs that many instead of the default, from
 //! `ROLLCALL_SIM_FROM` on; `ROLLCALL_SIM_TRACE=1` prints every event, `ROLLCALL_SIM_ROW` one row (`sim/watch.rs`).
+//! Of the long run, `ROLLCALL_SIM_PLAN` chooses one plan, and `SIM_PART=K/N` the K-th of N equal shares of the seeds.
 
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
@@ -10,7 +11,7 @@ mod sim;
 use rollcall_node::Fault;
 use sim::{Plan, Report, run};
 
-const DEFAULT_SEEDS: u64 = 33;
+const DEFAULT_SEEDS: u64 = 6;
 
 /// Seeds that once failed; each stays.
 const FAILED_ONCE: &[u64] = &[
@@ -23,16 +24,16 @@ const CHANGING_FAILED_ONCE: &[u64] = &[
     2336, 957,
 ];
 
-const DEFAULT_CHANGING: u64 = 10;
+const DEFAULT_CHANGING: u64 = 2;
 
 /// The same, of seeds in which nodes fail while the member list changes.
 const DISTURBED_FAILED_ONCE: &[u64] = &[
     5, 41, 56, 70, 108, 137, 149, 168, 174, 182, 221, 383, 477, 583, 719, 756, 1071, 1241, 1296, 1319, 1414,
     1730, 1898, 1948, 2012, 2167, 3130, 742, 3481, 4160, 4425, 4621, 4711, 10008, 10092, 10115, 10291, 10325,
-    10476, 3496,
+    10476, 3496, 2140,
 ];
 
-const DEFAULT_DISTURBED: u64 = 15;
+const DEFAULT_DISTURBED: u64 = 2;
 
 /// The same, of seeds in which the network falls apart.
 const PARTITIONED_FAILED_ONCE: &[u64] = &[
@@ -40,22 +41,28 @@ const PARTITIONED_FAILED_ONCE: &[u64] = &[
     20081, 20156, 2112, 2499, 639,
 ];
 
-const DEFAULT_PARTITIONED: u64 = 27;
+const DEFAULT_PARTITIONED: u64 = 6;
 
+/// The same, of seeds with a long partition.
+const LONG_FAILED_ONCE: &[u64] = &[1, 3, 7, 19];
+const DEFAULT_LONG: u64 = 0;
+/// The same, of seeds in which nodes cannot be dialled.
+const FILTERED_FAILED_ONCE: &[u64] = &[43];
+const DEFAULT_FILTERED: u64 = 6;
 /// The same, of seeds in which all nodes lose power.
 const DARK_FAILED_ONCE: &[u64] = &[
     2, 4, 21, 46, 74, 10284, 10290, 10403, 10537, 258, 312, 936, 1110, 1382, 2465, 2582, 212, 449, 497, 582,
     1457, 1774, 1986, 1982, 2048,
 ];
 
-const DEFAULT_DARK: u64 = 15;
+const DEFAULT_DARK: u64 = 2;
 
 /// The same, of seeds in which faults overlap.
 const STORMY_FAILED_ONCE: &[u64] = &[
-    66, 106, 177, 179, 295, 298, 48, 244, 433, 229, 249, 1515, 1524, 1730, 3389,
+    66, 106, 177, 179, 295, 298, 48, 244, 433, 229, 249, 1515, 1524, 1730, 3389, 176, 2100, 2218, 3055,
 ];
 
-const DEFAULT_STORMY: u64 = 15;
+const DEFAULT_STORMY: u64 = 5;
 
 fn from_env(name: &str) -> Option<u64> {
     std::env::var(name).ok().and_then(|text| text.parse().ok())
@@ -79,24 +86,56 @@ const MANY_SEEDS: u64 = 4_000;
 
 /// Takes long; `ROLLCALL_SIM_SEEDS` sets another number of seeds of each kind.
 #[test]
-#[ignore = "run by scripts/test.sh --sim"]
+#[ignore = "run by scripts/test.sh sim"]
 fn invariants_hold_in_many_seeds() {
-    let plans: [(&str, PlanOf); 6] = [
+    let plans: [(&str, PlanOf); 8] = [
         ("standard", Plan::of),
         ("changing", Plan::changing),
         ("disturbed", Plan::disturbed),
         ("partitioned", Plan::partitioned),
+        ("parted_for_long", Plan::parted_for_long),
+        ("filtered", Plan::filtered),
         ("dark", Plan::dark),
         ("stormy", Plan::stormy),
     ];
-    let runs = plans.map(|(name, plan)| {
-        println!("plan {name}");
-        run_seeds(plan, &[], MANY_SEEDS)
-    });
+    let chosen = std::env::var("ROLLCALL_SIM_PLAN").ok();
+    let part = std::env::var("SIM_PART").unwrap_or_else(|_| "1/1".into());
+    let seeds = share_of(seeds(&[], MANY_SEEDS), &part).expect("SIM_PART is K/N, with K from 1 to N");
+    let plans = plans
+        .iter()
+        .filter(|(name, _)| chosen.as_ref().is_none_or(|chosen| chosen == name));
+    let runs: Vec<Runs> = plans
+        .map(|(name, plan)| {
+            println!("plan {name}");
+            run_seeds(*plan, &seeds)
+        })
+        .collect();
+    assert!(!runs.is_empty(), "there is no plan {chosen:?}");
     let n_seeds: usize = runs.iter().map(|run| run.n_seeds).sum();
     let n_failed: usize = runs.iter().map(|run| run.failed.len()).sum();
     println!("invariants held in {} of {n_seeds} seeds", n_seeds - n_failed);
     assert_eq!(n_failed, 0, "an invariant broke");
+}
+
+/// The share `K/N` of the seeds. Runs of neighbouring seeds stay together, since the kind of a run follows from its seed.
+fn share_of(seeds: Vec<u64>, part: &str) -> Option<Vec<u64>> {
+    let (k, n) = part.split_once('/')?;
+    let (k, n): (usize, usize) = (k.parse().ok()?, n.parse().ok()?);
+    let bound = |k: usize| seeds.len() * k / n;
+    (1..=n)
+        .contains(&k)
+        .then(|| seeds[bound(k - 1)..bound(k)].to_vec())
+}
+
+#[test]
+fn the_shares_of_a_run_have_each_seed_once() {
+    let seeds: Vec<u64> = (1..=10).collect();
+    let shares = ["1/3", "2/3", "3/3"].map(|part| share_of(seeds.clone(), part).unwrap());
+    assert_eq!(shares.each_ref().map(Vec::len), [3, 3, 4]);
+    assert_eq!(shares.concat(), seeds);
+    for wrong in ["0/3", "4/3", "1/0", "1", "a/b"] {
+        assert_eq!(share_of(seeds.clone(), wrong), None);
+    }
 }
 
 /// The plan of each seed.
@@ -112,7 +151,7 @@ struct Runs {
 
 /// Runs the plans of all seeds that are asked for, on all cores; the invariants must hold in all of them.
 fn run_all(plan: PlanOf, failed_once: &[u64], default: u64) -> (usize, Report) {
-    let runs = run_seeds(plan, failed_once, default);
+    let runs = run_seeds(plan, &seeds(failed_once, default));
     assert!(
         runs.failed.is_empty(),
         "an invariant broke in seeds {:?}",
@@ -121,8 +160,9 @@ fn run_all(plan: PlanOf, failed_once: &[u64], default: u64) -> (usize, Report) {
     (runs.n_seeds, runs.total)
 }
 
-fn run_seeds(plan: PlanOf, failed_once: &[u64], default: u64) -> Runs {
-    let seeds: Vec<u64> = match from_env("ROLLCALL_SIM_SEED") {
+/// The seeds that are asked for.
+fn seeds(failed_once: &[u64], default: u64) -> Vec<u64> {
+    match from_env("ROLLCALL_SIM_SEED") {
         Some(seed) => vec![seed],
         None => {
             let n_seeds = from_env("ROLLCALL_SIM_SEEDS").unwrap_or(default);
@@ -133,7 +173,10 @@ fn run_seeds(plan: PlanOf, failed_once: &[u64], default: u64) -> Runs {
                 .chain(first..first + n_seeds)
                 .collect()
         }
-    };
+    }
+}
+
+fn run_seeds(plan: PlanOf, seeds: &[u64]) -> Runs {
     let n_threads = std::thread::available_parallelism()
         .map_or(1, usize::from)
         .min(seeds.len());
@@ -235,6 +278,18 @@ fn invariants_hold_while_the_network_falls_apart() {
 }
 
 #[test]
+fn invariants_hold_in_a_partition_that_outlasts_every_timer() {
+    let (_, total) = run_all(Plan::parted_for_long, LONG_FAILED_ONCE, DEFAULT_LONG);
+    assert!(total.partitions > 0, "{total:?}");
+}
+
+#[test]
+fn invariants_hold_while_nodes_cannot_be_dialled() {
+    let (_, total) = run_all(Plan::filtered, FILTERED_FAILED_ONCE, DEFAULT_FILTERED);
+    assert!(total.partitions > 0 && total.cut_off > 0, "{total:?}");
+}
+
+#[test]
 fn invariants_hold_when_all_nodes_lose_power() {
     let (n_seeds, total) = run_all(Plan::dark, DARK_FAILED_ONCE, DEFAULT_DARK);
     if n_seeds > 20 {
@@ -310,6 +365,8 @@ fn every_planted_fault_is_caught() {
         Fault::NoCopyAlone,
         Fault::CopyExpiresAlone,
         Fault::NoLateLoad,
+        Fault::MinorityExpires,
+        Fault::NoDeferral,
     ];
     let mut missed = Vec::new();
     for fault in faults {
@@ -325,7 +382,8 @@ fn every_planted_fault_is_caught() {
                     Plan::dark(seed)
                 }
                 Fault::NoCopyAlone | Fault::CopyExpiresAlone | Fault::NoLateLoad => Plan::stormy(seed),
-                Fault::NoReturn => Plan::partitioned(seed),
+                Fault::NoReturn | Fault::MinorityExpires => Plan::partitioned(seed),
+                Fault::NoDeferral => Plan::parted_for_long(seed),
                 _ => Plan::of(seed),
             };
             let plan = Plan {

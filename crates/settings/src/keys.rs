@@ -409,6 +409,10 @@ keys! {
     orphan_slow_extra, "time", "25s",
         "additional time for instances of clients that register again only every 30 s (the official Python SDK)",
         time;
+    unconfirmed_limit, "time", "5m",
+        "time for which a node without the data of a majority lists silent instances. Then it hides them, unless none \
+         would remain",
+        time;
     probe_interval, "time", "1s", "time between two rounds of probes to other members", positive_time;
     probe_timeout, "time", "900ms", "time to wait for the answer to a probe. Below `probe_interval`", positive_time;
     probe_misses, "probes", "3", "a member that answers nobody for this number of rounds is dead",
@@ -420,7 +424,7 @@ keys! {
         "number of changes kept for members that are behind. Digests repair members that are further behind",
         |text: &str| number(text, 16, 1 << 26).map(|n| n as usize);
     tombstone_life, "time", "2m",
-        "time for which the removal of an HTTP instance is remembered. Above `verify_interval`",
+        "time for which the removal of an instance is remembered; at least an hour while a member is cut off. Above `verify_interval`",
         positive_time;
     replicate_wait, "time", "20ms",
         "longest time that an HTTP write waits until a second member has the change. Below 500ms",

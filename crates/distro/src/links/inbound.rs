@@ -54,6 +54,8 @@ pub(crate) struct Inbound {
     /// Some of its orphans here are rows of the process whose log is followed.
     has_orphans: bool,
     pub(super) is_ack_due: bool,
+    /// No frame has come on the link yet.
+    is_unused: bool,
     /// When the last frame came, or the link was taken.
     pub(super) heard: Millis,
     /// Frames that come before this time may be old.
@@ -105,6 +107,7 @@ impl Inbound {
     pub(super) fn open(&mut self, link: LinkId, process: Process, now: Millis) {
         self.known = Some(process);
         self.link = Some(link);
+        self.is_unused = true;
         self.cold = ColdStart::Reading;
         self.heard = now;
         self.backlog_until = now + BACKLOG;
@@ -112,12 +115,13 @@ impl Inbound {
         self.is_ack_due = false;
     }
 
-    /// Notes that a frame has come.
-    pub(super) fn note_frame(&mut self, now: Millis) {
+    /// Notes that a frame has come. Returns true for the first one of the link.
+    pub(super) fn note_frame(&mut self, now: Millis) -> bool {
         if now.since(self.heard) > STANDSTILL {
             self.backlog_until = now + BACKLOG;
         }
         self.heard = now;
+        std::mem::take(&mut self.is_unused)
     }
 
     /// How the beats in the last frame were heard.

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use rollcall_core::events::{Cause, Provenance};
-use rollcall_core::registry::{Heard, Source};
+use rollcall_core::registry::{Heard, RowOp, Source};
 use rollcall_core::{MemberId, Millis, RowKey, ServiceKey};
 
 use crate::epoch::Process;
@@ -11,6 +11,7 @@ use crate::faults::Fault;
 use crate::links::inbound::{Inbound, LinkId};
 use crate::links::peers::Peer;
 use crate::links::{LinkError, Links};
+use crate::members::member::Member;
 use crate::message::convert::row_op;
 use crate::message::{
     Frame, LinkHello, LinkRefusal, Op, Reply, Welcome, WireProvenance, WireRow, WireService,
@@ -47,9 +48,10 @@ impl Links {
         };
         let known = inbound.known();
         if known.is_some_and(|known| known.boot == process.boot) {
-            // Some orphans may be of an earlier process. Then digests tell which rows live.
-            if self.orphans.end(peer.id, turn) {
-                inbound.note_return();
+            // A member that is cut off may get its hello through, and nothing more. Its first frame is awaited.
+            let is_cut_off = self.members.table().peer(peer.id).is_some_and(Member::is_cut_off);
+            if !is_cut_off {
+                self.end_orphans(&peer, &mut inbound, turn);
             }
         } else if let Some(known) = known
             && !self.config.faults.has(Fault::ReusedEpoch)
@@ -72,6 +74,13 @@ impl Links {
         let Process { epoch, boot } = self.members.own_process();
         let welcome = Welcome { resume, epoch, boot };
         Ok((link, peer.id, welcome))
+    }
+
+    /// The process that is followed is back. Some orphans may be of an earlier one: then digests tell which rows live.
+    fn end_orphans(&self, peer: &Peer, inbound: &mut Inbound, turn: &mut Turn<'_>) {
+        if self.orphans.end(peer.id, turn) {
+            inbound.note_return();
+        }
     }
 
     fn check_hello(&self, hello: &LinkHello) -> Result<Arc<Peer>, LinkRefusal> {
@@ -130,7 +139,15 @@ impl Links {
         if inbound.link() != Some(link) {
             return Err(LinkError::Closed);
         }
-        inbound.note_frame(turn.now.mono);
+        let is_new_link = inbound.note_frame(turn.now.mono);
+        if is_new_link {
+            self.end_orphans(&peer, &mut inbound, turn);
+        }
+        let is_backlog = {
+            let mut arrivals = peer.arrivals.lock();
+            arrivals.note_frame(is_new_link, turn.now.mono);
+            arrivals.has_backlog(turn.now.mono)
+        };
         if let Frame::Beats {
             owner: Some(owner),
             rows,
@@ -140,7 +157,10 @@ impl Links {
             self.pass_on_beats(MemberId(owner), rows, turn.now);
             return Ok(());
         }
-        self.take_frame(&peer, &mut inbound, frame, turn)?;
+        turn.defers = is_backlog && self.life.is_complete() && !self.config.faults.has(Fault::NoDeferral);
+        let taken = self.take_frame(&peer, &mut inbound, frame, turn);
+        turn.defers = false;
+        taken?;
         for reply in replies {
             inbound.reply(reply);
         }
@@ -209,17 +229,19 @@ impl Links {
                 // While rows of the member become orphans or live again, digests cannot be compared.
                 let is_whole = inbound.loading.is_none() && !self.orphans.graces().is_marking(peer.id);
                 if u64::from(seq) == inbound.applied && is_whole {
-                    self.compare_digest(peer, inbound, root.into(), &absent, turn.now);
+                    self.compare_digest(peer, inbound, root.into(), &absent, turn);
                 }
             }
-            Frame::Buckets { origin, digests } => self.compare_buckets(inbound, origin, &digests),
+            Frame::Buckets { origin, digests } => {
+                self.compare_buckets(peer, inbound, origin, &digests, turn.now)
+            }
             Frame::Ids { origin, bucket, rows } => {
                 self.compare_ids(peer, inbound, origin, bucket, rows, turn);
             }
             Frame::Rows { rows } => self.take_rows(peer, inbound, peer.id, rows, turn),
             Frame::RowsOf { origin, rows } => {
                 let origin = MemberId(origin);
-                if self.members.relay_of(origin) == Some(peer.id) {
+                if self.is_relay_of(origin, peer.id) {
                     self.repairs.relayed.add_many(rows.len());
                     self.take_rows(peer, inbound, origin, rows, turn);
                 }
@@ -252,6 +274,11 @@ impl Links {
             let op = row_op(op, peer.id);
             let told = provenances.next().flatten().map(|told| told.at(peer.id));
             let provenance = told.unwrap_or_else(|| op.implied_provenance());
+            if let RowOp::ClientGone { client } = op
+                && self.orphans.keep_ended(client, provenance.cause, turn).is_some()
+            {
+                continue;
+            }
             turn.with_provenance(provenance, |turn| self.registry.apply(op, Source::Log, turn));
         }
         inbound.is_ack_due = true;

@@ -60,6 +60,8 @@ pub struct Member {
     pub disowns: bool,
     /// It has answered that it belongs to another cluster, or follows other rules than this member.
     pub differs: bool,
+    /// It answers probes, but its data do not arrive on any way.
+    pub(crate) is_silent: bool,
     /// What it said of itself last, to this member or to others.
     pub said: Option<State>,
     /// Its member list, as far as known here.
@@ -99,6 +101,7 @@ impl Member {
             is_listed,
             disowns: false,
             differs: false,
+            is_silent: false,
             said: None,
             list: None,
             format: None,
@@ -129,14 +132,23 @@ impl Member {
         self.death.is_some() && self.said.is_none() && self.watch.witnessed.is_none_or(|since| now < since)
     }
 
+    /// It is listed, and may have clients. One whose address refuses connections has none, nor has one that has said that it
+    /// leaves.
+    pub(crate) fn counts_for_majority(&self) -> bool {
+        self.is_listed
+            && !self.disowns
+            && self.death != Some(Death::Gone)
+            && !self.said.is_some_and(|s| s.leaving)
+    }
+
+    /// It may run and have clients, but nobody reaches it or its data do not arrive.
+    pub(crate) fn is_cut_off(&self) -> bool {
+        self.counts_for_majority() && (self.death == Some(Death::Unreachable) || self.is_silent)
+    }
+
     /// Clients may be sent to it, also when it does not list this member.
     pub fn takes_clients(&self) -> bool {
         self.death.is_none() && self.said.as_ref().is_some_and(|s| s.ready && !s.leaving)
-    }
-
-    /// It says that it leaves, and does not count as dead yet.
-    pub(crate) fn is_leaving(&self) -> bool {
-        self.death.is_none() && self.said.as_ref().is_some_and(|s| s.leaving)
     }
 
     /// It may own services.
@@ -154,7 +166,7 @@ impl Member {
         self.watch.relay.filter(|_| self.is_reachable())
     }
 
-    /// It says that others shall own its services.
+    /// It says that others shall own its services: its disk hangs, or its lists are unconfirmed.
     pub fn is_impaired(&self) -> bool {
         self.said.as_ref().is_some_and(|s| s.impaired)
     }

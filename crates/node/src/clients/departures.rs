@@ -261,12 +261,16 @@ impl Departures {
     /// long ago, and may have deregistered there.
     pub(crate) fn let_all_go(&self, turn: &mut Turn<'_>) {
         let staying = std::mem::take(&mut self.staying.lock().clients);
-        let clients = staying
+        let leaving = std::mem::take(&mut *self.leaving.lock());
+        let staying = staying
             .into_iter()
             .map(|departed| (departed.client, departed.ending));
-        self.leaving.lock().extend(clients);
         // Remove all rows now, before other members get them. This node serves nobody yet, so the work may take long.
-        self.remove_some(usize::MAX, turn);
+        for (client, Ending { cause, by }) in leaving.into_iter().chain(staying) {
+            let outer = std::mem::replace(&mut turn.by, by);
+            self.base.registry.close_client(client, cause, turn);
+            turn.by = outer;
+        }
     }
 
     /// Removes clients until about `limit` rows are gone, at least one client. All rows of a client go together,
@@ -279,7 +283,7 @@ impl Departures {
             };
             let outer = std::mem::replace(&mut turn.by, by);
             // A client without rows takes time as well.
-            n_seen += 1 + self.base.registry.close_client(client, cause, turn);
+            n_seen += 1 + self.base.engine.close_client(client, cause, turn);
             turn.by = outer;
         }
     }
@@ -313,10 +317,7 @@ impl Departures {
             {
                 departed.until = departed.ended + LATE_RETURN;
             }
-            if matches!(departed.reason, Reason::Moves) && self.base.engine.basis() == Basis::Copy {
-                // This member cannot hear whether the client has arrived.
-                departed.until = now + self.grace(client);
-            }
+
             if is_over || departed.is_late(now) {
                 self.leaving.lock().push_back((departed.client, departed.ending));
             } else {

@@ -20,6 +20,7 @@ use rollcall_core::registry::RowDetails;
 
 use self::instance::{EVENTS_EACH, Evidence, Histories};
 use crate::application::Application;
+use crate::cluster::nodes;
 use crate::events::convert;
 use crate::events::history::{self, ClusterHistory, EventSearch, MAX_EVENTS};
 use crate::naming::{instances, similar_names, subscribers};
@@ -111,13 +112,13 @@ pub async fn explain(app: &Application, sender: &Sender, query: WhyQuery) -> Res
     });
     let (mut items, total, services, refusals) = explaining.await;
     fetched::add(app, sender, &mut items).await;
-    let similar = similar(app, sender, &subject, &services).await;
     Ok(Explanation {
         items,
         total,
+        similar: similar(app, sender, &subject, &services).await,
         services,
-        similar,
         refusals,
+        unconfirmed: nodes::unconfirmed(app),
         missing: found.missing,
         gaps: found.gaps,
         searched_since,
