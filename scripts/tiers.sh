@@ -149,6 +149,7 @@ tier_sim() {
   simulate() { cargo test --locked --profile sim -p "rollcall-$1" --test "$2" -- --nocapture "${@:3}"; }
   deal() { ((number++ % ${part#*/} + 1 != ${part%/*})) || simulate "$@"; }
   simulate node simulation --ignored
+  deal node features --ignored
   deal client simulation --ignored
   deal consensus group --ignored
   MIRROR_SEEDS=2000 deal mirror simulation random_runs::

@@ -267,26 +267,6 @@ impl Registry {
         self.put_versioned(edit, key, Versioned { stamp, value }, Author::This);
     }
 
-    /// Writes the tombstone of a row that has no publisher left. Does what [`Registry::write_newest`] would, with less work.
-    pub(super) fn bury(&self, edit: &mut Edit<'_>, row: RowKey) {
-        let stamp = self.stamp(edit.now);
-        let tombstone = Tombstone {
-            stamp,
-            is_expiry: false,
-            at: edit.now.mono,
-        };
-        edit.rows.tombstones.insert(VersionedKind::Beat, &row, tombstone);
-        self.count_tombstones(edit);
-        let op = RowOp::Versioned {
-            service: edit.service.key.clone(),
-            row,
-            stamp,
-            value: VersionedValue::NoBeat { expired: false },
-        };
-        edit.journal
-            .record(op, edit.provenance.clone(), &self.digests, edit.service.bucket, 0);
-    }
-
     /// Stores a version of a row if it is newer than the version of this member. Returns false if it is not.
     pub(crate) fn put_versioned(
         &self,

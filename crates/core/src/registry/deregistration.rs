@@ -20,9 +20,10 @@ use crate::registry::beat_rows_and_overrides::Unwritten;
 use crate::registry::client_id::ClientId;
 use crate::registry::clients::RowHashes;
 use crate::registry::edit::Edit;
-use crate::registry::operation::{RowOp, VersionedValue};
+use crate::registry::operation::{RowOp, VersionedKind, VersionedValue};
 use crate::registry::row::Publisher;
 use crate::registry::state::Registry;
+use crate::registry::tombstones::Tombstone;
 use crate::registry::turn::Turn;
 
 /// A connection that publishes a row.
@@ -71,6 +72,26 @@ impl Registry {
             edit.because(cause);
             self.write_newest(edit, row, VersionedValue::NoBeat { expired: false });
         });
+    }
+
+    /// Writes the tombstone of a row that has no publisher left. Does what [`Registry::write_newest`] would, with less work.
+    pub(super) fn bury(&self, edit: &mut Edit<'_>, row: RowKey) {
+        let stamp = self.stamp(edit.now);
+        let tombstone = Tombstone {
+            stamp,
+            is_expiry: false,
+            at: edit.now.mono,
+        };
+        edit.rows.tombstones.insert(VersionedKind::Beat, &row, tombstone);
+        self.count_tombstones(edit);
+        let op = RowOp::Versioned {
+            service: edit.service.key.clone(),
+            row,
+            stamp,
+            value: VersionedValue::NoBeat { expired: false },
+        };
+        edit.journal
+            .record(op, edit.provenance.clone(), &self.digests, edit.service.bucket, 0);
     }
 
     /// Writes the tombstone of a row that has no instance with beats here. Another member may have one, or a disk snapshot.

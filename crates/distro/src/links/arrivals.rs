@@ -64,7 +64,6 @@ impl Arrivals {
     }
 
     /// Notes the answer of a relay.
-
     pub(super) fn note_relayed(&mut self, by: MemberId, agrees: bool, now: Millis) {
         self.relayed = Some(Relayed { by, at: now, agrees });
     }
@@ -75,7 +74,6 @@ impl Arrivals {
     }
 
     /// For how long the member's own link has brought nothing although it should.
-
     pub(super) fn link_silence(&self, now: Millis) -> Millis {
         now.since(self.direct.max(self.expected).unwrap_or(now))
     }

@@ -14,7 +14,7 @@ use crate::links::{LinkError, Links};
 use crate::members::member::Member;
 use crate::message::convert::row_op;
 use crate::message::{
-    Frame, LinkHello, LinkRefusal, Op, Reply, Welcome, WireProvenance, WireRow, WireService,
+    Fixed64, Frame, LinkHello, LinkRefusal, Op, Reply, Welcome, WireProvenance, WireRow, WireService,
 };
 use crate::orphans::ShownBy;
 use crate::turn::{Effect, Progress, Turn};
@@ -224,14 +224,7 @@ impl Links {
                 peer.follow(inbound, seq);
                 inbound.is_ack_due = true;
             }
-            Frame::Digest { seq, root, absent } => {
-                inbound.absent = absent.iter().map(|(id, _)| MemberId((*id).into())).collect();
-                // While rows of the member become orphans or live again, digests cannot be compared.
-                let is_whole = inbound.loading.is_none() && !self.orphans.graces().is_marking(peer.id);
-                if u64::from(seq) == inbound.applied && is_whole {
-                    self.compare_digest(peer, inbound, root.into(), &absent, turn);
-                }
-            }
+            Frame::Digest { seq, root, absent } => self.take_digest(peer, inbound, seq, root, &absent, turn),
             Frame::Buckets { origin, digests } => {
                 self.compare_buckets(peer, inbound, origin, &digests, turn.now)
             }
@@ -253,6 +246,23 @@ impl Links {
             Frame::Beats { rows, .. } => self.hear_beats(rows, inbound.beats_heard(), turn),
         }
         Ok(())
+    }
+
+    fn take_digest(
+        &self,
+        peer: &Peer,
+        inbound: &mut Inbound,
+        seq: Fixed64,
+        root: Fixed64,
+        absent: &[(Fixed64, Fixed64)],
+        turn: &mut Turn<'_>,
+    ) {
+        inbound.absent = absent.iter().map(|(id, _)| MemberId((*id).into())).collect();
+        // While rows of the member become orphans or live again, digests cannot be compared.
+        let is_whole = inbound.loading.is_none() && !self.orphans.graces().is_marking(peer.id);
+        if u64::from(seq) == inbound.applied && is_whole {
+            self.compare_digest(peer, inbound, root.into(), absent, turn);
+        }
     }
 
     /// Applies the next operations of the log of a member. Members of format 1 send no provenances.

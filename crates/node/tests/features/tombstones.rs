@@ -81,7 +81,7 @@ fn memory(name: &str) -> f64 {
 
 /// `ROLLCALL_SERVICES` sets the number of services.
 #[test]
-#[ignore = "a benchmark; run it alone, with --nocapture"]
+#[ignore = "run by scripts/test.sh sim"]
 fn memory_of_a_million_deregistrations() {
     let n_services = std::env::var("ROLLCALL_SERVICES").map_or(1_000, |n| n.parse().unwrap());
     let before = memory("VmRSS:");
