@@ -1,6 +1,6 @@
 //! What a node could have known: which writes could have reached it, over any path, [`SETTLED`] ago.
 //!
-//! No design can do without these exceptions, and the checks here have no others:
+//! No design can do without these exceptions:
 //!
 //! | exception | reason |
 //! |---|---|
