@@ -361,6 +361,8 @@ impl Start {
         } else if self.life.is_new() {
             self.unheard.begin(peers, source, copy_rank, turn);
         }
+        // What was deferred before this member began to collect is no longer part of any backlog.
+        self.registry.show_deferred(usize::MAX, turn);
         self.note_first_write(turn.now);
         let time = self.registry.clock().event_time(turn.now);
         self.registry.events().set_serving(true, time);
