@@ -53,13 +53,18 @@ needs_root() {
 
 tier_compile() { cargo_test --no-run; }
 
+# The Python client and the replay of recordings wait for minutes, so they run beside the other tests.
 tier_default() {
-  local status=0
+  local replay=every_recorded_case_is_answered_as_recorded_or_as_listed status=0
+  local waiting=(--features cluster-tests/python --test clients --test golden)
   scripts/clients.sh python-grpc >/dev/null
   tier_compile
+  cargo_test "${waiting[@]}" --no-run
   with_program
-  cargo_test || status=$?
-  cargo_test --features cluster-tests/python --test clients -- --exact the_python_sdk_finds_its_way_over_grpc || status=$?
+  cargo_test "${waiting[@]}" -- --exact the_python_sdk_finds_its_way_over_grpc $replay >"$work/waiting.log" 2>&1 &
+  cargo_test -- --skip $replay || status=$?
+  wait $! || status=$?
+  cat "$work/waiting.log"
   return $status
 }
 
