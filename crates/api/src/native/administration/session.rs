@@ -1,5 +1,7 @@
 //! `session`: who the caller is, signing in and out, one's own password, and the first administrator.
 
+use std::sync::LazyLock;
+
 use http::HeaderMap;
 use http::header::SET_COOKIE;
 use rollcall_api_types::administration::{
@@ -222,5 +224,10 @@ async fn create_first(request: Request<CreateFirstAdministrator>) -> Result<User
 }
 
 async fn document(_: Request<GetOpenApi>) -> Result<Value, Failure> {
-    Ok(serde_json::from_str(openapi::DOCUMENT).map_err(|error| ApiError::new(ErrorCode::Internal, error))?)
+    static DOCUMENT: LazyLock<serde_json::Result<Value>> =
+        LazyLock::new(|| serde_json::from_str(openapi::DOCUMENT));
+    let document = DOCUMENT
+        .as_ref()
+        .map_err(|error| ApiError::new(ErrorCode::Internal, error))?;
+    Ok(document.clone())
 }
