@@ -130,7 +130,7 @@ impl Application {
             mirror: Mirror::start(sources),
             lost_services: LostServices::default(),
             rollouts,
-            webhooks: Webhooks::new(settings.webhooks, executor.clone(), store.clone()),
+            webhooks: Webhooks::new(settings.webhooks, &executor, store.clone()),
             peers,
             dns,
             store,

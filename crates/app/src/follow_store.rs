@@ -11,7 +11,7 @@ use tracing::warn;
 
 use crate::application::Application;
 use crate::leader_wait::{LEADER, RETRY};
-use crate::{bridge, events, persistent_instances};
+use crate::{bridge, events, persistent_instances, review};
 
 /// Passes on all changes of the store, beginning with everything that the store holds. Ends with the store.
 #[inline(never)]
@@ -30,8 +30,8 @@ pub fn follow(app: Application, mut changes: Changes) -> BoxFuture<'static, ()> 
                 Update::Anew => {
                     node.persistent.begin_anew();
                     configurations.begin_anew();
-                    app.rollouts().begin_anew();
-                    app.proposals().begin_anew();
+                    app.rollouts().rows.begin_anew();
+                    app.proposals().rows.begin_anew();
                     users.begin_anew();
                 }
                 Update::Changes(changes) => {
@@ -55,18 +55,17 @@ pub fn follow(app: Application, mut changes: Changes) -> BoxFuture<'static, ()> 
                 Update::Complete => {
                     node.persistent.complete(turn);
                     configurations.complete(node, turn);
-                    app.rollouts().complete();
-                    app.proposals().complete();
+                    app.rollouts().rows.complete();
+                    app.proposals().rows.complete();
                     users.complete();
                 }
             });
             users.publish();
             if is_first {
                 tokio::spawn(SUPERVISOR.service("catching up with the store", keep_up(app.clone())));
-                tokio::spawn(SUPERVISOR.service(
-                    "expiry of proposals",
-                    app.proposals().clone().expire(exec.clone()),
-                ));
+                tokio::spawn(
+                    SUPERVISOR.service("expiry of proposals", Box::pin(review::expiry::run(app.clone()))),
+                );
                 // Without a store, this task has nothing to follow.
                 let app = app.clone();
                 tokio::spawn(SUPERVISOR.job("users", async move { app.users().keep_up(app.audit()).await }));

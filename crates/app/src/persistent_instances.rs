@@ -4,8 +4,8 @@
 
 use std::sync::Arc;
 
+use rollcall_consensus::Store;
 use rollcall_consensus::parts::instances::{Change as InstanceChange, Command as InstanceCommand, Key};
-use rollcall_consensus::{Command, Store};
 use rollcall_core::events::{Author, Cause};
 use rollcall_core::{Instance, Metadata, RowKey, ServiceKey, limits};
 use rollcall_node::error::NodeError;
@@ -172,7 +172,7 @@ fn announce(exec: &Executor, service: &ServiceKey, row: &RowKey, cause: Cause, b
 }
 
 async fn write(store: &Store, command: InstanceCommand) -> Result<(), NodeError> {
-    let done = store.write(Command::Instances(command)).await;
+    let done = store.execute(command).await;
     done.map(|_| ())
         .map_err(|error| NodeError::NotStored(error.to_string()))
 }

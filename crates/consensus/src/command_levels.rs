@@ -4,7 +4,7 @@
 //! its introductions the highest level that it knows, and a write is refused while a member of the group knows less. What
 //! members have said last is in the file `levels`, so that a member that is down holds up no write, also after a restart.
 //!
-//! To add a command, raise [`KNOWN`], and give the command that level.
+//! To add a command, give it the level [`KNOWN`]. Raise that first if a release has it already.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -17,7 +17,7 @@ use crate::raft_types::NodeId;
 /// The level of the commands that all versions know. A member that says nothing has it.
 pub(crate) const FIRST: u8 = 1;
 /// The highest level that this version knows.
-pub(crate) const KNOWN: u8 = 5;
+pub(crate) const KNOWN: u8 = 6;
 
 /// Levels by member.
 pub(crate) type Levels = BTreeMap<NodeId, u8>;

@@ -159,6 +159,12 @@ impl Group {
         self.raft.metrics().borrow().state == ServerState::Leader
     }
 
+    /// The term in which this node leads, while a majority follows it.
+    pub(crate) fn led_term(&self) -> Option<u64> {
+        let term = self.raft.metrics().borrow().current_term;
+        (self.is_leader() && self.leader().is_some()).then_some(term)
+    }
+
     /// Completes when this node leads, or the Raft library has ended.
     pub(crate) async fn leading(&self) {
         let mut server = self.raft.server_metrics();

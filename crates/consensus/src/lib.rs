@@ -56,7 +56,7 @@ pub use self::damage::OpenError;
 pub use self::error::{Failure, ReadError, StoreError};
 pub use self::group::Listed;
 pub use self::membership::MembershipError;
-pub use self::parts::{Change, Command, Outcome};
+pub use self::parts::{Change, Command, Outcome, PartCommand};
 pub use self::peers::{AskError, SendError, Sending, Transport};
 pub use self::settings::{LOG_GROWTH, Settings};
 pub use self::state::{Contents, Update};

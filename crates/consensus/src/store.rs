@@ -20,7 +20,7 @@ use crate::error::{Failure, ReadError, StoreError};
 use crate::group::{Group, Listed, raft_config};
 use crate::membership::MembershipError;
 use crate::messages::{Answer, Question, decode, encode};
-use crate::parts::{Command, Outcome, bridge, users};
+use crate::parts::{Command, Outcome, PartCommand, bridge, users};
 use crate::peers::{Peers, Transport};
 use crate::progress::Progress;
 use crate::raft_types::{NodeId, Raft};
@@ -209,6 +209,23 @@ impl Store {
         })
     }
 
+    /// The term in which this node leads, while a majority follows it.
+    pub fn led_term(&self) -> Option<u64> {
+        self.running()?.group.led_term()
+    }
+
+    /// Completes when this node has won an election, and has heard of no later one. [`Store::led_term`] says whether a
+    /// majority still follows it.
+    #[inline(never)]
+    pub fn wait_until_elected(&self) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            match self.0.running.wait().await {
+                Some(running) => running.group.leading().await,
+                None => std::future::pending().await,
+            }
+        })
+    }
+
     /// Does `command` at all nodes. Answers when this node has applied it and all readers of [`Store::changes`] have
     /// taken it in. Waits for 2.5 s at most, unless a write of megabytes makes progress.
     ///
@@ -219,6 +236,15 @@ impl Store {
     /// The write may still take effect.
     pub async fn write(&self, command: impl Borrow<Command>) -> Result<Outcome, StoreError> {
         self.write_borrowed(command.borrow()).await
+    }
+
+    /// Does the command of one part as [`Store::write`] does, and returns the outcome of that part.
+    ///
+    /// # Errors
+    /// As [`Store::write`].
+    pub async fn execute<C: PartCommand>(&self, command: C) -> Result<C::Outcome, StoreError> {
+        let outcome = self.write_borrowed(&command.into()).await?;
+        C::outcome(outcome).ok_or(StoreError::WrongOutcome)
     }
 
     #[inline(never)]

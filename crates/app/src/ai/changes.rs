@@ -281,7 +281,7 @@ async fn commit(
     let (configurations, exec) = (app.configurations(), app.executor());
     let writer = sender.writer(sender.author(sender.said_name.clone()), sender.from.to_smolstr());
     services.prepare()?;
-    if configurations.check_no_upstream("a batch").is_ok() {
+    if !configurations.has_upstream() {
         configurations
             .write_batch(edits, services.commands()?, &writer, exec)
             .await?;

@@ -72,14 +72,7 @@ impl Users {
 
     async fn send(&self, command: Command) -> Result<Changed, UserError> {
         let key = command.key();
-        let outcome = self
-            .store
-            .write(rollcall_consensus::Command::Users(command))
-            .await?;
-        let rollcall_consensus::Outcome::Users(outcome) = outcome else {
-            return Err(StoreError::WrongOutcome.into());
-        };
-        match outcome {
+        match self.store.execute(command).await? {
             Outcome::Done(rows) => {
                 let [before, after] = rows.map(|row| json!(row.and_then(UserItem::without_secrets)));
                 Ok(Changed { before, after })

@@ -5,7 +5,6 @@ use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
-use rollcall_consensus::Role;
 use rollcall_core::ConfigurationKey;
 use rollcall_platform::supervision::SUPERVISOR;
 use tokio::sync::Notify;
@@ -19,9 +18,8 @@ use crate::bridge::link::{IfMissing, Link};
 use crate::bridge::listener;
 use crate::bridge::nacos::for_each;
 use crate::bridge::state::Backlog;
+use crate::leadership::{Reads, while_leader};
 
-/// Time between two looks at who leads.
-const LOOK: Duration = Duration::from_millis(500);
 /// Shortest and longest pause between two lists. Within them it is [`REST`] times as long as the last round.
 const PAUSE: (Duration, Duration) = (Duration::from_secs(4), Duration::from_secs(30));
 const REST: u32 = 50;
@@ -31,17 +29,8 @@ const GATHER: Duration = Duration::from_secs(1);
 /// Copies whenever this node leads.
 pub(super) async fn run(link: Arc<Link>) -> Infallible {
     loop {
-        until_leading(&link, true).await;
-        tokio::select! {
-            never = Box::pin(lead(&link)) => return never,
-            () = until_leading(&link, false) => *link.app.bridging().backlog.lock() = Backlog::default(),
-        }
-    }
-}
-
-async fn until_leading(link: &Link, is_wanted: bool) {
-    while (link.app.store().status().role == Role::Leader) != is_wanted {
-        sleep(LOOK).await;
+        while_leader(&link.app, Reads::Store, Box::pin(lead(&link))).await;
+        *link.app.bridging().backlog.lock() = Backlog::default();
     }
 }
 

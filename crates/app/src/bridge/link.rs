@@ -17,9 +17,9 @@ use rollcall_outbound::nacos::ServiceName;
 use smol_str::SmolStr;
 
 use crate::application::Application;
+use crate::bridge::convert;
 use crate::bridge::error::BridgeError;
 use crate::bridge::nacos::{Nacos, client_name};
-use crate::bridge::{convert, state};
 
 /// The author of copies in the history.
 const AUTHOR: &str = "nacos-bridge";
@@ -187,7 +187,7 @@ impl Link {
         before: Option<&Release>,
     ) -> Result<Outcome, BridgeError> {
         edit.base = vec![(Which::Formal, before.map_or(0, |release| release.version))];
-        let written = state::write(self.app.store(), Command::Copy(Box::new(edit))).await;
+        let written = self.app.store().execute(Command::Copy(Box::new(edit))).await;
         match written.map_err(Refusal::from)? {
             BridgeOutcome::Copied(outcome) => Ok(outcome),
             _ => Err(BridgeError::Ended),

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use rollcall_api_types::bridge::{self as api, BridgeStatus};
 use rollcall_api_types::{ApiError, Time};
+use rollcall_consensus::Store;
 use rollcall_consensus::parts::bridge::{Bridge, Command, Outcome, Source, State};
-use rollcall_consensus::{Command as StoreCommand, Outcome as StoreOutcome, Store, StoreError};
 use rollcall_platform::metrics::{Sources, counters};
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -105,13 +105,6 @@ impl Bridging {
     }
 }
 
-pub(super) async fn write(store: &Store, command: Command) -> Result<Outcome, StoreError> {
-    match store.write(StoreCommand::Bridge(command)).await? {
-        StoreOutcome::Bridge(outcome) => Ok(outcome),
-        _ => Err(StoreError::WrongOutcome),
-    }
-}
-
 /// Replaces the row if it still has the version `base`. Returns false, and changes nothing, if a release is newer than `compared`.
 pub(super) async fn set(
     store: &Store,
@@ -124,7 +117,7 @@ pub(super) async fn set(
         bridge: bridge.map(Box::new),
         compared,
     };
-    match write(store, command).await.map_err(ApiError::unavailable)? {
+    match store.execute(command).await.map_err(ApiError::unavailable)? {
         Outcome::Done => Ok(true),
         Outcome::Outdated => Ok(false),
         _ => Err(ApiError::conflict(

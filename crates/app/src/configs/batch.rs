@@ -68,7 +68,6 @@ impl Configurations {
         let outcome = if instances.is_empty() {
             self.submit(edits, writer, exec).await?
         } else {
-            self.check_no_upstream("a batch with instances")?;
             self.write(Command::BatchWithInstances(
                 edits,
                 exemption(writer, exec),

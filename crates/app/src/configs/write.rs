@@ -6,7 +6,6 @@ use rollcall_consensus::parts::configurations::rules::{Exemption, RuleViolation}
 use rollcall_consensus::parts::configurations::{
     self as part, Action, Command, Edit, Kept, Origin, Outcome, Which,
 };
-use rollcall_consensus::{Command as StoreCommand, Outcome as StoreOutcome, StoreError};
 use rollcall_core::Millis;
 use rollcall_domain::configs::draft::table_key;
 use rollcall_domain::configs::writer::Writer;
@@ -26,7 +25,13 @@ impl Configurations {
         self.upstream.read().clone()
     }
 
-    /// Refuses what cannot be passed to an upstream server. `what` is its name, such as `an import`.
+    /// True while another server is the home of all configurations.
+    pub(crate) fn has_upstream(&self) -> bool {
+        self.upstream.read().is_some()
+    }
+
+    /// Refuses what cannot be passed to an upstream server. `what` is its name, such as `an import`. The store refuses each
+    /// local change anyway, so call this only to refuse before other work, or to refuse more.
     ///
     /// # Errors
     /// [`Refusal::Bridged`].
@@ -140,10 +145,11 @@ impl Configurations {
         let is_exempt = exemption != Exemption::default();
         let outcome = match <[Edit; 1]>::try_from(edits) {
             Ok([edit]) if !is_exempt || self.table.rules().is_empty() => {
-                let plain = StoreCommand::Configurations(edit.into());
-                match (outcome_of(self.store.write(&plain).await?)?, plain) {
+                let plain = Command::from(edit);
+                let again = is_exempt.then(|| plain.clone());
+                match (self.write(plain).await?, again) {
                     // The first rule has just been set.
-                    (Outcome::Forbidden(_), StoreCommand::Configurations(plain)) if is_exempt => {
+                    (Outcome::Forbidden(_), Some(plain)) => {
                         self.write(plain.with_exemption(exemption)).await?
                     }
                     (outcome, _) => outcome,
@@ -162,14 +168,7 @@ impl Configurations {
     }
 
     pub(crate) async fn write(&self, command: Command) -> Result<Outcome, Refusal> {
-        outcome_of(self.store.write(StoreCommand::Configurations(command)).await?)
-    }
-}
-
-fn outcome_of(written: StoreOutcome) -> Result<Outcome, Refusal> {
-    match written {
-        StoreOutcome::Configurations(outcome) => Ok(outcome),
-        _ => Err(StoreError::WrongOutcome.into()),
+        Ok(self.store.execute(command).await?)
     }
 }
 

@@ -17,7 +17,7 @@ use serde_json::json;
 use sha2::{Digest, Sha256};
 use smol_str::{SmolStr, ToSmolStr};
 
-use super::open_proposals::LIFE;
+use super::expiry::LIFE;
 use super::second_user;
 use crate::application::Application;
 use crate::configs::api_values::{key_of, name_of, namespace_id};
@@ -47,7 +47,7 @@ impl Proposals<'_> {
     pub fn page(self, query: &ProposalsQuery) -> Result<Page<Proposal>, RequestError> {
         let namespace = query.namespace.as_deref().map(namespace_id).transpose()?;
         let fits = |wanted: Option<&str>, part: &str| wanted.is_none_or(|wanted| wanted == part);
-        let mut all = self.app.proposals().all();
+        let mut all = self.app.proposals().rows.all();
         all.retain(|_, open| {
             fits(namespace, &open.key.namespace)
                 && fits(query.group.as_deref(), &open.key.group)

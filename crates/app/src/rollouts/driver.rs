@@ -1,6 +1,7 @@
 //! The tasks of the leader. Each open rollout has two loops: a slow one surveys listeners and health paths, and a quick one reads
 //! events and decides. So no silent member and no hanging probe delays a withdrawal.
 
+use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -10,7 +11,6 @@ use futures_util::stream::FuturesUnordered;
 use parking_lot::Mutex;
 use rollcall_api_types::Time;
 use rollcall_api_types::events::{Event, EventFilter};
-use rollcall_consensus::Role;
 use rollcall_core::{ConfigurationKey, Millis};
 use rollcall_domain::configs::writer::Writer;
 use rollcall_rollout::{EVENT_KINDS, Rollout, Watch};
@@ -20,12 +20,13 @@ use tracing::debug;
 use crate::application::Application;
 use crate::events::convert;
 use crate::events::history::{self, EventSearch, MAX_EVENTS};
+use crate::leadership::{Reads, while_leader};
 use crate::rollouts::state::{StoredRollout, clocks};
 use crate::rollouts::{survey, transition};
 
 /// Longest time between two decisions. New events bring one at once.
 const TICK: Duration = Duration::from_millis(50);
-/// Time between two looks at who leads while a rollout is open, and after a failure.
+/// Pause after a failure.
 const PAUSE: Duration = Duration::from_millis(250);
 /// Time between two looks for old rollouts.
 const CLEANING: Duration = Duration::from_secs(3600);
@@ -34,51 +35,44 @@ const LIFE: Millis = Millis(7 * 86_400_000);
 /// An event may arrive so many milliseconds after its time.
 const LATENESS: u64 = 10_000;
 
-/// Drives the open rollouts whenever this node leads the store. Runs until it is dropped, and sleeps while there is no rollout.
+/// Drives the open rollouts whenever this node leads the store. Runs until it is dropped.
 #[inline(never)]
 pub fn run(app: Application) -> BoxFuture<'static, ()> {
     Box::pin(async move {
-        let (rollouts, mut drivers) = (app.rollouts(), FuturesUnordered::new());
         loop {
-            let all = rollouts.all();
-            let pause = if all.iter().all(|stored| stored.rollout.state.has_ended()) {
-                CLEANING
-            } else {
-                PAUSE
-            };
-            if let Some(term) = led_term(&app) {
-                let oldest = Time(app.executor().now().cutoff(LIFE).0);
-                for stored in all
-                    .iter()
-                    .filter(|stored| !stored.rollout.state.has_ended() || stored.rollout.changed < oldest)
-                {
-                    rollouts.watches.lock().entry(stored.row.id).or_insert_with(|| {
-                        let driver = Driver {
-                            app: app.clone(),
-                            key: stored.key.clone(),
-                            id: stored.row.id,
-                            term,
-                            watch: Arc::default(),
-                        };
-                        let watch = driver.watch.clone();
-                        drivers.push(driver.run(stored.clone()));
-                        watch
-                    });
-                }
-            }
-            tokio::select! {
-                () = rollouts.changed.notified() => {}
-                () = sleep(pause), if !all.is_empty() => {}
-                Some(id) = drivers.next() => drop(rollouts.watches.lock().remove(&id)),
-            }
+            while_leader(&app, Reads::Registry, Box::pin(drive_all(&app))).await;
+            app.rollouts().watches.lock().clear();
         }
     })
 }
 
-/// The term in which this node leads. A node that still loads would miss instances.
-fn led_term(app: &Application) -> Option<u64> {
-    let (status, node) = (app.store().status(), app.executor().node());
-    (status.role == Role::Leader && node.is_ready() && !node.is_leaving()).then_some(status.term)
+async fn drive_all(app: &Application) -> Infallible {
+    let rollouts = app.rollouts();
+    let mut drivers = FuturesUnordered::new();
+    loop {
+        let oldest = Time(app.executor().now().cutoff(LIFE).0);
+        for stored in rollouts.all() {
+            if stored.rollout.state.has_ended() && stored.rollout.changed >= oldest {
+                continue;
+            }
+            rollouts.watches.lock().entry(stored.row.id).or_insert_with(|| {
+                let driver = Driver {
+                    app: app.clone(),
+                    key: stored.key.clone(),
+                    id: stored.row.id,
+                    watch: Arc::default(),
+                };
+                let watch = driver.watch.clone();
+                drivers.push(driver.run(stored.clone()));
+                watch
+            });
+        }
+        tokio::select! {
+            () = rollouts.rows.changed() => {}
+            () = sleep(CLEANING) => {}
+            Some(id) = drivers.next() => drop(rollouts.watches.lock().remove(&id)),
+        }
+    }
 }
 
 /// Drives one rollout for one term.
@@ -86,7 +80,6 @@ struct Driver {
     app: Application,
     key: ConfigurationKey,
     id: u64,
-    term: u64,
     watch: Arc<Mutex<Watch>>,
 }
 
@@ -104,11 +97,11 @@ impl Driver {
         self.id
     }
 
-    /// The rollout, while it is open and this node leads.
+    /// The rollout, while it is open.
     fn current(&self) -> Option<Arc<StoredRollout>> {
         let stored = self.app.rollouts().get(&self.key)?;
         let is_open = stored.row.id == self.id && !stored.rollout.state.has_ended();
-        (is_open && led_term(&self.app) == Some(self.term)).then_some(stored)
+        is_open.then_some(stored)
     }
 
     async fn survey(&self) {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
-use parking_lot::{Mutex, RwLock};
+use parking_lot::Mutex;
 use rollcall_api_types::Time;
 use rollcall_api_types::rollouts::{RolloutCause, RolloutState};
 use rollcall_consensus::parts::rollouts::{self as part, Change};
@@ -16,9 +16,9 @@ use rollcall_platform::work_limit::WorkLimit;
 use rollcall_rollout::{Clocks, Rollout, Watch, finding};
 use rollcall_runtime::executor::Executor;
 use rollcall_settings::webhooks::WebhookSettings;
-use tokio::sync::Notify;
 
 use crate::configs::rollout_releases::RolloutReleases;
+use crate::store_map::StoreMap;
 
 /// Largest number of health paths that a node asks at a time.
 pub(super) const MAX_PROBES: u32 = 256;
@@ -59,15 +59,9 @@ impl StoredRollout {
     }
 }
 
-type All = BTreeMap<ConfigurationKey, Arc<StoredRollout>>;
-
 /// The rollouts at this node.
 pub(crate) struct Rollouts {
-    all: RwLock<All>,
-    /// What the store has told since it began anew.
-    anew: Mutex<Option<All>>,
-    /// Wakes the driver when a row has changed.
-    pub(super) changed: Notify,
+    pub(crate) rows: StoreMap<ConfigurationKey, StoredRollout>,
     /// At the leader: what it sees of each rollout, by id.
     pub(super) watches: Mutex<BTreeMap<u64, Arc<Mutex<Watch>>>>,
     pub(super) probes: WorkLimit,
@@ -83,9 +77,7 @@ impl Rollouts {
             ..webhooks.clone()
         });
         let rollouts = Arc::new(Rollouts {
-            all: RwLock::default(),
-            anew: Mutex::default(),
-            changed: Notify::new(),
+            rows: StoreMap::default(),
             watches: Mutex::default(),
             probes: WorkLimit::new(MAX_PROBES),
             checker: settings.map(WebhookClient::new),
@@ -96,43 +88,22 @@ impl Rollouts {
         rollouts
     }
 
-    pub(crate) fn begin_anew(&self) {
-        *self.anew.lock() = Some(All::new());
-    }
-
     pub(crate) fn take(&self, change: Change) {
         let key = table_key(&change.key);
         let now = change.now.and_then(|row| StoredRollout::read(key.clone(), *row));
-        let (mut anew, mut all) = (self.anew.lock(), self.all.write());
-        let all = anew.as_mut().unwrap_or(&mut all);
-        match now {
-            Some(now) => all.insert(key, Arc::new(now)),
-            None => all.remove(&key),
-        };
-        self.changed.notify_one();
-    }
-
-    pub(crate) fn complete(&self) {
-        if let Some(anew) = self.anew.lock().take() {
-            *self.all.write() = anew;
-        }
-        self.changed.notify_one();
+        self.rows.set(key, now);
     }
 
     pub(super) fn get(&self, key: &ConfigurationKey) -> Option<Arc<StoredRollout>> {
-        self.all.read().get(key).cloned()
+        self.rows.get(key)
     }
 
     pub(super) fn all(&self) -> Vec<Arc<StoredRollout>> {
-        self.all.read().values().cloned().collect()
+        self.rows.all().into_values().collect()
     }
 
     pub(super) fn count(&self, counts: impl Fn(RolloutState) -> bool) -> usize {
-        self.all
-            .read()
-            .values()
-            .filter(|stored| counts(stored.rollout.state))
-            .count()
+        self.rows.count(|stored| counts(stored.rollout.state))
     }
 
     fn metrics(&self, out: &mut Metrics) {

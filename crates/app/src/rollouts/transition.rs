@@ -3,7 +3,6 @@
 use rollcall_api_types::rollouts::RolloutState;
 use rollcall_consensus::parts::notices::NoticeKind;
 use rollcall_consensus::parts::rollouts::{Command, Effect, Outcome, Report, Update};
-use rollcall_consensus::{Command as StoreCommand, Outcome as StoreOutcome, StoreError};
 use rollcall_domain::configs::draft::store_key;
 use rollcall_domain::configs::refusal::Refusal;
 use rollcall_domain::configs::writer::Writer;
@@ -16,12 +15,9 @@ use crate::rollouts::state::StoredRollout;
 
 /// Returns false for a conflict.
 pub(super) async fn write(app: &Application, command: Command) -> Result<bool, Refusal> {
-    match app.store().write(StoreCommand::Rollouts(command)).await? {
-        StoreOutcome::Rollouts(Outcome::Forbidden(violation)) => {
-            Err(app.configurations().forbidden(violation))
-        }
-        StoreOutcome::Rollouts(outcome) => Ok(outcome != Outcome::Conflict),
-        _ => Err(StoreError::WrongOutcome.into()),
+    match app.store().execute(command).await? {
+        Outcome::Forbidden(violation) => Err(app.configurations().forbidden(violation)),
+        outcome => Ok(outcome != Outcome::Conflict),
     }
 }
 
@@ -39,9 +35,6 @@ pub(super) async fn commit(
         _ if next.chosen.len() > stored.rollout.chosen.len() => Effect::Widen(next.audience()),
         _ => Effect::None,
     };
-    if effect == Effect::Promote {
-        app.configurations().check_no_upstream("a rollout")?;
-    }
     // The promotion was reported when the last wait began.
     let is_news = next.changed != stored.rollout.changed
         && (next.state != RolloutState::Promoted || next.finding.is_some());

@@ -1,6 +1,7 @@
 //! Finds what has changed, and queues it. Each write has the messages together with the state that they report, so a new
 //! leader neither misses a change nor makes a second event of it.
 
+use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -19,6 +20,7 @@ use tokio::time::sleep;
 use tracing::{debug, warn};
 
 use crate::application::Application;
+use crate::leadership::{Reads, while_leader};
 use crate::webhooks::state::definition_of;
 use crate::webhooks::{config_events, subject_events};
 
@@ -62,15 +64,17 @@ pub(super) fn scope_of(checkpoint: &Checkpoint) -> Vec<WebhookFilter> {
 
 /// Collects events whenever this node leads.
 pub(super) async fn run(app: &Application) {
-    let (webhooks, mut kept, mut has_warned) = (app.webhooks(), None, false);
     loop {
-        sleep(webhooks.round()).await;
-        // A node that still loads would report services as empty.
-        let former = kept.take();
-        if !webhooks.leads() || !app.executor().node().is_ready() {
-            continue;
-        }
-        match round(app, former).await {
+        while_leader(app, Reads::Registry, Box::pin(collect(app))).await;
+    }
+}
+
+async fn collect(app: &Application) -> Infallible {
+    let mut kept = None;
+    let mut has_warned = false;
+    loop {
+        sleep(app.webhooks().round()).await;
+        match round(app, kept.take()).await {
             Ok(collector) => (kept, has_warned) = (collector, false),
             Err(RoundError::Store(error)) if !error.is_retryable() => {
                 if !std::mem::replace(&mut has_warned, true) {

@@ -2,6 +2,7 @@
 //! time, so a receiver that hangs delays only its own events.
 
 use std::collections::BTreeSet;
+use std::convert::Infallible;
 
 use rollcall_api_types::Time;
 use rollcall_consensus::StoreError;
@@ -24,20 +25,33 @@ use tracing::{debug, info, warn};
 
 use crate::application::Application;
 use crate::leader_wait::RETRY;
+use crate::leadership::{Reads, led_term, while_leader};
 use crate::webhooks::state::definition_of;
 
 /// Starts the tasks of the webhooks for which something is due, whenever this node leads.
 pub(super) async fn run(app: &Application) {
-    let (webhooks, mut tasks, mut busy) = (app.webhooks(), JoinSet::new(), BTreeSet::new());
+    // A request that is under way outlasts the term, and its result is noted. Else the next leader would repeat it.
+    let mut tasks = JoinSet::new();
+    let mut busy = BTreeSet::new();
+    loop {
+        while_leader(app, Reads::Store, Box::pin(start_due(app, &mut tasks, &mut busy))).await;
+        app.webhooks().note_backlog(&[]);
+        app.webhooks().refusals.lock().clear();
+    }
+}
+
+async fn start_due(
+    app: &Application,
+    tasks: &mut JoinSet<SmolStr>,
+    busy: &mut BTreeSet<SmolStr>,
+) -> Infallible {
+    let webhooks = app.webhooks();
     loop {
         let _ = timeout(webhooks.round(), webhooks.queued.notified()).await;
         while let Some(Ok(name)) = tasks.try_join_next() {
             busy.remove(&name);
         }
-        let all = match webhooks.leads() {
-            true => app.store().read(part::all).await.unwrap_or_default(),
-            false => Vec::new(),
-        };
+        let all = app.store().read(part::all).await.unwrap_or_default();
         webhooks.note_backlog(&all);
         let is_present = |id: &u64, _: &mut Refusals| all.iter().any(|(webhook, _)| webhook.id == *id);
         webhooks.refusals.lock().retain(is_present);
@@ -78,9 +92,9 @@ async fn step(app: &Application, name: SmolStr) -> Result<bool, StoreError> {
     // This needs a quorum. A leader that is cut off would repeat what its successor sends.
     store.catch_up().await?;
     let found = store.read(move |rows| part::find(rows, &name)).await?;
-    let Some((webhook, progress)) =
-        found.filter(|(webhook, progress)| is_due(app, webhook, progress) && webhooks.leads())
-    else {
+    let Some((webhook, progress)) = found.filter(|(webhook, progress)| {
+        is_due(app, webhook, progress) && led_term(app, Reads::Store).is_some()
+    }) else {
         return Ok(false);
     };
     let definition = definition_of(&webhook)?;
@@ -123,7 +137,7 @@ async fn step(app: &Application, name: SmolStr) -> Result<bool, StoreError> {
         effect: effect(app, (&definition, &progress), (&verdict, reaction), last),
     };
     // To give up as the leader would mean to send the same request again and again.
-    while webhooks.write(command.clone()).await.is_err() && webhooks.leads() {
+    while webhooks.write(command.clone()).await.is_err() && led_term(app, Reads::Store).is_some() {
         sleep(RETRY).await;
     }
     if reaction == Some(Reaction::Drop) {

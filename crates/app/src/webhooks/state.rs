@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use rollcall_consensus::parts::webhooks::{Command, Outcome, Progress, Webhook};
-use rollcall_consensus::{Role, Store, StoreError};
+use rollcall_consensus::{Store, StoreError};
 use rollcall_core::Metrics;
 use rollcall_outbound::webhook_client::WebhookClient;
 use rollcall_platform::metrics::counters;
@@ -46,7 +46,6 @@ struct Backlog {
 
 /// The sender of this node.
 pub struct Webhooks {
-    exec: Executor,
     store: Store,
     pub(super) settings: WebhookSettings,
     pub(super) client: WebhookClient,
@@ -60,7 +59,7 @@ pub struct Webhooks {
 }
 
 impl Webhooks {
-    pub(crate) fn new(settings: WebhookSettings, exec: Executor, store: Store) -> Self {
+    pub(crate) fn new(settings: WebhookSettings, exec: &Executor, store: Store) -> Self {
         let (counts, backlog) = (Arc::<Counts>::default(), Arc::<Mutex<Backlog>>::default());
         let shared = (counts.clone(), backlog.clone());
         exec.sources().add(move |_, out| {
@@ -68,7 +67,6 @@ impl Webhooks {
             shared.1.lock().metrics(out);
         });
         Webhooks {
-            exec,
             store,
             client: WebhookClient::new(settings.clone()),
             settings,
@@ -85,12 +83,6 @@ impl Webhooks {
         (duration(self.settings.quiet.min(self.settings.retry)) / 4).min(MAX_ROUND)
     }
 
-    /// True while this node believes that it leads the store.
-    pub(super) fn leads(&self) -> bool {
-        let status = self.store.status();
-        status.role == Role::Leader && !self.exec.node().is_leaving()
-    }
-
     /// True while a member could not read a filter with the types of proposals and rollouts.
     pub(super) fn has_older_member(&self) -> bool {
         self.store
@@ -99,16 +91,11 @@ impl Webhooks {
     }
 
     pub(super) async fn write(&self, command: Command) -> Result<Outcome, StoreError> {
-        let command = rollcall_consensus::Command::Webhooks(command);
-        match self.store.write(command).await? {
-            rollcall_consensus::Outcome::Webhooks(outcome) => {
-                if let Outcome::Done { n_dropped } = outcome {
-                    self.counts.dropped.add_many(n_dropped as usize);
-                }
-                Ok(outcome)
-            }
-            _ => Err(StoreError::WrongOutcome),
+        let outcome = self.store.execute(command).await?;
+        if let Outcome::Done { n_dropped } = outcome {
+            self.counts.dropped.add_many(n_dropped as usize);
         }
+        Ok(outcome)
     }
 
     pub(super) fn note_backlog(&self, all: &[(Webhook, Progress)]) {

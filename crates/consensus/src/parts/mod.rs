@@ -79,40 +79,136 @@ pub enum Change {
     Bridge(Box<bridge::State>),
 }
 
+/// The command of one part, for [`Store::execute`](crate::Store::execute).
+pub trait PartCommand: Into<Command> {
+    /// What this command can do.
+    type Outcome;
+
+    /// The outcome of this part; `None` for that of another part.
+    fn outcome(outcome: Outcome) -> Option<Self::Outcome>;
+}
+
+macro_rules! part_commands {
+    ($($part:ident => $variant:ident),* $(,)?) => {$(
+        impl From<$part::Command> for Command {
+            fn from(command: $part::Command) -> Self {
+                Command::$variant(command)
+            }
+        }
+
+        impl PartCommand for $part::Command {
+            type Outcome = $part::Outcome;
+
+            fn outcome(outcome: Outcome) -> Option<Self::Outcome> {
+                match outcome {
+                    Outcome::$variant(outcome) => Some(outcome),
+                    _ => None,
+                }
+            }
+        }
+    )*};
+}
+
+part_commands! {
+    instances => Instances,
+    configurations => Configurations,
+    users => Users,
+    webhooks => Webhooks,
+    rollouts => Rollouts,
+    proposals => Proposals,
+    bridge => Bridge,
+}
+
+// The matches here name each command, so that a new one does not compile until both questions are answered for it.
 impl Command {
     /// The level that every member must know before the command may be written. All versions know level 1.
     pub fn level(&self) -> u8 {
         match self {
-            Command::Bridge(_) | Command::Proposals(_) | Command::Rollouts(_) => 5,
-            Command::Webhooks(webhooks::Command::Skip { .. }) => 4,
-            Command::Webhooks(_) => 3,
-            Command::Configurations(
+            Command::Instances(command) => match command {
+                instances::Command::Put { .. }
+                | instances::Command::PutIf { .. }
+                | instances::Command::Delete { .. }
+                | instances::Command::DeleteIf { .. } => 1,
+            },
+            Command::Configurations(command) => match command {
+                configurations::Command::Publish(..)
+                | configurations::Command::Remove(..)
+                | configurations::Command::Promote(..)
+                | configurations::Command::Complete => 1,
+                configurations::Command::Edit(_) => 2,
                 configurations::Command::Batch(..)
                 | configurations::Command::BatchWithInstances(..)
                 | configurations::Command::SetRule(_)
-                | configurations::Command::RemoveRule(_),
-            ) => 5,
-            Command::Users(users::Command::PutMachine { .. }) => 5,
-            Command::Users(command) if command.is_about_providers() => 5,
-            Command::Configurations(configurations::Command::Edit(_)) => 2,
-            Command::Instances(_) | Command::Configurations(_) | Command::Users(_) => 1,
+                | configurations::Command::RemoveRule(_) => 5,
+            },
+            Command::Users(command) => match command {
+                users::Command::Add(_)
+                | users::Command::Remove(_)
+                | users::Command::Edit(..)
+                | users::Command::FirstAdministrator(_)
+                | users::Command::RotateKey(_)
+                | users::Command::Restore(_) => match command.is_about_providers() {
+                    true => 5,
+                    false => 1,
+                },
+                users::Command::Link(..) | users::Command::PutMachine { .. } => 5,
+            },
+            Command::Webhooks(command) => match command {
+                webhooks::Command::Put { .. }
+                | webhooks::Command::Remove(_)
+                | webhooks::Command::Collect(_)
+                | webhooks::Command::Settle { .. }
+                | webhooks::Command::Expire { .. } => 3,
+                webhooks::Command::Skip { .. } => 4,
+            },
+            Command::Rollouts(command) => match command {
+                rollouts::Command::Start(..) | rollouts::Command::Forget(..) => 5,
+                rollouts::Command::Update(update) => match update.effect {
+                    rollouts::Effect::None
+                    | rollouts::Effect::Widen(_)
+                    | rollouts::Effect::Promote
+                    | rollouts::Effect::Withdraw => 5,
+                },
+            },
+            Command::Proposals(command) => match command {
+                proposals::Command::Open { .. }
+                | proposals::Command::Dismiss(..)
+                | proposals::Command::Approve(..) => 5,
+            },
+            Command::Bridge(command) => match command {
+                bridge::Command::Set { .. } | bridge::Command::Copy(_) => 5,
+            },
         }
     }
 
-    /// Whether it may publish something, or remove a formal release.
+    /// Whether a bridge forbids it, because it may publish something or remove a formal release. The answer for a released
+    /// command never changes.
     fn changes_configurations(&self) -> bool {
         use configurations::{Action, Command as Plain, Which};
-        let changes = |action: &Action| !matches!(action, Action::Remove(_, Which::Beta | Which::Tag(_)));
+        let changes = |action: &Action| match action {
+            Action::Publish(_) | Action::Promote(..) => true,
+            Action::Remove(_, which) => *which == Which::Formal,
+        };
         match self {
-            Command::Configurations(Plain::Remove(_, which, _)) => *which == Which::Formal,
-            Command::Configurations(Plain::Edit(edit)) => changes(&edit.action),
-            Command::Configurations(Plain::Batch(edits, _) | Plain::BatchWithInstances(edits, ..)) => {
-                edits.iter().any(|edit| changes(&edit.action))
-            }
-            Command::Configurations(Plain::Publish(..) | Plain::Promote(..))
-            | Command::Rollouts(rollouts::Command::Start(..))
-            | Command::Proposals(proposals::Command::Approve(..)) => true,
-            _ => false,
+            Command::Configurations(command) => match command {
+                Plain::Publish(..) | Plain::Promote(..) => true,
+                Plain::Remove(_, which, _) => *which == Which::Formal,
+                Plain::Edit(edit) => changes(&edit.action),
+                Plain::Batch(edits, _) | Plain::BatchWithInstances(edits, ..) => {
+                    edits.iter().any(|edit| changes(&edit.action))
+                }
+                Plain::Complete | Plain::SetRule(_) | Plain::RemoveRule(_) => false,
+            },
+            Command::Rollouts(command) => match command {
+                rollouts::Command::Start(..) => true,
+                // No rollout is open beside a bridge: whichever starts second is refused.
+                rollouts::Command::Update(_) | rollouts::Command::Forget(..) => false,
+            },
+            Command::Proposals(command) => match command {
+                proposals::Command::Approve(..) => true,
+                proposals::Command::Open { .. } | proposals::Command::Dismiss(..) => false,
+            },
+            Command::Instances(_) | Command::Users(_) | Command::Webhooks(_) | Command::Bridge(_) => false,
         }
     }
 

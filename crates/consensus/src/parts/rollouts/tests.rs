@@ -226,3 +226,21 @@ fn only_the_newest_notices_are_kept() {
         (notices::MAX_NOTICES, configs::first_number(3))
     );
 }
+
+#[test]
+fn of_a_rollout_and_a_bridge_the_second_is_refused() {
+    use parts::bridge::{Command as Bridge, Outcome as Bridged};
+    // Whoever starts a bridge has seen version 1, and no gray release.
+    let bridge = parts::Command::Bridge(Bridge::Set {
+        base: 0,
+        bridge: Some(Box::default()),
+        compared: Some(1),
+    });
+    let refused = Store::rolling().write(bridge.clone());
+    assert_eq!(refused, parts::Outcome::Bridge(Bridged::Outdated));
+
+    let mut store = Store::default();
+    store.write(ordinary(publish(1, None), 0));
+    assert_eq!(store.write(bridge), parts::Outcome::Bridge(Bridged::Done));
+    assert_eq!(store.write(start(1)), parts::Outcome::Bridge(Bridged::Running));
+}

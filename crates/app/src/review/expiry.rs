@@ -1,0 +1,57 @@
+//! The leader closes proposals that nobody has reviewed in time.
+
+use std::convert::Infallible;
+use std::time::Duration;
+
+use rollcall_consensus::StoreError;
+use rollcall_consensus::parts::configurations::Author;
+use rollcall_consensus::parts::proposals::{Closing, Command, Dismissal};
+use rollcall_core::Millis;
+use tokio::time::sleep;
+use tracing::debug;
+
+use crate::application::Application;
+use crate::leadership::{Reads, while_leader};
+
+/// Time after which a proposal closes by itself.
+pub(super) const LIFE: Millis = Millis(14 * 86_400_000);
+/// Time between two looks for expired proposals, while any is open.
+const EXPIRY_INTERVAL: Duration = Duration::from_secs(2);
+
+/// Closes old proposals whenever this node leads the store. Runs until it is dropped.
+pub(crate) async fn run(app: Application) {
+    loop {
+        while_leader(&app, Reads::Store, Box::pin(watch(&app))).await;
+    }
+}
+
+async fn watch(app: &Application) -> Infallible {
+    let open = &app.proposals().rows;
+    loop {
+        while open.count(|_| true) == 0 {
+            open.changed().await;
+        }
+        sleep(EXPIRY_INTERVAL).await;
+        if let Err(error) = expire(app).await {
+            debug!(%error, "expired proposals are closed later");
+        }
+    }
+}
+
+async fn expire(app: &Application) -> Result<(), StoreError> {
+    let now = app.executor().now();
+    for (id, open) in app.proposals().rows.all() {
+        if open.created < (now.earliest() - LIFE).0 {
+            let closing = Closing {
+                id,
+                by: Author::default(),
+                time: now.wall.0,
+                remark: None,
+            };
+            app.proposals()
+                .write(Command::Dismiss(closing, Dismissal::Expired))
+                .await?;
+        }
+    }
+    Ok(())
+}
