@@ -210,11 +210,6 @@ impl Engine {
         self.orphans.graces().running(now.mono)
     }
 
-    /// True while orphans whose grace is over are being dropped.
-    pub fn is_dropping_orphans(&self) -> bool {
-        self.orphans.graces().is_dropping()
-    }
-
     /// Removes the rows of a connection of this member that has ended. They stay here as orphans if the client may be at a
     /// member that this one does not hear. Returns their number.
     pub fn close_client(&self, client: ClientId, cause: Cause, turn: &mut Turn<'_>) -> usize {

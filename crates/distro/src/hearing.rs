@@ -134,9 +134,10 @@ impl Hearing {
     /// Shows readers what backlogs have changed, once all have come or have been awaited for long enough. Returns when to go on.
     fn show_backlogs(&self, with_backlog: &[Arc<Peer>], turn: &mut Turn<'_>) -> Option<Millis> {
         let (now, since) = (turn.now.mono, self.registry.deferred_since()?);
-        let wait = |peer: &Arc<Peer>| match peer.arrivals.lock().sends_backlog(now) {
-            true => BACKLOG_WAIT + BACKLOG_WAIT,
-            false => BACKLOG_WAIT,
+        let wait = |peer: &Arc<Peer>| match *peer.arrivals.lock() {
+            arrivals if arrivals.sends_backlog(now) => BACKLOG_WAIT + BACKLOG_WAIT,
+            arrivals if arrivals.is_backlog_awaited(now) => BACKLOG_WAIT,
+            _ => Millis(0),
         };
         if with_backlog.iter().any(|peer| now < since + wait(peer)) {
             return Some(now + BACKLOG_LOOK);

@@ -38,16 +38,16 @@ const DEFAULT_DISTURBED: u64 = 2;
 /// The same, of seeds in which the network falls apart.
 const PARTITIONED_FAILED_ONCE: &[u64] = &[
     24, 32, 36, 44, 52, 70, 79, 84, 117, 160, 163, 289, 30, 390, 10075, 10081, 10286, 10315, 12295, 12367,
-    20081, 20156, 2112, 2499, 639,
+    20081, 20156, 2112, 2499, 639, 5085,
 ];
 
 const DEFAULT_PARTITIONED: u64 = 6;
 
 /// The same, of seeds with a long partition.
-const LONG_FAILED_ONCE: &[u64] = &[1, 3, 7, 19];
+const LONG_FAILED_ONCE: &[u64] = &[1, 3, 7, 19, 5012, 5035, 5097, 5121, 5148, 5158, 5240, 5278];
 const DEFAULT_LONG: u64 = 0;
 /// The same, of seeds in which nodes cannot be dialled.
-const FILTERED_FAILED_ONCE: &[u64] = &[43];
+const FILTERED_FAILED_ONCE: &[u64] = &[43, 2061, 5112, 5143];
 const DEFAULT_FILTERED: u64 = 6;
 /// The same, of seeds in which all nodes lose power.
 const DARK_FAILED_ONCE: &[u64] = &[
@@ -59,7 +59,7 @@ const DEFAULT_DARK: u64 = 2;
 
 /// The same, of seeds in which faults overlap.
 const STORMY_FAILED_ONCE: &[u64] = &[
-    66, 106, 177, 179, 295, 298, 48, 244, 433, 229, 249, 1515, 1524, 1730, 3389, 176, 2100, 2218, 3055,
+    66, 106, 177, 179, 295, 298, 48, 244, 433, 229, 249, 1515, 1524, 1730, 3389, 176, 2100, 2218, 3055, 2008,
 ];
 
 const DEFAULT_STORMY: u64 = 5;

@@ -257,8 +257,8 @@ impl Registry {
         let (was_usable, mut had_rows) = (edit.rows.n_usable > 0, false);
         for touched in std::mem::take(&mut edit.touched) {
             let (hash, before) = (touched.hash, touched.before);
-            self.n_orphans
-                .fetch_add(edit.rows.n_orphans(hash), Ordering::Relaxed);
+            let n_orphans = edit.rows.n_orphans(hash);
+            self.n_orphans.fetch_add(n_orphans, Ordering::Relaxed);
             self.n_orphans.fetch_sub(touched.n_orphans, Ordering::Relaxed);
             if let Some(row) = edit.rows.find(hash) {
                 self.supersessions.note(row);
@@ -269,7 +269,8 @@ impl Registry {
                 (before, after) => before.is_none() && after.is_none(),
             };
             let is_masked = (edit.defers && !is_same) || edit.rows.masks.contains_key(&touched.key);
-            if is_masked {
+            // A publisher that becomes an orphan is no news of the row.
+            if is_masked && !(is_same && n_orphans > touched.n_orphans) {
                 edit.settle_mask(
                     touched.key.clone(),
                     after.as_ref().and_then(InstanceView::listed).cloned(),

@@ -6,6 +6,7 @@ use parking_lot::Mutex;
 
 use crate::clock::Millis;
 use crate::member_id::MemberId;
+use crate::model::instance::RowKey;
 use crate::model::service_key::ServiceKey;
 use crate::registry::beat_expiry::is_judged;
 use crate::registry::edit::Edit;
@@ -78,9 +79,23 @@ impl Registry {
         }
     }
 
-    /// Lists the hidden silent rows of about `limit` services again. Returns true while some are left.
+    /// Lists the hidden silent rows of about `limit` services again. Orphans stay hidden until they live again or are dropped.
+    /// Returns true while some services are left.
     pub fn show_silent(&self, limit: usize, turn: &mut Turn<'_>) -> bool {
-        self.unmask_some(&self.masked.silent, Mask::Silent, limit, turn);
+        self.edit_some(&self.masked.silent, limit, turn, |edit| {
+            let is_orphaned = |key: &&RowKey| {
+                let row = edit.rows.find(key.stable_hash(&edit.service.key));
+                row.is_some_and(|row| row.publications.iter().all(|publication| publication.is_orphan))
+            };
+            let silent = edit.rows.masks.iter().filter(|(_, mask)| **mask == Mask::Silent);
+            let orphaned: Vec<RowKey> = silent.map(|(key, _)| key).filter(is_orphaned).cloned().collect();
+            edit.unmask(Mask::Silent);
+            edit.relisted
+                .retain(|(key, _)| orphaned.binary_search(key).is_err());
+            edit.rows
+                .masks
+                .extend(orphaned.into_iter().map(|key| (key, Mask::Silent)));
+        });
         !self.masked.silent.lock().is_empty()
     }
 
@@ -91,22 +106,24 @@ impl Registry {
 
     /// Shows readers the deferred changes of about `limit` services.
     pub fn show_deferred(&self, limit: usize, turn: &mut Turn<'_>) {
-        self.unmask_some(&self.masked.deferred, Mask::Deferred, limit, turn);
+        self.edit_some(&self.masked.deferred, limit, turn, |edit| {
+            edit.unmask(Mask::Deferred)
+        });
         let deferred = self.masked.deferred.lock();
         if deferred.is_empty() {
             *self.masked.deferred_since.lock() = None;
         }
     }
 
-    fn unmask_some(
+    fn edit_some(
         &self,
         services: &Mutex<BTreeSet<ServiceKey>>,
-        mask: Mask,
         limit: usize,
         turn: &mut Turn<'_>,
+        unmask: fn(&mut Edit<'_>),
     ) {
         for service in std::iter::from_fn(|| services.lock().pop_first()).take(limit) {
-            self.edit_existing(&service, turn, |edit| edit.unmask(mask));
+            self.edit_existing(&service, turn, unmask);
         }
     }
 }

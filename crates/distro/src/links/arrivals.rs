@@ -53,6 +53,11 @@ impl Arrivals {
         self.sends_backlog(now) || !self.has_link_spoken(now, AWAY)
     }
 
+    /// True while the backlog of the member may tell something new: no relay has lately brought all that it has.
+    pub(crate) fn is_backlog_awaited(&self, now: Millis) -> bool {
+        self.has_backlog(now) && !self.has_relay_agreed(now, AWAY)
+    }
+
     /// True while the member sends what it has written while it was away.
     pub(crate) fn sends_backlog(&self, now: Millis) -> bool {
         (self.is_returning && self.has_link_spoken(now, AWAY)) || now < self.resent_until

@@ -181,6 +181,19 @@ impl Links {
         inbound.offer(back);
     }
 
+    /// Lets `take` apply what a member has sent. Readers see a backlog later.
+    pub(super) fn defer_if<R>(
+        &self,
+        is_backlog: bool,
+        turn: &mut Turn<'_>,
+        take: impl FnOnce(&mut Turn<'_>) -> R,
+    ) -> R {
+        turn.defers = is_backlog && self.life.is_complete() && !self.config.faults.has(Fault::NoDeferral);
+        let taken = take(turn);
+        turn.defers = false;
+        taken
+    }
+
     /// Takes rows that the peer holds and this member did not list. Applies newer rows. For older rows, sends the peer
     /// what this member knows instead. A row that this process has written and no longer holds was removed: writes the
     /// removal again.

@@ -74,13 +74,14 @@ impl Outbound {
         self.last_digest.map_or(Millis(0), |last| last + pause)
     }
 
-    /// Begins anew with another link, or with none. Beats that wait stay.
+    /// Begins anew with another link, or with none. Beats and deregistrations that wait stay.
     pub(super) fn renew(&mut self, link: Option<LinkId>, format: u8, now: Now) {
         self.beats.tell_again(now.mono);
         *self = Outbound {
             link,
             format,
             beats: std::mem::take(&mut self.beats),
+            passed_on: self.passed_on.for_next_link(now.mono),
             acked: self.acked,
             unacked: std::mem::take(&mut self.unacked),
             all_since: self.all_since,

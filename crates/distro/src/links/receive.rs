@@ -157,10 +157,9 @@ impl Links {
             self.pass_on_beats(MemberId(owner), rows, turn.now);
             return Ok(());
         }
-        turn.defers = is_backlog && self.life.is_complete() && !self.config.faults.has(Fault::NoDeferral);
-        let taken = self.take_frame(&peer, &mut inbound, frame, turn);
-        turn.defers = false;
-        taken?;
+        self.defer_if(is_backlog, turn, |turn| {
+            self.take_frame(&peer, &mut inbound, frame, turn)
+        })?;
         for reply in replies {
             inbound.reply(reply);
         }

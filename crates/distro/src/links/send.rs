@@ -260,7 +260,10 @@ impl Links {
             }
             Reply::Offer { rows } => {
                 drop(outbound);
-                self.take_offer(&peer, rows, turn);
+                // An offer may be the answer to what another member's backlog has brought.
+                let is_backlog = peer.arrivals.lock().has_backlog(turn.now.mono)
+                    || self.registry.deferred_since().is_some();
+                self.defer_if(is_backlog, turn, |turn| self.take_offer(&peer, rows, turn));
             }
             Reply::Relay {
                 origin: NO_MEMBER,

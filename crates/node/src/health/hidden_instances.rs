@@ -12,6 +12,9 @@ use crate::turn::Turn;
 /// Time between two buckets, so that each is looked at every 10 s.
 const STEP: Millis = Millis(10_000 / N_BUCKETS as u64);
 
+/// Time in which the other members answer this one's digest with the removals that it has missed.
+const CORRECTIONS_WAIT: Millis = Millis::secs(1);
+
 /// Hides silent instances, and shows them again when the lists are confirmed.
 pub(super) struct HiddenInstances {
     base: Arc<Base>,
@@ -40,12 +43,11 @@ impl HiddenInstances {
             .unconfirmed_for(turn.now)
             .filter(|lasted| *lasted >= config.unconfirmed_limit)
         else {
-            // Orphans that are about to go need not be shown first.
-            let is_awaited = next.is_some() && engine.is_confirmed() && engine.is_dropping_orphans();
-            if next.is_some() && !is_awaited && !registry.show_silent(config.rows_at_a_time, turn) {
+            let shown_at = next.map(|(_, last_due)| last_due + CORRECTIONS_WAIT)?;
+            if shown_at <= now && !registry.show_silent(config.rows_at_a_time, turn) {
                 *next = None;
             }
-            return next.map(|_| now);
+            return next.map(|_| shown_at.max(now));
         };
         let in_grace = engine.members_in_grace(turn.now);
         let rules = SilenceRules {

@@ -16,7 +16,7 @@ const MAX_HOPS: u8 = 2;
 /// Number of tries at a member that has a newer version of the row, before the next member in rank gets the write.
 /// Needed only when two clients write one row at the same moment, through members whose clocks differ.
 const MAX_OUTDATED: u8 = 3;
-/// Longest time that the answer to a forwarded write waits until this node has the change.
+/// Longest time that the answer to a forwarded write waits until this node has the change. Then this node repeats the write.
 const VISIBLE_WAIT: Millis = Millis(500);
 
 impl Writes {
@@ -66,13 +66,13 @@ impl Writes {
             epoch,
             seq,
         };
-        self.answer_when_visible(job.ticket, result, accepted, turn);
+        self.answer_when_visible(job, result, accepted, turn);
     }
 
     /// Answers a forwarded write as soon as this node has the change.
     fn answer_when_visible(
         &self,
-        ticket: Ticket,
+        job: Job,
         result: Result<WriteDone, NodeError>,
         accepted: Accepted,
         turn: &mut Turn<'_>,
@@ -80,10 +80,11 @@ impl Writes {
         let engine = &self.base.engine;
         let Accepted { origin, seq, .. } = accepted;
         if origin == engine.me() || engine.applied(origin) >= seq {
-            return answer(ticket, result, Some(accepted), turn);
+            return answer(job.ticket, result, Some(accepted), turn);
         }
         let waiting = Answer {
-            ticket,
+            ticket: job.ticket,
+            forwarded: result.is_ok().then(|| Box::new(job)),
             result,
             accepted: Some(accepted),
         };

@@ -38,6 +38,7 @@ pub struct Writes {
     forwards_sent: Count,
     forwards_received: Count,
     forwards_failed: Count,
+    forwards_repeated: Count,
     over_limit: Count,
 }
 
@@ -59,6 +60,7 @@ impl Writes {
             forwards_sent: Count::default(),
             forwards_received: Count::default(),
             forwards_failed: Count::default(),
+            forwards_repeated: Count::default(),
             over_limit: Count::default(),
         }
     }
@@ -143,7 +145,11 @@ impl Writes {
 
 impl Room for Writes {
     fn tick(&self, turn: &mut Turn<'_>) -> Option<Millis> {
-        give(self.pending.overdue(turn.now.mono), turn);
+        let mut overdue = self.pending.overdue(turn.now.mono);
+        for job in overdue.iter_mut().filter_map(|answer| answer.forwarded.take()) {
+            self.repeat(*job, turn);
+        }
+        give(overdue, turn);
         self.pending.next_due()
     }
 
@@ -162,6 +168,11 @@ impl Room for Writes {
             "rollcall_forwards_failed",
             "Forwarded writes without a usable answer",
             &self.forwards_failed,
+        );
+        out.counter(
+            "rollcall_forwards_repeated",
+            "Forwarded writes that this member applied too, as the owner's change did not arrive",
+            &self.forwards_repeated,
         );
         out.counter(
             "rollcall_writes_over_limit",

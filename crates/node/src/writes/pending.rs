@@ -21,6 +21,8 @@ pub(super) struct Answer {
     pub(super) ticket: Ticket,
     pub(super) result: Result<WriteDone, NodeError>,
     pub(super) accepted: Option<Accepted>,
+    /// The write that another member has applied. This node repeats it if the change does not arrive in time.
+    pub(super) forwarded: Option<Box<Job>>,
 }
 
 /// A write that no member has applied yet.
@@ -188,6 +190,7 @@ mod tests {
             ticket: Ticket(n),
             result: Ok(WriteDone::Ok),
             accepted: None,
+            forwarded: None,
         }
     }
 

@@ -52,9 +52,22 @@ impl Writes {
             ticket,
             result,
             accepted,
+            forwarded: None,
         };
         self.pending.add_wait(None, seq, deadline, waiting);
         turn.wake();
+    }
+
+    /// Applies a write that its owner has accepted, and whose change has not arrived: the owner may be able to answer, and
+    /// unable to dial. The write keeps its time, so it replaces nothing newer. The owner's response is the one that counts.
+    pub(super) fn repeat(&self, job: Job, turn: &mut Turn<'_>) {
+        if !self.base.engine.is_ready_at(turn.now) {
+            return;
+        }
+        self.forwards_repeated.add();
+        let outer = std::mem::replace(&mut turn.by, job.by);
+        let _ = self.write(job.write, job.way.taken, turn);
+        turn.by = outer;
     }
 
     /// The answer to a write whose row has got a newer version meanwhile. The client gets the same answer as if its

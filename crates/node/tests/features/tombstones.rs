@@ -18,12 +18,16 @@ fn row(n: usize, n_services: usize) -> (ServiceKey, Instance) {
     )
 }
 
-/// Deregisters so many instances, over gRPC and HTTP in turn, ten in a millisecond. Returns the node, and the most memory that
-/// it has counted for tombstones.
-fn deregister(n_rows: usize, n_services: usize) -> (Alone, usize) {
-    let mut alone = Alone::of(NodeConfig::new(ADDRESS, &[ADDRESS], 1));
-    let (connection, mut most) = (alone.connect(), 0);
-    for n in 0..n_rows {
+fn alone() -> Alone {
+    Alone::of(NodeConfig::new(ADDRESS, &[ADDRESS], 1))
+}
+
+/// Deregisters these instances, over gRPC and HTTP in turn, ten in a millisecond. Returns the most memory that the node has counted
+/// for tombstones.
+fn deregister(alone: &mut Alone, rows: impl Iterator<Item = usize>, n_services: usize) -> usize {
+    let connection = alone.connect();
+    let mut most = 0;
+    for n in rows {
         let (node, (service, instance)) = (&alone.node, row(n, n_services));
         let (ip, port, cluster) = (instance.ip.clone(), instance.port, None);
         alone.call(|_, turn| match n % 2 {
@@ -40,7 +44,7 @@ fn deregister(n_rows: usize, n_services: usize) -> (Alone, usize) {
         most = most.max(node.registry().tombstone_bytes());
         alone.now += u64::from(n % 10 == 9);
     }
-    (alone, most)
+    most
 }
 
 fn is_remembered(alone: &Alone, n: usize, n_services: usize) -> bool {
@@ -55,7 +59,8 @@ fn is_remembered(alone: &Alone, n: usize, n_services: usize) -> bool {
 #[test]
 fn the_oldest_tombstones_give_way_and_all_memory_comes_back() {
     for (n_rows, n_services) in [(300_000, 1), (40_000, 40_000)] {
-        let (mut alone, most) = deregister(n_rows, n_services);
+        let mut alone = alone();
+        let most = deregister(&mut alone, 0..n_rows, n_services);
         assert!(
             (TOMBSTONE_BUDGET / 2..=TOMBSTONE_BUDGET).contains(&most),
             "{most}"
@@ -84,8 +89,11 @@ fn memory(name: &str) -> f64 {
 #[ignore = "run by scripts/test.sh sim"]
 fn memory_of_a_million_deregistrations() {
     let n_services = std::env::var("ROLLCALL_SERVICES").map_or(1_000, |n| n.parse().unwrap());
+    let mut alone = alone();
+    // Writes of any kind fill the replication log. These leave only ten tombstones.
+    deregister(&mut alone, (0..10).cycle().take(200_000), n_services);
     let before = memory("VmRSS:");
-    let (_alone, most) = deregister(1_000_000, n_services);
+    let most = deregister(&mut alone, 0..1_000_000, n_services);
     let (grown, peak) = (memory("VmRSS:") - before, memory("VmHWM:") - before);
     let counted = most as f64 / f64::from(1 << 20);
     println!(

@@ -1,6 +1,6 @@
 //! A healing never makes a right list wrong. Checked after each call of a node, since a subscriber sees every version.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use rollcall_core::Instance;
 use rollcall_core::registry::RowHolder;
@@ -9,7 +9,7 @@ use rollcall_node::Node;
 use super::Broken;
 use super::knowledge::Row;
 use super::oracle::{Home, Promise, State};
-use super::snapshot_floor::lists;
+use super::snapshot_floor::{holds, lists};
 use super::world::World;
 
 /// All that a healing brings about has happened within this time.
@@ -32,6 +32,8 @@ struct Right {
 pub(super) struct Healing {
     until: u64,
     right: Vec<Right>,
+    /// The rows that each node has hidden as silent.
+    hidden: BTreeSet<(usize, Row)>,
     /// The versions of each node's lists at its last check.
     versions: BTreeMap<usize, Vec<u64>>,
 }
@@ -41,14 +43,30 @@ impl Healing {
     pub(super) fn forget(&mut self, row: &Row) {
         self.right.retain(|right| right.row != *row);
     }
+
+    /// True when the node serves the hidden rows of a service, since no other is left. It cannot know yet that none of them lives.
+    fn is_last_list(&self, n: usize, node: &Node, row: &Row) -> bool {
+        let was_hidden = |key| self.hidden.contains(&(n, (row.0.clone(), key)));
+        let view = node.registry().service(&row.0).map(|service| service.view());
+        was_hidden(row.1.clone())
+            && view.is_some_and(|view| {
+                view.instances()
+                    .filter(|i| i.is_usable())
+                    .all(|i| was_hidden(i.row_key()))
+            })
+    }
 }
 
 impl World {
     /// What is right in the lists of all nodes, a moment before the network heals.
     pub(super) fn right_lists(&self) -> Healing {
         let mut right = Vec::new();
+        let mut hidden = BTreeSet::new();
         for (n, node) in self.ready() {
             for (row, promise) in &self.oracle.rows {
+                if holds(node, row) && !lists(node, row) {
+                    hidden.insert((n, row.clone()));
+                }
                 let listed = match promise.state {
                     State::Alive { .. } if self.must_stay(n, promise) => Some(promise.instance.clone()),
                     State::Dead { .. } if self.must_stay_away(row, promise) => None,
@@ -69,6 +87,7 @@ impl World {
         Healing {
             until: self.now + HEALING,
             right,
+            hidden,
             versions: BTreeMap::new(),
         }
     }
@@ -85,7 +104,7 @@ impl World {
     }
 
     /// A client that dies says nothing. So nobody can know of its death while it is awaited where it has sent its beats, or by
-    /// the node that it has left.
+    /// the node that it has left. Nor when the only process that knew has ended, and the majority still awaits the client.
     fn must_stay_away(&self, row: &Row, promise: &Promise) -> bool {
         let is_awaited = |node: &Node| {
             let registry = node.registry();
@@ -93,9 +112,17 @@ impl World {
             registry.holders(&row.0, &row.1).iter().any(is_own)
         };
         let mut nodes = self.slots.iter().filter_map(|slot| slot.node.as_ref());
-        let is_closed = matches!(promise.home, Home::Connection(_)) && !nodes.any(is_awaited);
-        self.network.is_steady_for(DELAY, self.now)
-            && (self.knowledge.deregistered.contains_key(row) || is_closed)
+        let is_closed = match (promise.home, promise.state) {
+            (Home::Connection(home), State::Dead { since, .. }) => {
+                let is_witnessed = self.oracle.ready_at.get(&home).is_some_and(|at| *at <= since);
+                let majority_lists = |(n, node): &(usize, &Node)| {
+                    node.reports.unconfirmed(self.clock(*n)).is_none() && lists(node, row)
+                };
+                !nodes.any(is_awaited) && (is_witnessed || !self.ready().iter().any(majority_lists))
+            }
+            _ => false,
+        };
+        self.network.is_steady_for(DELAY, self.now) && (self.knowledge.knows_deregistration(row) || is_closed)
     }
 
     /// Checks a node whose lists may have changed.
@@ -111,6 +138,15 @@ impl World {
         if self.healing.versions.insert(n, versions.clone()) == Some(versions) {
             return;
         }
+        let mut right = std::mem::take(&mut self.healing.right);
+        let is_unconfirmed = node.reports.unconfirmed(self.clock(n)).is_some();
+        right.retain(|right| {
+            !(right.n == n
+                && is_unconfirmed
+                && !right.holds(node)
+                && self.healing.is_last_list(n, node, &right.row))
+        });
+        self.healing.right = right;
         let is_unchanged = |right: &&Right| {
             let promise = &self.oracle.rows[&right.row];
             promise.state == right.state && promise.doubtful_until <= self.now

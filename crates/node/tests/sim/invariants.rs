@@ -11,6 +11,7 @@ use super::Broken;
 use super::clients::can_read;
 use super::network::SETTLED;
 use super::oracle::{Home, Promise, State};
+use super::snapshot_floor::holds;
 use super::world::World;
 
 /// A row that every ready node showed must be in the list of a node that becomes ready this much later.
@@ -116,8 +117,10 @@ impl World {
                 .wanted
                 .iter()
                 .all(|n| self.oracle.ready_at.get(n).is_some_and(|at| at + NOTICED < now));
+        // Whether the data of a new process arrive takes as long to find out as after a cut.
+        let is_steady = network.is_steady_for(NOTICED, now) && !self.oracle.has_started_within(NOTICED, now);
         for (n, node) in self.ready() {
-            let is_apart = self.knowledge.apart.contains(&n) && network.is_steady_for(NOTICED, now);
+            let is_apart = self.knowledge.apart.contains(&n) && is_steady;
             let unconfirmed = node.reports.unconfirmed(self.clock(n));
             if (is_apart && unconfirmed.is_none())
                 || (is_calm && self.wanted.contains(&n) && unconfirmed.is_some())
@@ -223,8 +226,7 @@ impl World {
         // `check_confirmed` holds them to the truth.
         let is_unconfirmed = |(n, node): &(usize, &Node)| node.reports.unconfirmed(self.clock(*n)).is_some();
         let unconfirmed: Vec<bool> = ready.iter().map(is_unconfirmed).collect();
-        // A node without a majority may hold a row that it hides.
-        let all_run = self.all_run() && !unconfirmed.contains(&true);
+        let all_run = self.all_run();
         // A change of the network begins graces and time-outs anew.
         let changed_at = self.network.changed_at;
         let mut views: Vec<Option<Arc<ServiceView>>> = Vec::new();
@@ -328,8 +330,12 @@ impl World {
                 {
                     promise.replicated_at = Some(now);
                 }
-                State::Dead { left, since, .. } if all_run && n_listed == 0 && now > *since + 2_000 => {
-                    *left = true
+                State::Dead { left, since, .. }
+                    if !*left && all_run && n_listed == 0 && now > *since + 2_000 =>
+                {
+                    // A node that has been without a majority may hold a row that it hides.
+                    let row = (service.clone(), key.clone());
+                    *left = !ready.iter().any(|(_, node)| holds(node, &row));
                 }
                 _ => {}
             }

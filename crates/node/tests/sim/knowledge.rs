@@ -6,6 +6,7 @@
 //! |---|---|
 //! | a write that no running node has | nobody can tell it |
 //! | a write whose clock is behind the stamp of an earlier one | nodes that do not hear each other have no other order |
+//! | a node without a majority lists what it has hidden, when nothing else is left | an empty list would be worse, and one of them may live |
 //! | a node with a majority drops what it has not heard of for a grace | otherwise dead instances would stay for ever |
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -42,6 +43,15 @@ pub(super) struct Knowledge {
     pub(super) deregistered: BTreeMap<Row, Deregistration>,
     /// The nodes to which the data of no majority have been able to flow since the network last changed.
     pub(super) apart: BTreeSet<usize>,
+}
+
+impl Knowledge {
+    /// True when a running node could know that the row was deregistered.
+    pub(super) fn knows_deregistration(&self, row: &Row) -> bool {
+        self.deregistered
+            .get(row)
+            .is_some_and(|found| !found.known_by.is_empty())
+    }
 }
 
 impl World {

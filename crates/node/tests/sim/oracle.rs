@@ -300,6 +300,10 @@ impl Oracle {
         self.started_at.insert(n, now);
     }
 
+    pub(super) fn has_started_within(&self, span: u64, now: u64) -> bool {
+        self.started_at.values().any(|at| at + span > now)
+    }
+
     /// Every node has been ready for a while, so that the next fault is a single one.
     pub(super) fn quiet_since_restart(&self, now: u64) -> bool {
         self.started_at

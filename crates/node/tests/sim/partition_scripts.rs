@@ -171,6 +171,17 @@ fn a_node_that_nobody_can_dial_says_so_and_leaves_its_services_to_the_others() {
 }
 
 #[test]
+fn a_write_counts_although_its_owner_can_dial_nobody() {
+    let mut script = five_with_heartbeats();
+    script.filter_from(4, &[0, 1, 2, 3]);
+    (0..12).for_each(|n| script.deregister(HTTP + n, n as u64));
+    script.run(2);
+    for service in 0..12 {
+        assert!((0..4).all(|n| script.list(n, service).is_empty()), "{service}");
+    }
+}
+
+#[test]
 fn a_node_that_returns_shortens_no_list() {
     let mut script = five_with_heartbeats();
     script.cut_off(&[4]);

@@ -109,6 +109,12 @@ impl Script {
         self.0.set_cuts(from.iter().map(|from| (*from, to)).collect());
     }
 
+    /// That node cannot dial these.
+    pub(crate) fn filter_from(&mut self, from: usize, to: &[usize]) {
+        self.0.plan.filters_dials = true;
+        self.0.set_cuts(to.iter().map(|to| (from, *to)).collect());
+    }
+
     pub(crate) fn heal(&mut self) {
         self.0.set_cuts(Cuts::new());
     }

@@ -37,6 +37,14 @@ pub(super) fn lists(node: &Node, (service, key): &(ServiceKey, RowKey)) -> bool 
     view.is_some_and(|view| view.get(&key.ip, key.port, &key.cluster).is_some())
 }
 
+/// True when the node has a publisher of the row, listed or not.
+pub(super) fn holds(node: &Node, (service, key): &(ServiceKey, RowKey)) -> bool {
+    let publications = node.registry().publications_in(service);
+    publications
+        .iter()
+        .any(|publication| publication.instance.row_key() == *key)
+}
+
 impl World {
     /// The rows of clients that a node lists in their present version.
     pub(super) fn live_rows(&self, node: &Node) -> LiveRows {
