@@ -43,18 +43,6 @@ impl Healing {
     pub(super) fn forget(&mut self, row: &Row) {
         self.right.retain(|right| right.row != *row);
     }
-
-    /// True when the node serves the hidden rows of a service, since no other is left. It cannot know yet that none of them lives.
-    fn is_last_list(&self, n: usize, node: &Node, row: &Row) -> bool {
-        let was_hidden = |key| self.hidden.contains(&(n, (row.0.clone(), key)));
-        let view = node.registry().service(&row.0).map(|service| service.view());
-        was_hidden(row.1.clone())
-            && view.is_some_and(|view| {
-                view.instances()
-                    .filter(|i| i.is_usable())
-                    .all(|i| was_hidden(i.row_key()))
-            })
-    }
 }
 
 impl World {
@@ -125,6 +113,15 @@ impl World {
         self.network.is_steady_for(DELAY, self.now) && (self.knowledge.knows_deregistration(row) || is_closed)
     }
 
+    /// True when the node lists a row that it had hidden, and knows of no other that lives. One of the hidden rows may.
+    fn is_last_list(&self, n: usize, node: &Node, row: &Row) -> bool {
+        let is_known_alive = |(other, promise): (&Row, &Promise)| {
+            let is_alive = matches!(promise.state, State::Alive { .. });
+            other.0 == row.0 && is_alive && self.must_list(n, promise, false) && lists(node, other)
+        };
+        self.healing.hidden.contains(&(n, row.clone())) && !self.oracle.rows.iter().any(is_known_alive)
+    }
+
     /// Checks a node whose lists may have changed.
     pub(super) fn check_right_lists(&mut self, n: usize, node: &Node) {
         if self.now > self.healing.until {
@@ -141,10 +138,7 @@ impl World {
         let mut right = std::mem::take(&mut self.healing.right);
         let is_unconfirmed = node.reports.unconfirmed(self.clock(n)).is_some();
         right.retain(|right| {
-            !(right.n == n
-                && is_unconfirmed
-                && !right.holds(node)
-                && self.healing.is_last_list(n, node, &right.row))
+            !(right.n == n && is_unconfirmed && !right.holds(node) && self.is_last_list(n, node, &right.row))
         });
         self.healing.right = right;
         let is_unchanged = |right: &&Right| {

@@ -192,7 +192,7 @@ impl World {
     ///
     /// `is_held`: it has listed it so far. A row whose home is cut off from the node stays for the grace; it may stay
     /// longer, where another member tells that the home lives.
-    fn must_list(&self, n: usize, promise: &Promise, is_held: bool) -> bool {
+    pub(super) fn must_list(&self, n: usize, promise: &Promise, is_held: bool) -> bool {
         let (now, network) = (self.now, &self.network);
         let is_settled = |a: usize, b: usize| network.settled_until(a, b, now) == now;
         match promise.home {
