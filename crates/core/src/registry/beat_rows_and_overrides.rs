@@ -279,7 +279,8 @@ impl Registry {
         let hash = key.stable_hash(&edit.service.key);
         let kind = value.kind();
         let live = live_stamp(&edit.rows, kind, key, hash);
-        if newest_stamp(&edit.rows, kind, key, hash) >= Some(stamp) {
+        let wins_tie = value.is_removal() && live == Some(stamp);
+        if newest_stamp(&edit.rows, kind, key, hash) >= Some(stamp) && !wins_tie {
             return false;
         }
         let op = || RowOp::Versioned {

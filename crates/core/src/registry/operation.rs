@@ -185,4 +185,16 @@ impl RowOp {
             RowOp::Publish { .. } | RowOp::Withdraw { .. } | RowOp::ClientGone { .. } => None,
         }
     }
+
+    /// True when this version of a row wins over the other. Two processes of one member may judge the same version, and give
+    /// their verdicts the same stamp. Then the removal wins.
+    pub fn replaces(&self, other: &RowOp) -> bool {
+        let rank = |op: &RowOp| {
+            (
+                op.version(),
+                matches!(op, RowOp::Versioned { value, .. } if value.is_removal()),
+            )
+        };
+        rank(self) > rank(other)
+    }
 }

@@ -170,7 +170,7 @@ impl Links {
                 self.repairs.note(peer.id, subject, false, turn.now);
             }
             let ours = self.registry.known(&offered);
-            if let Some(newer) = ours.filter(|ours| ours.version() > offered.version()) {
+            if let Some(newer) = ours.filter(|ours| ours.replaces(&offered)) {
                 back.push(newer);
                 continue;
             }
@@ -206,7 +206,7 @@ impl Links {
             };
             let ours = self.registry.known(&offered);
             let is_unknown = ours.is_none();
-            if let Some(ours) = ours.filter(|ours| ours.version() > Some(stamp)) {
+            if let Some(ours) = ours.filter(|ours| ours.replaces(&offered)) {
                 back.push(ours);
                 continue;
             }

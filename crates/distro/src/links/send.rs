@@ -169,7 +169,7 @@ impl Links {
     /// that is gone.
     fn renewed<'a>(&self, op: &'a RowOp) -> Cow<'a, RowOp> {
         match (self.registry.known(op), op) {
-            (Some(known), _) if known.version() > op.version() => Cow::Owned(known),
+            (Some(known), _) if known.replaces(op) => Cow::Owned(known),
             // The row was removed so long ago that the removal is forgotten.
             (
                 None,

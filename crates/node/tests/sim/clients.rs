@@ -347,7 +347,8 @@ impl World {
                         .get(&row.ip, row.port, &row.cluster)
                         .is_some_and(|i| **i == row);
                     let home = Home::Connection(n);
-                    let is_behind = self.is_clock_behind(service, &row, n)
+                    let is_behind = self.note_registration(n, (service.clone(), row.row_key()))
+                        || self.is_clock_behind(service, &row, n)
                         || self.is_outstamped(n, &(service.clone(), row.row_key()));
                     self.leave_home(service, &row, home);
                     self.oracle

@@ -43,6 +43,8 @@ pub(super) struct Knowledge {
     pub(super) deregistered: BTreeMap<Row, Deregistration>,
     /// The nodes to which the data of no majority have been able to flow since the network last changed.
     pub(super) apart: BTreeSet<usize>,
+    /// The hybrid time of each row's registration with the greatest stamp. It may be only on the disk of a node that is down.
+    registered: BTreeMap<Row, u64>,
 }
 
 impl Knowledge {
@@ -134,6 +136,15 @@ impl World {
             { published.chain(versioned.and_then(|op| op.version())) }
                 .any(|stamp| stamp.time + CLOCK_ERROR > time)
         })
+    }
+
+    /// Notes a registration at a node. True when the node is cut off, and its clock is behind that of an earlier registration.
+    pub(super) fn note_registration(&mut self, n: usize, row: Row) -> bool {
+        let node = self.slots[n].node.as_ref();
+        let time = node.map_or(0, |node| node.registry().clock().peek(self.clock(n)));
+        let greatest = self.knowledge.registered.entry(row).or_default();
+        *greatest = time.max(*greatest);
+        *greatest > time && !self.network.is_whole()
     }
 
     /// Notes that a node has acknowledged a deregistration.
