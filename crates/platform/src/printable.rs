@@ -32,6 +32,32 @@ impl Display for PrintableLines<'_> {
     }
 }
 
+/// Shows characters that have no shape, and spaces that pass for the plain one, as `\u200b`. For comparisons, in which such a
+/// character may be the whole difference. Control characters stay, for [`Printable`] or [`PrintableLines`].
+#[derive(Clone, Copy, Debug)]
+pub struct Revealed<'a>(pub &'a str);
+
+impl Display for Revealed<'_> {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0
+            .chars()
+            .try_for_each(|character| match is_invisible(character) {
+                true => write!(out, "\\u{:04x}", u32::from(character)),
+                false => out.write_char(character),
+            })
+    }
+}
+
+/// Spaces beyond ASCII, and the characters with the Unicode property `Default_Ignorable_Code_Point`.
+fn is_invisible(character: char) -> bool {
+    (character.is_whitespace() && !character.is_ascii())
+        || matches!(character,
+            '\u{ad}' | '\u{34f}' | '\u{61c}' | '\u{115f}' | '\u{1160}' | '\u{17b4}' | '\u{17b5}' | '\u{180b}'..='\u{180f}'
+            | '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2060}'..='\u{206f}' | '\u{3164}'
+            | '\u{fe00}'..='\u{fe0f}' | '\u{feff}' | '\u{ffa0}' | '\u{fff0}'..='\u{fff8}' | '\u{1bca0}'..='\u{1bca3}'
+            | '\u{1d173}'..='\u{1d17a}' | '\u{e0000}'..='\u{e0fff}')
+}
+
 /// A writer that escapes as [`Printable`] does.
 #[derive(Debug)]
 pub struct Escaping<W>(pub W);

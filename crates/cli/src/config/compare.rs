@@ -4,7 +4,7 @@ use rollcall_api_types::Name;
 use rollcall_api_types::configurations::{
     CompareConfigurations, CompareQuery, Comparison, ComparisonResult, Difference,
 };
-use rollcall_platform::printable::Printable;
+use rollcall_platform::printable::{Printable, Revealed};
 
 use super::arguments::Diff;
 use super::lookup;
@@ -103,7 +103,7 @@ fn comparison_lines(comparison: &Comparison) -> Vec<(Tone, String)> {
             lines.extend(
                 value
                     .as_ref()
-                    .map(|value| (tone, format!("{sign} {place}: {value}"))),
+                    .map(|value| (tone, Revealed(&format!("{sign} {place}: {value}")).to_string())),
             );
         }
     }
