@@ -23,28 +23,29 @@ crate::endpoints! {
     GetRequirements: GET "configuration/requirements" (Name, Nothing) -> Json<Requirements>;
     /// Lists the open proposals for the configurations that the caller may read, the oldest first.
     ListProposals: GET "proposals" (ProposalsQuery, Nothing) -> Json<Page<Proposal>>;
-    /// Reads an open proposal with its content.
-    GetProposal: GET "proposal" (ProposalQuery, Nothing) -> Json<ProposalWithContent>;
+    /// Reads a proposal with its content.
+    GetProposal: GET "proposal" (ProposalLookup, Nothing) -> Json<ProposalWithContent>;
     /// Proposes a change of a configuration. Needs only the right to read it.
     ///
     /// Responds with 409 and `currentVersion` unless `baseVersion` is the present version. The same proposal of the same
     /// author is opened only once.
     OpenProposal: POST "proposal" (Name, Json<ProposalBody>) -> Json<Proposal>;
-    /// Withdraws a proposal of the caller.
+    /// Withdraws a proposal of the caller. A repeated call succeeds.
     WithdrawProposal: DELETE "proposal" (ProposalQuery, Nothing) -> Nothing;
     /// Approves the proposal of somebody else, which publishes it or starts its rollout.
     ///
     /// Only for a user with the rights to read and to write. Responds with 409 for another digest, and with 409 and
-    /// `currentVersion` when the configuration has changed since the base version.
+    /// `currentVersion` when the configuration has changed since the base version. A repeated call has the same response.
     ApproveProposal: POST "proposal/approve" (ProposalQuery, Json<ApprovalBody>) -> Json<Approved>;
-    /// Rejects a proposal. Needs the rights to read and to write.
+    /// Rejects a proposal. Needs the rights to read and to write. A repeated call succeeds.
     RejectProposal: POST "proposal/reject" (ProposalQuery, Json<RejectionBody>) -> Nothing;
 }
 
 /// The configurations of a rule.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct RuleQuery {
-    /// As the resource of a permission, such as `prod:*:config/*.yaml` or `prod:*`.
+    /// As the resource of a permission, such as `prod:*:config/*.yaml` or `prod:*`. A namespace without `*` is given by
+    /// its id, or by a name that only it has. The rule has the id.
     pub pattern: String,
 }
 
@@ -61,6 +62,9 @@ pub struct RuleBody {
     /// At most 20 roles for which the rule does not hold.
     #[serde(default)]
     pub exempt_roles: Vec<String>,
+    /// True when a rollout that is less careful than `rollout`, and each promotion, needs an override.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub enforce_plan: bool,
 }
 
 /// A rule for changes of configurations.
@@ -76,6 +80,12 @@ pub struct ChangeRule {
     pub rollout: Option<RolloutPlan>,
     /// The roles for which the rule does not hold.
     pub exempt_roles: Vec<String>,
+    /// True when a rollout that is less careful than `rollout`, and each promotion, needs an override.
+    #[serde(default)]
+    pub enforce_plan: bool,
+    /// The number of configurations that it matches now.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub configurations: Option<usize>,
 }
 
 /// Whom a rule would concern.
@@ -117,18 +127,26 @@ pub struct RecentWriter {
 #[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Requirements {
-    /// The rules that hold for the caller. With any, a removal needs a proposal.
+    /// The rules that hold for the caller.
     pub patterns: Vec<String>,
     /// True when a change needs a proposal.
     pub review: bool,
-    /// The default plan, if a new content needs a rollout. A configuration that does not exist needs none.
+    /// The default plan, if a new content needs a rollout. It needs none when certainly nobody listens. With `review` or
+    /// `rollout`, a removal needs a proposal.
     pub rollout: Option<RolloutPlan>,
     /// True when the caller has logged in, as the author of a proposal must.
     pub may_propose: bool,
+    /// True when a rollout must be as careful as the default plan.
+    #[serde(default)]
+    pub enforce_plan: bool,
+    /// True when the last change was an undo. Then the rules hold for going back too.
+    #[serde(default)]
+    pub undone: bool,
 }
 
 /// Which proposals to list.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
 pub struct ProposalsQuery {
     /// Only this namespace.
     pub namespace: Option<String>,
@@ -136,6 +154,9 @@ pub struct ProposalsQuery {
     pub group: Option<String>,
     /// Only configurations with this name.
     pub name: Option<String>,
+    /// Also those that were closed in the last 7 days.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub include_closed: bool,
     /// The page.
     #[serde(flatten)]
     pub paging: Paging,
@@ -149,6 +170,18 @@ pub struct ProposalQuery {
     pub name: Name,
     /// Its id.
     pub id: U64,
+}
+
+/// The proposal to read.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct ProposalLookup {
+    /// Its configuration and id.
+    #[serde(flatten)]
+    pub proposal: ProposalQuery,
+    /// Also if it was closed in the last 7 days.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub include_closed: bool,
 }
 
 /// A change to propose. Attributes that are left out stay as they are.
@@ -177,8 +210,10 @@ pub struct ProposalBody {
     #[cfg_attr(test, schemars(!default))]
     pub tags: Option<Vec<String>>,
     /// The approval starts a rollout with this plan. Without one, it does so only where a rule asks for it.
+    /// When certainly nobody listens, it publishes at once.
     pub plan: Option<RolloutPlan>,
     /// A proposal for the same configuration that this one closes. One of another author needs the right to write.
+    /// If it is closed already, it must not have been approved.
     pub replaces: Option<U64>,
 }
 
@@ -217,7 +252,7 @@ impl ProposalDetails {
     }
 }
 
-/// An open proposal.
+/// A proposal.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
@@ -233,7 +268,7 @@ pub struct Proposal {
     pub author: String,
     /// When.
     pub created: Time,
-    /// When it closes by itself.
+    /// When it closes by itself. For a closed one: when it is removed.
     pub expires: Time,
     /// The version that the author has seen; 0 for none. The history may no longer have it.
     pub base_version: U64,
@@ -250,9 +285,49 @@ pub struct Proposal {
     pub may_reject: bool,
     /// True when the caller is its author.
     pub may_withdraw: bool,
+    /// How it has ended; absent while it is open.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub closed: Option<ProposalEnd>,
 }
 
-/// An open proposal with its content.
+/// How a proposal has ended.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct ProposalEnd {
+    /// What has become of it.
+    pub outcome: ProposalOutcome,
+    /// Who has closed it; null if it has expired.
+    pub by: Option<String>,
+    /// When.
+    pub time: Time,
+    /// What the reviewer has said.
+    pub remark: Option<String>,
+    /// What an approval has done.
+    #[serde(flatten)]
+    pub approved: Approved,
+    /// The proposal that has replaced it.
+    pub replaced_by: Option<U64>,
+}
+
+/// What has become of a proposal.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub enum ProposalOutcome {
+    /// A second user has approved it.
+    Approved,
+    /// A reviewer has rejected it.
+    Rejected,
+    /// Its author has withdrawn it.
+    Withdrawn,
+    /// Another proposal has taken its place.
+    Replaced,
+    /// Nobody has reviewed it in time.
+    Expired,
+}
+
+/// A proposal with its content.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[cfg_attr(test, derive(JsonSchema))]
 pub struct ProposalWithContent {
@@ -261,6 +336,9 @@ pub struct ProposalWithContent {
     pub proposal: Proposal,
     /// The content; null for a removal.
     pub content: Option<String>,
+    /// The plan of the rollout that an approval would start now; absent if it would change the configuration at once.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rollout: Option<RolloutPlan>,
 }
 
 /// The approval of a proposal.

@@ -29,9 +29,10 @@ use crate::namespaces::Namespaces;
 use crate::naming::lost_services::LostServices;
 use crate::naming::overview_scans::Overviews;
 use crate::naming::series::Series;
-use crate::review::open_proposals::OpenProposals;
+use crate::review::stored_proposals::StoredProposals;
 use crate::rollouts::state::Rollouts;
 use crate::scans::Scans;
+use crate::serving_time::ServingTime;
 use crate::webhooks::state::Webhooks;
 
 /// The settings of the features. The default writes no audit log.
@@ -70,7 +71,7 @@ struct Features {
     dns: Option<Arc<Responder>>,
     ai: AiIndex,
     configurations: Arc<Configurations>,
-    proposals: Arc<OpenProposals>,
+    proposals: Arc<StoredProposals>,
     bridging: Arc<Bridging>,
     users: Users,
     audit: Audit,
@@ -87,6 +88,7 @@ struct Features {
     comparisons: WorkLimit,
     process: Process,
     started: Millis,
+    serving_time: ServingTime,
     series: Series,
     overviews: Overviews,
 }
@@ -113,7 +115,7 @@ impl Application {
         Application(OpaqueArc::new(Features {
             ai: AiIndex::new(configurations.clone(), sources),
             configurations,
-            proposals: OpenProposals::new(store.clone(), &executor),
+            proposals: StoredProposals::new(store.clone(), &executor),
             users: Users::new(settings.users, executor.clone(), store.clone()),
             audit: Audit::start(settings.audit, node.address().to_owned(), clock.clone(), sources),
             scans,
@@ -123,6 +125,7 @@ impl Application {
             comparisons: WorkLimit::new(1),
             process: settings.process,
             started: clock.now().wall,
+            serving_time: ServingTime::default(),
             series: Series::default(),
             overviews: Overviews::default(),
             events: EventJournal::open(settings.events, executor.clone()),
@@ -228,6 +231,11 @@ impl Application {
         self.0.started
     }
 
+    /// For how long this node has served.
+    pub(crate) fn serving_time(&self) -> &ServingTime {
+        &self.0.serving_time
+    }
+
     /// The naming half of a bridge.
     pub(crate) fn mirror(&self) -> &Mirror {
         &self.0.mirror
@@ -250,8 +258,8 @@ impl Application {
             .all(self.executor().node().registry(), self.events())
     }
 
-    /// The open proposals.
-    pub fn proposals(&self) -> &Arc<OpenProposals> {
+    /// The proposals.
+    pub fn proposals(&self) -> &Arc<StoredProposals> {
         &self.0.proposals
     }
 

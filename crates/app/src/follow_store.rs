@@ -2,6 +2,8 @@
 //!
 //! The store answers a write only after this file has passed the change on. So the next read of a client shows the write.
 
+use std::sync::Arc;
+
 use futures_util::future::BoxFuture;
 use rollcall_consensus::parts::configurations::Change as ConfigurationChange;
 use rollcall_consensus::{Change, Changes, Update};
@@ -18,6 +20,7 @@ use crate::{bridge, events, persistent_instances, review};
 pub fn follow(app: Application, mut changes: Changes) -> BoxFuture<'static, ()> {
     Box::pin(async move {
         let (exec, configurations, users) = (app.executor(), app.configurations(), app.users());
+        configurations.set_census(Arc::new(review::census::Census(app.clone())));
         let (mut is_caught_up, mut last_update) = (false, 0);
         while let Some(update) = changes.next().await {
             let is_first = update == Update::Complete && !std::mem::replace(&mut is_caught_up, true);
@@ -31,7 +34,7 @@ pub fn follow(app: Application, mut changes: Changes) -> BoxFuture<'static, ()> 
                     node.persistent.begin_anew();
                     configurations.begin_anew();
                     app.rollouts().rows.begin_anew();
-                    app.proposals().rows.begin_anew();
+                    app.proposals().begin_anew();
                     users.begin_anew();
                 }
                 Update::Changes(changes) => {
@@ -44,6 +47,7 @@ pub fn follow(app: Application, mut changes: Changes) -> BoxFuture<'static, ()> 
                             }
                             Change::Configuration(change) => configurations.take(change, node, turn),
                             Change::Proposal(change) => app.proposals().take(change),
+                            Change::ClosedProposal(change) => app.proposals().take_closed(change),
                             Change::Users(change) => users.take(*change),
                             Change::Rollout(change) => app.rollouts().take(change),
                             Change::Notice(number, notice) => {
@@ -56,7 +60,7 @@ pub fn follow(app: Application, mut changes: Changes) -> BoxFuture<'static, ()> 
                     node.persistent.complete(turn);
                     configurations.complete(node, turn);
                     app.rollouts().rows.complete();
-                    app.proposals().rows.complete();
+                    app.proposals().complete();
                     users.complete();
                 }
             });

@@ -26,6 +26,7 @@ pub mod review;
 pub mod rollouts;
 pub mod scans;
 pub mod sender;
+mod serving_time;
 mod sorted_page;
 pub mod store_digests;
 mod store_map;

@@ -39,6 +39,7 @@ const QUESTIONS: &[Row] = &[
     row::<crate::events::why::fetched::FetchesHere>(),
     // Configurations.
     row::<crate::configs::listeners::ListenersQuestion>(),
+    row::<crate::review::census::ServedFor>(),
     row::<crate::rollouts::status::ProgressQuestion>(),
     // The cluster and its administration.
     row::<crate::bridge::applications::MovedClients>(),

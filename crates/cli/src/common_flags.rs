@@ -2,7 +2,7 @@
 
 use clap::builder::RangedI64ValueParser;
 use clap::{Arg, ArgAction, ArgMatches, Args, FromArgMatches};
-use rollcall_api_types::Sort;
+use rollcall_api_types::{Sort, Span};
 use rollcall_settings::flags::Flags;
 use rollcall_settings::keys::{KEYS, PREFIX, Setting};
 
@@ -31,6 +31,9 @@ pub(crate) struct GlobalFlags {
     /// The same of [`override_rule`].
     #[arg(skip)]
     pub override_reason: Option<String>,
+    /// The same of [`time_limit`].
+    #[arg(skip)]
+    pub time_limit: Option<Span>,
 }
 
 impl GlobalFlags {
@@ -52,6 +55,7 @@ impl GlobalFlags {
             },
             json: matches!(arguments.try_get_one("json"), Ok(Some(true))),
             override_reason: arguments.try_get_one("override_rule").ok().flatten().cloned(),
+            time_limit: arguments.try_get_one("time_limit").ok().flatten().copied(),
             ..GlobalFlags::from_arg_matches(arguments)?
         })
     }
@@ -112,6 +116,13 @@ pub(crate) fn override_rule() -> Arg {
         .long("override-rule")
         .value_name("reason");
     flag.help("in an emergency, pass all rules; for administrators")
+}
+
+/// Ends the whole command with a failure, and takes nothing back.
+pub(crate) fn time_limit() -> Arg {
+    let flag = Arg::new("time_limit").long("timeout").value_name("time");
+    flag.value_parser(clap::value_parser!(Span))
+        .help("give up after this time, such as 30m")
 }
 
 /// Reads the largest number of items of a list.

@@ -5,6 +5,7 @@ use std::io::ErrorKind;
 use std::process::ExitCode;
 
 use clap::{ArgMatches, FromArgMatches, Subcommand};
+use rollcall_api_types::Span;
 use rollcall_api_types::ai::AiKind;
 use rollcall_settings::{Config, environment};
 
@@ -108,7 +109,10 @@ fn block_on(
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let runtime = runtime.map_err(CommandError::Runtime)?;
     let outcome = runtime.block_on(Box::pin(async {
-        let ended = command.await;
+        let ended = tokio::select! {
+            ended = command => ended,
+            failure = time_is_up(flags.time_limit) => return Err(failure),
+        };
         if ended.as_ref().is_err_and(CommandError::may_lack_path)
             && let Ok(target) = Target::read(flags)
             && let Some(node) = target.nodes.first()
@@ -120,6 +124,16 @@ fn block_on(
     }));
     runtime.shutdown_background(); // A look-up of a name may still hang.
     print(outcome?)
+}
+
+async fn time_is_up(limit: Option<Span>) -> CommandError {
+    let Some(limit) = limit else {
+        return std::future::pending().await;
+    };
+    tokio::time::sleep(std::time::Duration::from_millis(limit.0)).await;
+    CommandError::Failed(format!(
+        "timed out after {limit}. Nothing is taken back; run the command again to go on"
+    ))
 }
 
 async fn execute(action: Action, mut flags: GlobalFlags) -> Result<Outcome, CommandError> {

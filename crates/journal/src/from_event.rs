@@ -25,6 +25,10 @@ type Described = (EventKind, Subject, [Option<Values>; 2]);
 /// The record of an event. `recorder` knows the addresses of members.
 pub(crate) fn record_of(event: Event, recorder: &Recorder) -> Option<Record> {
     let Event { change, provenance } = event;
+    let codes = match &change {
+        Change::Notice(_, _, codes) if !codes.is_empty() => Some(codes.clone()),
+        _ => None,
+    };
     let (kind, subject, [before, after]) = match change {
         Change::Instance {
             service,
@@ -41,7 +45,7 @@ pub(crate) fn record_of(event: Event, recorder: &Recorder) -> Option<Record> {
         }
         Change::Override(change) => of_override(*change),
         Change::Configuration(change) => of_configuration(*change),
-        Change::Notice(key, milestone) => of_notice(&key, milestone),
+        Change::Notice(key, milestone, _) => of_notice(&key, milestone),
         Change::Member(member, change) => {
             let kind = match change {
                 MemberChange::Up => EventKind::MemberUp,
@@ -70,6 +74,7 @@ pub(crate) fn record_of(event: Event, recorder: &Recorder) -> Option<Record> {
         after,
         repetitions: 1,
         first_time: None,
+        codes,
     })
 }
 

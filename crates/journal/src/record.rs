@@ -65,6 +65,10 @@ pub struct Record {
     pub repetitions: u32,
     /// Time of the first of them, if there are several.
     pub first_time: Option<u64>,
+    /// Of a proposal or a rollout: its values, as the writer has encoded them. They follow the record, where 0.2.0 does not
+    /// look.
+    #[serde(skip)]
+    pub codes: Option<Box<str>>,
 }
 
 fn no_id() -> EventId {

@@ -136,8 +136,12 @@ pub(crate) struct Entry<'a> {
 impl Entry<'_> {
     /// The record; `None` for one of a later release.
     pub(crate) fn record(&self) -> Option<Record> {
-        let (record, id) = (postcard::from_bytes(self.body).ok()?, self.head.id);
-        Some(Record { id, ..record })
+        let (record, rest) = postcard::take_from_bytes(self.body).ok()?;
+        Some(Record {
+            id: self.head.id,
+            codes: postcard::from_bytes(rest).ok(),
+            ..record
+        })
     }
 }
 
@@ -197,7 +201,11 @@ impl OpenSegment {
         bytes.extend(head.id.subject.to_le_bytes());
         bytes.extend(head.keys.0.into_iter().flat_map(u32::to_le_bytes));
         bytes.push(head.kind);
-        if postcard::to_io(record, &mut *bytes).is_err() {
+        let written = match &record.codes {
+            Some(codes) => postcard::to_io(&(record, codes), &mut *bytes),
+            None => postcard::to_io(record, &mut *bytes),
+        };
+        if written.is_err() {
             return bytes.truncate(start); // A vector takes all bytes, so this does not happen.
         }
         let len = bytes.len() - start;

@@ -467,3 +467,33 @@ fn each_kind_keeps_its_number_in_files() {
     }
     assert!((0..EventKind::Other as u8).eq(EventKind::ALL.map(|kind| kind as u8)));
 }
+
+#[test]
+fn the_codes_of_a_notice_follow_its_record_where_an_earlier_release_does_not_look() {
+    let plain = Record {
+        id: EventId::first_at(7),
+        kind: EventKind::ProposalClosed,
+        subject: Subject::Namespace("n".into()),
+        cause: 0,
+        by: None,
+        node: None,
+        before: None,
+        after: None,
+        repetitions: 1,
+        first_time: None,
+        codes: None,
+    };
+    let coded = Record {
+        codes: Some("{}".into()),
+        ..plain.clone()
+    };
+    let mut segment = OpenSegment::default();
+    segment.append(&plain);
+    segment.append(&coded);
+    let ending = [postcard::to_stdvec(&plain).unwrap(), b"\x02{}".to_vec()].concat();
+    assert!(segment.bytes.ends_with(&ending));
+    let read: Vec<_> = entries(&segment.bytes)
+        .filter_map(|entry| entry.record())
+        .collect();
+    assert_eq!(read, [plain, coded]);
+}

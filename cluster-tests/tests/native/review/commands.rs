@@ -69,12 +69,11 @@ async fn each_command_names_the_next_one_from_a_refusal_to_the_approval() -> Res
         json!([writer["author"], writer["roles"]]),
         json!(["ann", ["ann"]])
     );
-    ann.fails(
-        &format!("rollcall config proposal show {id}"),
-        1,
-        "no open proposal",
-    )
-    .await?;
+    let approved = ["--- version", "-a: 1\n+a: 2\n", "nacos has approved proposal"];
+    ann.shows(&format!("rollcall config proposal show {id}"), &approved)
+        .await?;
+    ann.fails("rollcall config proposal show 1", 1, "no open proposal")
+        .await?;
 
     let removal = "rollcall config proposal open c.yaml --remove";
     ann.fails("rollcall config remove c.yaml", 1, removal).await?;
@@ -122,8 +121,11 @@ async fn a_backup_brings_back_rules_and_proposals_also_past_a_rule() -> Result<(
     .await?;
     api.put(RULE, json!({"review": true, "exemptRoles": ["dubbo"]}))
         .await?;
-    api.put("rule?pattern=prod:*", json!({"rollout": {"steps": ["2"]}}))
-        .await?;
+    api.put(
+        "rule?pattern=prod:*",
+        json!({"rollout": {"steps": ["2"]}, "enforcePlan": true}),
+    )
+    .await?;
     let (source, target) = (
         shell(old.node(0), "nacos", ADMIN_PASSWORD).await?,
         shell(new.node(0), "nacos", ADMIN_PASSWORD).await?,
@@ -140,6 +142,7 @@ async fn a_backup_brings_back_rules_and_proposals_also_past_a_rule() -> Result<(
     for _ in 0..2 {
         target.ok(&restore).await?;
         assert_eq!(restored.all("rules").await?, api.all("rules").await?);
+        assert_eq!(restored.all("rules").await?[0]["enforcePlan"], true);
         assert_eq!(
             summary(restored.all("proposals").await?),
             summary(api.all("proposals").await?)

@@ -2,7 +2,9 @@
 
 mod commands;
 mod every_write;
+mod pipelines;
 mod proposals;
+mod repairs;
 mod rules;
 mod second_user;
 

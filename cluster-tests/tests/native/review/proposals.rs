@@ -116,7 +116,18 @@ async fn only_a_second_user_publishes_a_proposal_and_only_what_that_user_has_see
     .await?;
     bob.delete(&format!("proposal?{}", query(&own))).await?;
 
-    lists(&ann, "events", &["bob", "rejected: too late"]).await;
+    lists(
+        &ann,
+        "events",
+        &["bob", "rejected: too late", r#""outcome":"rejected""#],
+    )
+    .await;
+    lists(
+        &ann,
+        "proposals?includeClosed=true",
+        &["too late", r#""outcome":"rejected""#],
+    )
+    .await;
     lists(
         &admin,
         "audit",
@@ -238,5 +249,18 @@ async fn proposals_are_bounded_in_size_number_and_age() -> Result<()> {
     assert_eq!(admin.all("proposals").await?[0]["digest"], younger["digest"]);
     assert_eq!(admin.get("rule/preview?pattern=*").await?["writers"], json!([]));
     lists(&admin, "events", &["expired"]).await;
+    assert_eq!(admin.all("proposals?includeClosed=true").await?.len(), 21);
+    node.kill();
+    clock.set_ahead(23 * 86_400)?;
+    node.start();
+    eventually("only the one that has just expired", PATIENCE, || async {
+        let all = admin.all("proposals?includeClosed=true").await?;
+        ensure!(
+            all.len() == 1 && all[0]["closed"]["outcome"] == "expired",
+            "{all:?}"
+        );
+        Ok(())
+    })
+    .await;
     responds(&admin, &format!("PUT {CONFIGURATION}"), good, 403, "the rule").await
 }

@@ -3,8 +3,8 @@
 use rollcall_api_types::Page;
 use rollcall_api_types::review::{
     ApproveProposal, Approved, ChangeRule, GetProposal, GetRequirements, ListProposals, ListRules,
-    OpenProposal, PreviewRule, Proposal, ProposalWithContent, RejectProposal, RemoveRule, Requirements,
-    RulePreview, SetRule, WithdrawProposal,
+    OpenProposal, PreviewRule, Proposal, ProposalQuery, ProposalWithContent, RejectProposal, RemoveRule,
+    Requirements, RulePreview, SetRule, WithdrawProposal,
 };
 use rollcall_app::review::proposals::Proposals;
 use rollcall_app::review::{recent_writers, rules};
@@ -24,7 +24,7 @@ pub(super) fn rows() -> Vec<Row> {
         row::<PreviewRule, _>(Read, |_| Subject::Users, preview_rule),
         row::<GetRequirements, _>(Read, configuration, requirements),
         row::<ListProposals, _>(Read, |q| Subject::Configurations(q.namespace.as_deref()), list),
-        row::<GetProposal, _>(Read, |q| configuration(&q.name), get),
+        row::<GetProposal, _>(Read, |q| configuration(&q.proposal.name), get),
         row::<OpenProposal, _>(Propose, configuration, open).with_texts(),
         row::<WithdrawProposal, _>(Propose, |q| configuration(&q.name), withdraw),
         row::<ApproveProposal, _>(Write, |q| configuration(&q.name), approve),
@@ -33,7 +33,7 @@ pub(super) fn rows() -> Vec<Row> {
 }
 
 async fn list_rules(request: Request<ListRules>) -> Result<Page<ChangeRule>, Failure> {
-    let all = rules::list(request.app.application());
+    let all = rules::list(request.app.application()).await;
     Ok(Page::of(all, &request.query, |rule| rule.pattern.clone())?)
 }
 
@@ -54,11 +54,7 @@ async fn preview_rule(request: Request<PreviewRule>) -> Result<RulePreview, Fail
 }
 
 async fn requirements(request: Request<GetRequirements>) -> Result<Requirements, Failure> {
-    Ok(rules::requirements(
-        request.app.application(),
-        &request.sender,
-        &request.query,
-    )?)
+    Ok(rules::requirements(request.app.application(), &request.sender, &request.query).await?)
 }
 
 fn proposals<'a>(app: &'a HttpApp, sender: &'a Sender) -> Proposals<'a> {
@@ -79,9 +75,10 @@ async fn get(request: Request<GetProposal>) -> Result<ProposalWithContent, Failu
 }
 
 async fn open(request: Request<OpenProposal>) -> Result<Proposal, Failure> {
-    let opened = proposals(&request.app, &request.sender)
-        .open(&request.query, request.body)
-        .await?;
+    let proposals = proposals(&request.app, &request.sender);
+    let name = request.query;
+    let id = proposals.open(&name, request.body).await?;
+    let opened = proposals.summary(&ProposalQuery { name, id }).await?;
     request.notes.parameter("id", opened.id);
     request.notes.parameter("digest", &opened.digest);
     Ok(opened)

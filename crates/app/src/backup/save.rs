@@ -222,7 +222,7 @@ impl Backup {
             // A restored cluster must not write to the Nacos of another.
             Change::Bridge(_) => return Ok(None),
             Change::Configuration(change) => return self.configuration(change).await,
-            Change::Rollout(_) | Change::Notice(..) => return Ok(None),
+            Change::Rollout(_) | Change::Notice(..) | Change::ClosedProposal(_) => return Ok(None),
             Change::Proposal(change) => return self.proposal(change).await,
             Change::Users(change) => {
                 return Ok(change

@@ -1,8 +1,6 @@
 //! Changes several configurations atomically.
 
-use rollcall_consensus::parts::configurations::{
-    Action, Attributes, Command, Condition, Edit, Outcome, Which,
-};
+use rollcall_consensus::parts::configurations::{Action, Attributes, Condition, Edit, Outcome, Which};
 use rollcall_consensus::parts::instances;
 use rollcall_core::{ConfigurationKey, Limit};
 use rollcall_domain::configs::draft::{Draft, store_key};
@@ -68,15 +66,9 @@ impl Configurations {
         let outcome = if instances.is_empty() {
             self.submit(edits, writer, exec).await?
         } else {
-            self.write(Command::BatchWithInstances(
-                edits,
-                exemption(writer, exec),
-                instances,
-            ))
-            .await?
+            self.apply(edits, exemption(writer, exec), instances).await?
         };
         match outcome {
-            Outcome::Forbidden(violation) => Err(self.forbidden(violation)),
             Outcome::Refused => Err(Refusal::Conflict),
             _ => Ok(()),
         }

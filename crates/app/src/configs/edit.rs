@@ -350,7 +350,7 @@ impl Editor<'_> {
         match configurations.submit(vec![edit], &writer, self.exec).await? {
             Outcome::Published { version } => Ok(U64(version)),
             Outcome::Removed | Outcome::Done => Ok(U64(0)),
-            Outcome::Forbidden(violation) => Err(Refusal::Rule(violation).into()),
+            Outcome::Forbidden(violation) => Err(configurations.forbidden(violation).into()),
             Outcome::RollingOut => Err(Refusal::RollingOut.into()),
             Outcome::Missing => Err(not_found(key, &Which::Formal).into()),
             Outcome::Refused => {

@@ -5,6 +5,7 @@
 //! | this file | reads, publishes and removes one configuration |
 //! | [`texts`], `disk_reads.rs` | the texts that were read last; limits the reads of texts and of the history |
 //! | `write.rs`, [`upstream`], [`batch`] | the way of each change into the store; a server that takes it first; several changes at once |
+//! | `rule_checks.rs`, `listener_census.rs` | what the store must know to decide on rules, and what a refused writer is told |
 //! | `store_changes.rs`, `group_watch.rs`, `rollout_releases.rs` | the way of each change from the store to the table, indexes and listeners |
 //! | [`metadata`] | changes description and tags |
 //! | `promote.rs` | makes a gray release the formal one |
@@ -31,11 +32,13 @@ pub(crate) mod group_watch;
 pub mod import;
 pub mod import_zip;
 pub mod list;
+pub(crate) mod listener_census;
 pub mod listeners;
 pub mod metadata;
 mod promote;
 pub mod request_error;
 pub(crate) mod rollout_releases;
+mod rule_checks;
 mod store_changes;
 pub mod take_over;
 pub mod texts;
@@ -46,7 +49,7 @@ mod versions;
 pub(crate) mod write;
 
 use std::net::IpAddr;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
 use parking_lot::RwLock;
@@ -72,6 +75,7 @@ use tracing::warn;
 use self::change_counts::ChangeCounts;
 use self::disk_reads::DiskReads;
 use self::group_watch::GroupWatch;
+use self::listener_census::ListenerCensus;
 use self::rollout_releases::RolloutReleases;
 use self::texts::Texts;
 use self::upstream::Upstream;
@@ -118,6 +122,7 @@ pub struct Configurations {
     group_watches: RwLock<Vec<Arc<GroupWatch>>>,
     /// The changes that listeners have fetched last.
     pub fetches: fetches::Fetches,
+    census: OnceLock<Arc<dyn ListenerCensus>>,
     upstream: RwLock<Option<Arc<dyn Upstream>>>,
 }
 
@@ -152,6 +157,7 @@ impl Configurations {
             rollouts,
             group_watches: RwLock::default(),
             fetches: fetches::Fetches::default(),
+            census: OnceLock::new(),
             upstream: RwLock::default(),
             rules,
         }

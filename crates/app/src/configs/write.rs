@@ -2,12 +2,13 @@
 
 use std::sync::Arc;
 
-use rollcall_consensus::parts::configurations::rules::{Exemption, RuleViolation};
-use rollcall_consensus::parts::configurations::{
-    self as part, Action, Command, Edit, Kept, Origin, Outcome, Which,
-};
+use rollcall_consensus::StoreError;
+use rollcall_consensus::parts::configurations::rules::Exemption;
+use rollcall_consensus::parts::configurations::{Action, Command, Edit, Kept, Origin, Outcome, Which};
+use rollcall_consensus::parts::instances;
 use rollcall_core::Millis;
 use rollcall_domain::configs::draft::table_key;
+use rollcall_domain::configs::rule_refusal::{Listeners, RuleRefusal};
 use rollcall_domain::configs::writer::Writer;
 use rollcall_node::rights::Scope;
 use rollcall_runtime::executor::Executor;
@@ -73,7 +74,7 @@ impl Configurations {
         let exemption = exemption(writer, exec);
         match self.upstream() {
             Some(upstream) => Box::pin(self.pass_to(&*upstream, edits, exemption)).await,
-            None => self.apply(edits, exemption).await,
+            None => self.apply(edits, exemption, Vec::new()).await,
         }
     }
 
@@ -91,7 +92,7 @@ impl Configurations {
                 Action::Publish(publication) if publication.audience.is_none() => {}
                 Action::Remove(_, Which::Formal) => {}
                 // A gray release from before the bridge exists only here. It is never part of a batch.
-                Action::Remove(..) => return self.apply(vec![edit], exemption).await,
+                Action::Remove(..) => return self.apply(vec![edit], exemption, Vec::new()).await,
                 Action::Publish(_) | Action::Promote(..) => return Err(Refusal::Bridged("a gray release")),
             }
             let edit = self.check_rules(edit, exemption.clone()).await?;
@@ -123,47 +124,88 @@ impl Configurations {
         self.check_rules(edit, exemption(writer, exec)).await.map(drop)
     }
 
-    /// Asks this member's copy of the store whether the rules allow an edit.
-    pub(crate) async fn check_rules(&self, mut edit: Edit, exemption: Exemption) -> Result<Edit, Refusal> {
-        if self.table.rules().is_empty() {
-            return Ok(edit);
+    /// Writes edits to the store, together with changes of instances.
+    pub(super) async fn apply(
+        &self,
+        edits: Vec<Edit>,
+        exemption: Exemption,
+        instances: Vec<instances::Command>,
+    ) -> Result<Outcome, Refusal> {
+        if !self.table.rules().is_empty() {
+            match Box::pin(self.write_ruled(&edits, &exemption, &instances)).await {
+                // Until all members are upgraded, rules decide as in 0.2.0.
+                Ok(None) | Err(Refusal::Store(StoreError::OlderMembers(_))) => {}
+                Ok(Some(outcome)) => return self.accepted(outcome),
+                Err(refusal) => return Err(refusal),
+            }
         }
-        let checked = self
-            .history
-            .read(move |rows| Ok(part::check_rules(rows, &mut edit, &exemption)?.map(|()| edit)));
-        checked.await?.map_err(|violation| self.forbidden(violation))
+        let outcome = match instances.is_empty() {
+            true => self.write_plain(edits, exemption).await?,
+            false => {
+                self.write(Command::BatchWithInstances(edits, exemption, instances))
+                    .await?
+            }
+        };
+        self.accepted(outcome)
     }
 
-    /// Counts a write that a rule forbids.
-    pub(crate) fn forbidden(&self, violation: Box<RuleViolation>) -> Refusal {
-        self.counts.forbidden.add();
-        Refusal::Rule(violation)
+    fn accepted(&self, outcome: Outcome) -> Result<Outcome, Refusal> {
+        match outcome {
+            Outcome::Forbidden(violation) => Err(self.forbidden(violation)),
+            Outcome::RollingOut => Err(Refusal::RollingOut),
+            outcome => Ok(outcome),
+        }
+    }
+
+    /// Writes edits with their reach. Does nothing if no rule holds for them.
+    async fn write_ruled(
+        &self,
+        edits: &[Edit],
+        exemption: &Exemption,
+        instances: &[instances::Command],
+    ) -> Result<Option<Outcome>, Refusal> {
+        let Some(listeners) = self.listeners_if_ruled(edits, exemption).await else {
+            return Ok(None);
+        };
+        let ruled = edits
+            .iter()
+            .cloned()
+            .zip(listeners.iter().map(Listeners::reach))
+            .collect();
+        let outcome = self
+            .write(Command::RuledBatch(ruled, exemption.clone(), instances.to_vec()))
+            .await?;
+        let Outcome::Forbidden(violation) = outcome else {
+            return Ok(Some(outcome));
+        };
+        let refused = edits
+            .iter()
+            .zip(listeners)
+            .find(|(edit, _)| *edit.action.key() == violation.key);
+        Err(self.refuse(RuleRefusal {
+            listeners: refused.map_or(Listeners::Present, |(_, listeners)| listeners),
+            is_undo: exemption.reverts,
+            ..RuleRefusal::from(*violation)
+        }))
     }
 
     /// Where no exemption can count, a single edit is a command that members of former versions know.
-    async fn apply(&self, edits: Vec<Edit>, exemption: Exemption) -> Result<Outcome, Refusal> {
+    async fn write_plain(&self, edits: Vec<Edit>, exemption: Exemption) -> Result<Outcome, Refusal> {
         let is_exempt = exemption != Exemption::default();
-        let outcome = match <[Edit; 1]>::try_from(edits) {
+        match <[Edit; 1]>::try_from(edits) {
             Ok([edit]) if !is_exempt || self.table.rules().is_empty() => {
                 let plain = Command::from(edit);
                 let again = is_exempt.then(|| plain.clone());
                 match (self.write(plain).await?, again) {
                     // The first rule has just been set.
-                    (Outcome::Forbidden(_), Some(plain)) => {
-                        self.write(plain.with_exemption(exemption)).await?
-                    }
-                    (outcome, _) => outcome,
+                    (Outcome::Forbidden(_), Some(plain)) => self.write(plain.with_exemption(exemption)).await,
+                    (outcome, _) => Ok(outcome),
                 }
             }
             edits => {
                 self.write(Command::Batch(edits.map_or_else(|all| all, Vec::from), exemption))
-                    .await?
+                    .await
             }
-        };
-        match outcome {
-            Outcome::Forbidden(violation) => Err(self.forbidden(violation)),
-            Outcome::RollingOut => Err(Refusal::RollingOut),
-            outcome => Ok(outcome),
         }
     }
 

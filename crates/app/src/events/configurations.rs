@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use rollcall_api_types::events::EventValues;
 use rollcall_consensus::parts::configurations::{Entry, Recorded, What, Which};
 use rollcall_consensus::parts::notices::{Notice, NoticeKind};
 use rollcall_core::events::{
@@ -79,11 +80,25 @@ pub(crate) fn record_notice(node: &Node, number: u64, notice: Notice) {
         reason: notice.reason.map(|reason| limits::clipped(&reason).into()),
     };
     node.registry().events().record(Event {
-        change: Change::Notice(Box::new(key), milestone),
+        change: Change::Notice(Box::new(key), milestone, codes(&notice.details)),
         provenance: Provenance {
             time: notice.time << 16 | number & 0xffff,
             by: Some(Arc::new(author)),
             ..Provenance::at(MemberId::default(), Cause::Operator)
         },
     });
+}
+
+/// Those details of a notice that an event has as its values, as JSON; or nothing.
+fn codes(details: &str) -> Box<str> {
+    let Ok(values) = serde_json::from_str::<EventValues>(details) else {
+        return Box::default();
+    };
+    let subject = values
+        .subject
+        .as_deref()
+        .map(|subject| limits::clipped(subject).into());
+    serde_json::to_string(&EventValues { subject, ..values })
+        .unwrap_or_default()
+        .into()
 }

@@ -119,7 +119,11 @@ pub fn event(record: &Record) -> Event {
         reason: by.and_then(|by| by.reason.as_deref()).map(Into::into),
         node: record.node.as_deref().map(Into::into),
         before: record.before.as_ref().map(values),
-        after: record.after.as_ref().map(values),
+        after: record
+            .after
+            .as_ref()
+            .map(values)
+            .or_else(|| serde_json::from_str(record.codes.as_ref()?).ok()),
         repetitions: record.repetitions,
         first_time: record.first_time.map(time),
     }

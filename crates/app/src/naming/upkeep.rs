@@ -43,7 +43,9 @@ pub fn run(app: Application) -> BoxFuture<'static, ()> {
         let ending = async {
             for round in (0..ROUNDS).cycle() {
                 sleep(ROUND).await;
-                if app.executor().node().is_ready() {
+                let is_ready = app.executor().node().is_ready();
+                app.serving_time().sample(is_ready, app.executor().now().mono);
+                if is_ready {
                     end_overrides(app.executor(), round);
                 }
             }

@@ -1,21 +1,20 @@
 //! Approves a proposal, which publishes it or starts its rollout.
 
-use rollcall_api_types::review::{ApprovalBody, Approved, Proposal, ProposalQuery, ProposalWithContent};
+use rollcall_api_types::review::{ApprovalBody, Approved, ProposalDetails, ProposalOutcome, ProposalQuery};
 use rollcall_api_types::{ApiError, U64};
-use rollcall_consensus::parts::configurations::Author;
-use rollcall_consensus::parts::configurations::rules::Requirement;
-use rollcall_consensus::parts::proposals::{Command, Effect, Outcome};
+use rollcall_consensus::parts::configurations::rules::{Exemption, Requirement};
+use rollcall_consensus::parts::configurations::{APPROVED_BY, Author, Edit};
+use rollcall_consensus::parts::proposals::{Closing, Command, Effect, Outcome, Proposal};
+use rollcall_domain::configs::draft::table_key;
+use rollcall_domain::configs::rule_refusal::Listeners;
 use smol_str::format_smolstr;
 
+use super::proposal_view::end_of;
 use super::proposals::{Proposals, not_open};
-use super::second_user;
-use crate::configs::api_values::author_of;
+use super::stored_proposals::StoredProposal;
+use super::{rollout_rules, second_user};
 use crate::configs::request_error::RequestError;
-use crate::configs::write::exemption;
 use crate::rollouts::start;
-
-/// Stands between author and approver in the history.
-pub(super) const APPROVED_BY: &str = ", approved by ";
 
 impl Proposals<'_> {
     /// Approves a proposal. The door has checked the right to write.
@@ -23,34 +22,81 @@ impl Proposals<'_> {
     /// # Errors
     /// The caller is no second user, the digest differs, or the change cannot be made. Then the proposal stays open.
     pub async fn approve(self, query: &ProposalQuery, body: ApprovalBody) -> Result<Approved, RequestError> {
-        let (configurations, open) = (self.app.configurations(), self.find(query).await?);
+        let stored = self.find(query).await?;
         let closing = self.closing(query.id, body.remark)?;
-        second_user::check(&self.sender.identity, &open)?;
-        if open.digest != body.digest {
+        second_user::check(&self.sender.identity, stored.proposal())?;
+        if stored.proposal().digest != body.digest {
             let why = format!(
                 "proposal {} has another digest than the one that was reviewed; read it again",
                 query.id
             );
             return Err(ApiError::conflict(why).at("digest").into());
         }
-        configurations.check_no_upstream("an approval")?;
-        let whole = self.get(query).await?;
-        let approver = closing.by.user.clone().unwrap_or_default();
-        let author = Author {
-            user: Some(format_smolstr!(
-                "{}{APPROVED_BY}{approver}",
-                whole.proposal.author
-            )),
-            ip: open.author.ip.clone(),
+        let failure = match &stored {
+            StoredProposal::Open(open) => match self.approve_open(query, open, closing).await {
+                Ok(approved) => return Ok(approved),
+                Err(failure) => failure,
+            },
+            StoredProposal::Closed(closed) => not_open(query.id, Some(closed)).into(),
         };
-        let exemption = exemption(&author_of(self.sender), self.app.executor());
-        let mut in_steps = whole.proposal.details.plan.is_some();
+        // The request may be a repeated one, or somebody else has been faster.
+        match self.app.proposals().closed.get(&query.id.0) {
+            Some(closed) if end_of(&closed).outcome == ProposalOutcome::Approved => {
+                Ok(end_of(&closed).approved)
+            }
+            Some(closed) => Err(not_open(query.id, Some(&closed)).into()),
+            None => Err(failure),
+        }
+    }
+
+    async fn approve_open(
+        self,
+        query: &ProposalQuery,
+        open: &Proposal,
+        closing: Closing,
+    ) -> Result<Approved, RequestError> {
+        let configurations = self.app.configurations();
+        configurations.check_no_upstream("an approval")?;
+        // An approver's exempt role lifts nothing: the change is not the approver's.
+        let exemption = Exemption {
+            override_reason: self.sender.override_reason.clone(),
+            ..Exemption::default()
+        };
+        let details: ProposalDetails = serde_json::from_str(&open.details).unwrap_or_default();
+        let key = table_key(&open.key);
+        let listeners = match details.plan {
+            Some(_) => configurations.listeners(&key).await,
+            None => configurations.listeners_for_rules(&open.key, &exemption).await,
+        };
+        let mut in_steps = details.plan.is_some()
+            && match listeners {
+                Listeners::Present => true,
+                Listeners::Absent => false,
+                Listeners::Unknown(_) => exemption.override_reason.is_none(),
+            };
         loop {
-            let effect = self.effect(&whole, in_steps, &author).await?;
+            let mut edit = self.approved_edit(query, open, &details, &closing).await?;
+            let effect = match (in_steps, &listeners) {
+                (false, _) => Effect::Edit(Box::new(edit)),
+                (true, Listeners::Unknown(doubt)) => {
+                    return Err(ApiError::conflict(format_args!(
+                        "{} needs a rollout unless nobody listens. No listener is known, but there may be some: {doubt}. Try again \
+                         later. In an emergency, an administrator can add `--override-rule REASON`",
+                        query.name
+                    ))
+                    .into());
+                }
+                (true, _) => {
+                    let plan = details.plan.clone().unwrap_or_default();
+                    rollout_rules::check_plan(self.app, &key, &plan, &exemption, &mut edit.note)?;
+                    Effect::Rollout(Box::new(start::prepare(self.app, edit, &plan).await?))
+                }
+            };
+            let command = Command::Approve(closing.clone(), effect, exemption.clone());
             match self
                 .app
                 .proposals()
-                .write(Command::Approve(closing.clone(), effect, exemption.clone()))
+                .write_with(command, listeners.reach())
                 .await?
             {
                 Outcome::Closed(number) => {
@@ -65,31 +111,30 @@ impl Proposals<'_> {
                 Outcome::Forbidden(violation) => return Err(configurations.forbidden(violation).into()),
                 Outcome::Conflict => {
                     // This member has the other change now, so the checks can name it.
-                    self.effect(&whole, in_steps, &author).await?;
+                    let edit = self.approved_edit(query, open, &details, &closing).await?;
+                    if in_steps {
+                        start::prepare(self.app, edit, &details.plan.clone().unwrap_or_default()).await?;
+                    }
                     return Err(ApiError::conflict("the configuration has just changed; try again").into());
                 }
-                _ => return Err(not_open(query.id).into()),
+                Outcome::Missing | Outcome::Opened(_) | Outcome::TooMany => {
+                    return Err(not_open(query.id, None).into());
+                }
             }
         }
     }
 
-    async fn effect(
+    /// The change of the formal release that a proposal stands for, by its author and its approver.
+    async fn approved_edit(
         self,
-        whole: &ProposalWithContent,
-        in_steps: bool,
-        author: &Author,
-    ) -> Result<Effect, RequestError> {
-        let Proposal {
-            id,
-            name,
-            base_version,
-            details,
-            ..
-        } = whole.proposal.clone();
-        let plan = details.plan.clone().unwrap_or_default();
-        let prepared = self
-            .edit(&name, base_version, whole.content.clone(), details)
-            .await;
+        query: &ProposalQuery,
+        open: &Proposal,
+        details: &ProposalDetails,
+        closing: &Closing,
+    ) -> Result<Edit, RequestError> {
+        let ProposalQuery { name, id } = query;
+        let content = self.content(*id, open).await?;
+        let prepared = self.edit(name, U64(open.base), content, details.clone()).await;
         let mut edit = prepared.map_err(|error| match error {
             RequestError::Api(error) if error.current_version.is_some() => {
                 let message = format!(
@@ -99,10 +144,11 @@ impl Proposals<'_> {
             }
             other => other,
         })?;
-        edit.origin.author = author.clone();
-        Ok(match in_steps {
-            true => Effect::Rollout(Box::new(start::prepare(self.app, edit, &plan).await?)),
-            false => Effect::Edit(Box::new(edit)),
-        })
+        let [author, approver] = [&open.author, &closing.by].map(|by| by.user.as_deref().unwrap_or_default());
+        edit.origin.author = Author {
+            user: Some(format_smolstr!("{author}{APPROVED_BY}{approver}")),
+            ip: open.author.ip.clone(),
+        };
+        Ok(edit)
     }
 }

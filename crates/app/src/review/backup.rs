@@ -26,6 +26,7 @@ pub(crate) fn saved_rule(rule: &Rule) -> Item {
         review: rule.review,
         rollout: json!(rule.rollout),
         exempt_roles: rule.exempt_roles,
+        enforce_plan: rule.enforce_plan,
     })
 }
 
@@ -34,8 +35,9 @@ pub(crate) fn restorable_rule(item: &RuleItem) -> Result<Rule, ApiError> {
         review: item.review,
         rollout: Option::deserialize(&item.rollout).map_err(|error| ApiError::invalid("rollout", error))?,
         exempt_roles: item.exempt_roles.clone(),
+        enforce_plan: item.enforce_plan,
     };
-    rules::checked(&item.pattern, body)
+    rules::checked(rules::literal_pattern(&item.pattern)?, body)
 }
 
 pub(crate) fn saved_proposal(proposal: Proposal, content: String) -> Item {
@@ -58,7 +60,7 @@ pub(crate) fn restorable_proposal(app: &Application, item: &ProposalItem) -> Res
     let details =
         ProposalDetails::deserialize(&item.details).map_err(|error| ApiError::invalid("details", error))?;
     let content = Some(item.content.as_str()).filter(|content| !content.is_empty());
-    proposals::check(content, &details, item.base_md5.is_some())?;
+    proposals::check(content, &details)?;
     let base = match (
         &item.base_md5,
         app.configurations().table().releases(&key).formal(),

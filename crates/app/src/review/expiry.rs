@@ -1,11 +1,11 @@
-//! The leader closes proposals that nobody has reviewed in time.
+//! The leader closes proposals that nobody has reviewed in time, and removes closed ones.
 
 use std::convert::Infallible;
 use std::time::Duration;
 
 use rollcall_consensus::StoreError;
 use rollcall_consensus::parts::configurations::Author;
-use rollcall_consensus::parts::proposals::{Closing, Command, Dismissal};
+use rollcall_consensus::parts::proposals::{Closing, Command, Dismissal, closed};
 use rollcall_core::Millis;
 use tokio::time::sleep;
 use tracing::debug;
@@ -15,7 +15,9 @@ use crate::leadership::{Reads, while_leader};
 
 /// Time after which a proposal closes by itself.
 pub(super) const LIFE: Millis = Millis(14 * 86_400_000);
-/// Time between two looks for expired proposals, while any is open.
+/// Time for which a closed proposal stays.
+pub(super) const CLOSED_LIFE: Millis = Millis(7 * 86_400_000);
+/// Time between two looks for old proposals.
 const EXPIRY_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Closes old proposals whenever this node leads the store. Runs until it is dropped.
@@ -26,10 +28,10 @@ pub(crate) async fn run(app: Application) {
 }
 
 async fn watch(app: &Application) -> Infallible {
-    let open = &app.proposals().rows;
+    let proposals = app.proposals();
     loop {
-        while open.count(|_| true) == 0 {
-            open.changed().await;
+        while proposals.open.count(|_| true) + proposals.closed.count(|_| true) == 0 {
+            proposals.open.changed().await;
         }
         sleep(EXPIRY_INTERVAL).await;
         if let Err(error) = expire(app).await {
@@ -40,7 +42,7 @@ async fn watch(app: &Application) -> Infallible {
 
 async fn expire(app: &Application) -> Result<(), StoreError> {
     let now = app.executor().now();
-    for (id, open) in app.proposals().rows.all() {
+    for (id, open) in app.proposals().open.all() {
         if open.created < (now.earliest() - LIFE).0 {
             let closing = Closing {
                 id,
@@ -52,6 +54,13 @@ async fn expire(app: &Application) -> Result<(), StoreError> {
                 .write(Command::Dismiss(closing, Dismissal::Expired))
                 .await?;
         }
+    }
+    let mut old = app.proposals().closed.all();
+    old.retain(|_, closed| closed.closing.time < (now.earliest() - CLOSED_LIFE).0);
+    if !old.is_empty() {
+        app.store()
+            .execute(closed::Command::Forget(old.into_keys().collect()))
+            .await?;
     }
     Ok(())
 }

@@ -4,17 +4,22 @@
 //! |---|---|
 //! | [`rules`] | lists, sets and removes rules; what they ask of a caller |
 //! | [`recent_writers`] | whom a new rule would concern |
-//! | [`open_proposals`] | this member's copy of the open proposals, and their metrics |
-//! | `expiry` | closes old proposals |
-//! | [`proposals`], `approval` | opens, reads and closes proposals |
+//! | `census` | whether anybody listens to a configuration |
+//! | `rollout_rules` | what rules ask of the plan and the promotion of a rollout |
+//! | [`stored_proposals`] | this member's copy of the proposals, and their metrics |
+//! | `expiry` | closes and removes old proposals |
+//! | [`proposals`], `approval`, `proposal_view` | opens, closes and reads proposals |
 //! | `second_user` | who is not the author |
 //! | `backup` | both as lines of a backup |
 
 mod approval;
 pub(crate) mod backup;
+pub(crate) mod census;
 pub(crate) mod expiry;
-pub mod open_proposals;
+mod proposal_view;
 pub mod proposals;
 pub mod recent_writers;
+pub(crate) mod rollout_rules;
 pub mod rules;
 mod second_user;
+pub mod stored_proposals;

@@ -1,26 +1,24 @@
-//! Opens, reads, rejects and withdraws proposals.
+//! Opens, rejects and withdraws proposals.
 
-use std::sync::Arc;
-
-use rollcall_api_types::review::{
-    Proposal, ProposalBody, ProposalDetails, ProposalQuery, ProposalWithContent, ProposalsQuery,
-};
-use rollcall_api_types::{ApiError, ErrorCode, Name, Page, Time, U64};
+use rollcall_api_types::review::{ProposalBody, ProposalDetails, ProposalQuery};
+use rollcall_api_types::{ApiError, ErrorCode, Name, U64};
+use rollcall_consensus::parts::configurations::rules::Exemption;
 use rollcall_consensus::parts::configurations::{Author, Edit, hex};
+use rollcall_consensus::parts::proposals::closed::{ClosedProposal, Ending};
 use rollcall_consensus::parts::proposals::{
     self as part, Closing, Command, Dismissal, MAX_PER_AUTHOR, MAX_PROPOSALS, Outcome,
 };
-use rollcall_domain::configs::draft::{store_key, table_key};
+use rollcall_domain::configs::draft::store_key;
 use rollcall_domain::users::rules::UserError;
 use rollcall_rollout::Plan;
 use serde_json::json;
 use sha2::{Digest, Sha256};
 use smol_str::{SmolStr, ToSmolStr};
 
-use super::expiry::LIFE;
-use super::second_user;
+use super::rollout_rules;
+use super::stored_proposals::StoredProposal;
 use crate::application::Application;
-use crate::configs::api_values::{key_of, name_of, namespace_id};
+use crate::configs::api_values::key_of;
 use crate::configs::edit::{Editor, remark};
 use crate::configs::request_error::{RequestError, check_readable};
 use crate::sender::Sender;
@@ -40,46 +38,11 @@ pub struct Proposals<'a> {
 }
 
 impl Proposals<'_> {
-    /// A page of the open proposals that the caller may read.
-    ///
-    /// # Errors
-    /// A wrong namespace or cursor.
-    pub fn page(self, query: &ProposalsQuery) -> Result<Page<Proposal>, RequestError> {
-        let namespace = query.namespace.as_deref().map(namespace_id).transpose()?;
-        let fits = |wanted: Option<&str>, part: &str| wanted.is_none_or(|wanted| wanted == part);
-        let mut all = self.app.proposals().rows.all();
-        all.retain(|_, open| {
-            fits(namespace, &open.key.namespace)
-                && fits(query.group.as_deref(), &open.key.group)
-                && fits(query.name.as_deref(), &open.key.data_id)
-                && self.sender.scope.shows(&table_key(&open.key))
-        });
-        let page = Page::of(Vec::from_iter(all), &query.paging, |(id, _)| *id)?;
-        Ok(page.map(|(id, open)| self.shown(id, &open)))
-    }
-
-    /// An open proposal with its content.
-    ///
-    /// # Errors
-    /// It is not open, or an error of the store. So for all methods here.
-    pub async fn get(self, query: &ProposalQuery) -> Result<ProposalWithContent, RequestError> {
-        let (id, open) = (query.id.0, self.find(query).await?);
-        let text = self
-            .app
-            .configurations()
-            .read_rows(move |rows| part::text(rows, id))
-            .await?;
-        Ok(ProposalWithContent {
-            content: Some(text.ok_or_else(|| not_open(query.id))?).filter(|_| !open.removes),
-            proposal: self.shown(id, &open),
-        })
-    }
-
-    /// Opens a proposal, after all checks that its publication would have.
+    /// Opens a proposal, after all checks that its publication would have. Returns its id.
     ///
     /// # Errors
     /// Also those of a publication, a caller without a login, and too many proposals.
-    pub async fn open(self, name: &Name, body: ProposalBody) -> Result<Proposal, RequestError> {
+    pub async fn open(self, name: &Name, body: ProposalBody) -> Result<U64, RequestError> {
         let (key, author) = (key_of(name)?, self.author()?);
         let ProposalBody {
             content,
@@ -105,20 +68,15 @@ impl Proposals<'_> {
         if remove == content.is_some() {
             return Err(ApiError::invalid("content", "a proposal has either a content, or `remove`").into());
         }
-        check(content.as_deref(), &details, base_version.0 > 0)?;
-        if let Some(id) = replaces {
-            let former = self
-                .find(&ProposalQuery {
-                    name: name.clone(),
-                    id,
-                })
-                .await?;
-            if former.author.user != author.user && !self.sender.may(&key).write {
-                return Err(
-                    forbidden("replacing the proposal of another author needs the permission w").into(),
-                );
-            }
+        check(content.as_deref(), &details)?;
+        if let Some(plan) = &details.plan {
+            // Its approval uses no exempt role.
+            rollout_rules::check_plan(self.app, &key, plan, &Exemption::default(), &mut None)?;
         }
+        let replaces = match replaces {
+            Some(id) => self.replaceable(name, id).await?,
+            None => None,
+        };
         self.edit(name, base_version, content.clone(), details.clone())
             .await?;
         let maker = match self.app.users().maker_of(&self.sender.identity).await {
@@ -140,14 +98,26 @@ impl Proposals<'_> {
             removes: remove,
             details: json!(details).to_string(),
         };
-        let id = store(self.app, proposal, content.unwrap_or_default(), replaces).await?;
-        let open = self
-            .find(&ProposalQuery {
-                name: name.clone(),
-                id,
-            })
-            .await?;
-        Ok(self.shown(id.0, &open))
+        store(self.app, proposal, content.unwrap_or_default(), replaces).await
+    }
+
+    /// The id, unless its proposal is closed already: then the new one is a revision, or a repeated request.
+    async fn replaceable(self, name: &Name, id: U64) -> Result<Option<U64>, RequestError> {
+        let query = ProposalQuery {
+            name: name.clone(),
+            id,
+        };
+        match self.find(&query).await? {
+            StoredProposal::Closed(closed) => match closed.ending {
+                Ending::Applied(_) | Ending::RolledOut(_) => Err(not_open(id, Some(&closed)).into()),
+                Ending::Replaced(_) | Ending::Dismissed(_) => Ok(None),
+            },
+            StoredProposal::Open(open) if open.author.user == self.author()?.user => Ok(Some(id)),
+            StoredProposal::Open(_) if self.sender.may(&key_of(name)?).write => Ok(Some(id)),
+            StoredProposal::Open(_) => {
+                Err(forbidden("replacing the proposal of another author needs the permission w").into())
+            }
+        }
     }
 
     /// Rejects a proposal. The door has checked the right to write.
@@ -157,7 +127,7 @@ impl Proposals<'_> {
     pub async fn reject(self, query: &ProposalQuery, said: Option<String>) -> Result<(), RequestError> {
         let closing = self.closing(query.id, said)?;
         self.find(query).await?;
-        self.dismiss(closing, Dismissal::Rejected).await
+        self.dismiss(query, closing, Dismissal::Rejected).await
     }
 
     /// Withdraws a proposal.
@@ -165,24 +135,47 @@ impl Proposals<'_> {
     /// # Errors
     /// Also when the caller is not its author.
     pub async fn withdraw(self, query: &ProposalQuery) -> Result<(), RequestError> {
-        let (open, closing) = (self.find(query).await?, self.closing(query.id, None)?);
-        if open.author.user != closing.by.user {
+        let stored = self.find(query).await?;
+        let closing = self.closing(query.id, None)?;
+        if stored.proposal().author.user != closing.by.user {
             return Err(forbidden("only its author can withdraw a proposal; others reject it").into());
         }
-        self.dismiss(closing, Dismissal::Withdrawn).await
+        self.dismiss(query, closing, Dismissal::Withdrawn).await
     }
 
-    async fn dismiss(self, closing: Closing, dismissal: Dismissal) -> Result<(), RequestError> {
-        let id = U64(closing.id);
-        match self
+    /// Succeeds also if the proposal has ended in this way before.
+    async fn dismiss(
+        self,
+        query: &ProposalQuery,
+        closing: Closing,
+        dismissal: Dismissal,
+    ) -> Result<(), RequestError> {
+        if let Outcome::Closed(_) = self
             .app
             .proposals()
             .write(Command::Dismiss(closing, dismissal))
             .await?
         {
-            Outcome::Closed(_) => Ok(()),
-            _ => Err(not_open(id).into()),
+            return Ok(());
         }
+        match self.find(query).await?.closed() {
+            Some(closed) if closed.ending == Ending::Dismissed(dismissal) => Ok(()),
+            closed => Err(not_open(query.id, closed).into()),
+        }
+    }
+
+    /// The content of a proposal; `None` for a removal.
+    pub(super) async fn content(
+        self,
+        id: U64,
+        proposal: &part::Proposal,
+    ) -> Result<Option<String>, RequestError> {
+        let text = self
+            .app
+            .configurations()
+            .read_rows(move |rows| part::text(rows, id.0))
+            .await?;
+        Ok(Some(text.ok_or_else(|| not_open(id, None))?).filter(|_| !proposal.removes))
     }
 
     pub(super) fn closing(self, id: U64, said: Option<String>) -> Result<Closing, ApiError> {
@@ -217,17 +210,17 @@ impl Proposals<'_> {
         }
     }
 
-    pub(super) async fn find(self, query: &ProposalQuery) -> Result<Arc<part::Proposal>, RequestError> {
+    pub(super) async fn find(self, query: &ProposalQuery) -> Result<StoredProposal, RequestError> {
         let key = key_of(&query.name)?;
         check_readable(self.sender, &key)?;
         let found = self.app.proposals().find(query.id.0).await?;
         Ok(found
-            .filter(|open| open.key == store_key(&key))
-            .ok_or_else(|| not_open(query.id))?)
+            .filter(|stored| stored.proposal().key == store_key(&key))
+            .ok_or_else(|| not_open(query.id, None))?)
     }
 
     /// The caller by a proven name. Without `auth = "on"` the door has not asked for one.
-    fn author(self) -> Result<Author, ApiError> {
+    pub(super) fn author(self) -> Result<Author, ApiError> {
         let exec = self.app.executor();
         match exec
             .node()
@@ -243,35 +236,10 @@ impl Proposals<'_> {
             )),
         }
     }
-
-    fn shown(self, id: u64, open: &part::Proposal) -> Proposal {
-        let (key, caller) = (table_key(&open.key), self.author());
-        let releases = self.app.configurations().table().releases(&key);
-        let may_reject = caller.is_ok() && self.sender.may(&key).write;
-        Proposal {
-            id: U64(id),
-            name: name_of(&key),
-            digest: open.digest.to_string(),
-            author: open.author.user.clone().unwrap_or_default().into(),
-            created: Time(open.created),
-            expires: Time(open.created.saturating_add(LIFE.0)),
-            base_version: U64(open.base),
-            outdated: releases.formal().map_or(0, |formal| formal.version) != open.base,
-            remove: open.removes,
-            details: serde_json::from_str(&open.details).unwrap_or_default(),
-            may_approve: may_reject && second_user::check(&self.sender.identity, open).is_ok(),
-            may_reject,
-            may_withdraw: caller.is_ok_and(|caller| caller.user == open.author.user),
-        }
-    }
 }
 
 /// Checks what only proposals have.
-pub(super) fn check(
-    content: Option<&str>,
-    details: &ProposalDetails,
-    has_base: bool,
-) -> Result<(), ApiError> {
+pub(super) fn check(content: Option<&str>, details: &ProposalDetails) -> Result<(), ApiError> {
     let only_note = ProposalDetails {
         note: details.note.clone(),
         ..ProposalDetails::default()
@@ -284,10 +252,6 @@ pub(super) fn check(
         Some(content) if content.len() > CONTENT => {
             Err(ApiError::new(ErrorCode::TooLarge, "content: a proposal has at most 1 MiB").at("content"))
         }
-        _ if details.plan.is_some() && !has_base => Err(ApiError::invalid(
-            "plan",
-            "a new configuration has no content to which a rollout could go back",
-        )),
         _ => details.plan.as_ref().map(Plan::new).transpose().map(drop),
     }
 }
@@ -325,13 +289,30 @@ pub(super) async fn store(
             );
             Err(ApiError::new(ErrorCode::TooLarge, limits).into())
         }
-        _ => Err(not_open(replaces.unwrap_or_default()).into()),
+        _ => Err(not_open(replaces.unwrap_or_default(), None).into()),
     }
 }
 
-pub(super) fn not_open(id: U64) -> ApiError {
+pub(super) fn not_open(id: U64, closed: Option<&ClosedProposal>) -> ApiError {
+    let Some(ClosedProposal { closing, ending, .. }) = closed else {
+        return ApiError::not_found(format_args!(
+            "this configuration has no open proposal {id}. Its events say whether one was replaced or closed"
+        ));
+    };
+    let by = closing
+        .by
+        .user
+        .as_ref()
+        .map(|user| format!(" by {user}"))
+        .unwrap_or_default();
+    let remark = closing
+        .remark
+        .as_ref()
+        .map(|remark| format!(" ({remark})"))
+        .unwrap_or_default();
     ApiError::not_found(format_args!(
-        "this configuration has no open proposal {id}. Its events say whether one was replaced or closed"
+        "this configuration has no open proposal {id}: it is closed as {}{by}{remark}",
+        ending.word()
     ))
 }
 

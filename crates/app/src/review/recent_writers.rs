@@ -5,12 +5,11 @@ use std::ops::ControlFlow;
 use rollcall_api_types::review::{RecentWriter, RulePreview};
 use rollcall_api_types::{Name, Time};
 use rollcall_consensus::parts::configurations::rules::Pattern;
-use rollcall_consensus::parts::configurations::{Recorded, recorded_before};
+use rollcall_consensus::parts::configurations::{APPROVED_BY, Recorded, recorded_before};
 use rollcall_consensus::tables::{ReadRows, RowsError};
 use rollcall_core::Millis;
 use rollcall_domain::configs::draft::store_key;
 
-use super::approval::APPROVED_BY;
 use super::rules::pattern_of;
 use crate::application::Application;
 use crate::configs::request_error::RequestError;
@@ -25,7 +24,10 @@ const SHOWN: usize = 100;
 /// # Errors
 /// A wrong pattern, or an error of the store.
 pub async fn preview(app: &Application, pattern: &str) -> Result<RulePreview, RequestError> {
-    let (pattern, since) = (pattern_of(pattern)?, (app.executor().now().earliest() - PERIOD).0);
+    let (pattern, since) = (
+        pattern_of(app, pattern)?,
+        (app.executor().now().earliest() - PERIOD).0,
+    );
     let (table, place) = (
         app.configurations().table().clone(),
         app.configurations().may_search().await,

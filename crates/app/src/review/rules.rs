@@ -1,17 +1,24 @@
 //! Lists, sets and removes the rules for changes of configurations.
 
+use std::collections::BTreeSet;
+use std::ops::ControlFlow;
+
 use rollcall_api_types::review::{ChangeRule, Requirements, RuleBody};
 use rollcall_api_types::rollouts::RolloutPlan;
 use rollcall_api_types::{ApiError, ErrorCode, Name};
 use rollcall_consensus::parts::configurations::rules::{MAX_RULES, Pattern, Rule};
-use rollcall_consensus::parts::configurations::{Command, Outcome};
+use rollcall_consensus::parts::configurations::{Command, Outcome, was_undone};
 use rollcall_core::ConfigurationKey;
 use rollcall_domain::configs::draft::store_key;
 use rollcall_domain::configs::rule_pattern;
+use rollcall_domain::configs::rule_refusal::Listeners;
 use rollcall_domain::users;
 use rollcall_node::Login;
+use rollcall_node::rights::Scope;
 use rollcall_rollout::Plan;
+use serde::{Deserialize, Serialize};
 use serde_json::json;
+use smol_str::SmolStr;
 
 use crate::application::Application;
 use crate::audit::Changed;
@@ -23,9 +30,50 @@ use crate::sender::Sender;
 /// Largest number of exempt roles of a rule.
 const EXEMPT_ROLES: usize = 20;
 
-/// All rules.
-pub fn list(app: &Application) -> Vec<ChangeRule> {
-    app.configurations().table().rules().iter().map(shown).collect()
+/// What [`Rule::rollout`] has.
+#[derive(Default, Serialize, Deserialize)]
+struct StoredPlan {
+    #[serde(flatten)]
+    plan: serde_json::Map<String, serde_json::Value>,
+    /// Left out unless it is true, so that 0.2.0 reads the plan.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    enforced: bool,
+}
+
+impl StoredPlan {
+    fn of(rule: &Rule) -> Option<Self> {
+        Some(serde_json::from_str(rule.rollout.as_deref()?).unwrap_or_default())
+    }
+
+    fn into_plan(self) -> RolloutPlan {
+        serde_json::from_value(self.plan.into()).unwrap_or_default()
+    }
+}
+
+fn enforces_plan(rule: &Rule) -> bool {
+    StoredPlan::of(rule).is_some_and(|stored| stored.enforced)
+}
+
+/// All rules, each with the number of its configurations.
+pub async fn list(app: &Application) -> Vec<ChangeRule> {
+    let table = app.configurations().table().clone();
+    let counting = app.scans().run(move |_| {
+        let rules = table.rules();
+        let mut counts = vec![0; rules.len()];
+        table.scan_after(None, None, |key, _| {
+            let key = store_key(key);
+            for (rule, count) in rules.iter().zip(&mut counts) {
+                *count += usize::from(rule.pattern.matches(&key));
+            }
+            ControlFlow::Continue(())
+        });
+        let counted = |(rule, count)| ChangeRule {
+            configurations: Some(count),
+            ..shown(rule)
+        };
+        rules.iter().zip(counts).map(counted).collect()
+    });
+    counting.await
 }
 
 /// Adds or replaces a rule.
@@ -33,7 +81,7 @@ pub fn list(app: &Application) -> Vec<ChangeRule> {
 /// # Errors
 /// A wrong rule, a review without logins, too many rules, or an error of the store.
 pub async fn set(app: &Application, pattern: &str, body: RuleBody) -> Result<Changed, RequestError> {
-    let rule = checked(pattern, body)?;
+    let rule = checked(pattern_of(app, pattern)?, body)?;
     if rule.review && app.executor().node().rights().login() != Login::On {
         let why = "it needs the setting auth = \"on\": without logins there is no second user";
         return Err(ApiError::invalid("review", why).into());
@@ -50,7 +98,11 @@ pub async fn set(app: &Application, pattern: &str, body: RuleBody) -> Result<Cha
 /// # Errors
 /// There is no such rule, or an error of the store.
 pub async fn remove(app: &Application, pattern: &str) -> Result<Changed, RequestError> {
-    let pattern = pattern_of(pattern)?;
+    // A rule may have an id that no namespace has, and that is the name of one by now.
+    let literal = literal_pattern(pattern)
+        .ok()
+        .filter(|literal| find(app, literal).is_some());
+    let pattern = literal.map_or_else(|| pattern_of(app, pattern), Ok)?;
     let before = json!(find(app, &pattern));
     match app
         .configurations()
@@ -68,16 +120,25 @@ pub async fn remove(app: &Application, pattern: &str) -> Result<Changed, Request
 /// What the rules ask of a caller who wants to publish a new content.
 ///
 /// # Errors
-/// A wrong name.
-pub fn requirements(app: &Application, sender: &Sender, name: &Name) -> Result<Requirements, RequestError> {
-    let (key, table, exec) = (key_of(name)?, app.configurations().table(), app.executor());
-    let (all, roles) = (table.rules(), exemption(&author_of(sender), exec).roles);
-    let rules: Vec<_> = all
-        .iter()
-        .filter(|rule| rule.holds_for(&store_key(&key), &roles))
-        .collect();
-    let needs_rollout =
-        rules.iter().any(|rule| rule.rollout.is_some()) && table.releases(&key).formal().is_some();
+/// A wrong name, or an error of the store.
+pub async fn requirements(
+    app: &Application,
+    sender: &Sender,
+    name: &Name,
+) -> Result<Requirements, RequestError> {
+    let key = key_of(name)?;
+    let stored_key = store_key(&key);
+    let configurations = app.configurations();
+    let exec = app.executor();
+    let exemption = exemption(&author_of(sender), exec);
+    let mut rules = configurations.table().rules().to_vec();
+    rules.retain(|rule| rule.holds_for(&stored_key, &exemption.roles));
+    let needs_rollout = rules.iter().any(|rule| rule.rollout.is_some())
+        && configurations.listeners(&key).await != Listeners::Absent;
+    let undone = !rules.is_empty()
+        && configurations
+            .read_rows(move |rows| was_undone(rows, &stored_key))
+            .await?;
     Ok(Requirements {
         patterns: rules.iter().map(|rule| rule.pattern.to_string()).collect(),
         review: rules.iter().any(|rule| rule.review),
@@ -87,25 +148,96 @@ pub fn requirements(app: &Application, sender: &Sender, name: &Name) -> Result<R
             .rights()
             .scope_with_login(&sender.identity, exec.now())
             .is_ok(),
+        enforce_plan: rules.iter().any(enforces_plan),
+        undone,
     })
 }
 
-/// The defaults for a rollout of a configuration. Of several rules, the one with the most literal characters counts.
+/// The defaults for a rollout of a configuration.
 pub(crate) fn default_plan(app: &Application, key: &ConfigurationKey) -> RolloutPlan {
-    let (rules, key) = (app.configurations().table().rules(), store_key(key));
-    let with_plan = rules
-        .iter()
-        .filter(|rule| rule.rollout.is_some() && rule.pattern.matches(&key));
-    let closest = with_plan.max_by_key(|rule| rule.pattern.to_string().replace('*', "").len());
-    closest.and_then(|rule| shown(rule).rollout).unwrap_or_default()
+    demanded_plan(app, key).unwrap_or_default()
 }
 
-pub(super) fn pattern_of(text: &str) -> Result<Pattern, ApiError> {
+/// The same, if a rule asks for a rollout.
+pub(super) fn demanded_plan(app: &Application, key: &ConfigurationKey) -> Option<RolloutPlan> {
+    StoredPlan::of(&planning_rule(app, key, &BTreeSet::new())?).map(StoredPlan::into_plan)
+}
+
+/// The plan that is enforced on an author with these roles, and its rule.
+pub(super) fn enforced_plan(
+    app: &Application,
+    key: &ConfigurationKey,
+    roles: &BTreeSet<SmolStr>,
+) -> Option<(Pattern, RolloutPlan)> {
+    let rule = planning_rule(app, key, roles)?;
+    let stored = StoredPlan::of(&rule).filter(|stored| stored.enforced)?;
+    Some((rule.pattern, stored.into_plan()))
+}
+
+/// Of several rules with a plan, one that enforces it counts first, and then the one with the most literal characters.
+fn planning_rule(app: &Application, key: &ConfigurationKey, roles: &BTreeSet<SmolStr>) -> Option<Rule> {
+    let rules = app.configurations().table().rules();
+    let key = store_key(key);
+    let with_plan = rules
+        .iter()
+        .filter(|rule| rule.rollout.is_some() && rule.holds_for(&key, roles));
+    let rank = |rule: &&Rule| {
+        (
+            enforces_plan(rule),
+            rule.pattern.to_string().replace('*', "").len(),
+        )
+    };
+    with_plan.max_by_key(rank).cloned()
+}
+
+/// Reads a pattern whose namespace is an id.
+pub(super) fn literal_pattern(text: &str) -> Result<Pattern, ApiError> {
     rule_pattern::read(text).map_err(|error| ApiError::invalid("pattern", error))
 }
 
-pub(super) fn checked(pattern: &str, body: RuleBody) -> Result<Rule, ApiError> {
-    let pattern = pattern_of(pattern)?;
+/// Reads a pattern whose namespace is an id, or else a name. Any other text counts as an id: clients need not create their
+/// namespaces.
+pub(super) fn pattern_of(app: &Application, text: &str) -> Result<Pattern, ApiError> {
+    let namespaces = app.namespaces();
+    let is_name =
+        |namespace: &str| !namespace.is_empty() && !namespace.contains('*') && !namespaces.exists(namespace);
+    let Some((name, rest)) = text
+        .trim()
+        .split_once(':')
+        .filter(|(namespace, _)| is_name(namespace))
+    else {
+        return literal_pattern(text);
+    };
+    let all = namespaces
+        .list(&Scope::Everything)
+        .into_iter()
+        .map(|(namespace, _)| namespace);
+    let named = all.filter(|namespace| {
+        namespace
+            .settings
+            .as_ref()
+            .is_some_and(|settings| settings.name == name)
+    });
+    match Vec::from_iter(named.map(|namespace| namespace.id)).as_slice() {
+        [] => literal_pattern(text),
+        [id] => literal_pattern(&format!("{id}:{rest}")),
+        ids => Err(ApiError::invalid(
+            "pattern",
+            format_args!(
+                "several namespaces have the name {name}; use one of the ids {}",
+                ids.join(", ")
+            ),
+        )),
+    }
+}
+
+pub(super) fn checked(pattern: Pattern, body: RuleBody) -> Result<Rule, ApiError> {
+    if body.enforce_plan && body.rollout.is_none() {
+        return Err(ApiError::invalid(
+            "enforcePlan",
+            "only a rule that asks for a rollout has a plan",
+        ));
+    }
     if !body.review && body.rollout.is_none() {
         return Err(ApiError::invalid(
             "review",
@@ -122,10 +254,14 @@ pub(super) fn checked(pattern: &str, body: RuleBody) -> Result<Rule, ApiError> {
     let role = |name: &String| {
         users::rules::name("role", name).map_err(|error| ApiError::invalid("exemptRoles", error))
     };
+    let stored = |plan| StoredPlan {
+        plan: json!(plan).as_object().cloned().unwrap_or_default(),
+        enforced: body.enforce_plan,
+    };
     Ok(Rule {
         pattern,
         review: body.review,
-        rollout: body.rollout.map(|plan| json!(plan).to_string()),
+        rollout: body.rollout.as_ref().map(|plan| json!(stored(plan)).to_string()),
         exempt_roles: body.exempt_roles.iter().map(role).collect::<Result<_, _>>()?,
     })
 }
@@ -137,11 +273,11 @@ pub(crate) async fn put(app: &Application, rule: Rule) -> Result<(), RequestErro
             format_args!("a cluster has at most {MAX_RULES} rules"),
         )
     };
-    match app
-        .configurations()
-        .write(Command::SetRule(Box::new(rule)))
-        .await?
-    {
+    let command = match enforces_plan(&rule) {
+        true => Command::SetEnforcingRule(Box::new(rule)),
+        false => Command::SetRule(Box::new(rule)),
+    };
+    match app.configurations().write(command).await? {
         Outcome::Refused => Err(too_many().into()),
         _ => Ok(()),
     }
@@ -160,10 +296,9 @@ pub(super) fn shown(rule: &Rule) -> ChangeRule {
     ChangeRule {
         pattern: rule.pattern.to_string(),
         review: rule.review,
-        rollout: rule
-            .rollout
-            .as_deref()
-            .map(|plan| serde_json::from_str(plan).unwrap_or_default()),
+        rollout: StoredPlan::of(rule).map(StoredPlan::into_plan),
         exempt_roles: rule.exempt_roles.iter().map(ToString::to_string).collect(),
+        enforce_plan: enforces_plan(rule),
+        configurations: None,
     }
 }

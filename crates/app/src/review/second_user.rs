@@ -8,8 +8,16 @@ use rollcall_node::rights::Identity;
 
 /// Refuses a caller who cannot approve this proposal, whatever the rights are.
 pub(super) fn check(caller: &Identity, open: &Proposal) -> Result<(), ApiError> {
-    let author = open.author.user.as_deref().unwrap_or_default();
-    let why = match (caller, &open.maker) {
+    check_against(
+        caller,
+        open.author.user.as_deref().unwrap_or_default(),
+        open.maker.as_deref(),
+    )
+}
+
+/// The same for the name of an author. `maker` has made it, if it is a machine token.
+pub(super) fn check_against(caller: &Identity, author: &str, maker: Option<&str>) -> Result<(), ApiError> {
+    let why = match (caller, maker) {
         (Identity::User(name, _), _) if name == author => {
             "the author of a proposal cannot approve it; ask another user".to_owned()
         }

@@ -7,6 +7,7 @@ use rollcall_rollout::Survey;
 use crate::application::Application;
 use crate::configs::api_values::{author_of, key_of};
 use crate::configs::request_error::{RequestError, check_readable};
+use crate::review::rollout_rules;
 use crate::rollouts::state::clocks;
 use crate::rollouts::{status, survey, transition};
 use crate::sender::Sender;
@@ -24,7 +25,7 @@ pub async fn act(
     name: &Name,
     wanted: &RolloutControl,
 ) -> Result<api::Rollout, RequestError> {
-    let (key, by) = (key_of(name)?, author_of(sender));
+    let key = key_of(name)?;
     check_readable(sender, &key)?;
     app.store().catch_up().await?;
     let widens = matches!(wanted.action, RolloutAction::Resume | RolloutAction::Promote);
@@ -35,6 +36,10 @@ pub async fn act(
                 .at("id")
                 .into());
         }
+        let by = match wanted.action == RolloutAction::Promote && stored.row.is_gray {
+            true => rollout_rules::check_promotion(app, sender, &key, &stored.row)?,
+            false => author_of(sender),
+        };
         let survey = match widens && stored.row.is_gray {
             true => survey::for_step(app, &key, &stored.rollout, stored.row.md5).await,
             false => Survey::default(),

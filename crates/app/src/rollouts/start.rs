@@ -13,6 +13,7 @@ use crate::configs::api_values::{author_of, key_of, name_of};
 use crate::configs::edit::Editor;
 use crate::configs::request_error::{RequestError, check_readable};
 use crate::configs::write::exemption;
+use crate::review::rollout_rules;
 use crate::review::rules::default_plan;
 use crate::rollouts::state::clocks;
 use crate::rollouts::{status, survey, transition};
@@ -79,8 +80,9 @@ pub async fn start(
     let mut exemption = exemption(&author_of(sender), app.executor());
     exemption.is_rollout = true;
     // A rule must be named before all other obstacles. But the store decides, and adds an override to the note.
-    let note = edit.note.clone();
+    let mut note = edit.note.clone();
     let edit = app.configurations().check_rules(edit, exemption.clone()).await?;
+    rollout_rules::check_plan(app, &key, &plan, &exemption, &mut note)?;
     let start = prepare(app, Edit { note, ..edit }, &plan).await?;
     if !transition::write(app, Command::Start(Box::new(start), exemption)).await? {
         return Err(refusal(&key, "it has just been changed; try again").into());

@@ -227,6 +227,7 @@ pub(crate) enum RolloutAction {
     /// Goes on after a pause
     Resume(OneConfiguration),
     /// Publishes the text for everybody now
+    #[command(arg = override_rule())]
     Promote(OneConfiguration),
     /// Takes the text back
     Abort(OneConfiguration),

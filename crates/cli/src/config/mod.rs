@@ -7,7 +7,7 @@
 //! | `lookup.rs` | finds what a command names |
 //! | `lists.rs`, `versions.rs`, `compare.rs`, `watch.rs` | the subcommands that read |
 //! | `publish.rs`, `gray.rs`, `rollout.rs`, `clone.rs`, `take_keys.rs` | the subcommands that write |
-//! | `rules.rs`, `proposals.rs` | rules that ask for a review or a rollout; the review |
+//! | `rules.rs`, `proposals.rs`, `proposal_report.rs` | rules that ask for a review or a rollout; the review |
 //! | `import/` | the way of all imports into the cluster, and imports of files |
 //! | `take_over/` | the import from a running Nacos server |
 
@@ -20,6 +20,7 @@ mod lists;
 mod lookup;
 mod plan_flags;
 mod proposal_arguments;
+mod proposal_report;
 mod proposals;
 mod publish;
 mod rollout;

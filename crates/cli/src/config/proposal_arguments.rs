@@ -5,20 +5,35 @@ use rollcall_api_types::U64;
 
 use super::plan_flags::PlanFlags;
 use super::shared_arguments::{Attributes, OneConfiguration};
-use crate::common_flags::{Scope, json, override_rule};
+use crate::common_flags::{Scope, json, override_rule, time_limit};
 
 /// Proposes changes, which a second user approves
 #[derive(Subcommand)]
 pub(crate) enum ProposalAction {
     Open(Box<Open>),
     /// Lists the open proposals
-    #[command(arg = json())]
-    List(Scope),
-    /// Shows what a proposal changes, and its digest
-    #[command(arg = json())]
-    Show(OneProposal),
+    #[command(arg = json(), arg = time_limit())]
+    List {
+        #[command(flatten)]
+        scope: Scope,
+        /// also those that were closed in the last 7 days
+        #[arg(long)]
+        closed: bool,
+    },
+    /// Shows what a proposal changes, and its digest or its outcome
+    #[command(arg = json(), arg = time_limit())]
+    Show {
+        #[command(flatten)]
+        of: OneProposal,
+        /// wait for the outcome; exit with 0 only when the change is made
+        #[arg(long)]
+        follow: bool,
+    },
+    /// Prints the text of a proposal, also of a closed one
+    #[command(arg = json(), arg = time_limit())]
+    Get(OneProposal),
     /// Publishes the proposal of somebody else, or starts its rollout
-    #[command(arg = json(), arg = override_rule())]
+    #[command(arg = json(), arg = time_limit(), arg = override_rule())]
     Approve {
         #[command(flatten)]
         of: OneProposal,
@@ -29,14 +44,16 @@ pub(crate) enum ProposalAction {
         remark: Option<String>,
     },
     /// Closes a proposal without publishing it
+    #[command(arg = json(), arg = time_limit())]
     Reject {
         #[command(flatten)]
         of: OneProposal,
-        /// why, for the timeline and the audit log
+        /// why, for the author, the timeline and the audit log
         #[arg(long, value_name = "text")]
         remark: Option<String>,
     },
     /// Closes a proposal of your own
+    #[command(arg = json(), arg = time_limit())]
     Withdraw(OneProposal),
 }
 
@@ -48,7 +65,7 @@ pub(crate) struct OneProposal {
 
 /// Proposes the text in a file, or a removal
 #[derive(Args)]
-#[command(arg = json(), mut_args = hide_plan)]
+#[command(arg = json(), arg = time_limit(), mut_args = hide_plan)]
 pub(crate) struct Open {
     #[command(flatten)]
     pub of: OneConfiguration,
@@ -66,6 +83,9 @@ pub(crate) struct Open {
     /// close this earlier proposal
     #[arg(long, value_name = "id")]
     pub replaces: Option<U64>,
+    /// wait for the outcome; exit with 0 only when the change is made
+    #[arg(long)]
+    pub follow: bool,
     /// publish in steps; takes --steps and the like, as `rollout start` does
     #[arg(long)]
     pub rollout: bool,

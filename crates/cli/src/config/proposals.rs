@@ -1,93 +1,123 @@
-//! `rollcall config proposal`.
+//! `rollcall config proposal`. A repeated command succeeds, and changes nothing.
 
+use rollcall_api_types::Name;
 use rollcall_api_types::configurations::Configuration;
 use rollcall_api_types::review::{
-    ApprovalBody, ApproveProposal, GetProposal, ListProposals, OpenProposal, Proposal, ProposalBody,
-    ProposalQuery, ProposalsQuery, RejectProposal, RejectionBody, WithdrawProposal,
+    ApprovalBody, ApproveProposal, ListProposals, OpenProposal, Proposal, ProposalBody, ProposalOutcome,
+    ProposalsQuery, RejectProposal, RejectionBody, WithdrawProposal,
 };
-use rollcall_domain::configs::draft::kind_of;
-use rollcall_domain::configs::line_diff;
-use rollcall_domain::configs::syntax;
+use rollcall_api_types::rollouts::{GetRollout, RolloutState};
+use serde_json::json;
 
 use super::lookup;
 use super::proposal_arguments::{OneProposal, Open, ProposalAction};
+use super::proposal_report::{self as report, query_of};
 use super::publish::{read_file, split_tags};
-use super::rules::{plan_text, wanted_plan};
-use crate::common_flags::Scope;
+use super::rules::wanted_plan;
 use crate::error::CommandError;
-use crate::invocation::{Invocation, Outcome, api_name};
-use crate::naming::selection::{arguments_for, short_name, within};
-use crate::output::table::{Table, cell, maybe};
-use crate::output::times::{age, exact};
+use crate::invocation::{Invocation, Outcome};
+use crate::naming::selection::short_name;
 use crate::output::{Output, note};
 
 impl OneProposal {
-    /// Finds its configuration.
-    async fn query(&self, call: &Invocation) -> Result<ProposalQuery, CommandError> {
-        let all = call
-            .connection
-            .list::<ListProposals, _>(&ProposalsQuery::default(), usize::MAX)
-            .await?;
-        let found = all.items.into_iter().find(|open| open.id == self.id);
-        found
-            .map(|Proposal { name, id, .. }| ProposalQuery { name, id })
-            .ok_or_else(|| {
-                let hint = "`rollcall events` says whether one was replaced or closed";
-                CommandError::Failed(format!("there is no open proposal {}. {hint}", self.id))
-            })
+    async fn find(&self, call: &Invocation) -> Result<Proposal, CommandError> {
+        // A node of 0.2.0 knows only the first list.
+        for include_closed in [false, true] {
+            let query = ProposalsQuery {
+                include_closed,
+                ..ProposalsQuery::default()
+            };
+            let all = match call
+                .connection
+                .list::<ListProposals, Proposal>(&query, usize::MAX)
+                .await
+            {
+                Err(refusal)
+                    if include_closed && refusal.status.is_some_and(|status| status.is_client_error()) =>
+                {
+                    break;
+                }
+                listed => listed?.items,
+            };
+            if let Some(found) = all.into_iter().find(|proposal| proposal.id == self.id) {
+                return Ok(found);
+            }
+        }
+        Err(CommandError::Failed(format!(
+            "there is no open proposal {}. Closed ones stay for 7 days, once all nodes are upgraded. `rollcall events` says \
+             whether one was replaced or closed",
+            self.id
+        )))
+    }
+
+    /// The output of a command that has closed it. `before` stands in if the cluster has not kept it.
+    async fn closed(&self, call: &Invocation, before: Proposal, verb: &str) -> Output {
+        match call.json {
+            true => Output::json(&self.find(call).await.unwrap_or(before)),
+            false => Output::line(format_args!("{verb} proposal {}", self.id)),
+        }
     }
 }
 
 pub(super) async fn run(call: &Invocation, action: ProposalAction) -> Result<Outcome, CommandError> {
     let output = match action {
-        ProposalAction::Open(arguments) => open(call, *arguments).await?,
-        ProposalAction::List(scope) => return list(call, scope).await,
-        ProposalAction::Show(of) => show(call, &of.query(call).await?).await?,
+        ProposalAction::Open(arguments) => return open(call, *arguments).await,
+        ProposalAction::List { scope, closed } => return report::list(call, scope, closed).await,
+        ProposalAction::Show { of, follow: true } => return report::follow(call, of.find(call).await?).await,
+        ProposalAction::Show { of, .. } => report::show(call, &of.find(call).await?).await?,
+        ProposalAction::Get(of) => {
+            let found = report::read(call, &of.find(call).await?).await?;
+            if found.content.is_none() && !call.json {
+                return Err(CommandError::Failed(format!(
+                    "proposal {} is a removal, and has no text",
+                    of.id
+                )));
+            }
+            call.show(&found, |found| {
+                Output::Raw(found.content.clone().unwrap_or_default())
+            })
+        }
         ProposalAction::Approve { of, digest, remark } => {
-            let query = of.query(call).await?;
+            let query = query_of(&of.find(call).await?);
             let done = call
                 .connection
                 .call::<ApproveProposal>(&query, &ApprovalBody { digest, remark })
                 .await?;
-            let name = short_name(&query.name);
-            let result = match (done.version, done.rollout) {
-                (Some(version), _) => format!("published {name} as version {version}"),
-                (None, Some(_)) => {
-                    format!(
-                        "started its rollout. See `rollcall config rollout status {}`",
-                        arguments_for(&query.name)
-                    )
-                }
-                (None, None) => format!("removed {name}"),
-            };
-            call.show(&done, |_| {
-                Output::line(format_args!("approved proposal {}, and {result}", of.id))
+            call.show(&done, |done| {
+                Output::line(format_args!(
+                    "approved proposal {}, and {}",
+                    of.id,
+                    report::effect(&query.name, done)
+                ))
             })
         }
         ProposalAction::Reject { of, remark } => {
+            let found = of.find(call).await?;
             call.connection
-                .call::<RejectProposal>(&of.query(call).await?, &RejectionBody { remark })
+                .call::<RejectProposal>(&query_of(&found), &RejectionBody { remark })
                 .await?;
-            Output::line(format_args!("rejected proposal {}", of.id))
+            of.closed(call, found, "rejected").await
         }
         ProposalAction::Withdraw(of) => {
+            let found = of.find(call).await?;
             call.connection
-                .call::<WithdrawProposal>(&of.query(call).await?, &())
+                .call::<WithdrawProposal>(&query_of(&found), &())
                 .await?;
-            Output::line(format_args!("withdrew proposal {}", of.id))
+            of.closed(call, found, "withdrew").await
         }
     };
     Ok(output.into())
 }
 
-async fn open(call: &Invocation, arguments: Open) -> Result<Output, CommandError> {
-    let (name, attributes) = (arguments.of.name(call).await?, arguments.attributes);
+async fn open(call: &Invocation, arguments: Open) -> Result<Outcome, CommandError> {
+    let name = arguments.of.name(call).await?;
+    let attributes = arguments.attributes;
     lookup::check_namespace(call, &name.namespace).await?;
     let (base_version, present) = lookup::present(call, &name).await?;
     let content = match (&arguments.file, &present) {
         (Some(file), _) => Some(read_file(file)?),
-        (None, Some(present)) => (!arguments.remove).then(|| present.content.clone()),
-        (None, None) => return Err(lookup::missing(call, &name).await),
+        (None, Some(present)) if !arguments.remove => Some(present.content.clone()),
+        (None, _) => None,
     };
     let body = ProposalBody {
         content,
@@ -101,102 +131,93 @@ async fn open(call: &Invocation, arguments: Open) -> Result<Output, CommandError
         plan: wanted_plan(arguments.rollout, arguments.plan.plan()),
         replaces: arguments.replaces,
     };
-    let opened = call.connection.call::<OpenProposal>(&name, &body).await?;
-    warn_of_syntax(&opened, body.content.as_deref(), present.as_ref());
-    Ok(call.show(&opened, |Proposal { id, .. }| {
-        Output::line(format_args!(
-            "opened proposal {id}. Another user reviews it with `rollcall config proposal show {id}`"
-        ))
-    }))
-}
-
-fn warn_of_syntax(proposal: &Proposal, content: Option<&str>, present: Option<&Configuration>) {
-    let kind = proposal
-        .details
-        .kind
-        .or(present.map(|present| present.attributes.kind));
-    let kind = kind.map_or_else(|| kind_of(&proposal.name.name).to_owned(), |kind| api_name(&kind));
-    if let Some(Err(mistake)) = content.map(|content| syntax::check(&kind, content)) {
-        note(format_args!("warning: the text is no {kind}: {mistake}"));
-    }
-}
-
-async fn list(call: &Invocation, scope: Scope) -> Result<Outcome, CommandError> {
-    let namespace = call.namespace_unless_all(&scope).await?;
-    let query = ProposalsQuery {
-        namespace,
-        group: scope.group,
-        ..ProposalsQuery::default()
+    let is_made = match &present {
+        Some(present) => base_version.0 > 0 && changes_nothing(&body, present),
+        None => body.remove,
     };
-    let page = call
-        .list_in::<ListProposals, _>(query.namespace.as_deref(), &query, None)
-        .await?;
-    let row = |open: &Proposal| {
-        vec![
-            cell(open.id),
-            cell(&open.name),
-            cell(change(open)),
-            cell(if open.outdated { "outdated" } else { "open" }),
-            cell(&open.author),
-            cell(age(open.created)),
-            maybe(open.details.note.as_ref()),
-        ]
+    let proposal = match approved_before(call, &name, &body, is_made).await {
+        Some(approved) => approved,
+        None if body.content.is_none() && present.is_none() => return Err(lookup::missing(call, &name).await),
+        None if is_made => {
+            let line = Output::line(format_args!(
+                "{} is like this already; nothing is proposed",
+                short_name(&name)
+            ));
+            return Ok(call.show(&json!({"unchanged": true}), |_| line).into());
+        }
+        None => {
+            let opened = call.connection.call::<OpenProposal>(&name, &body).await?;
+            report::warn_of_syntax(&opened, body.content.as_deref(), present.as_ref());
+            opened
+        }
     };
-    let headings = "ID CONFIGURATION CHANGE STATE AUTHOR AGE NOTE";
-    let if_empty = format!("no open proposals{}", within(query.namespace.as_deref()));
-    Ok(call.listed(&page, &if_empty, |all| Table::new(headings, all.iter().map(row))))
+    let id = proposal.id;
+    let opened =
+        format!("opened proposal {id}. Another user reviews it with `rollcall config proposal show {id}`");
+    if arguments.follow {
+        if proposal.closed.is_none() {
+            note(opened);
+        }
+        return report::follow(call, proposal).await;
+    }
+    let for_people = |proposal: &Proposal| match &proposal.closed {
+        Some(end) => report::outcome(proposal, end),
+        None => Output::line(opened),
+    };
+    Ok(call.show(&proposal, for_people).into())
 }
 
-fn change(proposal: &Proposal) -> &'static str {
-    match (proposal.remove, proposal.base_version.0) {
-        (true, _) => "removes",
-        (false, 0) => "creates",
-        (false, _) => "changes",
-    }
+fn changes_nothing(body: &ProposalBody, present: &Configuration) -> bool {
+    let attributes = &present.attributes;
+    body.content.as_ref() == Some(&present.content)
+        && body.kind.is_none_or(|kind| kind == attributes.kind)
+        && body
+            .description
+            .as_ref()
+            .is_none_or(|text| *text == attributes.description)
+        && body
+            .application
+            .as_ref()
+            .is_none_or(|text| *text == attributes.application)
+        && body.tags.as_ref().is_none_or(|tags| *tags == attributes.tags)
 }
 
-async fn show(call: &Invocation, query: &ProposalQuery) -> Result<Output, CommandError> {
-    let found = call.connection.call::<GetProposal>(query, &()).await?;
-    if call.json {
-        return Ok(Output::json(&found));
-    }
-    let (
-        open @ Proposal {
-            id, digest, details, ..
-        },
-        content,
-    ) = (&found.proposal, found.content.as_deref());
-    let (_, present) = lookup::present(call, &open.name).await?;
-    let fields = [
-        ("note", details.note.clone()),
-        ("type", details.kind.as_ref().map(api_name)),
-        ("description", details.description.clone()),
-        ("application", details.application.clone()),
-        ("tags", details.tags.as_ref().map(|tags| tags.join(","))),
-        ("rollout", details.plan.as_ref().map(plan_text)),
-        ("expires", Some(exact(open.expires))),
-    ];
-    let fields = fields
-        .into_iter()
-        .filter_map(|(name, value)| Some(format!("{name}: {}", value?)));
-    let title = format!("proposal {id} of {} {} {}", open.author, change(open), open.name);
-    let published = present.as_ref().map_or("", |present| &present.content);
-    let diff = Output::Diff(line_diff::unified(
-        ("published", published),
-        ("proposed", content.unwrap_or_default()),
-    ));
-    for part in [Output::plain_lines([title].into_iter().chain(fields)), diff] {
-        part.print().map_err(CommandError::Output)?;
-    }
-    if content == Some(published) {
-        note("the proposed content is the published one");
-    }
-    warn_of_syntax(open, content, present.as_ref());
-    Ok(Output::line(match open.outdated {
-        true => format!(
-            "outdated: the configuration has changed since. Merge both, and run `rollcall config proposal open {} FILE --replaces {id}`",
-            arguments_for(&open.name)
-        ),
-        false => format!("to approve: rollcall config proposal approve {id} {digest}"),
-    }))
+/// The approved proposal of an earlier run, if that has made this change, or its rollout is under way. After any failure the
+/// command goes on as a first run, which a node of 0.2.0 needs.
+async fn approved_before(
+    call: &Invocation,
+    name: &Name,
+    body: &ProposalBody,
+    is_made: bool,
+) -> Option<Proposal> {
+    let all = report::all_of(call, name).await.ok()?;
+    let approved = all.iter().filter_map(|proposal| {
+        let end = proposal
+            .closed
+            .as_ref()
+            .filter(|end| end.outcome == ProposalOutcome::Approved)?;
+        Some((proposal, end))
+    });
+    let (last, end) = approved.max_by_key(|(_, end)| end.time)?;
+    let rollout = match end.approved.rollout {
+        Some(id) => {
+            let last = call.connection.call::<GetRollout>(name, &()).await.ok()?.rollout;
+            Some((last.id == id).then_some(last.state)?)
+        }
+        None => None,
+    };
+    let stands = match rollout {
+        Some(state) if !state.has_ended() => {
+            let details = &last.details;
+            (
+                &details.kind,
+                &details.description,
+                &details.application,
+                &details.tags,
+            ) == (&body.kind, &body.description, &body.application, &body.tags)
+        }
+        Some(state) => is_made && state == RolloutState::Promoted,
+        None => is_made,
+    };
+    (stands && report::read(call, last).await.ok()?.content == body.content).then(|| last.clone())
 }

@@ -1,14 +1,17 @@
 //! `rollcall config rule`.
 
+use std::collections::BTreeMap;
+
 use clap::{ArgGroup, Args, Subcommand};
-use rollcall_api_types::Paging;
 use rollcall_api_types::review::{
-    ChangeRule, ListRules, PreviewRule, RecentWriter, RemoveRule, RuleBody, RuleQuery, SetRule,
+    ChangeRule, ListRules, PreviewRule, RecentWriter, RemoveRule, RuleBody, RulePreview, RuleQuery, SetRule,
 };
 use rollcall_api_types::rollouts::RolloutPlan;
+use rollcall_api_types::{ErrorCode, Paging};
+use serde_json::json;
 
 use super::plan_flags::PlanFlags;
-use crate::common_flags::json;
+use crate::common_flags::{json, time_limit};
 use crate::error::CommandError;
 use crate::invocation::{Invocation, Outcome};
 use crate::output::table::{Table, cell, maybe};
@@ -19,10 +22,11 @@ use crate::output::{Output, counted, note};
 #[derive(Subcommand)]
 pub(crate) enum RuleAction {
     /// Lists the rules
-    #[command(arg = json())]
+    #[command(arg = json(), arg = time_limit())]
     List,
     Set(Set),
     /// Removes a rule
+    #[command(arg = json(), arg = time_limit())]
     Remove {
         /// its pattern, as `list` shows it
         pattern: String,
@@ -31,9 +35,9 @@ pub(crate) enum RuleAction {
 
 /// Sets a rule, after showing who has written such configurations in the last 7 days
 #[derive(Args)]
-#[command(group = ArgGroup::new("demand").required(true).multiple(true))]
+#[command(arg = json(), arg = time_limit(), group = ArgGroup::new("demand").required(true).multiple(true))]
 pub(crate) struct Set {
-    /// as in permissions, such as 'prod:*' or 'prod:*:config/*.yaml'
+    /// such as 'prod:*' or 'prod:*:config/*.yaml'; a namespace by id or name
     pattern: String,
     /// a second user must approve each change
     #[arg(long, group = "demand")]
@@ -43,6 +47,9 @@ pub(crate) struct Set {
     rollout: bool,
     #[command(flatten)]
     plan: PlanFlags,
+    /// a less careful plan, and each promotion, needs an override
+    #[arg(long)]
+    enforce_plan: bool,
     /// roles for which the rule does not hold; several with commas
     #[arg(long, value_name = "role", value_delimiter = ',')]
     exempt: Vec<String>,
@@ -51,34 +58,69 @@ pub(crate) struct Set {
     dry_run: bool,
 }
 
+/// The names of the namespaces that the caller sees, by id.
+pub(super) struct NamespaceNames(BTreeMap<String, String>);
+
+impl NamespaceNames {
+    /// They only explain, so a failure leaves them out.
+    pub(super) async fn read(call: &Invocation) -> Self {
+        let all = call.namespaces().await.unwrap_or_default().into_iter();
+        NamespaceNames(all.map(|namespace| (namespace.id, namespace.name)).collect())
+    }
+
+    /// The name, unless it says no more than the id.
+    pub(super) fn of(&self, id: &str) -> Option<&String> {
+        self.0.get(id).filter(|name| *name != id && !name.is_empty())
+    }
+
+    fn of_pattern(&self, pattern: &str) -> Option<&String> {
+        self.of(pattern.split(':').next()?)
+    }
+}
+
 pub(super) async fn run(call: &Invocation, action: RuleAction) -> Result<Outcome, CommandError> {
     match action {
-        RuleAction::List => {
-            let page = call
-                .connection
-                .list::<ListRules, _>(&Paging::default(), usize::MAX)
-                .await?;
-            let row = |rule: &ChangeRule| {
-                vec![
-                    cell(&rule.pattern),
-                    cell(if rule.review { "yes" } else { "no" }),
-                    cell(rule.rollout.as_ref().map_or("no".into(), plan_text)),
-                    cell(rule.exempt_roles.join(",")),
-                ]
-            };
-            Ok(call.listed(&page, "no rules", |rules| {
-                Table::new("PATTERN REVIEW ROLLOUT EXEMPT", rules.iter().map(row))
-            }))
-        }
+        RuleAction::List => list(call).await,
         RuleAction::Set(arguments) => set(call, arguments).await,
         RuleAction::Remove { pattern } => {
-            let done = Output::line(format_args!("removed the rule {pattern}"));
-            call.connection
-                .call::<RemoveRule>(&RuleQuery { pattern }, &())
-                .await?;
-            Ok(done.into())
+            let query = RuleQuery { pattern };
+            let removed = match call.connection.call::<RemoveRule>(&query, &()).await {
+                Err(refusal) if refusal.code == Some(ErrorCode::NotFound) => false,
+                done => done.map(|()| true)?,
+            };
+            let line = match removed {
+                true => format!("removed the rule {}", query.pattern),
+                false => format!("there is no rule {}; nothing has changed", query.pattern),
+            };
+            let result = json!({"pattern": query.pattern, "removed": removed});
+            Ok(call.show(&result, |_| Output::line(line)).into())
         }
     }
+}
+
+async fn list(call: &Invocation) -> Result<Outcome, CommandError> {
+    let page = call
+        .connection
+        .list::<ListRules, _>(&Paging::default(), usize::MAX)
+        .await?;
+    let names = NamespaceNames::read(call).await;
+    let row = |rule: &ChangeRule| {
+        let enforced = if rule.enforce_plan { ", enforced" } else { "" };
+        vec![
+            cell(&rule.pattern),
+            cell(if rule.review { "yes" } else { "no" }),
+            cell(rule.rollout.as_ref().map_or("no".into(), plan_text) + enforced),
+            cell(rule.exempt_roles.join(",")),
+            maybe(rule.configurations),
+            maybe(names.of_pattern(&rule.pattern)),
+        ]
+    };
+    Ok(call.listed(&page, "no rules", |rules| {
+        Table::new(
+            "PATTERN REVIEW ROLLOUT EXEMPT MATCHES NAMESPACE",
+            rules.iter().map(row),
+        )
+    }))
 }
 
 async fn set(call: &Invocation, arguments: Set) -> Result<Outcome, CommandError> {
@@ -87,10 +129,46 @@ async fn set(call: &Invocation, arguments: Set) -> Result<Outcome, CommandError>
     };
     let body = RuleBody {
         review: arguments.review,
-        rollout: wanted_plan(arguments.rollout, arguments.plan.plan()),
+        rollout: wanted_plan(arguments.rollout || arguments.enforce_plan, arguments.plan.plan()),
         exempt_roles: arguments.exempt,
+        enforce_plan: arguments.enforce_plan,
     };
     let preview = call.connection.call::<PreviewRule>(&query, &()).await?;
+    if let Some((namespace, _)) = query.pattern.split_once(':') {
+        // Warns where an id that only a client uses hides a name.
+        call.namespace_id(namespace).await?;
+    }
+    if !call.json {
+        writers(&preview, &body).print().map_err(CommandError::Output)?;
+    }
+    if preview.truncated {
+        note("there are more writers than these");
+    }
+    if preview.configurations == 0 {
+        note("warning: the pattern matches no configuration yet. A namespace with * matches ids, not names");
+    }
+    if !arguments.dry_run {
+        call.connection.call::<SetRule>(&query, &body).await?;
+    }
+    let holds = if arguments.dry_run {
+        "would hold"
+    } else {
+        "now holds"
+    };
+    let matched = counted(preview.configurations, "configuration");
+    let names = NamespaceNames::read(call).await;
+    let place = names
+        .of_pattern(&preview.pattern)
+        .map(|name| format!(" in {name}"))
+        .unwrap_or_default();
+    let line = Output::line(format_args!(
+        "the rule {} {holds} for {matched}{place}",
+        preview.pattern
+    ));
+    Ok(call.show(&preview, |_| line).into())
+}
+
+fn writers(preview: &RulePreview, body: &RuleBody) -> Output {
     let row = |writer: &RecentWriter| {
         let is_exempt = writer.roles.iter().any(|role| body.exempt_roles.contains(role));
         vec![
@@ -103,32 +181,13 @@ async fn set(call: &Invocation, arguments: Set) -> Result<Outcome, CommandError>
             cell(&writer.configuration),
         ]
     };
-    let writers = match preview.writers.as_slice() {
+    match preview.writers.as_slice() {
         [] => Output::line("nobody has written such a configuration in the last 7 days"),
         all => Output::Table(Table::new(
             "WRITER ROLES EXEMPT CHANGES LAST FROM CONFIGURATION",
             all.iter().map(row),
         )),
-    };
-    writers.print().map_err(CommandError::Output)?;
-    if preview.truncated {
-        note("there are more writers than these");
     }
-    if preview.configurations == 0 {
-        note(
-            "warning: the pattern matches no configuration yet. It takes the id of a namespace, not its name",
-        );
-    }
-    if !arguments.dry_run {
-        call.connection.call::<SetRule>(&query, &body).await?;
-    }
-    let holds = if arguments.dry_run {
-        "would hold"
-    } else {
-        "now holds"
-    };
-    let matched = counted(preview.configurations, "configuration");
-    Ok(Output::line(format_args!("the rule {} {holds} for {matched}", preview.pattern)).into())
 }
 
 /// The plan, if `--rollout` or any flag of a plan is given.

@@ -17,8 +17,8 @@ pub mod webhooks;
 use serde::{Deserialize, Serialize};
 
 use self::table_numbers::{
-    BRIDGE, CONFIGURATION_HISTORY, CONFIGURATION_STATE, CONFIGURATIONS, INSTANCES, NOTICES, PROPOSALS,
-    ROLLOUTS, USERS,
+    BRIDGE, CLOSED_PROPOSALS, CONFIGURATION_HISTORY, CONFIGURATION_STATE, CONFIGURATIONS, INSTANCES, NOTICES,
+    PROPOSALS, ROLLOUTS, USERS,
 };
 use crate::tables::{RowChange, Tables};
 
@@ -39,6 +39,8 @@ pub enum Command {
     Proposals(proposals::Command),
     /// Starts or ends the bridge to Nacos, or copies a configuration from there.
     Bridge(bridge::Command),
+    /// Closes a proposal and keeps it, or removes closed ones.
+    ClosedProposals(proposals::ClosedCommand),
 }
 
 /// What a command has done. Conditions that do not hold are outcomes, too.
@@ -77,6 +79,8 @@ pub enum Change {
     Proposal(proposals::Change),
     /// The bridge.
     Bridge(Box<bridge::State>),
+    /// A closed proposal.
+    ClosedProposal(proposals::ClosedChange),
 }
 
 /// The command of one part, for [`Store::execute`](crate::Store::execute).
@@ -119,6 +123,20 @@ part_commands! {
     bridge => Bridge,
 }
 
+impl From<proposals::ClosedCommand> for Command {
+    fn from(command: proposals::ClosedCommand) -> Self {
+        Command::ClosedProposals(command)
+    }
+}
+
+impl PartCommand for proposals::ClosedCommand {
+    type Outcome = proposals::Outcome;
+
+    fn outcome(outcome: Outcome) -> Option<Self::Outcome> {
+        proposals::Command::outcome(outcome)
+    }
+}
+
 // The matches here name each command, so that a new one does not compile until both questions are answered for it.
 impl Command {
     /// The level that every member must know before the command may be written. All versions know level 1.
@@ -140,6 +158,7 @@ impl Command {
                 | configurations::Command::BatchWithInstances(..)
                 | configurations::Command::SetRule(_)
                 | configurations::Command::RemoveRule(_) => 5,
+                configurations::Command::RuledBatch(..) | configurations::Command::SetEnforcingRule(_) => 6,
             },
             Command::Users(command) => match command {
                 users::Command::Add(_)
@@ -178,6 +197,9 @@ impl Command {
             Command::Bridge(command) => match command {
                 bridge::Command::Set { .. } | bridge::Command::Copy(_) => 5,
             },
+            Command::ClosedProposals(
+                proposals::ClosedCommand::Keep(..) | proposals::ClosedCommand::Forget(_),
+            ) => 6,
         }
     }
 
@@ -197,14 +219,19 @@ impl Command {
                 Plain::Batch(edits, _) | Plain::BatchWithInstances(edits, ..) => {
                     edits.iter().any(|edit| changes(&edit.action))
                 }
-                Plain::Complete | Plain::SetRule(_) | Plain::RemoveRule(_) => false,
+                Plain::RuledBatch(edits, ..) => edits.iter().any(|(edit, _)| changes(&edit.action)),
+                Plain::Complete | Plain::SetRule(_) | Plain::SetEnforcingRule(_) | Plain::RemoveRule(_) => {
+                    false
+                }
             },
             Command::Rollouts(command) => match command {
                 rollouts::Command::Start(..) => true,
                 // No rollout is open beside a bridge: whichever starts second is refused.
                 rollouts::Command::Update(_) | rollouts::Command::Forget(..) => false,
             },
-            Command::Proposals(command) => match command {
+            Command::ClosedProposals(proposals::ClosedCommand::Forget(_)) => false,
+            Command::Proposals(command)
+            | Command::ClosedProposals(proposals::ClosedCommand::Keep(command, _)) => match command {
                 proposals::Command::Approve(..) => true,
                 proposals::Command::Open { .. } | proposals::Command::Dismiss(..) => false,
             },
@@ -221,7 +248,8 @@ impl Command {
         match self {
             Command::Instances(command) => Outcome::Instances(command.apply(tables)),
             Command::Configurations(command) => Outcome::Configurations(command.apply(tables)),
-            Command::Proposals(command) => Outcome::Proposals(command.apply(tables)),
+            Command::Proposals(command) => Outcome::Proposals(command.apply(tables, None)),
+            Command::ClosedProposals(command) => Outcome::Proposals(command.apply(tables)),
             Command::Bridge(command) => Outcome::Bridge(command.apply(tables)),
             Command::Users(command) => Outcome::Users(command.apply(tables)),
             Command::Webhooks(command) => Outcome::Webhooks(command.apply(tables)),
@@ -242,6 +270,7 @@ impl Change {
                 configurations::Change::read(row).map(Change::Configuration)
             }
             PROPOSALS => proposals::Change::read(row).map(Change::Proposal),
+            CLOSED_PROPOSALS => proposals::ClosedChange::read(row).map(Change::ClosedProposal),
             USERS => users::Change::read(row).map(Box::new).map(Change::Users),
             ROLLOUTS => rollouts::Change::read(row).map(Change::Rollout),
             NOTICES => notices::read(row).map(|(number, notice)| Change::Notice(number, notice)),

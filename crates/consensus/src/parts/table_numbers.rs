@@ -15,9 +15,10 @@ pub(crate) const PROPOSALS: Table = Table(10);
 pub(crate) const PROPOSAL_TEXTS: Table = Table(11);
 pub(crate) const ROLLOUTS: Table = Table(12);
 pub(crate) const NOTICES: Table = Table(14);
+pub(crate) const CLOSED_PROPOSALS: Table = Table(15);
 
 /// The tables whose rows readers learn when they begin, in order. The others are read only when somebody asks for a row.
-pub(crate) const TOLD: [Table; 7] = [
+pub(crate) const TOLD: [Table; 8] = [
     INSTANCES,
     CONFIGURATIONS,
     CONFIGURATION_STATE,
@@ -25,4 +26,5 @@ pub(crate) const TOLD: [Table; 7] = [
     BRIDGE,
     PROPOSALS,
     ROLLOUTS,
+    CLOSED_PROPOSALS,
 ];

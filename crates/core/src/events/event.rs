@@ -47,8 +47,8 @@ pub enum Change {
     Configuration(Box<ConfigurationChange>),
     /// Another member has come or gone.
     Member(MemberId, MemberChange),
-    /// Something has happened to a proposal or a rollout of a configuration.
-    Notice(Box<ConfigurationKey>, Milestone),
+    /// Something has happened to a proposal or a rollout of a configuration. The text has its values, in a form of the caller.
+    Notice(Box<ConfigurationKey>, Milestone, Box<str>),
 }
 
 /// An instance with the values of its override.

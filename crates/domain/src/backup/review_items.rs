@@ -18,6 +18,9 @@ pub struct RuleItem {
     pub rollout: Value,
     /// The roles for which it does not hold.
     pub exempt_roles: Vec<String>,
+    /// True when no rollout may be less careful than the plan.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub enforce_plan: bool,
 }
 
 /// See [`Item::Proposal`](super::item::Item::Proposal).

@@ -7,6 +7,7 @@ pub mod line_search;
 pub mod properties;
 pub mod refusal;
 pub mod rule_pattern;
+pub mod rule_refusal;
 pub mod syntax;
 pub mod table;
 pub mod writer;

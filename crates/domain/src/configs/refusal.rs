@@ -1,14 +1,12 @@
 //! Reasons why a request about configurations is refused. `rollcall_api` maps each to its responses.
 
 use rollcall_consensus::StoreError;
-use rollcall_consensus::parts::configurations::rules::{Requirement, RuleViolation};
 use rollcall_core::{AboveLimit, Violation};
 use smol_str::SmolStr;
 
+pub use super::rule_refusal::RULE_PREFIX;
+use super::rule_refusal::RuleRefusal;
 use super::syntax::SyntaxError;
-
-/// How the text of [`Refusal::Rule`] begins. In the APIs of Nacos, nothing else tells it from a refused token.
-pub const RULE_PREFIX: &str = "the rule ";
 
 /// A refused request.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -67,8 +65,8 @@ pub enum Refusal {
     )]
     NotImported,
     /// A rule asks for a review or a rollout.
-    #[error("{}", advice(.0))]
-    Rule(Box<RuleViolation>),
+    #[error("{0}")]
+    Rule(Box<RuleRefusal>),
     /// This kind of change cannot be passed to Nacos.
     #[error(
         "{0} is not possible during a bridge: Nacos is the home of configurations until `rollcall bridge finish`"
@@ -88,24 +86,6 @@ pub enum Refusal {
     /// The replicated store does not answer, or does not take the change.
     #[error("{0}")]
     Store(#[from] StoreError),
-}
-
-fn advice(
-    RuleViolation {
-        key,
-        pattern,
-        requirement,
-    }: &RuleViolation,
-) -> String {
-    let (needed, command, argument) = match requirement {
-        Requirement::Review => ("a review of each change", "proposal open", "FILE"),
-        Requirement::Rollout => ("a rollout of each new content", "rollout start", "FILE"),
-        Requirement::ReviewOfRemoval => ("a review of a removal", "proposal open", "--remove"),
-    };
-    format!(
-        "{RULE_PREFIX}{pattern} asks for {needed}. Use `rollcall config {command} {} {argument} --namespace {} --group {}`",
-        key.data_id, key.namespace, key.group
-    )
 }
 
 fn allowed_characters(violation: &Violation) -> String {

@@ -1,10 +1,10 @@
 //! Applies the commands of clients and operators. Each edit passes the rules here.
 
 use super::publish::{complete, holds};
-use super::rules::{self, Exemption};
-use super::{Action, Command, Edit, Outcome};
+use super::rules::{self, Exemption, Reach, RuleViolation};
+use super::{Action, Command, Edit, Outcome, Which};
 use crate::parts::instances;
-use crate::parts::rollouts::edit_beside;
+use crate::parts::rollouts::{edit_beside, has_gray_release};
 use crate::tables::{ReadRows, RowsError, Tables};
 
 impl Command {
@@ -20,7 +20,13 @@ impl Command {
             Command::BatchWithInstances(edits, _, instances) => {
                 return Command::BatchWithInstances(edits, exemption, instances);
             }
-            Command::Complete | Command::SetRule(_) | Command::RemoveRule(_) => return self,
+            Command::RuledBatch(edits, _, instances) => {
+                return Command::RuledBatch(edits, exemption, instances);
+            }
+            Command::Complete
+            | Command::SetRule(_)
+            | Command::SetEnforcingRule(_)
+            | Command::RemoveRule(_) => return self,
         };
         Command::Batch(edits, exemption)
     }
@@ -31,39 +37,50 @@ impl Command {
             Command::Publish(..) | Command::Remove(..) | Command::Promote(..) | Command::Edit(_) => {
                 self.with_exemption(Exemption::default()).apply(tables)
             }
-            Command::Batch(edits, exemption) => batch(tables, edits, &exemption, Vec::new()),
+            Command::Batch(edits, exemption) => {
+                Command::BatchWithInstances(edits, exemption, Vec::new()).apply(tables)
+            }
             Command::BatchWithInstances(edits, exemption, instances) => {
-                batch(tables, edits, &exemption, instances)
+                let edits = edits.into_iter().map(|edit| (edit, None));
+                batch(tables, edits.collect(), &exemption, instances)
+            }
+            Command::RuledBatch(edits, exemption, instances) => {
+                let edits = edits.into_iter().map(|(edit, reach)| (edit, Some(reach)));
+                batch(tables, edits.collect(), &exemption, instances)
             }
             Command::Complete => complete(tables),
-            Command::SetRule(rule) => rules::set(tables, *rule),
+            Command::SetRule(rule) | Command::SetEnforcingRule(rule) => rules::set(tables, *rule),
             Command::RemoveRule(pattern) => rules::remove(tables, &pattern),
         }
     }
 }
 
 /// Applies all edits or none. Returns the outcome of the last one.
-pub(in crate::parts) fn batch(
+fn batch(
     tables: &mut Tables<'_>,
-    mut edits: Vec<Edit>,
+    mut edits: Vec<(Edit, Option<Reach>)>,
     exemption: &Exemption,
     instances: Vec<instances::Command>,
 ) -> Outcome {
-    for wanted in &mut edits {
-        if let Err(violation) = rules::check(tables, wanted, exemption) {
+    for (wanted, reach) in &mut edits {
+        if let Err(violation) = check(tables, wanted, exemption, *reach) {
             return Outcome::Forbidden(violation);
         }
     }
     // An edit that comes first of all checks its own conditions.
     let n_first = usize::from(instances.is_empty());
-    if !edits.iter().skip(n_first).all(|wanted| holds(tables, wanted)) {
+    if !edits
+        .iter()
+        .skip(n_first)
+        .all(|(wanted, _)| holds(tables, wanted))
+    {
         return Outcome::Refused;
     }
     for command in instances {
         command.apply(tables);
     }
     let mut outcome = Outcome::Done;
-    for (index, wanted) in edits.into_iter().enumerate() {
+    for (index, (wanted, _)) in edits.into_iter().enumerate() {
         if index > 0 {
             tables.next_version();
         }
@@ -75,7 +92,20 @@ pub(in crate::parts) fn batch(
     outcome
 }
 
-/// Checks the rules as a command would, and changes no row. The edit gets the note that the command would give it.
+fn check(
+    tables: &mut Tables<'_>,
+    wanted: &mut Edit,
+    exemption: &Exemption,
+    reach: Option<Reach>,
+) -> Result<(), Box<RuleViolation>> {
+    match &wanted.action {
+        // Each writer may abort a rollout, also that of a configuration that does not exist yet.
+        Action::Remove(key, Which::Beta) if reach.is_some() && has_gray_release(tables, key) => Ok(()),
+        _ => rules::check_with(tables, wanted, exemption, reach),
+    }
+}
+
+/// Checks the rules as a [`Command::RuledBatch`] would, and changes no row. The edit gets the note that the command would give it.
 ///
 /// # Errors
 /// The disk does not answer, or its answer is damaged.
@@ -83,6 +113,7 @@ pub fn check_rules(
     rows: &dyn ReadRows,
     wanted: &mut Edit,
     exemption: &Exemption,
-) -> Result<Result<(), Box<rules::RuleViolation>>, RowsError> {
-    Tables::read_only(rows, |tables| rules::check(tables, wanted, exemption))
+    reach: Reach,
+) -> Result<Result<(), Box<RuleViolation>>, RowsError> {
+    Tables::read_only(rows, |tables| check(tables, wanted, exemption, Some(reach)))
 }

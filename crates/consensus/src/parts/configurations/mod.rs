@@ -3,6 +3,7 @@
 //! | files | contents |
 //! |---|---|
 //! | `commands.rs`, [`rules`] | applies commands; which edits need a review or a rollout |
+//! | `reverts.rs` | which edits take back the last change |
 //! | `publish.rs` | what each edit changes |
 //! | `history.rs` | former texts, and when they go |
 //! | `look.rs` | what the rest of the program reads |
@@ -11,6 +12,7 @@ mod commands;
 mod history;
 mod look;
 mod publish;
+mod reverts;
 pub mod rules;
 #[cfg(test)]
 mod tests;
@@ -22,11 +24,15 @@ pub use self::commands::check_rules;
 pub use self::history::{Entry, Recorded, What, first_number};
 pub use self::look::{Text, entries, entry, md5_after, recorded, recorded_before, recorded_in, text};
 pub(in crate::parts) use self::publish::{edit, releases};
-use self::rules::{Exemption, Pattern, Rule, RuleViolation};
+pub use self::reverts::was_undone;
+use self::rules::{Exemption, Pattern, Reach, Rule, RuleViolation};
 use crate::parts::instances;
 
 /// Key of the row with all rules.
 const RULES: &[u8] = b"rules";
+
+/// Stands between author and approver in the name of an [`Author`].
+pub const APPROVED_BY: &str = ", approved by ";
 
 /// Names one configuration.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -186,6 +192,10 @@ pub enum Command {
     /// Does a [`Command::Batch`], and just before its edits changes the persistent instances to which the texts refer. Does
     /// all or nothing. The commands about instances must have no conditions.
     BatchWithInstances(Vec<Edit>, Exemption, Vec<instances::Command>),
+    /// Does a [`Command::BatchWithInstances`], and tells the rules whom each edit reaches.
+    RuledBatch(Vec<(Edit, Reach)>, Exemption, Vec<instances::Command>),
+    /// Does a [`Command::SetRule`], for a rule whose plan every member must enforce.
+    SetEnforcingRule(Box<Rule>),
 }
 
 impl From<Edit> for Command {

@@ -207,3 +207,15 @@ pub(in crate::parts) fn releases(tables: &mut Tables<'_>, key: &Key) -> Vec<(Whi
     });
     found
 }
+
+/// Compares the texts themselves: an author can make two with the same MD5.
+pub(super) fn has_content(tables: &mut Tables<'_>, release: &Release, publication: &Publication) -> bool {
+    let [key, new_key] = [&release.attributes, &publication.attributes]
+        .map(|attributes| attributes.encrypted_key.as_deref().unwrap_or_default());
+    release.md5 == publication.md5
+        && key == new_key
+        && tables
+            .get(CONFIGURATION_TEXTS, &text_key(release.version))
+            .as_ref()
+            == Some(&publication.text)
+}

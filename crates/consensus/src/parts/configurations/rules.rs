@@ -1,20 +1,19 @@
 //! Rules that ask for a review or a rollout before a configuration changes.
 //!
 //! All rules share one row, so a write reads one row more, however many there are.
+//!
+//! Commands below level 6 name no [`Reach`]. Members of 0.2.0 apply them too, so their decisions never change.
 
 use std::collections::BTreeSet;
 use std::fmt;
-use std::ops::ControlFlow;
 
 use serde::{Deserialize, Serialize};
 use smol_str::{SmolStr, format_smolstr};
 
-use super::history::{Entry, What};
-use super::publish::release;
-use super::{Action, Edit, Key, Outcome, Publication, Release, Which, text_key};
-use crate::parts::table_numbers::{
-    CONFIGURATION_HISTORY, CONFIGURATION_HISTORY_OF, CONFIGURATION_STATE, CONFIGURATION_TEXTS,
-};
+use super::publish::{has_content, release};
+use super::reverts::{self, REVERT_NOTE};
+use super::{Action, Edit, Key, Outcome, Which};
+use crate::parts::table_numbers::CONFIGURATION_STATE;
 use crate::tables::Tables;
 
 /// Largest number of rules.
@@ -52,6 +51,15 @@ pub struct Exemption {
     pub is_rollout: bool,
     /// The edit copies what was published elsewhere, as from a backup. No rule holds for it.
     pub is_copy: bool,
+}
+
+/// Whom a change of a configuration reaches, as the member that has received it has found.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Reach {
+    /// Somebody listens, or may listen.
+    Listeners,
+    /// Certainly nobody listens. So no rule asks for a rollout.
+    Nobody,
 }
 
 /// What an edit lacks.
@@ -152,20 +160,38 @@ pub(super) fn remove(tables: &mut Tables<'_>, pattern: &Pattern) -> Outcome {
     Outcome::Removed
 }
 
-/// Decides whether the rules allow an edit. One that passes as an emergency says so in its note.
+/// The note of a change that an administrator makes in spite of a rule.
+pub fn override_note(pattern: &Pattern, reason: &str) -> SmolStr {
+    format_smolstr!("overrides the rule {pattern}: {reason}")
+}
+
+/// Decides as [`check_with`] does, for a command that names no reach. For the start of a rollout, that makes no difference.
 pub(in crate::parts) fn check(
     tables: &mut Tables<'_>,
     edit: &mut Edit,
     exemption: &Exemption,
 ) -> Result<(), Box<RuleViolation>> {
-    let Some((pattern, requirement)) = unmet(tables, &edit.action, exemption) else {
+    check_with(tables, edit, exemption, None)
+}
+
+/// Decides whether the rules allow an edit. One that passes as an emergency says so in its note.
+pub(super) fn check_with(
+    tables: &mut Tables<'_>,
+    edit: &mut Edit,
+    exemption: &Exemption,
+    reach: Option<Reach>,
+) -> Result<(), Box<RuleViolation>> {
+    let Some((pattern, requirement)) = unmet(tables, &edit.action, exemption, reach) else {
         return Ok(());
     };
+    let is_revert = exemption.reverts
+        && match reach {
+            Some(_) => reverts::is_first_undo(tables, edit),
+            None => reverts::restores_content(tables, &edit.action),
+        };
     let passes = match (&exemption.override_reason, &edit.action) {
-        (Some(reason), _) => format_smolstr!("overrides the rule {pattern}: {reason}"),
-        (None, Action::Publish(publication)) if exemption.reverts && is_revert(tables, publication) => {
-            format_smolstr!("reverts the last change, which the rule {pattern} allows")
-        }
+        (Some(reason), _) => override_note(&pattern, reason),
+        (None, _) if is_revert => format_smolstr!("{REVERT_NOTE} {pattern} allows"),
         (None, action) => {
             let key = action.key().clone();
             return Err(Box::new(RuleViolation {
@@ -183,21 +209,28 @@ pub(in crate::parts) fn check(
 }
 
 /// The first rule that asks for more than the action has. A review comes before a rollout.
-fn unmet(tables: &mut Tables<'_>, action: &Action, exemption: &Exemption) -> Option<(Pattern, Requirement)> {
+fn unmet(
+    tables: &mut Tables<'_>,
+    action: &Action,
+    exemption: &Exemption,
+    reach: Option<Reach>,
+) -> Option<(Pattern, Requirement)> {
     let mut rules = all(tables);
     rules.retain(|rule| !exemption.is_copy && rule.holds_for(action.key(), &exemption.roles));
-    let first = rules.first()?;
+    rules.first()?;
     let formal = release(tables, action.key(), &Which::Formal);
+    let is_unheard = reach == Some(Reach::Nobody);
     let changes_content = match action {
         // The readers of a gray release go back to what all others have.
         Action::Remove(_, which) if *which != Which::Formal && formal.is_some() => return None,
         Action::Remove(..) => {
-            return (!exemption.is_approved).then(|| (first.pattern.clone(), Requirement::ReviewOfRemoval));
+            let rule = rules.iter().find(|rule| rule.review || !is_unheard)?;
+            return (!exemption.is_approved).then(|| (rule.pattern.clone(), Requirement::ReviewOfRemoval));
         }
-        // A new configuration has no content to which a rollout could go back.
-        Action::Publish(publication) if publication.audience.is_none() => {
-            formal.is_some_and(|formal| !has_content(tables, &formal, publication))
-        }
+        Action::Publish(publication) if publication.audience.is_none() => match formal {
+            Some(formal) => !is_unheard && !has_content(tables, &formal, publication),
+            None => reach == Some(Reach::Listeners),
+        },
         Action::Publish(_) | Action::Promote(..) => true,
     };
     if let Some(rule) = rules.iter().find(|rule| rule.review && !exemption.is_approved) {
@@ -205,43 +238,4 @@ fn unmet(tables: &mut Tables<'_>, action: &Action, exemption: &Exemption) -> Opt
     }
     let rule = rules.iter().find(|rule| rule.rollout.is_some())?;
     (changes_content && !exemption.is_rollout).then(|| (rule.pattern.clone(), Requirement::Rollout))
-}
-
-/// Compares the texts themselves: an author can make two with the same MD5.
-fn has_content(tables: &mut Tables<'_>, release: &Release, publication: &Publication) -> bool {
-    let [key, new_key] = [&release.attributes, &publication.attributes]
-        .map(|attributes| attributes.encrypted_key.as_deref().unwrap_or_default());
-    release.md5 == publication.md5
-        && key == new_key
-        && tables
-            .get(CONFIGURATION_TEXTS, &text_key(release.version))
-            .as_ref()
-            == Some(&publication.text)
-}
-
-/// True when the publication has the content of the formal release before its last change or its removal. Publications
-/// that have changed nothing do not count.
-fn is_revert(tables: &mut Tables<'_>, publication: &Publication) -> bool {
-    let present = release(tables, &publication.key, &Which::Formal);
-    let mut numbers = Vec::new();
-    let prefix = postcard::to_stdvec(&publication.key).unwrap_or_default();
-    tables.scan(CONFIGURATION_HISTORY_OF, &prefix, |row, _| {
-        numbers.extend(row.last_chunk::<8>().copied());
-        ControlFlow::Continue(())
-    });
-    let is_present = |former: &Release| {
-        present
-            .as_ref()
-            .is_some_and(|now| (now.md5, &now.attributes) == (former.md5, &former.attributes))
-    };
-    let last = numbers
-        .iter()
-        .rev()
-        .filter_map(|number| postcard::from_bytes::<Entry>(&tables.get(CONFIGURATION_HISTORY, number)?).ok())
-        .find(|entry| {
-            entry.which == Which::Formal && !(entry.what == What::Changed && is_present(&entry.release))
-        });
-    publication.audience.is_none()
-        && last
-            .is_some_and(|last| last.what != What::Created && has_content(tables, &last.release, publication))
 }

@@ -5,32 +5,43 @@ use std::ops::ControlFlow;
 
 use smol_str::format_smolstr;
 
-use super::{Closing, Command, Dismissal, Effect, MAX_PER_AUTHOR, MAX_PROPOSALS, Outcome, Proposal};
-use crate::parts::configurations::rules::Exemption;
-use crate::parts::configurations::{self, Key};
+use super::closed::{self, ClosedProposal, Ending};
+use super::{Closing, Command, Effect, MAX_PER_AUTHOR, MAX_PROPOSALS, Outcome, Proposal};
+use crate::parts::configurations::rules::{Exemption, Reach};
+use crate::parts::configurations::{self, Command as Plain};
 use crate::parts::notices::{self, Notice, NoticeKind};
 use crate::parts::rollouts;
 use crate::parts::table_numbers::{PROPOSAL_TEXTS, PROPOSALS};
 use crate::tables::Tables;
 
-impl Command {
+impl closed::Command {
     /// Does what the command says.
     pub(in crate::parts) fn apply(self, tables: &mut Tables<'_>) -> Outcome {
+        match self {
+            closed::Command::Keep(command, reach) => command.apply(tables, Some(reach)),
+            closed::Command::Forget(ids) => {
+                ids.into_iter().for_each(|id| closed::forget(tables, id));
+                Outcome::Closed(tables.version())
+            }
+        }
+    }
+}
+
+impl Command {
+    /// Does what the command says. Only within [`closed::Command::Keep`] it has a reach, and keeps what it closes.
+    pub(in crate::parts) fn apply(self, tables: &mut Tables<'_>, reach: Option<Reach>) -> Outcome {
+        let keeps = reach.is_some();
         let done = match self {
             Command::Open {
                 proposal,
                 text,
                 replaces,
-            } => open(tables, *proposal, text, replaces),
-            Command::Dismiss(closing, dismissal) => {
-                let outcome = match dismissal {
-                    Dismissal::Rejected => "rejected",
-                    Dismissal::Withdrawn => "withdrawn",
-                    Dismissal::Expired => "expired",
-                };
-                find(tables, closing.id).map(|proposal| close(tables, proposal.key, closing, outcome))
+            } => open(tables, *proposal, text, replaces, keeps),
+            Command::Dismiss(closing, dismissal) => find(tables, closing.id)
+                .map(|proposal| close(tables, proposal, closing, Ending::Dismissed(dismissal), keeps)),
+            Command::Approve(closing, effect, exemption) => {
+                approve(tables, closing, effect, exemption, reach)
             }
-            Command::Approve(closing, effect, exemption) => approve(tables, closing, effect, exemption),
         };
         done.unwrap_or(Outcome::Missing)
     }
@@ -41,6 +52,7 @@ fn open(
     proposal: Proposal,
     text: Vec<u8>,
     replaces: Option<u64>,
+    keeps: bool,
 ) -> Option<Outcome> {
     let mut others = all(tables);
     let same = others.iter().find(|(_, other)| other.digest == proposal.digest);
@@ -67,14 +79,15 @@ fn open(
         let remark = Some(format_smolstr!("see proposal {id}"));
         close(
             tables,
-            replaced.key,
+            replaced,
             Closing {
                 id: former,
                 by: by.clone(),
                 time,
                 remark,
             },
-            "replaced",
+            Ending::Replaced(id),
+            keeps,
         );
     }
     if same.is_none() {
@@ -101,11 +114,20 @@ fn approve(
     closing: Closing,
     effect: Effect,
     mut exemption: Exemption,
+    reach: Option<Reach>,
 ) -> Option<Outcome> {
     let proposal = find(tables, closing.id)?;
     exemption.is_approved = closing.by.user != proposal.author.user;
+    let ending = match matches!(effect, Effect::Edit(_)) {
+        true => Ending::Applied(tables.version()),
+        false => Ending::RolledOut(tables.version()),
+    };
+    let batch = |edit, exemption| match reach {
+        Some(reach) => Plain::RuledBatch(vec![(edit, reach)], exemption, Vec::new()),
+        None => Plain::Batch(vec![edit], exemption),
+    };
     let failure = match effect {
-        Effect::Edit(edit) => match configurations::Command::Batch(vec![*edit], exemption).apply(tables) {
+        Effect::Edit(edit) => match batch(*edit, exemption).apply(tables) {
             configurations::Outcome::Published { .. } | configurations::Outcome::Removed => None,
             configurations::Outcome::Forbidden(violation) => Some(Outcome::Forbidden(violation)),
             _ => Some(Outcome::Conflict),
@@ -116,17 +138,34 @@ fn approve(
             rollouts::Outcome::Conflict => Some(Outcome::Conflict),
         },
     };
-    Some(failure.unwrap_or_else(|| close(tables, proposal.key, closing, "approved")))
+    Some(failure.unwrap_or_else(|| close(tables, proposal, closing, ending, reach.is_some())))
 }
 
 fn close(
     tables: &mut Tables<'_>,
-    key: Key,
-    Closing { id, by, time, remark }: Closing,
-    outcome: &str,
+    proposal: Proposal,
+    closing: Closing,
+    ending: Ending,
+    keeps: bool,
 ) -> Outcome {
+    let Closing { id, by, time, remark } = closing.clone();
+    let key = proposal.key.clone();
+    let outcome = ending.word();
+    // In this order, a reader always finds a kept proposal.
+    if keeps {
+        closed::keep(
+            tables,
+            &ClosedProposal {
+                closing,
+                ending,
+                proposal,
+            },
+        );
+    }
     tables.remove(PROPOSALS, &id.to_be_bytes());
-    tables.remove(PROPOSAL_TEXTS, &id.to_be_bytes());
+    if !keeps {
+        tables.remove(PROPOSAL_TEXTS, &id.to_be_bytes());
+    }
     let notice = Notice {
         key,
         kind: NoticeKind::ProposalClosed,

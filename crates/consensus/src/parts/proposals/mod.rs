@@ -1,12 +1,14 @@
-//! Open proposals for changes of configurations. An approval closes one and makes its change, in one command.
+//! Proposals for changes of configurations. An approval closes one and makes its change, in one command.
 
 mod apply;
+pub mod closed;
 #[cfg(test)]
 pub(crate) mod tests;
 
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
+pub use self::closed::{Change as ClosedChange, Command as ClosedCommand};
 use crate::parts::configurations::rules::{Exemption, RuleViolation};
 use crate::parts::configurations::{Author, Edit, Key};
 use crate::parts::rollouts::Start;
@@ -129,7 +131,7 @@ impl Change {
     }
 }
 
-/// The text of an open proposal; empty for a removal.
+/// The text of an open or a closed proposal; empty for a removal.
 ///
 /// # Errors
 /// The disk does not answer, or its answer is damaged.

@@ -1,7 +1,8 @@
 //! Tests of rules, batches and proposals, as the state machine applies them.
 
+use super::closed::{ClosedProposal, Ending, MAX_CLOSED};
 use super::*;
-use crate::parts::configurations::rules::{MAX_RULES, Pattern, Requirement, Rule};
+use crate::parts::configurations::rules::{MAX_RULES, Pattern, Reach, Requirement, Rule};
 use crate::parts::configurations::{
     self, Action, Attributes, Audience, Command as Plain, Condition, Kept, Origin, Outcome as Edited,
     Publication, Which,
@@ -58,6 +59,35 @@ impl World {
         assert_eq!(before == self.rows, lacking.is_some());
         lacking
     }
+
+    /// The same for a command that names a reach.
+    fn lacks_at(&mut self, reach: Reach, edit: Edit, exempt: fn(&mut Exemption)) -> Option<Requirement> {
+        let mut exemption = Exemption::default();
+        exempt(&mut exemption);
+        match self.edit(Plain::RuledBatch(vec![(edit, reach)], exemption, Vec::new())) {
+            Edited::Forbidden(violation) => Some(violation.requirement),
+            _ => None,
+        }
+    }
+
+    fn undo_lacks(&mut self, edit: Edit) -> Option<Requirement> {
+        self.lacks_at(Reach::Listeners, edit, |exemption| exemption.reverts = true)
+    }
+
+    fn keep(&mut self, command: Command) -> parts::Outcome {
+        self.apply(closed::Command::Keep(command, Reach::Nobody).into())
+    }
+
+    /// The ending and the text of a closed proposal.
+    fn closed(&self, id: u64) -> (Option<Ending>, Option<String>) {
+        let row = self.rows.get(&[&[15], id.to_be_bytes().as_slice()].concat());
+        let closed = row.map(|row| postcard::from_bytes::<ClosedProposal>(row).unwrap());
+        (closed.map(|closed| closed.ending), text(&self.rows, id).unwrap())
+    }
+}
+
+fn removal(name: &str) -> Edit {
+    plain(Action::Remove(key(name), Which::Formal))
 }
 
 fn key(name: &str) -> Key {
@@ -340,4 +370,163 @@ fn at_a_limit_nothing_is_added_but_all_can_be_replaced() {
         world.edit(Plain::SetRule(rule("more", true, false))),
         Edited::Refused
     );
+}
+
+#[test]
+fn a_rollout_is_asked_of_what_reaches_listeners_whether_it_exists_or_not() {
+    use Requirement::{Review, ReviewOfRemoval, Rollout};
+    let gray = publication_for("a", "4", Some(Audience::Tag("t".into())));
+    for (review, edit, reach, lacking) in [
+        (false, publication("a-new", "1"), Reach::Listeners, Some(Rollout)),
+        (false, publication("a-new", "1"), Reach::Nobody, None),
+        (false, publication("a", "4"), Reach::Listeners, Some(Rollout)),
+        (false, publication("a", "4"), Reach::Nobody, None),
+        (false, removal("a"), Reach::Listeners, Some(ReviewOfRemoval)),
+        (false, removal("a"), Reach::Nobody, None),
+        (false, gray, Reach::Nobody, Some(Rollout)),
+        (true, publication("a", "4"), Reach::Nobody, Some(Review)),
+        (true, removal("a"), Reach::Nobody, Some(ReviewOfRemoval)),
+    ] {
+        let found = World::with_rule(review, true).lacks_at(reach, edit.clone(), |_| {});
+        assert_eq!(found, lacking, "{review} {reach:?} {edit:?}");
+    }
+}
+
+#[test]
+fn undoing_an_undo_is_an_ordinary_change_however_the_undo_has_passed() {
+    let ways: [fn(&mut Exemption); 3] = [
+        |exemption| exemption.reverts = true,
+        |exemption| exemption.override_reason = Some("outage".into()),
+        |exemption| exemption.roles = ["dubbo".into()].into(),
+    ];
+    for way in ways {
+        let mut world = World::with_rule(true, true);
+        assert!(!configurations::was_undone(&world.rows, &key("a")).unwrap());
+        assert_eq!(world.lacks_at(Reach::Listeners, publication("a", "2"), way), None);
+        assert!(configurations::was_undone(&world.rows, &key("a")).unwrap());
+        assert_eq!(world.undo_lacks(publication("a", "3")), Some(Requirement::Review));
+        // A member of 0.2.0 lets this command pass, so all must.
+        assert_eq!(
+            world.lacks(publication("a", "3"), |exemption| exemption.reverts = true),
+            None
+        );
+    }
+}
+
+#[test]
+fn a_content_that_was_approved_or_promoted_again_can_be_undone_again() {
+    let mut world = World::with_rule(true, false);
+    assert_eq!(world.undo_lacks(publication("a", "2")), None);
+    let mut approved = publication("a", "3");
+    approved.origin.author = user("ann, approved by bob");
+    world.lacks(approved, |exemption| exemption.is_approved = true);
+    assert_eq!(world.undo_lacks(publication("a", "2")), None);
+
+    let gray = publication_for("a", "3", Some(Audience::Addresses("10.0.0.1".into())));
+    for edit in [gray, plain(Action::Promote(key("a"), Which::Beta))] {
+        world.lacks(edit, |exemption| exemption.is_copy = true);
+    }
+    assert_eq!(world.undo_lacks(publication("a", "2")), None);
+}
+
+#[test]
+fn a_creation_can_be_undone_for_a_day_and_a_removal_once() {
+    let mut world = World::with_rule(false, true);
+    assert_eq!(world.undo_lacks(removal("a")), Some(Requirement::ReviewOfRemoval));
+    world.lacks_at(Reach::Nobody, publication("a-new", "1"), |_| {});
+    let mut late = removal("a-new");
+    late.origin.time += 86_400_000;
+    assert_eq!(world.undo_lacks(late), Some(Requirement::ReviewOfRemoval));
+    assert_eq!(world.undo_lacks(removal("a-new")), None);
+    assert_eq!(
+        world.undo_lacks(publication("a-new", "1")),
+        Some(Requirement::Rollout)
+    );
+
+    world.lacks_at(Reach::Nobody, removal("a"), |_| {});
+    assert_eq!(world.undo_lacks(publication("a", "3")), None);
+    assert_eq!(world.undo_lacks(removal("a")), Some(Requirement::ReviewOfRemoval));
+}
+
+#[test]
+fn a_closed_proposal_keeps_its_ending_and_its_text_until_it_is_forgotten() {
+    let mut world = World::with_rule(true, true);
+    for command in [
+        opening("ann", "first", None),
+        opening("ann", "4", Some(5)),
+        opening("cat", "other", None),
+        Command::Dismiss(closing(7, "bob"), Dismissal::Rejected),
+        approval(6, "bob"),
+        opening("cat", "open", None),
+    ] {
+        world.keep(command);
+    }
+    let kept = |ending, text: &str| (Some(ending), Some(text.to_owned()));
+    assert_eq!(world.closed(5), kept(Ending::Replaced(6), "first"));
+    assert_eq!(world.closed(6), kept(Ending::Applied(9), "4"));
+    assert_eq!(
+        world.closed(7),
+        kept(Ending::Dismissed(Dismissal::Rejected), "other")
+    );
+    world.apply(closed::Command::Forget(vec![5, 10]).into());
+    assert_eq!(world.closed(5), (None, None));
+    assert_eq!(world.closed(10), (None, Some("open".into())));
+}
+
+#[test]
+fn of_too_many_closed_proposals_the_one_goes_that_was_closed_first() {
+    let mut world = World::default();
+    let withdrawal = |id, time| {
+        Command::Dismiss(
+            Closing {
+                time,
+                ..closing(id, "ann")
+            },
+            Dismissal::Withdrawn,
+        )
+    };
+    for n in 0..=MAX_CLOSED as u64 {
+        world.keep(opening("ann", "text", None));
+        world.keep(withdrawal(2 * n + 1, if n == 1 { 1 } else { 2 }));
+    }
+    assert_eq!(
+        [1, 3, 5].map(|id| world.closed(id).1.is_some()),
+        [true, false, true]
+    );
+}
+
+#[test]
+fn the_commands_that_name_a_reach_have_level_6_and_their_bytes_never_change() {
+    let dismissal = Command::Dismiss(closing(5, "b"), Dismissal::Rejected);
+    let closing = b"\x05\x01\x01b\x0810.0.0.1\x08\x01\x04fine".as_slice();
+    let keep = closed::Command::Keep(dismissal.clone(), Reach::Nobody);
+    let edit = postcard::to_stdvec(&removal("a")).unwrap();
+    let batch = Plain::RuledBatch(
+        vec![(removal("a"), Reach::Listeners)],
+        Exemption::default(),
+        Vec::new(),
+    );
+    let rule = rule("a", false, true);
+    let rule_bytes = postcard::to_stdvec(&rule).unwrap();
+    let forms: [(parts::Command, Vec<u8>); 4] = [
+        (keep.into(), [&[7, 0, 1], closing, &[0, 1]].concat()),
+        (closed::Command::Forget(vec![5]).into(), vec![7, 1, 1, 5]),
+        (batch.into(), [&[1, 9, 1], edit.as_slice(), &[0; 8]].concat()),
+        (
+            Plain::SetEnforcingRule(rule).into(),
+            [&[1, 10], rule_bytes.as_slice()].concat(),
+        ),
+    ];
+    for (command, bytes) in forms {
+        assert_eq!(
+            (command.level(), postcard::to_stdvec(&command).unwrap()),
+            (6, bytes)
+        );
+    }
+    let mut world = World::with_rule(true, false);
+    world.keep(opening("ann", "4", None));
+    let key = |table| [&[table], 5_u64.to_be_bytes().as_slice()].concat();
+    let open = world.rows[&key(10)].clone();
+    world.keep(dismissal);
+    assert_eq!(world.rows[&key(15)], [closing, &[3, 0], &open].concat());
 }

@@ -174,3 +174,8 @@ pub fn text(rows: &dyn ReadRows, key: &Key, id: u64) -> Result<Option<Text>, Row
     }
     Ok(None)
 }
+
+/// True while a rollout has the gray release of a configuration.
+pub(in crate::parts) fn has_gray_release(tables: &mut Tables<'_>, key: &Key) -> bool {
+    apply::find(tables, key).is_some_and(|rollout| rollout.is_gray)
+}

@@ -1,0 +1,298 @@
+//! What `rollcall config proposal` prints: lists, the diff of a proposal, and its outcome.
+
+use std::time::Duration;
+
+use rollcall_api_types::configurations::Configuration;
+use rollcall_api_types::review::{
+    Approved, GetProposal, ListProposals, Proposal, ProposalEnd, ProposalLookup, ProposalOutcome,
+    ProposalQuery, ProposalWithContent, ProposalsQuery,
+};
+use rollcall_api_types::rollouts::GetRollout;
+use rollcall_api_types::{Name, U64};
+use rollcall_domain::configs::draft::kind_of;
+use rollcall_domain::configs::{line_diff, syntax};
+use tokio::time::{Instant, sleep};
+
+use super::rules::{NamespaceNames, plan_text};
+use super::{lookup, rollout};
+use crate::common_flags::Scope;
+use crate::connection::Refusal;
+use crate::error::CommandError;
+use crate::exit_code::{FAILURE, SUCCESS};
+use crate::invocation::{Invocation, Outcome, api_name};
+use crate::naming::selection::{arguments_for, short_name, within};
+use crate::output::table::{Table, cell, maybe};
+use crate::output::times::{age, exact};
+use crate::output::{Output, note};
+
+/// Time between two looks at an open proposal.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// Time without a response after which the command stops waiting.
+const PATIENCE: Duration = Duration::from_secs(300);
+
+/// The open and the closed proposals for a configuration, the oldest first.
+pub(super) async fn all_of(call: &Invocation, name: &Name) -> Result<Vec<Proposal>, Refusal> {
+    let query = ProposalsQuery {
+        namespace: Some(name.namespace.clone()),
+        group: Some(name.group.clone()),
+        name: Some(name.name.clone()),
+        include_closed: true,
+        ..ProposalsQuery::default()
+    };
+    Ok(call
+        .connection
+        .list::<ListProposals, _>(&query, usize::MAX)
+        .await?
+        .items)
+}
+
+pub(super) fn query_of(proposal: &Proposal) -> ProposalQuery {
+    ProposalQuery {
+        name: proposal.name.clone(),
+        id: proposal.id,
+    }
+}
+
+/// A proposal with its content.
+pub(super) async fn read(call: &Invocation, proposal: &Proposal) -> Result<ProposalWithContent, Refusal> {
+    let lookup = ProposalLookup {
+        proposal: query_of(proposal),
+        include_closed: proposal.closed.is_some(),
+    };
+    call.connection.call::<GetProposal>(&lookup, &()).await
+}
+
+pub(super) fn warn_of_syntax(proposal: &Proposal, content: Option<&str>, present: Option<&Configuration>) {
+    let kind = proposal
+        .details
+        .kind
+        .or(present.map(|present| present.attributes.kind));
+    let kind = kind.map_or_else(|| kind_of(&proposal.name.name).to_owned(), |kind| api_name(&kind));
+    if let Some(Err(mistake)) = content.map(|content| syntax::check(&kind, content)) {
+        note(format_args!("warning: the text is no {kind}: {mistake}"));
+    }
+}
+
+pub(super) async fn list(
+    call: &Invocation,
+    scope: Scope,
+    include_closed: bool,
+) -> Result<Outcome, CommandError> {
+    let namespace = call.namespace_unless_all(&scope).await?;
+    let query = ProposalsQuery {
+        namespace,
+        group: scope.group,
+        include_closed,
+        ..ProposalsQuery::default()
+    };
+    let page = call
+        .list_in::<ListProposals, _>(query.namespace.as_deref(), &query, None)
+        .await?;
+    let names = NamespaceNames::read(call).await;
+    let has_names = page
+        .items
+        .iter()
+        .any(|proposal| names.of(&proposal.name.namespace).is_some());
+    let row = |proposal: &Proposal| {
+        let state = match &proposal.closed {
+            Some(end) => api_name(&end.outcome),
+            None if proposal.outdated => "outdated".into(),
+            None => "open".into(),
+        };
+        vec![
+            cell(proposal.id),
+            cell(&proposal.name),
+            cell(change(proposal)),
+            cell(state),
+            cell(&proposal.author),
+            cell(age(proposal.created)),
+            maybe(names.of(&proposal.name.namespace)),
+            maybe(proposal.details.note.as_ref()),
+        ]
+    };
+    let headings = "ID CONFIGURATION CHANGE STATE AUTHOR AGE NAMESPACE NOTE";
+    let which = if include_closed { "" } else { " open" };
+    let if_empty = format!("no{which} proposals{}", within(query.namespace.as_deref()));
+    Ok(call.listed(&page, &if_empty, |all| {
+        Table::new(headings, all.iter().map(row)).column_if("NAMESPACE", has_names)
+    }))
+}
+
+fn change(proposal: &Proposal) -> &'static str {
+    match (proposal.remove, proposal.base_version.0) {
+        (true, _) => "removes",
+        (false, 0) => "creates",
+        (false, _) => "changes",
+    }
+}
+
+/// Prints what a proposal changes. Returns the last line, which says how to go on.
+pub(super) async fn show(call: &Invocation, listed: &Proposal) -> Result<Output, CommandError> {
+    let found = read(call, listed).await?;
+    if call.json {
+        return Ok(Output::json(&found));
+    }
+    let proposal = &found.proposal;
+    let Proposal {
+        id,
+        digest,
+        details,
+        name,
+        ..
+    } = proposal;
+    let content = found.content.as_deref();
+    let (_, present) = lookup::present(call, name).await?;
+    let names = NamespaceNames::read(call).await;
+    let fields = [
+        ("namespace", names.of(&name.namespace).cloned()),
+        ("note", details.note.clone()),
+        ("type", details.kind.as_ref().map(api_name)),
+        ("description", details.description.clone()),
+        ("application", details.application.clone()),
+        ("tags", details.tags.as_ref().map(|tags| tags.join(","))),
+        (
+            "rollout",
+            found.rollout.as_ref().or(details.plan.as_ref()).map(plan_text),
+        ),
+        ("expires", Some(exact(proposal.expires))),
+    ];
+    let fields = fields
+        .into_iter()
+        .filter_map(|(name, value)| Some(format!("{name}: {}", value?)));
+    let title = format!("proposal {id} of {} {} {name}", proposal.author, change(proposal));
+    let published = present.as_ref().map_or("", |present| &present.content);
+    let base = match proposal.closed.is_some() && proposal.outdated {
+        true => base_of(call, proposal).await,
+        false => None,
+    };
+    let before = base
+        .as_ref()
+        .map_or(("published", published), |(label, content)| {
+            (label.as_str(), content.as_str())
+        });
+    let diff = Output::Diff(line_diff::unified(
+        before,
+        ("proposed", content.unwrap_or_default()),
+    ));
+    for part in [Output::plain_lines([title].into_iter().chain(fields)), diff] {
+        part.print().map_err(CommandError::Output)?;
+    }
+    if let Some(end) = &proposal.closed {
+        return Ok(outcome(proposal, end));
+    }
+    if content == Some(published) {
+        note("the proposed content is the published one");
+    }
+    warn_of_syntax(proposal, content, present.as_ref());
+    Ok(Output::line(match proposal.outdated {
+        true => format!(
+            "outdated: the configuration has changed since. Merge both, and run `rollcall config proposal open {} FILE --replaces {id}`",
+            arguments_for(name)
+        ),
+        false => format!("to approve: rollcall config proposal approve {id} {digest}"),
+    }))
+}
+
+/// A label and the content that the author has seen, while the history has it.
+async fn base_of(call: &Invocation, proposal: &Proposal) -> Option<(String, String)> {
+    match proposal.base_version {
+        U64(0) => Some(("nothing".into(), String::new())),
+        version => {
+            let base = lookup::read(call, &proposal.name, Some(version)).await.ok()?;
+            Some((format!("version {version}"), base.content))
+        }
+    }
+}
+
+/// What an approval has done, as the end of a sentence.
+pub(super) fn effect(name: &Name, approved: &Approved) -> String {
+    match (approved.version, approved.rollout) {
+        (Some(version), _) => format!("published {} as version {version}", short_name(name)),
+        (None, Some(_)) => format!(
+            "started its rollout. See `rollcall config rollout status {}`",
+            arguments_for(name)
+        ),
+        (None, None) => format!("removed {}", short_name(name)),
+    }
+}
+
+/// How a proposal has ended, and how to revise it.
+pub(super) fn outcome(proposal: &Proposal, end: &ProposalEnd) -> Output {
+    let id = proposal.id;
+    let by = end.by.as_deref().unwrap_or_default();
+    let headline = match end.outcome {
+        ProposalOutcome::Approved => format!(
+            "{by} has approved proposal {id}, and {}",
+            effect(&proposal.name, &end.approved)
+        ),
+        ProposalOutcome::Rejected => format!("{by} has rejected proposal {id}"),
+        ProposalOutcome::Withdrawn => format!("{by} has withdrawn proposal {id}"),
+        ProposalOutcome::Replaced => format!(
+            "{by} has replaced proposal {id} by proposal {}",
+            end.replaced_by.unwrap_or_default()
+        ),
+        ProposalOutcome::Expired => format!("proposal {id} has expired"),
+    };
+    let is_revisable =
+        !proposal.remove && !matches!(end.outcome, ProposalOutcome::Approved | ProposalOutcome::Replaced);
+    let revision = format!(
+        "to revise: rollcall config proposal get {id} > FILE, edit it, and run `rollcall config proposal open {} FILE`",
+        arguments_for(&proposal.name)
+    );
+    let remark = end.remark.as_ref().map(|remark| format!("remark: {remark}"));
+    Output::plain_lines(
+        [headline]
+            .into_iter()
+            .chain(remark)
+            .chain(is_revisable.then_some(revision)),
+    )
+}
+
+/// Waits for the outcome of a proposal, and then for the end of its rollout. Only a change that is made is a success.
+pub(super) async fn follow(call: &Invocation, mut proposal: Proposal) -> Result<Outcome, CommandError> {
+    let mut heard = Instant::now();
+    let end = loop {
+        if let Some(end) = &proposal.closed {
+            break end;
+        }
+        sleep(POLL_INTERVAL).await;
+        match all_of(call, &proposal.name).await {
+            Ok(all) => match all.into_iter().find(|other| other.id == proposal.id) {
+                Some(now) => {
+                    proposal = now;
+                    heard = Instant::now();
+                }
+                // This asks the leader: the node may only be behind.
+                None => drop(read(call, &proposal).await?),
+            },
+            Err(refusal)
+                if heard.elapsed() < PATIENCE
+                    && refusal.status.is_none_or(|status| status.is_server_error()) => {}
+            Err(refusal) => return Err(refusal.into()),
+        }
+    };
+    let output = match call.json {
+        true => Output::json_line(&proposal),
+        false => outcome(&proposal, end),
+    };
+    let Some(id) = end.approved.rollout else {
+        let code = if end.outcome == ProposalOutcome::Approved {
+            SUCCESS
+        } else {
+            FAILURE
+        };
+        return Ok(Outcome { output, code });
+    };
+    output.print().map_err(CommandError::Output)?;
+    let last = call
+        .connection
+        .call::<GetRollout>(&proposal.name, &())
+        .await?
+        .rollout;
+    match last.id == id {
+        true => rollout::follow(call, last).await,
+        false => Err(CommandError::Failed(
+            "another rollout has begun since; `rollcall events` says how this one has ended".into(),
+        )),
+    }
+}
