@@ -202,9 +202,13 @@ test('a rule names recent writers, holds for edits and removals, and lets an ove
   await expect(rowsOf(dialog(page), 'Writers of the last 7 days')).toHaveText([/nacos.*orders.yaml.*Affected/]);
   await dialog(page).getByLabel('goes out in steps').check();
   await dialog(page).getByRole('textbox', { name: 'Steps' }).fill('2, 30%');
+  await dialog(page).getByLabel('Wait per step').fill('30');
+  await expect(dialog(page)).toContainText('Enter a number with a unit');
+  await dialog(page).getByLabel('Wait per step').fill('');
+  await dialog(page).getByLabel('A less careful plan').check();
   await user.checkAccessibility();
   await button(dialog(page), 'Save').click();
-  await expect(rowsOf(page, 'Rules')).toHaveText([/Yes2 → 30% → Everybody/]);
+  await expect(rowsOf(page, 'Rules')).toHaveText([/1Yes2 → 30% → Everybody · enforced/]);
   await button(page, `Edit ${pattern}`).click();
   await dialog(page).getByLabel('goes out in steps').uncheck();
   await button(dialog(page), 'Save').click();
@@ -235,4 +239,34 @@ test('a rule names recent writers, holds for edits and removals, and lets an ove
   await expect(dialog(page)).toBeHidden();
   await configurations.publish(CHANGED);
   await configurations.expectContent(CHANGED);
+});
+
+test('a rejected proposal keeps its remark, is revised, and the timeline says so @long', async ({
+  user,
+  page,
+  cluster,
+  namespace,
+}) => {
+  const configurations = new Configurations(cluster, namespace);
+  const query = { namespace, name: ORDERS };
+  const token = await newReader(cluster, namespace);
+  const body = { content: CHANGED, baseVersion: await configurations.publish(YAML) };
+  const { id } = await cluster.api<Schema['Proposal']>('POST', 'proposal', { query, token, body });
+  await cluster.api('POST', 'proposal/reject', { query: { ...query, id }, body: { remark: hostile('remark', 100) } });
+
+  await user.open({ token, path: `${ORDERS_PATH}&tab=proposals` });
+  await expect(page.getByRole('status').filter({ hasText: 'Rejected · nacos' })).toBeVisible();
+  await expectOnlyText(page, 'remark');
+  await expect(addedLines(page)).toHaveText(['  port: 9090']);
+  await user.checkAccessibility();
+  await button(page, 'Revise').click();
+  await retype(user, 2, '  port: 9191');
+  await button(page, 'Review').click();
+  await button(dialog(page), 'Propose').click();
+  await expect(button(page, 'Withdraw')).toBeVisible();
+  await expect(addedLines(page)).toHaveText(['  port: 9191']);
+
+  await sideLink(page, 'Timeline').click();
+  await expect(page.getByText('A proposal for orders.yaml was rejected')).toBeVisible();
+  await expect(page.getByText('rejected:')).toBeHidden();
 });

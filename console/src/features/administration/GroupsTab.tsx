@@ -111,10 +111,11 @@ function AddDialog({ onClose }: { onClose: () => void }) {
   const roles = useRoles().data?.map(({ name }) => name) ?? [role];
   const known = new Set(useUsers().data?.flatMap((user) => (user.provider === provider && user.groups) || []));
   const query = { provider, group: group.trim(), role };
+  const isNoDn = provider === 'ldap' && query.group !== '' && !query.group.includes('=');
   return (
     <ActionDialog
       title={t.mapGroup}
-      calls={query.group ? [call('POST', 'group-role', { query })] : []}
+      calls={query.group && !isNoDn ? [call('POST', 'group-role', { query })] : []}
       verify={() => exists(query)}
       confirm={common.save}
       onDone={(results) => {
@@ -129,6 +130,7 @@ function AddDialog({ onClose }: { onClose: () => void }) {
         mono
         list="known-groups"
         hint={t.groupHints[provider]}
+        error={isNoDn && t.wantsDn}
         value={group}
         onChange={setGroup}
         autoFocus

@@ -36,7 +36,7 @@ export function RemoveDialog({ targets: given, ...dialog }: Props) {
   const proposals = useMessages(proposalMessages);
   const requirements = useRequirements(targets[0] && nameOf(targets[0])).data;
   const [wish, setWish] = useState<boolean>();
-  const asProposal = wish ?? Boolean(requirements?.mayPropose && requirements.patterns.length > 0);
+  const asProposal = wish ?? Boolean(requirements?.mayPropose && (requirements.review || requirements.rollout));
   const [typedNote, setNote] = useState('');
   const note = typedNote.trim() || undefined;
   return (

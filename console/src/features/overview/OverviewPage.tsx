@@ -55,7 +55,9 @@ export function OverviewPage() {
       </Loaded>
       {!isNew && (
         <Section title={t.latest} actions={<Link to="/timeline">{t.timeline}</Link>}>
-          <Loaded query={events}>{(items) => <EventFeed events={items} most={8} />}</Loaded>
+          <Loaded query={events}>
+            {(items) => <EventFeed events={items} loadedSince={events.loadedSince} most={8} />}
+          </Loaded>
         </Section>
       )}
     </Page>

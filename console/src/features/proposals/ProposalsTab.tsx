@@ -1,7 +1,7 @@
-// The open proposals for a configuration, each with its differences from the version that its author saw.
+// The open and the closed proposals for a configuration, each with its differences from the version that its author saw.
 import { Check, GitMerge, GitPullRequest, Pencil, X } from 'lucide-react';
 import { useState } from 'react';
-import { hasStatus } from '@/api/client';
+import { hasStatus, type Schema } from '@/api/client';
 import { NO_RELEASE, NO_VERSION, type Release, useVersion } from '@/features/configuration/data';
 import { hasChanges } from '@/features/configuration/draft/use-draft';
 import { DiffView } from '@/features/configuration/editor/DiffView';
@@ -19,7 +19,7 @@ import { Banner, Empty, Loaded } from '@/ui/states';
 import { Time } from '@/ui/Time';
 import { ApprovalReview, Effects, EndingDialog } from './dialogs';
 import { proposalMessages } from './messages';
-import { type FullProposal, type Proposal, proposedAttributes, useProposalContent } from './proposal';
+import { type FullProposal, type Proposal, proposedAttributes, useProposalContent, useProposals } from './proposal';
 
 /** A dialog keeps the proposal as it was when it opened. */
 interface Decision {
@@ -32,11 +32,13 @@ export function ProposalsTab({ bench }: { bench: Workbench }) {
   const t = useMessages(proposalMessages);
   const [params, setParams] = useConfigurationParams();
   const [decision, setDecision] = useState<Decision>();
-  const all = bench.proposals.data ?? [];
+  const query = useProposals(bench.name, true);
+  const known = query.data ?? [];
+  const all = [...known.filter(({ closed }) => !closed), ...known.filter(({ closed }) => closed).reverse()];
   const shown = all.find(({ id }) => id === params.proposal) ?? all[0];
-  const choices = all.map(({ id, author, note }) => ({
+  const choices = all.map(({ id, closed, author, note }) => ({
     value: id,
-    label: shorten([id, author, note].filter(Boolean).join(' · '), 80),
+    label: shorten([id, closed && t.outcomes[closed.outcome], author, note].filter(Boolean).join(' · '), 80),
   }));
   const close = () => setDecision(undefined);
   /** Makes it the draft. An outdated one is merged, as any draft that another author has overtaken. */
@@ -69,7 +71,7 @@ export function ProposalsTab({ bench }: { bench: Workbench }) {
           onChange={(proposal) => setParams({ proposal })}
         />
       )}
-      <Loaded query={bench.proposals}>
+      <Loaded query={query}>
         {() =>
           shown ? (
             <Details bench={bench} listed={shown} onDecide={setDecision} onRevise={revise} />
@@ -90,7 +92,16 @@ export function ProposalsTab({ bench }: { bench: Workbench }) {
             onClose={close}
           />
         ) : (
-          <EndingDialog action={decision.action} proposal={decision.proposal} onClose={close} />
+          <EndingDialog
+            action={decision.action}
+            proposal={decision.proposal}
+            onClose={close}
+            // The next open one takes its place.
+            onDone={() => {
+              setParams({ proposal: undefined });
+              close();
+            }}
+          />
         ))}
     </>
   );
@@ -109,52 +120,27 @@ function Details({ bench, listed, onDecide, onRevise }: DetailsProps) {
   const publishedLabel = usePublishedLabel();
   const query = useProposalContent(listed);
   const current = bench.configuration ?? NO_RELEASE;
-  const { baseVersion, outdated, mayApprove, mayReject, mayWithdraw } = listed;
+  const { baseVersion, outdated, closed } = listed;
   const former = useVersion(bench.name, baseVersion === current.version ? NO_VERSION : baseVersion);
   const isGone = hasStatus(former.error, 404);
   // Without its base, a merge asks about all lines that differ.
   const known = baseVersion === current.version ? current : isGone && { version: baseVersion, content: '' };
-  const offersDraft = (outdated || mayWithdraw) && !listed.remove && bench.canEdit;
-  const hasDraft = hasChanges(bench.editing.draft);
-  const ending = mayWithdraw ? 'withdraw' : 'reject';
   const baseLabel = outdated && baseVersion !== NO_VERSION ? words.version(baseVersion) : publishedLabel(baseVersion);
   const view = (proposal: FullProposal, base: Release) => (
     <>
       <div className="page-header">
-        <Heading proposal={proposal} />
-        <div className="row">
-          <Button
-            icon={X}
-            needs={!mayWithdraw && !mayReject && (bench.needs || t.secondUser)}
-            onPress={() => onDecide({ action: ending, proposal, base })}
-          >
-            {t.endings[ending]}
-          </Button>
-          {offersDraft && (
-            <Button
-              icon={outdated ? GitMerge : Pencil}
-              variant={outdated ? 'primary' : undefined}
-              disabled={hasDraft}
-              onPress={() => onRevise(proposal, base)}
-            >
-              {outdated ? words.merge : t.revise}
-            </Button>
-          )}
-          {!outdated && (
-            <Button
-              icon={Check}
-              variant="primary"
-              needs={!mayApprove && (bench.needs || t.secondUser)}
-              onPress={() => onDecide({ action: 'approve', proposal, base })}
-            >
-              {t.approve}
-            </Button>
-          )}
-        </div>
+        <Heading proposal={listed} />
+        <Buttons
+          bench={bench}
+          listed={listed}
+          onDecide={(action) => onDecide({ action, proposal, base })}
+          onRevise={() => onRevise(proposal, base)}
+        />
       </div>
-      {outdated && <Banner tone="warning">{t.outdatedText}</Banner>}
-      {offersDraft && hasDraft && <Banner tone="info">{t.hasDraft}</Banner>}
-      <Effects bench={bench} proposal={proposal} />
+      {closed && <Outcome end={closed} />}
+      {outdated && !closed && <Banner tone="warning">{t.outdatedText}</Banner>}
+      {offersDraft(bench, listed) && hasChanges(bench.editing.draft) && <Banner tone="info">{t.hasDraft}</Banner>}
+      {!closed && <Effects bench={bench} proposal={proposal} />}
       <DiffView
         format={proposal.type ?? bench.format}
         before={{ label: isGone ? t.baseIsGone : baseLabel, content: base.content }}
@@ -169,7 +155,69 @@ function Details({ bench, listed, onDecide, onRevise }: DetailsProps) {
   );
 }
 
-function Heading({ proposal: { id, note, author, created, expires } }: { proposal: Proposal }) {
+function offersDraft(bench: Workbench, { closed, outdated, mayWithdraw, remove }: Proposal): boolean {
+  return (closed ? closed.outcome !== 'approved' : outdated || mayWithdraw) && !remove && bench.canEdit;
+}
+
+interface ButtonsProps {
+  bench: Workbench;
+  listed: Proposal;
+  onDecide: (action: Decision['action']) => void;
+  onRevise: () => void;
+}
+
+function Buttons({ bench, listed, onDecide, onRevise }: ButtonsProps) {
+  const t = useMessages(proposalMessages);
+  const words = useMessages(messages);
+  const { outdated, closed, mayApprove, mayReject, mayWithdraw } = listed;
+  const ending = mayWithdraw ? 'withdraw' : 'reject';
+  const merges = outdated && !closed;
+  return (
+    <div className="row">
+      {!closed && (
+        <Button
+          icon={X}
+          needs={!mayWithdraw && !mayReject && (bench.needs || t.secondUser)}
+          onPress={() => onDecide(ending)}
+        >
+          {t.endings[ending]}
+        </Button>
+      )}
+      {offersDraft(bench, listed) && (
+        <Button
+          icon={merges ? GitMerge : Pencil}
+          variant={outdated || closed ? 'primary' : undefined}
+          disabled={hasChanges(bench.editing.draft)}
+          onPress={onRevise}
+        >
+          {merges ? words.merge : t.revise}
+        </Button>
+      )}
+      {!outdated && !closed && (
+        <Button
+          icon={Check}
+          variant="primary"
+          needs={!mayApprove && (bench.needs || t.secondUser)}
+          onPress={() => onDecide('approve')}
+        >
+          {t.approve}
+        </Button>
+      )}
+    </div>
+  );
+}
+
+function Outcome({ end: { outcome, by, time, remark, replacedBy } }: { end: Schema['ProposalEnd'] }) {
+  const t = useMessages(proposalMessages);
+  const parts = [t.outcomes[outcome], replacedBy && t.numbered(replacedBy), by, remark && `“${remark}”`];
+  return (
+    <Banner tone={outcome === 'approved' ? 'good' : outcome === 'rejected' ? 'warning' : 'info'}>
+      <SafeText>{parts.filter(Boolean).join(' · ')}</SafeText> · <Time value={time} />
+    </Banner>
+  );
+}
+
+function Heading({ proposal: { id, note, author, created, expires, closed } }: { proposal: Proposal }) {
   const t = useMessages(proposalMessages);
   return (
     <div className="page-heading">
@@ -181,7 +229,7 @@ function Heading({ proposal: { id, note, author, created, expires } }: { proposa
           <SafeText limit={60}>{author}</SafeText> · <Time value={created} />
         </span>
         <span>
-          {t.expires} <Time value={expires} />
+          {closed ? t.keptUntil : t.expires} <Time value={expires} />
         </span>
       </div>
     </div>

@@ -26,17 +26,11 @@ interface Props {
   proposal: FullProposal;
 }
 
-function rolloutPlan({ bench, proposal }: Props) {
-  return proposal.remove || proposal.baseVersion === NO_VERSION
-    ? undefined
-    : (proposal.plan ?? bench.requirements?.rollout);
-}
-
 /** What an approval does beside changing the content. */
 export function Effects({ bench, proposal }: Props) {
   const t = useMessages(proposalMessages);
   const { rollout } = useMessages(rolloutMessages);
-  const plan = rolloutPlan({ bench, proposal });
+  const plan = proposal.rollout;
   return (
     <>
       {proposal.remove && <Banner tone="warning">{t.removal}</Banner>}
@@ -58,7 +52,7 @@ export function ApprovalReview(props: Props & { base: Release; onMerge: () => vo
   const [remark, setRemark] = useState('');
   const { name } = bench;
   const content = proposal.content ?? '';
-  const effect = proposal.remove ? 'remove' : rolloutPlan(props) ? 'roll' : 'publish';
+  const effect = proposal.remove ? 'remove' : proposal.rollout ? 'roll' : 'publish';
   const isOutdated = (bench.configuration?.version ?? NO_VERSION) !== base.version;
   return (
     <ReviewDialog
@@ -91,8 +85,14 @@ export function ApprovalReview(props: Props & { base: Release; onMerge: () => vo
   );
 }
 
-export function EndingDialog(props: { action: 'reject' | 'withdraw'; proposal: FullProposal; onClose: () => void }) {
-  const { action, proposal, onClose } = props;
+interface EndingProps {
+  action: 'reject' | 'withdraw';
+  proposal: FullProposal;
+  onDone: () => void;
+  onClose: () => void;
+}
+
+export function EndingDialog({ action, proposal, onDone, onClose }: EndingProps) {
   const t = useMessages(proposalMessages);
   const [remark, setRemark] = useState('');
   const [query, body] = [queryOf(proposal), { remark: remark.trim() || undefined }];
@@ -107,6 +107,7 @@ export function EndingDialog(props: { action: 'reject' | 'withdraw'; proposal: F
       verify={async () => (await fetchProposals(nameOf(proposal))).every(({ id }) => id !== proposal.id)}
       confirm={t.endings[action]}
       done={t.ended[action]}
+      onDone={onDone}
       onClose={onClose}
     >
       <p>{t.endingText}</p>

@@ -1,4 +1,4 @@
-// Reading open proposals.
+// Reading proposals.
 
 import { useQuery } from '@tanstack/react-query';
 import { call, type Schema, send } from '@/api/client';
@@ -10,24 +10,28 @@ export type FullProposal = Schema['ProposalWithContent'];
 
 export const queryOf = (proposal: Proposal) => ({ ...nameOf(proposal), id: proposal.id });
 
-export const fetchProposals = (name?: Schema['Name']) => fetchAll(call('GET', 'proposals', { query: name }));
+export const fetchProposals = (name?: Schema['Name'], includeClosed?: true) =>
+  fetchAll(call('GET', 'proposals', { query: { ...name, includeClosed } }));
 
-/** Of one configuration, or of all. */
-export function useProposals(name?: Schema['Name']) {
+/** The open ones of one configuration, or of all. */
+export function useProposals(name?: Schema['Name'], includeClosed?: true) {
   return useQuery({
-    queryKey: ['proposals', name],
-    queryFn: () => fetchProposals(name),
+    queryKey: ['proposals', name, includeClosed],
+    queryFn: () => fetchProposals(name, includeClosed),
     // A publication outdates them.
     meta: { live: ({ subject }) => subject.type === 'configuration' && (!name || nameKey(subject) === nameKey(name)) },
   });
 }
 
-/** It is read once for each digest, and so not again after its end. */
+/** It is read once for each digest while it is shown, and so not again after its end, which a cluster may not keep. */
 export function useProposalContent(proposal: Proposal) {
+  const query = { ...queryOf(proposal), includeClosed: true };
   return useQuery({
-    queryKey: ['proposal', queryOf(proposal), proposal.digest],
-    queryFn: ({ signal }) => send(call('GET', 'proposal', { query: queryOf(proposal) }), signal),
+    queryKey: ['proposal', query, proposal.digest],
+    queryFn: ({ signal }) => send(call('GET', 'proposal', { query }), signal),
     staleTime: 'static',
+    // Whether an approval starts a rollout changes with the rules and the listeners.
+    gcTime: 0,
   });
 }
 

@@ -8,7 +8,7 @@ import { Checkbox, TextField } from '@/ui/fields';
 import { SafeText } from '@/ui/SafeText';
 import { ErrorNotice, MissingNodes } from '@/ui/states';
 import { rolloutMessages } from './messages';
-import { type Plan, planOf, type TypedPlan } from './plan';
+import { hasBadPort, hasBadWait, type Plan, type TypedPlan } from './plan';
 import './rollouts.css';
 
 export function PlanFields({ value, onChange }: { value: TypedPlan; onChange: (plan: TypedPlan) => void }) {
@@ -21,9 +21,9 @@ export function PlanFields({ value, onChange }: { value: TypedPlan; onChange: (p
   return (
     <div className="plan-fields">
       <TextField {...field('steps')} placeholder="1, 10%, 50%" />
-      <TextField {...field('wait')} placeholder="2m" />
+      <TextField {...field('wait')} placeholder="2m" error={hasBadWait(value) && t.badWait} />
       <TextField {...field('healthPath')} placeholder={t.optional} />
-      <TextField {...field('healthPort')} placeholder={t.ownPort} error={!planOf(value) && t.badPort} />
+      <TextField {...field('healthPort')} placeholder={t.ownPort} error={hasBadPort(value) && t.badPort} />
       <TextField {...field('checkUrl')} placeholder={t.checkUrlHint} />
       <div className="row">
         <Checkbox label={t.timed} value={value.timed} onChange={(timed) => onChange({ ...value, timed })} />

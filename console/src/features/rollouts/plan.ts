@@ -31,15 +31,24 @@ export function typedPlan(plan: Plan | null | undefined): TypedPlan {
   };
 }
 
-/** Undefined while the port is none. An emptied path or URL is sent, since it switches that of a rule off. */
-export function planOf(typed: TypedPlan): Plan | undefined {
-  // A Chinese keyboard writes full-width digits and signs.
-  const plain = (text: string) => text.normalize('NFKC').trim();
+// A Chinese keyboard writes full-width digits and signs.
+const plain = (text: string) => text.normalize('NFKC').trim();
+const waitOf = (typed: TypedPlan) => plain(typed.wait).replaceAll(' ', '');
+
+export const hasBadWait = (typed: TypedPlan) => !/^(\d+(ms|[smhd]))?$/.test(waitOf(typed));
+
+export function hasBadPort(typed: TypedPlan): boolean {
   const port = plain(typed.healthPort);
-  if (port && !(/^[1-9]\d*$/.test(port) && Number(port) <= 65_535)) return undefined;
+  return port !== '' && !(/^[1-9]\d*$/.test(port) && Number(port) <= 65_535);
+}
+
+/** Undefined while the port or the wait is none. An emptied path or URL is sent, since it switches that of a rule off. */
+export function planOf(typed: TypedPlan): Plan | undefined {
+  if (hasBadPort(typed) || hasBadWait(typed)) return undefined;
+  const port = plain(typed.healthPort);
   return {
     steps: splitList(plain(typed.steps).replaceAll(' %', '%')),
-    wait: plain(typed.wait).replaceAll(' ', '') || undefined,
+    wait: waitOf(typed) || undefined,
     healthPath: typed.healthPath.trim(),
     healthPort: port ? Number(port) : undefined,
     checkUrl: typed.checkUrl.trim(),

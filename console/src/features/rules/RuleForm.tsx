@@ -22,6 +22,7 @@ import { Banner, Empty, ErrorNotice } from '@/ui/states';
 import { Table } from '@/ui/Table';
 import { Time } from '@/ui/Time';
 import { ruleMessages } from './messages';
+import { usePatternLabel } from './pattern';
 
 const PREVIEW_PAUSE_MS = 400;
 
@@ -37,26 +38,33 @@ export function RuleForm({ rule, present, onClose }: Props) {
   const words = useMessages(messages);
   const common = useMessages(commonMessages);
   const hasLogins = useSession().mode === 'on';
+  const label = usePatternLabel();
   const namespace = useNamespace();
   const [typedPattern, setPattern] = useState(rule?.pattern ?? `${namespace}:*:config/*`);
   const [review, setReview] = useState(rule?.review ?? hasLogins);
   const [inSteps, setInSteps] = useState(rule ? Boolean(rule.rollout) : !hasLogins);
   const [plan, setPlan] = useState(typedPlan(rule?.rollout));
+  const [enforcePlan, setEnforcePlan] = useState(rule?.enforcePlan ?? false);
   const [roles, setRoles] = useState(rule?.exemptRoles.join(', ') ?? '');
   const pattern = typedPattern.trim();
   const preview = usePreview(
     useMemo(() => (pattern ? call('GET', 'rule/preview', { query: { pattern } }) : undefined), [pattern]),
     PREVIEW_PAUSE_MS,
   );
-  const body = { review, rollout: inSteps ? planOf(plan) : undefined, exemptRoles: splitList(roles) };
+  const body = {
+    review,
+    rollout: inSteps ? planOf(plan) : undefined,
+    exemptRoles: splitList(roles),
+    enforcePlan: inSteps && enforcePlan,
+  };
   const isReady = pattern && !preview.pending && (inSteps ? body.rollout : review);
   return (
     <ActionDialog
       size="wide"
-      title={rule ? <SafeText>{words.editNamed(pattern)}</SafeText> : t.add}
+      title={rule ? <SafeText>{words.editNamed(label(pattern))}</SafeText> : t.add}
       calls={isReady ? [call('PUT', 'rule', { query: { pattern }, body })] : []}
       confirm={common.save}
-      done={words.saved(pattern)}
+      done={words.saved(label(pattern))}
       onClose={onClose}
     >
       <div className="columns">
@@ -80,6 +88,7 @@ export function RuleForm({ rule, present, onClose }: Props) {
         <Checkbox label={t.needsRollout} value={inSteps} onChange={setInSteps} />
       </div>
       {inSteps && <PlanFields value={plan} onChange={setPlan} />}
+      {inSteps && <Checkbox label={t.enforcePlan} value={enforcePlan} onChange={setEnforcePlan} />}
       <ErrorNotice error={preview.error} />
       {preview.data && <Writers preview={preview.data} exempt={body.exemptRoles} />}
     </ActionDialog>
@@ -90,6 +99,7 @@ function Writers({ preview, exempt }: { preview: Schema['RulePreview']; exempt: 
   const t = useMessages(ruleMessages);
   const words = useMessages(messages);
   const common = useMessages(commonMessages);
+  const label = usePatternLabel();
   const state = ({ roles }: Schema['RecentWriter']) =>
     roles.some((role) => exempt.includes(role)) ? (
       <StateBadge tone="neutral">{t.isExempt}</StateBadge>
@@ -97,7 +107,14 @@ function Writers({ preview, exempt }: { preview: Schema['RulePreview']; exempt: 
       <StateBadge tone="warning">{t.bound}</StateBadge>
     );
   return (
-    <Section title={t.writers} actions={<span className="muted">{t.matches(preview.configurations)}</span>}>
+    <Section
+      title={t.writers}
+      actions={
+        <span className="muted">
+          <SafeText>{`${label(preview.pattern)} · ${t.matches(preview.configurations)}`}</SafeText>
+        </span>
+      }
+    >
       {preview.writers.length === 0 ? (
         <Empty title={t.noWriters} />
       ) : (

@@ -10,15 +10,17 @@ import { useNeedsAdministrator } from '@/features/administration/accounts';
 import { messages } from '@/features/administration/messages';
 import { RoleTags } from '@/features/administration/RoleTags';
 import { PlanSummary } from '@/features/rollouts/PlanFields';
-import { useMessages } from '@/i18n/messages';
+import { formatNumber, useMessages } from '@/i18n/messages';
 import { visible } from '@/text/visible';
 import { ActionDialog } from '@/ui/ActionDialog';
+import { StateBadge } from '@/ui/Badge';
 import { Button } from '@/ui/Button';
 import { commonMessages } from '@/ui/messages';
 import { NameList } from '@/ui/NameList';
 import { SafeText } from '@/ui/SafeText';
 import { Empty } from '@/ui/states';
 import { ruleMessages } from './messages';
+import { usePatternLabel } from './pattern';
 import { RuleForm } from './RuleForm';
 
 type Rule = Schema['ChangeRule'];
@@ -29,6 +31,7 @@ export function RulesTab() {
   const t = useMessages(ruleMessages);
   const words = useMessages(messages);
   const common = useMessages(commonMessages);
+  const label = usePatternLabel();
   const needs = useNeedsAdministrator();
   const rules = useQuery({
     queryKey: ['rules'],
@@ -44,7 +47,7 @@ export function RulesTab() {
         variant="quiet"
         icon={Pencil}
         needs={needs}
-        label={visible(words.editNamed(rule.pattern))}
+        label={visible(words.editNamed(label(rule.pattern)))}
         onPress={() => setEditing({ rule })}
       />
       <Button
@@ -52,7 +55,7 @@ export function RulesTab() {
         variant="quiet"
         icon={Trash2}
         needs={needs}
-        label={visible(words.removeNamed(rule.pattern))}
+        label={visible(words.removeNamed(label(rule.pattern)))}
         onPress={() => setRemoving(rule.pattern)}
       />
     </>
@@ -63,7 +66,7 @@ export function RulesTab() {
         label={t.title}
         query={rules}
         rowKey={(rule) => rule.pattern}
-        textsOf={(rule) => [rule.pattern, ...rule.exemptRoles]}
+        textsOf={(rule) => [rule.pattern, label(rule.pattern), ...rule.exemptRoles]}
         actions={
           <Button variant="primary" icon={Plus} needs={needs} onPress={() => setEditing({})}>
             {t.add}
@@ -75,12 +78,13 @@ export function RulesTab() {
           </Empty>
         }
         columns={[
-          { header: t.pattern, wrap: true, cell: (rule) => <SafeText mono>{rule.pattern}</SafeText> },
+          { header: t.pattern, wrap: true, cell: (rule) => <SafeText mono>{label(rule.pattern)}</SafeText> },
+          { header: t.matching, width: 110, cell: (rule) => <Matches count={rule.configurations} /> },
           { header: t.review, width: 90, cell: (rule) => (rule.review ? common.yes : common.no) },
           {
             header: t.rollout,
             wrap: true,
-            cell: (rule) => (rule.rollout ? <PlanSummary plan={rule.rollout} /> : common.no),
+            cell: (rule) => <Plan rule={rule} />,
           },
           {
             header: t.exempt,
@@ -96,16 +100,34 @@ export function RulesTab() {
       {removing && (
         <ActionDialog
           danger
-          title={<SafeText>{words.removeNamed(removing)}</SafeText>}
+          title={<SafeText>{words.removeNamed(label(removing))}</SafeText>}
           calls={[call('DELETE', 'rule', { query: { pattern: removing } })]}
           verify={async () => (await fetchRules()).every(({ pattern }) => pattern !== removing)}
           confirm={common.remove}
-          done={words.removed(removing)}
+          done={words.removed(label(removing))}
           onClose={() => setRemoving(undefined)}
         >
           <p>{t.removeText}</p>
         </ActionDialog>
       )}
+    </>
+  );
+}
+
+/** A rule that matches nothing may have a mistake in its pattern. */
+function Matches({ count }: { count: Rule['configurations'] }) {
+  if (count == null) return null;
+  return count === 0 ? <StateBadge tone="warning">0</StateBadge> : formatNumber(count);
+}
+
+function Plan({ rule: { rollout, enforcePlan } }: { rule: Rule }) {
+  const t = useMessages(ruleMessages);
+  const common = useMessages(commonMessages);
+  if (!rollout) return common.no;
+  return (
+    <>
+      <PlanSummary plan={rollout} />
+      {enforcePlan && ` · ${t.enforced}`}
     </>
   );
 }

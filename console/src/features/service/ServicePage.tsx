@@ -152,7 +152,9 @@ function Instances({ service, detail }: { service: Name; detail: Schema['Service
           </Link>
         }
       >
-        <Loaded query={events}>{(items) => <EventFeed events={items} most={4} bare />}</Loaded>
+        <Loaded query={events}>
+          {(items) => <EventFeed events={items} loadedSince={events.loadedSince} most={4} bare />}
+        </Loaded>
       </Section>
       {isAdding && <AddInstanceDialog service={service} onClose={() => setIsAdding(false)} />}
     </>

@@ -9,6 +9,8 @@ import { timelineMessages } from './messages';
 
 interface Props {
   events: Schema['Event'][];
+  /** Older events exist, but are not among these. */
+  loadedSince?: string;
   most: number;
   /** Shows exact times. */
   exact?: boolean;
@@ -16,12 +18,12 @@ interface Props {
   bare?: boolean;
 }
 
-export function EventFeed({ events, most, exact, bare }: Props) {
+export function EventFeed({ events, loadedSince, most, exact, bare }: Props) {
   const t = useMessages(timelineMessages);
   if (events.length === 0) return <Empty title={t.none} />;
   return (
     <ol className={exact ? 'feed exact' : 'feed'}>
-      {entriesOf(events, [], new Set())
+      {entriesOf(events, [], new Set(), loadedSince)
         .slice(0, most)
         .map(
           (entry) =>

@@ -16,6 +16,7 @@ import {
 import { Fragment, type ReactNode } from 'react';
 import type { Schema } from '@/api/client';
 import { keyIn } from '@/app/url-state';
+import { rolloutMessages } from '@/features/rollouts/messages';
 import { language, useMessages } from '@/i18n/messages';
 import { formatDuration } from '@/i18n/time';
 import { DEFAULT_GROUP, useNamespaceName } from '@/session/namespace';
@@ -27,6 +28,7 @@ import './timeline.css';
 
 type Event = Schema['Event'];
 type Words = typeof timelineMessages.en;
+type RolloutWords = typeof rolloutMessages.en;
 type Sentence = keyof Words['sentences'];
 
 const MARKS = {
@@ -69,7 +71,19 @@ function tabOf(kind: Event['kind']): string | undefined {
   return kind.startsWith('proposal') ? 'proposals' : undefined;
 }
 
+const OUTCOMES = {
+  approved: 'proposalApproved',
+  rejected: 'proposalRejected',
+  withdrawn: 'proposalWithdrawn',
+  replaced: 'proposalReplaced',
+  expired: 'proposalExpired',
+} satisfies Record<Schema['ProposalOutcome'], Sentence>;
+
+const outcomeOf = (after: Event['after']) => keyIn(after?.outcome ?? undefined, OUTCOMES);
+
 function sentenceOf({ kind, subject, before, after }: Event): Sentence {
+  const outcome = outcomeOf(after);
+  if (outcome) return OUTCOMES[outcome];
   if (kind === 'configuration') {
     if ('gray' in subject && subject.gray) return after ? 'grayPublished' : 'grayEnded';
     return after ? 'published' : 'removed';
@@ -102,15 +116,34 @@ export function authorOf(by: Schema['EventAuthor'] | null | undefined): string |
   return by?.user ?? by?.ip ?? undefined;
 }
 
+/** What a person has said. The node puts the outcome of a proposal before the remark. */
+function noteOf({ reason, after }: Event): string | undefined {
+  const outcome = outcomeOf(after);
+  if (!outcome) return reason ?? undefined;
+  return outcome === 'replaced' ? undefined : reason?.slice(`${outcome}: `.length);
+}
+
+/** The state, the step and the cause of a rollout. */
+function progressOf({ kind, after }: Event, t: Words, words: RolloutWords): (string | false | undefined)[] {
+  const state = keyIn(after?.state ?? undefined, words.states);
+  const cause = after?.cause !== 'operator' && keyIn(after?.cause ?? undefined, words.causes);
+  return [
+    kind === 'rolloutStopped' && state && words.states[state],
+    after?.step && kind !== 'rolloutPromoted' ? t.step(after.step) : undefined,
+    cause && (after?.subject ? words.at(words.causes[cause], after.subject) : words.causes[cause]),
+  ];
+}
+
 /** The cause, the author, the reason and the changed values. */
 function detailsOf(event: Event, t: Words): string {
   const author = authorOf(event.by);
+  const note = noteOf(event);
   const isObvious =
     event.cause === 'registered' || event.subject.type === 'member' || event.cause === 'operator' || tabOf(event.kind);
   const details = [
     !isObvious && (t.causes[event.cause] ?? event.cause),
     event.cause !== 'registered' && author && t.by(author),
-    event.reason && `“${event.reason}”`,
+    note && `“${note}”`,
     ...changesOf(event, t),
     event.repetitions > 1 && t.flapped(event.repetitions),
   ];
@@ -152,16 +185,18 @@ function templateOf(event: Event, fold: Fold | undefined, t: Words): string {
 
 export function EventSentence({ event, fold, opener = (words) => words, bare }: Props) {
   const t = useMessages(timelineMessages);
+  const rollouts = useMessages(rolloutMessages);
   const { subject } = event;
+  const counted = (words: string) => opener(fold?.isPartial ? t.atLeast(words) : words);
   const isOfMany = fold !== undefined && fold.services > 1;
   const many =
     fold?.of === 'services' || fold?.of === 'configurations'
-      ? opener(t[fold.of](fold.count))
+      ? counted(t[fold.of](fold.count))
       : isOfMany && t.services(fold.services);
   const parts: Record<string, ReactNode> = {
     '{instance}':
       fold?.of === 'instances'
-        ? opener(t.instances(fold.count))
+        ? counted(t.instances(fold.count))
         : subject.type === 'instance' && <AddressLink ip={subject.ip} port={subject.port} />,
     '{service}': many || <Subject event={event} />,
     '{times}':
@@ -169,7 +204,11 @@ export function EventSentence({ event, fold, opener = (words) => words, bare }: 
   };
   const template = templateOf(event, fold, t);
   const last = fold?.of === 'flaps' && keyIn(event.kind, t.lastly);
-  const details = [last && t.lastly[last], detailsOf(fold ? { ...event, repetitions: 1 } : event, t)];
+  const details = [
+    last && t.lastly[last],
+    ...progressOf(event, t, rollouts),
+    detailsOf(fold ? { ...event, repetitions: 1 } : event, t),
+  ];
   return (
     <>
       <EventIcon event={event} />

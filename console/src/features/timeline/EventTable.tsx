@@ -35,6 +35,7 @@ export function EventTable({
       data,
       pages.flatMap((page) => page.gaps),
       opened,
+      pages.at(-1)?.next ? data.at(-1)?.time : undefined,
     );
     const begins = pages.at(-1)?.historyBegins;
     return begins && rows.length > 0 ? [...rows, { type: 'begin' as const, key: 'begin', time: begins }] : rows;

@@ -72,3 +72,26 @@ test('an address that leaves many services is one row, and two restarts are no f
   const entries = entriesOf([...restart(200), ...restart(100)], [], new Set());
   expect(entries).toMatchObject(Array(4).fill({ fold: { of: 'services', count: 3 } }));
 });
+
+test('a burst that reaches the end of what is loaded may have more events', () => {
+  const isPartial = (loadedSince?: string) =>
+    entriesOf(EVENTS, [], new Set(), loadedSince).some((entry) => entry.type === 'burst' && entry.fold.isPartial);
+  expect([undefined, at(10), at(60)].map(isPartial)).toEqual([false, false, true]);
+});
+
+test('an act of a rollout is one row, with the note of its author and without the sentence of the node', () => {
+  const subject = { type: 'configuration' as const, namespace: 'n', group: 'g', name: 'c' };
+  const gray = { ...down(1), kind: 'configuration' as const, subject: { ...subject, gray: 'beta' } };
+  const events: Schema['Event'][] = [
+    { ...down(9), id: 'stop', kind: 'rolloutStopped', subject, reason: 'withdrawn', after: { state: 'withdrawn' } },
+    { ...gray, id: 'removal', time: at(9), reason: 'withdrawn' },
+    { ...down(5), id: 'start', kind: 'rolloutAdvanced', subject, reason: 'running', after: { state: 'running' } },
+    { ...gray, id: 'release', time: at(5), reason: 'faster', after: { version: '3' } },
+    { ...gray, id: 'manual', after: { version: '2' } },
+  ];
+  expect(entriesOf(events, [], new Set()).map((entry) => 'event' in entry && [entry.key, entry.event.reason])).toEqual([
+    ['stop', undefined],
+    ['start', 'faster'],
+    ['manual', undefined],
+  ]);
+});

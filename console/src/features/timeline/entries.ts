@@ -11,6 +11,8 @@ export interface Fold {
   /** From the first to the last. */
   seconds: number;
   services: number;
+  /** Older events, which are not loaded, may belong to it. */
+  isPartial: boolean;
 }
 
 export type Entry =
@@ -125,6 +127,26 @@ function withoutEchoes(events: Event[]): Event[] {
   );
 }
 
+/** A rollout's act also changes releases, in the same write. Readers need only the act, with the note of its author. */
+function withoutReleasesOfRollouts(events: Event[]): Event[] {
+  const write = (event: Event) => `${event.time} ${serviceOf(event)}`;
+  const acts = new Map(events.filter(({ kind }) => kind.startsWith('rollout')).map((act) => [write(act), act.kind]));
+  const isOfRollout = (event: Event) =>
+    event.kind === 'configuration' &&
+    acts.has(write(event)) &&
+    (('gray' in event.subject && event.subject.gray === 'beta') || acts.get(write(event)) === 'rolloutPromoted');
+  const published = events.filter((event) => isOfRollout(event) && event.after);
+  const releases = new Map(published.map((release) => [write(release), release]));
+  return events
+    .filter((event) => !isOfRollout(event))
+    .map((event) => {
+      // The codes say what the node's English sentence says.
+      if (!event.kind.startsWith('rollout') || !event.after?.state) return event;
+      const release = releases.get(write(event));
+      return { ...event, reason: release?.reason, by: event.by?.user ? event.by : (release?.by ?? event.by) };
+    });
+}
+
 function runsOf(events: Iterable<Event>, { likeness, pauseMs }: Pick<Rule, 'likeness' | 'pauseMs'>): Event[][] {
   const [runs, open] = [[] as Event[][], new Map<string, Event[]>()];
   for (const event of events) {
@@ -150,7 +172,7 @@ const OF_WHOLE_SERVICE = {
 };
 
 /** Takes the events that a rule folds out of `rest`. A flapping instance takes along what it does to its services. */
-function fold(rest: Set<Event>, rule: Rule) {
+function fold(rest: Set<Event>, rule: Rule, loadedSince: string | undefined) {
   const echoes = rule.of === 'flaps' ? runsOf(rest, OF_WHOLE_SERVICE) : [];
   const ofServices = new Map(echoes.map((run) => [run[0] && serviceOf(run[0]), run]));
   return runsOf(rest, rule).flatMap((run) => {
@@ -164,15 +186,23 @@ function fold(rest: Set<Event>, rule: Rule) {
     const events = [...run, ...effects].sort((a, b) => timeOf(b) - timeOf(a));
     for (const each of events) rest.delete(each);
     const seconds = (timeOf(event) - timeOf(oldest)) / 1000;
+    const isPartial = loadedSince !== undefined && timeOf(oldest) - Date.parse(loadedSince) <= rule.pauseMs;
+    const folded = { of: rule.of, count, seconds, services: services.size, isPartial };
     // Its oldest event stays while the burst grows.
-    return [
-      { key: `burst ${oldest.id}`, event, events, fold: { of: rule.of, count, seconds, services: services.size } },
-    ];
+    return [{ key: `burst ${oldest.id}`, event, events, fold: folded }];
   });
 }
 
-/** `events` are the newest first, and so is the result. `opened` has the keys of bursts that show their events. */
-export function entriesOf(events: Event[], gaps: Schema['Gap'][], opened: ReadonlySet<string>): Entry[] {
+/**
+ * `events` are the newest first, and so is the result. `opened` has the keys of bursts that show their events. Before
+ * `loadedSince` there are events that `events` lacks.
+ */
+export function entriesOf(
+  events: Event[],
+  gaps: Schema['Gap'][],
+  opened: ReadonlySet<string>,
+  loadedSince?: string,
+): Entry[] {
   const single = (event: Event, inBurst = false): Entry => ({
     type: 'event',
     key: event.id,
@@ -180,8 +210,8 @@ export function entriesOf(events: Event[], gaps: Schema['Gap'][], opened: Readon
     event,
     inBurst,
   });
-  const rest = new Set(withoutEchoes(events));
-  const bursts = RULES.flatMap((rule) => fold(rest, rule)).map(({ events: folded, ...burst }): Entry[] => {
+  const rest = new Set(withoutEchoes(withoutReleasesOfRollouts(events)));
+  const bursts = RULES.flatMap((rule) => fold(rest, rule, loadedSince)).map(({ events: folded, ...burst }): Entry[] => {
     const isOpen = opened.has(burst.key);
     const shown = isOpen ? folded.map((event) => single(event, true)) : [];
     return [{ type: 'burst', time: burst.event.time, isOpen, ...burst }, ...shown];

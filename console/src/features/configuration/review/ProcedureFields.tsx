@@ -1,6 +1,7 @@
 // In a review: the rules that hold, their override, and the plan of a rollout.
 import { PlanFields, PlanPreview } from '@/features/rollouts/PlanFields';
 import { ruleMessages } from '@/features/rules/messages';
+import { usePatternLabel } from '@/features/rules/pattern';
 import { useMessages } from '@/i18n/messages';
 import { useSession } from '@/session/session';
 import { Checkbox, TextField } from '@/ui/fields';
@@ -11,6 +12,7 @@ import type { Procedure } from './use-procedure';
 export function ProcedureFields({ procedure }: { procedure: Procedure }) {
   const t = useMessages(ruleMessages);
   const { mayAdminister } = useSession();
+  const label = usePatternLabel();
   const { asks, requirements, override, setOverride } = procedure;
   const isOverridden = override !== undefined;
   const demand = t.demands[asks.review ? (asks.rollout ? 'both' : 'review') : 'rollout'];
@@ -33,7 +35,8 @@ export function ProcedureFields({ procedure }: { procedure: Procedure }) {
             )
           }
         >
-          <SafeText>{t.asks(requirements?.patterns.join(', ') ?? '', demand)}</SafeText>
+          <SafeText>{t.asks(requirements?.patterns.map(label).join(', ') ?? '', demand)}</SafeText>
+          {asks.rollout && requirements?.enforcePlan && ` ${t.planIsEnforced}`}
         </Banner>
       )}
       {isOverridden && (

@@ -16,7 +16,7 @@ interface Props {
   format: Format;
   current: Release;
   former: Release;
-  /** It is the version before the last change, for which no rule holds. */
+  /** It is the version before the last change. */
   isPrevious: boolean;
   onDone: (publication: Publication) => void;
   onClose: () => void;
@@ -31,7 +31,7 @@ export function RollbackReview({ name, format, current, former, isPrevious, onDo
   const body = { version: former.version, baseVersion: seen.version, note: note.trim() || undefined };
   const { content, type, description, application, tags } = former;
   const change = { content, type, description, application, tags, baseVersion: seen.version, note: body.note };
-  const procedure = useProcedure(name, change, { isExempt: isPrevious });
+  const procedure = useProcedure(name, change, { isUndo: isPrevious });
   return (
     <ReviewDialog
       title={(isRemoved ? t.restoreTitle : t.rollBackTitle)(name.name, former.version)}

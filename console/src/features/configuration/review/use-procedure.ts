@@ -19,8 +19,8 @@ interface Wishes {
   asProposal?: boolean;
   /** The id of the proposal that this one closes. */
   replaces?: string;
-  /** Rules do not hold for this change. */
-  isExempt?: boolean;
+  /** It takes back the last change. Rules do not hold for that, unless that change was an undo itself. */
+  isUndo?: boolean;
   /** It can be neither a proposal nor a rollout, so only an override passes a rule. */
   isDirect?: boolean;
   /** Where the typed plan is kept, if it should outlast the review. */
@@ -56,9 +56,9 @@ export function useProcedure(name: Name, change: Change, wishes: Wishes = {}) {
   const [override, setOverride] = useState<string>();
   const ownPlan = useState<TypedPlan>();
   const [touched, setPlan] = wishes.plan ?? ownPlan;
-  const rules = wishes.isExempt ? undefined : requirements;
+  const rules = wishes.isUndo && !requirements?.undone ? undefined : requirements;
   const exists = change.baseVersion !== NO_VERSION;
-  const asks = { review: Boolean(rules?.review), rollout: Boolean(rules?.rollout) && exists };
+  const asks = { review: Boolean(rules?.review), rollout: Boolean(rules?.rollout) };
   const follows = override === undefined && !wishes.isDirect;
   const must = { review: asks.review && follows, rollout: asks.rollout && follows };
   const asProposal = must.review || Boolean(wishes.asProposal);
