@@ -1,4 +1,4 @@
-# The image of Rollcall: one program, without a shell and without root. Build it from a clone:
+# The image of Rollcall: one program and the tools for health checks, without root. Build it from a clone:
 #
 #   docker build -t rollcall .
 #
@@ -6,7 +6,7 @@
 
 # Has cargo, in the version of rust-toolchain.toml, a C compiler, make and the public CAs. The slim variant has no make.
 ARG BUILD_BASE=rust:1.95-bookworm
-# Gives the image its system libraries. Its glibc must not be older than that of BUILD_BASE.
+# Gives the image its system libraries and those tools. Its glibc must not be older than that of BUILD_BASE.
 ARG SYSTEM_BASE=debian:bookworm-slim
 
 FROM ${BUILD_BASE} AS build
@@ -22,9 +22,11 @@ RUN SOURCE_COMMIT=${SOURCE_COMMIT:-$(mkdir -p .git/objects && git rev-parse --sh
 
 # scripts/release.sh takes the place of this stage and the one before it, with the program of the package.
 FROM ${SYSTEM_BASE} AS system
+RUN command -v readelf && command -v busybox && command -v curl \
+    || { apt-get update && apt-get install -y --no-install-recommends binutils busybox curl; }
 COPY --from=build /source/target/release/rollcall /source/deploy/image/collect-files.sh /
 COPY --from=build /usr/share/ca-certificates/mozilla /authorities
-RUN /collect-files.sh /rollcall /authorities /image
+RUN /collect-files.sh /rollcall /authorities / /image
 
 FROM scratch
 COPY --from=system /image/root /

@@ -45,7 +45,7 @@ unpacked_programs() (
   mkdir -p "$cache"
   exec 9>"$dir.lock"
   flock 9
-  if [ "$(cat "$dir/unpacked.txt" 2>/dev/null)" != "$2" ]; then
+  if [ "$(cat "$dir/unpacked.txt" 2>/dev/null)" != "${*:2}" ]; then
     rm -rf "$dir"
     mkdir -p "$dir/archives/partial" "$dir/bin"
     download=(apt-get install --download-only --reinstall --no-install-recommends -y -o Debug::NoLocking=true
@@ -62,7 +62,7 @@ LD_LIBRARY_PATH=\$root/usr/lib/$libraries:\$root/lib/$libraries exec "\$root/usr
 END
       chmod +x "$dir/bin/${path#*/}"
     done
-    echo "$2" >"$dir/unpacked.txt"
+    echo "${*:2}" >"$dir/unpacked.txt"
   fi >&2
   printf '%s\n' "$dir/bin"
 )
@@ -113,19 +113,22 @@ venv() {
   printf '%s\n' "$dir"
 }
 
-# debian_system: makes a Debian with systemd and Python for the tests, and prints its directory
+# debian_system: makes a Debian with systemd, Python and the tools of the image for the tests, and prints its directory
 debian_system() {
   local dir=$cache/debian
-  if [ ! -d "$dir" ]; then
+  local included=systemd,systemd-sysv,dbus,python3,python3-pip,binutils,busybox,curl
+  if [ "$(cat "$dir.txt" 2>/dev/null)" != "$included" ] || [ ! -d "$dir" ]; then
     needs mmdebstrap mmdebstrap debian-archive-keyring
     mkdir -p "$cache"
     rm -rf "$dir.new"
-    mmdebstrap --variant=apt --include=systemd,systemd-sysv,dbus,python3,python3-pip bookworm "$dir.new" >"$dir.log" 2>&1 || {
+    mmdebstrap --variant=apt --include="$included" bookworm "$dir.new" >"$dir.log" 2>&1 || {
       tail -n 20 "$dir.log" >&2
       die "mmdebstrap could not make a Debian"
     }
     rm -rf "$dir.new"/usr/lib/python3*/EXTERNALLY-MANAGED
+    rm -rf "$dir"
     mv "$dir.new" "$dir"
+    echo "$included" >"$dir.txt"
   fi
   printf '%s\n' "$dir"
 }

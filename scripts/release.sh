@@ -7,7 +7,7 @@
 #   scripts/release.sh --version VERSION    gives the files another version than that of the workspace
 #   scripts/release.sh --into DIR           writes the files to this directory
 #
-# Needs what the tests need, dpkg-deb and buildah. It needs no Docker engine, and pulls no image.
+# Needs what the tests need, dpkg-deb, buildah and mmdebstrap. It needs no Docker engine, and pulls no image.
 source "$(dirname "$0")/lib.sh"
 
 program="" into=dist version=$(sed -n '/^\[workspace.package\]/,/^$/s/^version = "\(.*\)"$/\1/p' Cargo.toml)
@@ -75,7 +75,9 @@ archive() {
 image() {
   local buildah=(buildah --root "$work/images" --runroot "$work/run" --storage-driver vfs)
   local tag=docker.io/library/rollcall:$version # What Docker means by the short name. buildah would put `localhost/` in front.
-  deploy/image/collect-files.sh "$program" /usr/share/ca-certificates/mozilla "$work/system/image"
+  mmdebstrap --quiet --mode=chrootless --variant=extract --architectures="$(dpkg --print-architecture)" \
+    --include=base-files,bash,busybox,curl bookworm "$work/tools"
+  deploy/image/collect-files.sh "$program" /usr/share/ca-certificates/mozilla "$work/tools" "$work/system/image"
   "${buildah[@]}" build --quiet --pull-never --format docker --isolation chroot --timestamp "$SOURCE_DATE_EPOCH" \
     --identity-label=false --label "org.opencontainers.image.version=$version" --build-context "system=$work/system" \
     --build-arg SOURCE_COMMIT= --file "$PWD/Dockerfile" --tag "$tag" "$work/system" >/dev/null
@@ -96,6 +98,8 @@ pack() {
 
 needs dpkg-deb dpkg
 needs buildah buildah ca-certificates
+needs mmdebstrap mmdebstrap debian-archive-keyring
+needs readelf binutils
 work=$(mktemp -d "${TMPDIR:-/tmp}/rollcall-release.XXXXXX")
 trap 'rm -rf "$work"' EXIT
 umask 022

@@ -15,6 +15,10 @@ x-nacos: &nacos
     NACOS_AUTH_ENABLE: "false"
     JVM_XMS: 512m
     JVM_XMX: 512m
+  healthcheck:
+    test: ["CMD", "curl", "-f", "http://localhost:8848/nacos/v1/console/health/readiness"]
+    interval: 5s
+    retries: 30
 
 services:
   nacos1:

@@ -21,7 +21,7 @@ data:
   {{- end }}
 ---
 # Checks the step where templates cannot see the cluster: in `helm rollback`, and in tools such as Argo CD.
-# The image has no shell. `rollcall settings` succeeds if ROLLCALL_CONFIG is empty or missing, and else fails with its text.
+# Older images have no shell. `rollcall settings` succeeds if ROLLCALL_CONFIG is empty or missing, and else fails with its text.
 apiVersion: batch/v1
 kind: Job
 metadata:

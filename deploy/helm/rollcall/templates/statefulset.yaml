@@ -1,4 +1,4 @@
-{{- /* The image has no shell, so only the hook of Kubernetes itself can delay a stop. */ -}}
+{{- /* Images before 0.3.0 have no shell, so the hook of Kubernetes itself delays a stop. */ -}}
 {{- $stopDelay := ternary 30 0 (semverCompare ">=1.30.0-0" .Capabilities.KubeVersion.Version) -}}
 apiVersion: apps/v1
 kind: StatefulSet
