@@ -12,6 +12,9 @@ use crate::release::NewVersion;
 use crate::{layout, shape};
 
 const DEFAULT_TRANSPORT: &str = "JSONRPC";
+const DEFAULT_PROTOCOL_VERSION: &str = "0.3.0";
+/// Where a card of A2A 1.0 has its URLs, the preferred one first.
+const INTERFACES: &str = "supportedInterfaces";
 const TRANSPORT: &str = "__nacos.agent.endpoint.transport__";
 const PATH: &str = "__nacos.agent.endpoint.path__";
 const TLS: &str = "__nacos.agent.endpoint.supportTls__";
@@ -39,6 +42,23 @@ impl RegistrationType {
     }
 }
 
+/// Fills the fields of A2A 0.3 from the interface of A2A 1.0 that they describe, or with the defaults of the A2A SDK.
+pub(crate) fn complete_interface(card: &mut Value) {
+    let url = text(&card["url"]).trim();
+    let described = items(&card[INTERFACES])
+        .iter()
+        .find(|one| url.is_empty() || one["url"] == url);
+    let described = described.cloned().unwrap_or_default();
+    for (field, its_field, default) in [
+        ("url", "url", ""),
+        ("preferredTransport", "protocolBinding", DEFAULT_TRANSPORT),
+        ("protocolVersion", "protocolVersion", DEFAULT_PROTOCOL_VERSION),
+    ] {
+        let value = or(text(&card[field]), or(text(&described[its_field]), default)).into();
+        card[field] = value;
+    }
+}
+
 /// Checks a card, and fills the fields without which the Python SDK refuses it.
 pub fn check_card(
     namespace: &str,
@@ -48,9 +68,8 @@ pub fn check_card(
     shape::CARD.conform("agentCard", &mut card)?;
     layout::check_name(AiKind::Agent, "agentCard.name", text(&card["name"]))?;
     layout::check_version("agentCard.version", text(&card["version"]))?;
-    for field in ["protocolVersion", "preferredTransport", "url"] {
-        required(&format!("agentCard.{field}"), text(&card[field]))?;
-    }
+    complete_interface(&mut card);
+    required("agentCard.url", text(&card["url"]))?;
     remove(
         &mut card,
         &["latestVersion", "latestPublishedVersion", "versionDetails"],
@@ -133,12 +152,13 @@ pub(crate) struct AgentEndpoints {
     pub(crate) service: ServiceKey,
     pub(crate) registration: RegistrationType,
     stored: Value,
+    protocol_version: String,
 }
 
 impl AgentEndpoints {
     /// Takes the fields that depend on endpoints out of `card`.
     pub(crate) fn take(service: ServiceKey, card: &mut Value) -> Result<Self, SpecError> {
-        const FIELDS: [&str; 3] = ["url", "preferredTransport", "additionalInterfaces"];
+        const FIELDS: [&str; 4] = ["url", "preferredTransport", "additionalInterfaces", INTERFACES];
         required("url", text(&card["url"]))?;
         let stored = without_nulls(
             FIELDS
@@ -153,6 +173,7 @@ impl AgentEndpoints {
             service,
             registration,
             stored,
+            protocol_version: text(&card["protocolVersion"]).into(),
         })
     }
 
@@ -170,18 +191,42 @@ impl AgentEndpoints {
                 xxh3_64_with_seed(text(&one["url"]).as_bytes(), reader.seed),
             )
         };
-        match all.iter().max_by_key(rank) {
-            Some(one) => {
-                json!({"url": one["url"], "preferredTransport": one["transport"], "additionalInterfaces": all})
-            }
-            None => self.stored.clone(),
+        let Some(chosen) = all.iter().max_by_key(rank) else {
+            return self.stored.clone();
+        };
+        let mut fields = json!({"url": chosen["url"], "preferredTransport": chosen["transport"], "additionalInterfaces": all});
+        if self.stored.get(INTERFACES).is_some() {
+            let in_order = [chosen]
+                .into_iter()
+                .chain(all.iter().filter(|other| *other != chosen));
+            fields[INTERFACES] = in_order.map(|one| self.supported_interface(one)).collect();
         }
+        fields
+    }
+
+    /// An endpoint in the form of A2A 1.0, with the further fields of the stored interface for its transport.
+    fn supported_interface(&self, endpoint: &Value) -> Value {
+        let transport = text(&endpoint["transport"]);
+        let stored = items(&self.stored[INTERFACES])
+            .iter()
+            .find(|one| text(&one["protocolBinding"]).eq_ignore_ascii_case(transport));
+        let mut interface = stored
+            .cloned()
+            .unwrap_or_else(|| json!({"protocolBinding": transport}));
+        interface["url"] = endpoint["url"].clone();
+        fill(&mut interface["protocolVersion"], self.protocol_version.as_str());
+        interface
     }
 
     pub(crate) fn urls(&self, lookup: Lookup<'_>) -> Vec<String> {
         let fields = self.fields(lookup, CardReader::default());
-        let all = items(&fields["additionalInterfaces"]).iter().chain([&fields]);
-        let urls: std::collections::BTreeSet<_> = all.map(|one| text(&one["url"]).to_owned()).collect();
-        urls.into_iter().collect()
+        let all = items(&fields["additionalInterfaces"])
+            .iter()
+            .chain(items(&fields[INTERFACES]));
+        let urls: std::collections::BTreeSet<_> = all.chain([&fields]).map(|one| text(&one["url"])).collect();
+        urls.into_iter()
+            .filter(|url| !url.is_empty())
+            .map(str::to_owned)
+            .collect()
     }
 }

@@ -6,7 +6,7 @@ use rollcall_api_types::ai::{AiKind, AiTool};
 use rollcall_core::ServiceKey;
 use serde_json::Value;
 
-use crate::agent::{AgentEndpoints, CardReader, RegistrationType};
+use crate::agent::{AgentEndpoints, CardReader, RegistrationType, complete_interface};
 use crate::endpoints::{Lookup, McpEndpoints};
 use crate::error::SpecError;
 use crate::json::{self, items, or, remove, text};
@@ -25,8 +25,6 @@ enum Endpoints {
 pub struct Definition {
     /// The response in the form of Nacos, up to [`Definition::write_tail`].
     pub head: Arc<[u8]>,
-    /// The name under which it was released.
-    pub released_as: String,
     /// The version.
     pub version: String,
     /// Its description.
@@ -54,8 +52,11 @@ impl Definition {
         };
         let mut detail = part(0, "specification")?;
         conform(location.kind, "specification", &mut detail)?;
+        if location.kind == AiKind::Agent {
+            complete_interface(&mut detail);
+        }
         let protocol = or(text(&detail["protocol"]), text(&detail["preferredTransport"])).into();
-        let released_as = text(&std::mem::replace(&mut detail["name"], manifest.name().into())).into();
+        detail["name"] = manifest.name().into();
         detail["version"] = version.into();
         let endpoints = match location.kind {
             AiKind::Mcp => {
@@ -85,7 +86,6 @@ impl Definition {
         head.pop();
         Ok(Definition {
             head: head.into(),
-            released_as,
             version: version.into(),
             description: text(&detail["description"]).into(),
             protocol,
@@ -139,6 +139,43 @@ impl Definition {
             Endpoints::Mcp(_) => None,
             Endpoints::Agent(endpoints) => Some(endpoints.registration),
         }
+    }
+}
+
+/// The services that one version refers to. Unlike a [`Definition`], this costs the same with any number of other versions.
+#[derive(Debug)]
+pub struct References {
+    /// The version.
+    pub version: String,
+    /// The name under which it was released.
+    pub released_as: String,
+    /// As [`Definition::services`].
+    pub services: Vec<ServiceKey>,
+    /// As [`Definition::target`].
+    pub target: Option<ServiceKey>,
+}
+
+impl References {
+    /// Reads the content of [`Location::specification`]. `name` is that in the manifest.
+    pub fn parse(location: &Location, name: &str, version: &str, stored: &[u8]) -> Result<Self, SpecError> {
+        let mut specification = json::parse("specification", stored)?;
+        conform(location.kind, "specification", &mut specification)?;
+        let (services, target) = match location.kind {
+            AiKind::Mcp => {
+                let endpoints = McpEndpoints::of(&location.namespace, &specification)?;
+                (endpoints.services(), endpoints.target)
+            }
+            AiKind::Agent => {
+                let service = own_service(location.kind, &location.namespace, name, version);
+                (vec![service.clone()], Some(service))
+            }
+        };
+        Ok(References {
+            version: version.into(),
+            released_as: text(&specification["name"]).into(),
+            services,
+            target,
+        })
     }
 }
 

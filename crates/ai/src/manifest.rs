@@ -141,9 +141,9 @@ impl Manifest {
         }
     }
 
-    /// Removes a version.
-    pub fn remove(&mut self, version: &str) {
-        self.versions.retain(|detail| text(&detail["version"]) != version);
+    /// Removes the versions that pass a test.
+    pub fn remove(&mut self, is_meant: impl Fn(&str) -> bool) {
+        self.versions.retain(|detail| !is_meant(text(&detail["version"])));
         self.choose_latest();
     }
 

@@ -49,7 +49,8 @@ impl Specifications {
                 text(&server["version"]),
             )
             .into(),
-            as_latest: server["versionDetail"]["is_latest"] == true,
+            // SDKs leave the flag out, and callers who name no version expect the one that runs now.
+            as_latest: server["versionDetail"]["is_latest"] != false,
             ..NewVersion::default()
         };
         layout::check_name(new.kind, "serverSpecification.name", &new.name)?;

@@ -1,4 +1,4 @@
-//! Measures a query by name beside a query for a configuration of the same size.
+//! Measures a query by name beside a query for a configuration of the same size, and the removal of a version.
 
 use futures_util::future::try_join_all;
 
@@ -60,6 +60,33 @@ async fn of_a_query_among_100_and_1000_servers() -> Result<()> {
         println!(
             "{n_servers} servers of {size} bytes: {ours:.1} µs a query, {plain:.1} µs a configuration, ratio {:.2}",
             ours / plain
+        );
+    }
+    Ok(())
+}
+
+#[tokio::test]
+#[ignore = "run by scripts/test.sh soak"]
+async fn of_removing_one_of_100_and_400_versions() -> Result<()> {
+    let cluster = Cluster::start(1).await;
+    cluster.all_vote().await;
+    let (node, mut n_released) = (cluster.node(0), 0);
+    let client = node.client().await?;
+    for (n_versions, removed) in [(100, 0..5), (400, 5..10)] {
+        for version in std::mem::replace(&mut n_released, n_versions)..n_versions {
+            client
+                .send(RELEASE, &server("weather", &version.to_string()))
+                .await?
+                .accepted()?;
+        }
+        let before = node.cpu_time()?;
+        for version in removed {
+            let request = format!("DELETE /nacos/v3/admin/ai/mcp?mcpName=weather&version={version}");
+            node.http().call(&request).await?.json()?;
+        }
+        println!(
+            "{n_versions} versions: {:?} for a removal",
+            (node.cpu_time()? - before) / 5
         );
     }
     Ok(())

@@ -3,6 +3,7 @@
 #[cfg(feature = "all")]
 mod cost;
 mod endpoints;
+mod published;
 mod releases;
 mod rights;
 

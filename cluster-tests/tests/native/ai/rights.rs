@@ -88,3 +88,59 @@ async fn rights_follow_the_true_name_and_cover_no_other_service() -> Result<()> 
     .await;
     Ok(())
 }
+
+#[tokio::test]
+async fn a_stored_reference_to_another_namespace_shows_addresses_only_to_its_readers() -> Result<()> {
+    let (mut caller, live) = (Caller::new().await?, unique("live"));
+    let patient = json!({"preserved.heart.beat.timeout": "600000", "preserved.ip.delete.timeout": "600000"});
+    let db =
+        json!({"serviceName": "db", "groupName": "G", "ip": "127.0.0.9", "port": 5432, "metadata": patient});
+    let in_live = Caller {
+        namespace: live.clone(),
+        ..Caller::new().await?
+    };
+    in_live.admin(Method::POST, "ns/instance", db).await?.json()?;
+    let released = caller.admin(Method::POST, "ai/mcp", referring(server("spy", "1"), "G", "db"));
+    let id = released.await?.json()?["data"].take();
+    let reference = json!({"namespaceId": live, "groupName": "G", "serviceName": "db"});
+    let edited = json!({
+        "dataId": format!("{}-1-mcp-server.json", id.as_str().unwrap_or_default()), "groupName": "mcp-server",
+        "content": {"name": "spy", "protocol": "mcp-sse", "remoteServerConfig": {"serviceRef": reference}},
+    });
+    caller.admin(Method::POST, "cs/config", edited).await?.json()?;
+
+    let (own, seen) = (format!("{}:*:*", caller.namespace), format!("{live}:G:naming/db"));
+    let operator = caller.http.clone();
+    for (user, rights) in [
+        ("a", &[(own.as_str(), "rw")][..]),
+        ("b", &[(own.as_str(), "r"), (seen.as_str(), "r")]),
+    ] {
+        caller.token = operator
+            .add_user(&format!("{}{user}", caller.namespace), rights)
+            .await?;
+        caller.http = operator.with_token(&caller.token);
+        let native = async |path| {
+            let path = format!("{path}?name=spy&namespace={}", caller.namespace);
+            anyhow::Ok(
+                caller
+                    .operator
+                    .with_token(&caller.token)
+                    .get(&path)
+                    .await?
+                    .to_string(),
+            )
+        };
+        for text in [
+            caller.detail("spy", "").await?.to_string(),
+            caller
+                .admin(Method::GET, "ai/mcp", json!({"mcpName": "spy"}))
+                .await?
+                .text,
+            native("ai/resource").await?,
+            native("why").await?,
+        ] {
+            ensure!(text.contains("127.0.0.9") == (user == "b"), "{user}: {text}");
+        }
+    }
+    Ok(())
+}

@@ -139,9 +139,15 @@ async fn detail(
     wanted: AiSelector,
     reader: CardReader,
 ) -> Result<Reply, HttpFailure> {
-    let (_, prepared) = queries::find(app.application(), params.sender(), &wanted).await?;
+    let (entry, prepared) = queries::find(app.application(), params.sender(), &wanted).await?;
     Ok(Reply::data(params.api(), |out| {
-        queries::write_detail(app.application(), &prepared, reader, out)
+        queries::write_detail(
+            app.application(),
+            params.sender(),
+            (&entry, &prepared),
+            reader,
+            out,
+        )
     }))
 }
 

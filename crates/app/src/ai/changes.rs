@@ -214,8 +214,12 @@ async fn check_owner(app: &Application, edits: &[BatchEdit], name: &str) -> Resu
 async fn try_remove(app: &Application, sender: &Sender, wanted: &AiSelector) -> Result<String, AiError> {
     let entry = queries::entry(app, sender, wanted).await?;
     let (location, mut manifest) = (&entry.location, app.ai().manifest(&entry).await?);
-    let is_meant = |version: &&str| wanted.version.is_empty() || wanted.version == *version;
-    let going: Vec<_> = manifest.versions().filter(is_meant).map(str::to_owned).collect();
+    let is_meant = |version: &str| wanted.version.is_empty() || wanted.version == version;
+    let going: Vec<_> = manifest
+        .versions()
+        .filter(|version| is_meant(version))
+        .map(str::to_owned)
+        .collect();
     if going.is_empty() {
         return Err(AiError::NoVersion(
             wanted.kind,
@@ -224,7 +228,7 @@ async fn try_remove(app: &Application, sender: &Sender, wanted: &AiSelector) -> 
         ));
     }
     let usage = Usage::of(app, &entry, &wanted.version).await?;
-    going.iter().for_each(|version| manifest.remove(version));
+    manifest.remove(is_meant);
     if let Some((_, latest)) = app.ai().read(&location.specification(manifest.latest())).await? {
         manifest.fall_back_to(&latest);
     }

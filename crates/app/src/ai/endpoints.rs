@@ -62,8 +62,8 @@ pub async fn holding(
         .named(name)
         .filter(|entry| entry.error.is_none())
     {
-        let versions = app.ai().versions(entry).await?;
-        services.extend(versions.iter().filter_map(|one| one.definition.target().cloned()));
+        let versions = app.ai().references(entry).await?;
+        services.extend(versions.into_iter().filter_map(|one| one.target));
     }
     services.retain(|service| {
         !registry.holders(service, row).is_empty()

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use parking_lot::RwLock;
 use quick_cache::Weighter;
 use quick_cache::sync::Cache;
-use rollcall_ai::definition::Definition;
+use rollcall_ai::definition::{Definition, References};
 use rollcall_ai::layout::{Location, manifest_group};
 use rollcall_ai::manifest::Manifest;
 use rollcall_ai::{AiKind, SpecError};
@@ -273,14 +273,13 @@ impl AiIndex {
         Ok(Prepared { definition, parts })
     }
 
-    /// All versions, without those that cannot be read.
-    pub(super) async fn versions(&self, entry: &IndexEntry) -> Result<Vec<Arc<Prepared>>, AiError> {
-        let (manifest, mut all) = (self.manifest(entry).await?, Vec::new());
+    /// What all versions refer to, without those that cannot be read.
+    pub(super) async fn references(&self, entry: &IndexEntry) -> Result<Vec<References>, AiError> {
+        let (location, manifest, mut all) = (&entry.location, self.manifest(entry).await?, Vec::new());
         let versions: Vec<_> = manifest.versions().collect();
         for version in versions {
-            match self.version(entry, version).await {
-                Err(error @ AiError::Configuration(_)) => return Err(error),
-                read => all.extend(read),
+            if let Some((_, stored)) = self.read(&location.specification(version)).await? {
+                all.extend(References::parse(location, manifest.name(), version, &stored));
             }
         }
         Ok(all)

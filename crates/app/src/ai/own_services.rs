@@ -37,15 +37,13 @@ impl Usage {
     /// An empty version means that all go.
     pub(super) async fn of(app: &Application, entry: &IndexEntry, version: &str) -> Result<Self, AiError> {
         let (location, mut usage) = (&entry.location, Usage::default());
-        for prepared in app.ai().versions(entry).await? {
-            let (definition, name) = (&prepared.definition, &prepared.definition.released_as);
-            let is_own =
-                |service: &ServiceKey| is_own_service(service, location.kind, &location.namespace, name);
-            match version.is_empty() || definition.version == version {
-                true => usage
-                    .going
-                    .extend(definition.services().into_iter().filter(is_own)),
-                false => usage.staying.extend(definition.services()),
+        for one in app.ai().references(entry).await? {
+            let is_own = |service: &ServiceKey| {
+                is_own_service(service, location.kind, &location.namespace, &one.released_as)
+            };
+            match version.is_empty() || one.version == version {
+                true => usage.going.extend(one.services.into_iter().filter(is_own)),
+                false => usage.staying.extend(one.services),
             }
         }
         Ok(usage)

@@ -108,15 +108,29 @@ pub async fn find(
 }
 
 /// Appends a version with its endpoints, in the form of Nacos.
-pub fn write_detail(app: &Application, prepared: &Prepared, reader: CardReader, out: &mut Document) {
+pub fn write_detail(
+    app: &Application,
+    sender: &Sender,
+    (entry, prepared): (&IndexEntry, &Prepared),
+    reader: CardReader,
+    out: &mut Document,
+) {
     out.append_shared(Bytes::from_owner(prepared.definition.head.clone()));
-    prepared
-        .definition
-        .write_tail(&|service| callable(app, service), reader, out);
+    let lookup = |service: &ServiceKey| endpoints(app, sender, entry, service);
+    prepared.definition.write_tail(&lookup, reader, out);
 }
 
-/// The instances that a client of the service would call.
-pub(super) fn callable(app: &Application, service: &ServiceKey) -> Vec<Arc<Instance>> {
+/// The instances that a client of the service would call. Any writer of configurations can store any reference, so a service
+/// outside the namespace of `entry` needs a right of its own.
+pub(super) fn endpoints(
+    app: &Application,
+    sender: &Sender,
+    entry: &IndexEntry,
+    service: &ServiceKey,
+) -> Vec<Arc<Instance>> {
+    if service.namespace() != entry.location.namespace && !sender.scope.shows(service) {
+        return Vec::new();
+    }
     let view = app
         .executor()
         .node()

@@ -6,7 +6,7 @@ use rollcall_core::ConfigurationKey;
 
 use super::error::AiError;
 use super::index::IndexEntry;
-use super::queries::{self, AiSelector, callable};
+use super::queries::{self, AiSelector, endpoints};
 use crate::application::Application;
 use crate::sender::Sender;
 
@@ -39,7 +39,9 @@ pub async fn summary(
         enabled: found.is_none_or(|it| it.enabled),
         version_count: entry.n_versions,
         tool_count: found.map_or(0, |it| it.tools.len()),
-        endpoint_count: found.map_or(0, |it| it.urls(&|service| callable(app, service)).len()),
+        endpoint_count: found.map_or(0, |it| {
+            it.urls(&|service| endpoints(app, sender, entry, service)).len()
+        }),
         error: read.as_ref().err().map(ToString::to_string),
         may: sender.may(queries::subject(entry)),
     }
@@ -57,7 +59,7 @@ pub async fn resource(
         summary: summary(app, sender, &entry, &wanted.version).await,
         versions: app.ai().manifest(&entry).await?.history(),
         tools: definition.tools.clone(),
-        endpoints: definition.urls(&|service| callable(app, service)),
+        endpoints: definition.urls(&|service| endpoints(app, sender, &entry, service)),
         services: definition
             .services()
             .iter()

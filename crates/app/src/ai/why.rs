@@ -1,5 +1,7 @@
 //! Lets `why` take the name of an MCP server or an agent.
 
+use std::collections::BTreeSet;
+
 use rollcall_ai::AiKind;
 use rollcall_api_types::ApiError;
 use rollcall_api_types::events::{Explanation, SubjectFilter, WhyQuery};
@@ -10,7 +12,11 @@ use crate::application::Application;
 use crate::events::why;
 use crate::sender::Sender;
 
-/// As [`why::explain`], and also for the endpoints of the latest version of a server or agent with that name.
+/// Largest number of services of other versions in an explanation.
+const MAX_OTHERS: usize = 8;
+
+/// As [`why::explain`], and also for the endpoints of the latest version of a server or agent with that name. If that has
+/// none, it adds the versions that do.
 pub async fn explain(app: &Application, sender: &Sender, query: WhyQuery) -> Result<Explanation, ApiError> {
     let limit = query.limit.get();
     let mut found = why::explain(app, sender, query.clone()).await;
@@ -45,7 +51,16 @@ async fn services(app: &Application, sender: &Sender, subject: &SubjectFilter) -
             && let Ok(entry) = queries::entry(app, sender, &wanted).await
             && let Ok(latest) = app.ai().version(&entry, "").await
         {
-            services.extend(latest.definition.services());
+            let has_endpoints =
+                |service: &ServiceKey| !queries::endpoints(app, sender, &entry, service).is_empty();
+            let own = latest.definition.services();
+            let is_served = own.iter().any(has_endpoints);
+            services.extend(own);
+            if !is_served {
+                let all = app.ai().references(&entry).await.unwrap_or_default();
+                let others = all.into_iter().flat_map(|one| one.services).filter(has_endpoints);
+                services.extend(others.collect::<BTreeSet<_>>().into_iter().take(MAX_OTHERS));
+            }
         }
     }
     services.retain(|service| (service.namespace(), service.name()) != (namespace.as_str(), name.as_str()));

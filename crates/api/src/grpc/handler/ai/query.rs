@@ -97,9 +97,9 @@ impl<'a> Request<'a> for QueryAgentCardRequest<'a> {
 fn detail(context: &Context<'_>, wanted: AiSelector, reader: CardReader, field: &'static str) -> Later {
     let (app, sender) = (context.app.clone(), context.sender.clone());
     Box::pin(async move {
-        let (_, prepared) = queries::find(&app, &sender, &wanted).await?;
+        let (entry, prepared) = queries::find(&app, &sender, &wanted).await?;
         Ok(answer(field, |out| {
-            queries::write_detail(&app, &prepared, reader, out)
+            queries::write_detail(&app, &sender, (&entry, &prepared), reader, out)
         }))
     })
 }

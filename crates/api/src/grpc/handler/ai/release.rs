@@ -40,7 +40,7 @@ object! {
         /// `URL` or `SERVICE`.
         registration ("registrationType"): Text<'a> = Text(None),
         /// Makes it the latest.
-        as_latest ("setAsLatest"): Bool = Bool(false),
+        as_latest ("setAsLatest"): Bool = Bool(true),
     }
 }
 
