@@ -27,7 +27,11 @@ async fn only_the_reader_of_the_log_creates_the_first_administrator_and_only_onc
     node.restart();
     node.ready().await;
     administrator.call(SWITCH).await?.with_status(200)?;
-    reader.call(&create).await?.with_status(403)?;
+    for caller in [&reader, &http] {
+        // As install scripts do at each run.
+        assert_eq!(caller.call(&format!("{create}3")).await?.json()?["code"], 409);
+    }
+    http.token_of("nacos").await?;
     assert_eq!(node.log().matches("setup_secret=").count(), 1);
     Ok(())
 }

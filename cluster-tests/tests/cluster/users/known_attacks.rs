@@ -41,7 +41,7 @@ async fn no_known_trick_opens_a_call() -> Result<()> {
             WRITE,
             "GET /nacos/v1/auth/users",
             "GET /nacos/v1/auth/users/search?username=n",
-            "POST /nacos/v1/auth/users/admin",
+            "POST /nacos/v1/auth/users?username=new&password=chosen",
         ] {
             let (method, path) = request.split_once(' ').unwrap();
             let request = http

@@ -223,7 +223,10 @@ impl HttpApp {
             self.exec(),
             client_address::nearest_address(parts, &self.settings().trusted_proxies),
         );
-        let subject = params.map(|params| operation.subject.subject(params));
+        let subject = params.map(|params| match operation.subject.subject(params) {
+            Subject::FirstAdministrator if verb == Verb::Read => Subject::Public,
+            subject => subject,
+        });
         let is_about_users = subject.is_some_and(|subject| subject.is_for_administrators());
         let needs_login = self
             .users()

@@ -10,6 +10,7 @@ use rollcall_wire::api_version::Api::{V1, V2, V3};
 use serde_json::Value;
 
 use crate::http::app::HttpApp;
+use crate::http::auth::users::CREATE_OR_ASK;
 use crate::http::cluster::{
     actuator, connections, console_texts, core_ops, log_level, members, node_status, readiness,
 };
@@ -351,8 +352,8 @@ pub(crate) static PATHS: &[Route] = &[
     process!(V1, "/v1/auth/users/login",
         POST(LOG_IN PUBLIC) auth::login::LOG_IN,
         GET(LOG_IN PUBLIC) auth::login::LOG_IN),
-    process!(V1, "/v1/auth/admin", POST(OPERATE FIRST_ADMINISTRATOR) auth::users::CREATE_FIRST),
-    process!(V1, "/v1/auth/users/admin", POST(OPERATE FIRST_ADMINISTRATOR) auth::users::CREATE_FIRST),
+    process!(V1, "/v1/auth/admin", POST(CREATE_OR_ASK FIRST_ADMINISTRATOR) auth::users::CREATE_FIRST),
+    process!(V1, "/v1/auth/users/admin", POST(CREATE_OR_ASK FIRST_ADMINISTRATOR) auth::users::CREATE_FIRST),
     process!(V1, "/v1/auth",
         GET(READ USERS) auth::users::LIST,
         POST(OPERATE USERS) auth::users::ADD,
@@ -376,7 +377,7 @@ pub(crate) static PATHS: &[Route] = &[
     process!(V3, "/v3/auth/user/login",
         POST(LOG_IN PUBLIC) auth::login::LOG_IN,
         GET(LOG_IN PUBLIC) auth::login::LOG_IN),
-    process!(V3, "/v3/auth/user/admin", POST(OPERATE FIRST_ADMINISTRATOR) auth::users::CREATE_FIRST),
+    process!(V3, "/v3/auth/user/admin", POST(CREATE_OR_ASK FIRST_ADMINISTRATOR) auth::users::CREATE_FIRST),
     process!(V3, "/v3/auth/user",
         POST(OPERATE USERS) auth::users::ADD,
         PUT(WRITE PASSWORD) auth::users::SET_PASSWORD,

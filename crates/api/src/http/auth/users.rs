@@ -4,8 +4,10 @@ use std::collections::BTreeSet;
 
 use rollcall_api_types::ColdSort;
 use rollcall_app::auth::first_administrator::FIRST_ADMINISTRATOR;
-use rollcall_consensus::parts::users::User;
+use rollcall_consensus::parts::users::{Key, User};
 use rollcall_domain::users::rules::UserError;
+use rollcall_node::Verb;
+use rollcall_node::rights::Access;
 use rollcall_wire::api_version::Api;
 use serde_json::json;
 
@@ -14,6 +16,7 @@ use crate::http::app::HttpApp;
 use crate::http::handler::handlers;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
+use crate::http::request::verb_and_subject::VerbRule;
 use crate::status_codes::HttpFailure;
 
 handlers! {
@@ -24,6 +27,16 @@ handlers! {
     SET_PASSWORD: waits set_password -> Data, "Sets a password", required "username newPassword";
     REMOVE: waits remove -> Data, "Removes a user", required "username";
 }
+
+/// Install scripts ask for the first administrator without credentials. Once there is one, that only reads what the state of
+/// the server tells everybody.
+pub(crate) const CREATE_OR_ASK: VerbRule = VerbRule::Depends {
+    verbs: &[Verb::Operate, Verb::Read],
+    choose: |app, _| match app.users().directory().has_administrator() {
+        true => Verb::Read,
+        false => Verb::Operate,
+    },
+};
 
 /// GET: a page of the users. The field `password` is always empty.
 ///
@@ -79,7 +92,11 @@ async fn add(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 async fn create_first(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let given = params.exact("password").filter(|password| !password.is_empty());
     let text = "have admin user cannot use it";
-    match (app.users().create_first_administrator(given).await, params.api()) {
+    let created = match params.sender().access {
+        Access::Write => app.users().create_first_administrator(given).await,
+        Access::Read => Err(UserError::Exists(Key::User(FIRST_ADMINISTRATOR.into()))),
+    };
+    match (created, params.api()) {
         (Err(UserError::Exists(_)), Api::V3) => Ok(Reply::core_failure(409, &format!("{text}."))),
         (Err(UserError::Exists(_)), _) => {
             Ok(Reply::bare(&json!({"code": 409, "message": null, "data": text})))

@@ -87,6 +87,8 @@ fn allowed(method: &str, path: &str, operates: bool) -> Option<&'static str> {
     let is_open = ends(&OPEN) || (ends(&OPEN_BEFORE_V3) && !path.contains("/v3/"));
     Some(match reads {
         _ if path.ends_with("/login") || (reads && is_open) => return None,
+        // There is an administrator, and these only say so.
+        _ if path.contains("/auth") && path.ends_with("/admin") => return None,
         _ if is_about_users(path) => "admin",
         // The body names the namespaces, and each configuration in it is checked by itself.
         _ if path == "/rollcall/configurations/import" => "other writer operator admin",
