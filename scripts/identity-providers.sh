@@ -2,6 +2,7 @@
 # Provides a server for the tests of logins, and prints its path.
 #
 #   scripts/identity-providers.sh slapd      the directory with Debian's OpenLDAP programs
+#   scripts/identity-providers.sh samba      a program that runs its arguments where Debian's Samba is installed; needs root
 #   scripts/identity-providers.sh oidc       cluster-tests/oidc-provider/provider.js with its packages, for Node
 #   scripts/identity-providers.sh keycloak   the directory of Keycloak, from Maven
 # shellcheck source=scripts/lib.sh
@@ -17,6 +18,21 @@ oidc() {
   fi
   cmp -s "$sources/provider.js" "$dir/provider.js" || cp "$sources/provider.js" "$dir"
   printf '%s\n' "$dir/provider.js"
+}
+
+# Samba finds its modules only below /usr, so its files are laid over that directory in a mount namespace.
+samba() {
+  local dir
+  dir=$(unpacked_programs samba "samba samba-ad-provision samba-dsdb-modules samba-vfs-modules")
+  if [ ! -x "$dir/with-samba" ]; then
+    cat >"$dir/with-samba" <<'END'
+#!/bin/sh
+exec unshare --mount sh -c 'mount -t overlay -o "lowerdir=$0:/usr" samba /usr && PATH=/usr/sbin:$PATH exec "$@"' \
+  "${0%/*}/../root/usr" "$@"
+END
+    chmod +x "$dir/with-samba"
+  fi
+  printf '%s\n' "$dir/with-samba"
 }
 
 keycloak() {
@@ -37,9 +53,10 @@ mkdir -p "$cache"
 exec 8>"$cache/identity-providers.lock"
 flock 8
 case ${1:-} in
-  slapd) unpacked_programs slapd "slapd ldap-utils" sbin/slapd bin/ldapmodify bin/ldapwhoami ;;
+  slapd) unpacked_programs slapd "slapd ldap-utils" sbin/slapd bin/ldapmodify bin/ldapsearch bin/ldapwhoami ;;
+  samba) samba ;;
   oidc) oidc ;;
   keycloak) keycloak ;;
   -h | --help) print_help ;;
-  *) die "want slapd, oidc or keycloak" ;;
+  *) die "want slapd, samba, oidc or keycloak" ;;
 esac

@@ -98,6 +98,12 @@ tier_interop() {
   with_program
   all_tests --test native -- dns:: logins:: rollouts::python:: webhooks::events:: cli::free_ports::
   ignored_tests --test native -- rollouts::python::
+  if unshare --mount true 2>/dev/null; then
+    scripts/identity-providers.sh samba >/dev/null
+    ignored_tests --test native -- logins::active_directory::
+  else
+    echo "skipped: Samba needs root and a mount namespace"
+  fi
   RUST_TEST_THREADS=$(nproc) all_tests --test clients -- --include-ignored
   scripts/monitoring.sh "$ROLLCALL_BIN"
   scripts/api-schema.sh "$ROLLCALL_BIN"
@@ -124,7 +130,7 @@ tier_upgrade() {
   export CLUSTER_TESTS_FORMER_PROGRAM CLUSTER_TESTS_PREVIOUS_PROGRAM CLUSTER_TESTS_LAST_PROGRAM
   with_program
   RUST_TEST_THREADS=$(nproc) ignored_tests --test cluster --test native -- \
-    rolling_upgrade:: naming::members:: webhooks::previous_release:: bridge::preflight::
+    rolling_upgrade:: naming::members:: webhooks::previous_release:: logins::previous_release:: bridge::preflight::
   # Members of this version and of a test-only next one replace each other, forwards and back.
   cargo test --locked -p rollcall-distro --features next-format --test replication --test formats
 }

@@ -23,7 +23,11 @@ pub const BIND_DN: &str = "cn=rollcall,dc=example,dc=org";
 /// Its password.
 pub const BIND_PASSWORD: &str = "password-for-searches";
 
-async fn output_of(command: Command) -> Result<String> {
+/// Runs a tool, and returns its output.
+///
+/// # Errors
+/// It fails.
+pub async fn output_of(command: Command) -> Result<String> {
     let output = binary::output(command).await?;
     ensure!(
         output.status.success(),

@@ -5,6 +5,8 @@
 //! `member_answers.rs`. Releases ask each other: add only optional fields to a released question or answer, or give it a
 //! new name.
 
+use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::time::Duration;
 
 use base64::Engine;
@@ -57,11 +59,19 @@ enum OnBehalfOf {
     User(SmolStr),
     Machine(SmolStr, u64),
     Nobody,
+    /// A bearer token whose roles are not those of its user. Members of 0.2.0 cannot read this, and count as missing.
+    Roles(BTreeSet<SmolStr>),
 }
 
 impl OnBehalfOf {
-    fn of(sender: &Sender) -> Self {
+    fn of(app: &Application, sender: &Sender) -> Self {
+        let stored = |name| app.users().directory().accounts.users.get(name).cloned();
         match (&sender.scope, &sender.identity) {
+            (Scope::Of(account), Identity::User(name, Session::Bearer { .. }))
+                if stored(name).is_none_or(|user| user.roles != account.roles) =>
+            {
+                OnBehalfOf::Roles(account.roles.clone())
+            }
             (Scope::Everything, _) => OnBehalfOf::Everybody,
             (Scope::Of(_), Identity::User(name, _)) => OnBehalfOf::User(name.clone()),
             (Scope::Of(_), Identity::Machine(name, created)) => OnBehalfOf::Machine(name.clone(), *created),
@@ -74,6 +84,11 @@ impl OnBehalfOf {
         let identity = match self {
             OnBehalfOf::Everybody => return Some(Scope::Everything),
             OnBehalfOf::Nobody => return Some(Scope::Nothing),
+            OnBehalfOf::Roles(roles) => {
+                let account = app.users().directory().accounts.with_roles(roles);
+                let is_known = app.executor().node().rights().has_accounts();
+                return is_known.then(|| Scope::Of(Arc::new(account)));
+            }
             OnBehalfOf::User(name) => Identity::User(name, Session::Certificate), // No revocation concerns this kind.
             OnBehalfOf::Machine(name, created) => Identity::Machine(name, created),
         };
@@ -84,7 +99,7 @@ impl OnBehalfOf {
 
 /// Asks all members, this node too.
 pub async fn ask_all<Q: Question>(app: &Application, sender: &Sender, question: Q) -> Answers<Q::Answer> {
-    let query = query(sender, &question);
+    let query = query(app, sender, &question);
     let (own, mut all) = join(
         question.answer(app, sender.scope.clone()),
         send_to_others(app, &query),
@@ -97,7 +112,7 @@ pub async fn ask_all<Q: Question>(app: &Application, sender: &Sender, question: 
 
 /// Asks all other members.
 pub async fn ask_others<Q: Question>(app: &Application, sender: &Sender, question: Q) -> Answers<Q::Answer> {
-    send_to_others(app, &query(sender, &question)).await
+    send_to_others(app, &query(app, sender, &question)).await
 }
 
 /// Asks the member with the advertised `address`, which may be this node.
@@ -112,7 +127,10 @@ pub async fn ask_one<Q: Question>(
 ) -> Result<Q::Answer, MissingMember> {
     match members(app).into_iter().find(|member| member.address == address) {
         Some(member) if member.is_self => Ok(question.answer(app, sender.scope.clone()).await),
-        Some(member) => decode(address, &send(app, &member, &query(sender, &question)).await?),
+        Some(member) => decode(
+            address,
+            &send(app, &member, &query(app, sender, &question)).await?,
+        ),
         None => Err(missing(address, MissingReason::Silent)),
     }
 }
@@ -131,8 +149,8 @@ pub(crate) fn answer<Q: Question>(app: Application, argument: String) -> BoxFutu
     })
 }
 
-fn query<Q: Question>(sender: &Sender, question: &Q) -> String {
-    let json = serde_json::to_vec(&(OnBehalfOf::of(sender), question)).unwrap_or_default();
+fn query<Q: Question>(app: &Application, sender: &Sender, question: &Q) -> String {
+    let json = serde_json::to_vec(&(OnBehalfOf::of(app, sender), question)).unwrap_or_default();
     format!("{}={}", Q::NAME, URL_SAFE_NO_PAD.encode(json))
 }
 

@@ -361,6 +361,12 @@ impl Store {
         self.0.running.get()?.as_ref()?.group.levels().into_values().min()
     }
 
+    /// True when all members can apply this command.
+    pub fn all_know(&self, command: &Command) -> bool {
+        let running = self.0.running.get().and_then(Option::as_ref);
+        running.is_some_and(|running| running.group.check_level(command.level()).is_ok())
+    }
+
     /// The state of the store, for operators.
     pub fn status(&self) -> Status {
         match self.0.running.get() {

@@ -7,4 +7,4 @@ pub mod oidc;
 mod outcome;
 pub mod start_check;
 
-pub use self::outcome::{Profile, ProviderError, Trace};
+pub use self::outcome::{GroupNeed, Profile, ProviderError, Trace};

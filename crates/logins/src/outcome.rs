@@ -13,12 +13,25 @@ use rollcall_platform::printable::Printable;
 pub struct Profile {
     /// The name.
     pub name: String,
-    /// For OIDC, issuer and `sub` with a blank between them. Empty for LDAP, where the name identifies a user.
+    /// For LDAP, all names of the entry that no other entry has.
+    pub aliases: Vec<String>,
+    /// What outlasts a new name: where the id is from, a blank, and the id. Empty if a directory shows no id.
     pub subject: String,
+    /// The subject under which 0.2.0 has stored this user, if that is another one.
+    pub former_subject: Option<String>,
     /// The groups.
     pub groups: BTreeSet<String>,
     /// For OIDC, when the token was issued, in seconds since 1970.
     pub issued: u64,
+}
+
+/// What a login does when the groups of its user cannot be read.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum GroupNeed {
+    /// It fails, because some group gives a role.
+    Required,
+    /// It goes on without groups.
+    Optional,
 }
 
 /// Why there is no profile. No text has a secret.
@@ -47,10 +60,12 @@ pub(crate) fn unavailable(reason: impl Display) -> ProviderError {
 pub(crate) fn check_count(groups: &BTreeSet<String>) -> Result<(), ProviderError> {
     match groups.len() {
         ..=MAX_GROUPS => Ok(()),
-        _ => Err(unavailable(format_args!(
-            "the user has more than {MAX_GROUPS} groups"
-        ))),
+        _ => Err(too_many_groups()),
     }
+}
+
+pub(crate) fn too_many_groups() -> ProviderError {
+    unavailable(format_args!("the user has more than {MAX_GROUPS} groups"))
 }
 
 /// The steps of a login at one server.

@@ -3,6 +3,7 @@
 pub mod address_server;
 pub mod ask_members;
 pub mod compare_members;
+pub mod connect;
 mod error;
 pub mod http_client;
 pub mod nacos;

@@ -30,6 +30,7 @@ use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
 use url::{Host, Position, Url};
 
+use crate::connect::first_responding;
 use crate::http_client::UNTRUSTED;
 use crate::trusted_authorities::TrustedAuthorities;
 
@@ -179,7 +180,7 @@ impl WebhookClient {
     async fn send(&self, url: &Url, request: Builder, body: String) -> Result<Reply, DeliveryError> {
         let (addresses, proxy) = self.route(url).await?;
         let Some(Proxy(proxy)) = proxy else {
-            let stream = self.connect(&addresses, url).await?;
+            let stream = Self::connect(&addresses, url).await?;
             return match url.scheme() {
                 "https" => self.exchange_with_tls(stream, url, request, body).await,
                 _ => exchange(stream, request, body, self.max_body).await,
@@ -187,7 +188,7 @@ impl WebhookClient {
         };
         let of_proxy = |error| DeliveryError::Proxy(Box::new(error));
         let addresses = self.look_up(proxy).await.map_err(of_proxy)?;
-        let stream = self.connect(&addresses, proxy).await.map_err(of_proxy)?;
+        let stream = Self::connect(&addresses, proxy).await.map_err(of_proxy)?;
         if url.scheme() == "https" {
             let stream = tunnel(stream, proxy, url).await.map_err(of_proxy)?;
             return self.exchange_with_tls(stream, url, request, body).await;
@@ -250,24 +251,12 @@ impl WebhookClient {
     }
 
     /// Connects to the first address that responds.
-    async fn connect(&self, addresses: &[IpAddr], url: &Url) -> Result<TcpStream, DeliveryError> {
+    async fn connect(addresses: &[IpAddr], url: &Url) -> Result<TcpStream, DeliveryError> {
         let port = url.port_or_known_default().unwrap_or_default();
-        // An address that is silent must leave time for the next ones.
-        let each = duration(self.settings.timeout) / addresses.len().clamp(1, 5) as u32;
-        let mut failure = io::Error::from(io::ErrorKind::AddrNotAvailable);
-        for ip in addresses {
-            match timeout(each, TcpStream::connect(SocketAddr::new(*ip, port))).await {
-                Ok(Ok(stream)) => {
-                    return stream
-                        .set_nodelay(true)
-                        .map(|()| stream)
-                        .map_err(DeliveryError::Connect);
-                }
-                Ok(Err(error)) => failure = error,
-                Err(_) => failure = io::ErrorKind::TimedOut.into(),
-            }
-        }
-        Err(DeliveryError::Connect(failure))
+        let addresses = addresses.iter().map(|ip| SocketAddr::new(*ip, port));
+        first_responding(addresses.collect())
+            .await
+            .map_err(DeliveryError::Connect)
     }
 
     async fn exchange_with_tls(

@@ -63,6 +63,9 @@ pub async fn run(mut config: Config, log: Log) -> Result<(), StartError> {
     for note in &config.notes {
         info!("{note}");
     }
+    for warning in &config.warnings {
+        warn!("{warning}");
+    }
     // Do everything that can fail first.
     let mut signals = Signals::listen().map_err(StartError::Signals)?;
     let takes_free_ports = config.port == 0 || config.dns.as_ref().is_some_and(|dns| dns.address.port() == 0);

@@ -14,7 +14,7 @@ use crate::data_dir_names::FileNames;
 use crate::draft::Draft;
 use crate::error::{ConfigError, ValueError};
 use crate::features::{AuditPlace, UserSettings};
-use crate::providers::{self, LdapSettings, OidcSettings};
+use crate::providers::{self, LdapSettings, MEMBER_FILTER, OidcCredentials, OidcSettings};
 use crate::tls::File;
 use crate::{cluster_secret, values};
 
@@ -79,6 +79,26 @@ fn closed_paths(draft: &Draft) -> Vec<&'static str> {
         .collect()
 }
 
+/// Warns when settings that may be those of Nacos 3 leave open what it closes by default. Nacos 2 has the same settings and
+/// leaves all open, so they cannot switch the logins on.
+pub(super) fn lost_logins(draft: &Draft) -> Option<String> {
+    let unset = [
+        ("NACOS_AUTH_CONSOLE_ENABLE", draft.auth_console_api),
+        ("NACOS_AUTH_ADMIN_ENABLE", draft.auth_admin_api),
+    ];
+    let unset: Vec<_> = unset
+        .into_iter()
+        .filter_map(|(variable, value)| value.is_none().then_some(variable))
+        .collect();
+    (draft.has_nacos_token_key && draft.auth != Some(Login::On) && !unset.is_empty()).then(|| {
+        format!(
+            "with these settings Nacos 3 asks for a login at its console and its admin API, but this node does so only if \
+             told. Set {} to true to keep the login, or to false to end this warning",
+            unset.join(" and ")
+        )
+    })
+}
+
 /// Where the token of operators is. Where anybody must log in, operators on this machine need the token too.
 pub(super) fn operator_token(draft: &Draft, bound: SocketAddr, data_dir: Option<&Path>) -> TokenPlace {
     let has_login = draft.auth == Some(Login::On) || !closed_paths(draft).is_empty();
@@ -134,10 +154,11 @@ fn ldap(draft: &Draft) -> Result<Option<LdapSettings>, ConfigError> {
     let Some(urls) = draft.ldap_urls.clone() else {
         return unused(draft, "ldap_", "ldap_urls");
     };
-    let base_dn = draft
-        .ldap_base_dn
-        .clone()
-        .ok_or_else(|| draft.error("ldap_urls", "needs ldap_base_dn"))?;
+    let base_dn = draft.ldap_base_dn.clone().ok_or_else(|| {
+        let rule = "needs ldap_base_dn, and for most servers an account for searches in ldap_bind_dn and \
+                        ldap_bind_password. In the settings of Nacos, these are basedc, userDn and password";
+        draft.error("ldap_urls", rule)
+    })?;
     let password = or_file(
         draft,
         "ldap_bind_password",
@@ -149,10 +170,7 @@ fn ldap(draft: &Draft) -> Result<Option<LdapSettings>, ConfigError> {
         (None, Some(_)) => return unused(draft, "ldap_bind_", "ldap_bind_dn"),
         (dn, password) => dn.zip(password),
     };
-    let group_filter = draft
-        .ldap_group_filter
-        .as_deref()
-        .unwrap_or("(|(member={dn})(uniqueMember={dn}))");
+    let group_filter = draft.ldap_group_filter.as_deref().unwrap_or(MEMBER_FILTER);
     let key = "ldap_authority";
     Ok(Some(LdapSettings {
         urls,
@@ -160,6 +178,7 @@ fn ldap(draft: &Draft) -> Result<Option<LdapSettings>, ConfigError> {
         authority: draft.ldap_authority.clone().map(|path| File { key, path }),
         bind,
         user_attribute: draft.ldap_user_attribute.as_deref().unwrap_or("uid").into(),
+        id_attribute: draft.ldap_id_attribute.clone(),
         user_filter: draft.ldap_user_filter.clone().filter(|filter| filter != "none"),
         group_base_dn: draft.ldap_group_base_dn.as_ref().unwrap_or(&base_dn).clone(),
         base_dn,
@@ -181,22 +200,27 @@ fn oidc(draft: &Draft) -> Result<Option<OidcSettings>, ConfigError> {
     let further = scope
         .split([' ', ','])
         .filter(|scope| !["", "openid"].contains(scope));
+    let secret = |key, value| or_file(draft, key, value, providers::secret);
+    let client = OidcCredentials {
+        id: client_id.clone(),
+        secret: secret("oidc_client_secret", &draft.oidc_client_secret)?,
+    };
+    let device_client = match (
+        draft.oidc_device_client_id.clone(),
+        secret("oidc_device_client_secret", &draft.oidc_device_client_secret)?,
+    ) {
+        (Some(id), secret) => OidcCredentials { id, secret },
+        (None, Some(_)) => return unused(draft, "oidc_device_", "oidc_device_client_id"),
+        (None, None) => client.clone(),
+    };
     let key = "oidc_authority";
     Ok(Some(OidcSettings {
         issuer,
-        client_secret: or_file(
-            draft,
-            "oidc_client_secret",
-            &draft.oidc_client_secret,
-            providers::secret,
-        )?,
+        client,
+        device_client,
         redirect_url: draft.oidc_redirect_url.clone(),
         scope: further.fold("openid".into(), |all, scope| all + " " + scope),
-        audiences: draft
-            .oidc_audiences
-            .clone()
-            .unwrap_or_else(|| vec![client_id.clone()]),
-        client_id,
+        audiences: draft.oidc_audiences.clone().unwrap_or_else(|| vec![client_id]),
         username_claim: draft
             .oidc_username_claim
             .as_deref()

@@ -106,6 +106,8 @@ pub struct Config {
     pub given: Vec<Setting>,
     /// What the log has to say about the settings.
     pub notes: Vec<String>,
+    /// Settings that are valid, but may leave more open than their author expects.
+    pub warnings: Vec<String>,
 }
 
 /// The port for consoles.

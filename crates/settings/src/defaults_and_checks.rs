@@ -76,7 +76,6 @@ pub fn config(draft: Draft) -> Result<Config, ConfigError> {
     };
     let node = node(&draft, &rules.advertise, &members)?;
     let known = (source == MemberSource::Fixed).then_some(members.as_slice());
-    let peer_addresses = peer_addresses(&draft, known)?;
     let (bound, dir) = (SocketAddr::new(bind, port), data_dir.as_deref());
     Ok(Config {
         bind,
@@ -88,7 +87,7 @@ pub fn config(draft: Draft) -> Result<Config, ConfigError> {
         has_web_console: draft.console.unwrap_or(true),
         dns: DnsSettings::read(&draft, bound, ports)?,
         udp_port: draft.udp_port.unwrap_or(0),
-        peer_addresses,
+        peer_addresses: peer_addresses(&draft, known)?,
         member_source: source,
         member_rules: rules,
         second_cluster_secret: cluster_secret::read_second(&draft, bind, &cluster_secret)?,
@@ -119,6 +118,7 @@ pub fn config(draft: Draft) -> Result<Config, ConfigError> {
         node,
         given: draft.given.iter().map(Setting::without_secret).collect(),
         notes: Vec::new(),
+        warnings: auth::lost_logins(&draft).into_iter().collect(),
     })
 }
 

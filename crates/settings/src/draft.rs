@@ -34,6 +34,8 @@ macro_rules! draft {
             $(pub $field: Option<$kind>,)*
             /// `cluster_secret` comes from the settings of a Nacos server.
             pub has_nacos_secret: bool,
+            /// The settings of a Nacos server have a key for tokens, without which Nacos 3 does not start.
+            pub has_nacos_token_key: bool,
             /// Values of the table of limits.
             pub limits: Vec<(Limit, usize)>,
             /// The text and the source of each given key.
@@ -101,6 +103,7 @@ draft! {
     ldap_bind_password_file: String,
     ldap_base_dn: String,
     ldap_user_attribute: String,
+    ldap_id_attribute: String,
     ldap_user_filter: String,
     ldap_group_base_dn: String,
     ldap_group_filter: String,
@@ -110,6 +113,9 @@ draft! {
     oidc_client_id: String,
     oidc_client_secret: Secret,
     oidc_client_secret_file: String,
+    oidc_device_client_id: String,
+    oidc_device_client_secret: Secret,
+    oidc_device_client_secret_file: String,
     oidc_redirect_url: String,
     oidc_scope: String,
     oidc_audiences: Vec<String>,

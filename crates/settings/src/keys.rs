@@ -235,6 +235,7 @@ keys! {
     ldap_bind_password_file, "path", "none", "file with `ldap_bind_password`", filled;
     ldap_base_dn, "DN", "none", "entry below which the users are", filled;
     ldap_user_attribute, "text", "uid", "attribute with the name of a user", providers::attribute;
+    ldap_id_attribute, "text", "the id of the entry", "attribute that tells a user from a later one with the same name", providers::attribute;
     ldap_user_filter, "filter", "none", "further condition for users, such as `(objectClass=person)`", filled;
     ldap_group_base_dn, "DN", "as ldap_base_dn", "entry below which groups are searched", filled;
     ldap_group_filter, "filter", "{dn} in member or uniqueMember",
@@ -245,10 +246,13 @@ keys! {
     oidc_client_id, "text", "none", "client id of this cluster at the provider", filled;
     oidc_client_secret, "text", "none", "secret of that client, unless it is a public one", providers::secret;
     oidc_client_secret_file, "path", "none", "file with `oidc_client_secret`", filled;
+    oidc_device_client_id, "text", "as oidc_client_id", "client id for `rollcall login --oidc`. If it is set, `oidc_client_secret` is not sent", filled;
+    oidc_device_client_secret, "text", "none", "secret of that client, unless it is a public one", providers::secret;
+    oidc_device_client_secret_file, "path", "none", "file with `oidc_device_client_secret`", filled;
     oidc_redirect_url, "URL", "as in Nacos", "URL of the console, to which the provider sends browsers back", providers::web_url;
     oidc_scope, "text", "openid profile email", "scopes that a login asks for", filled;
     oidc_audiences, "list", "as oidc_client_id", "a bearer token must have one of these in `aud`", any_list;
-    oidc_username_claim, "text", "preferred_username", "claim with the name of a user; else `sub` counts", filled;
+    oidc_username_claim, "text", "preferred_username", "claim with the name of a user; else `email` counts, or `sub`", filled;
     oidc_groups_claims, "list", "groups", "claims such as `realm_access.roles`; the first with any groups counts", any_list;
     oidc_admin_group, "text", "none", "group of the provider whose members have `ROLE_ADMIN`", filled;
     oidc_keys_life, "time", "1h", "time after which the keys of the provider are fetched again", positive_time;

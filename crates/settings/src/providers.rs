@@ -12,6 +12,8 @@ use crate::webhooks::{Proxy, within};
 
 /// The path of the redirect URL in Nacos, below the context path.
 pub const OIDC_CALLBACK: &str = "/v1/auth/oidc/callback";
+/// The default of `ldap_group_filter`.
+pub const MEMBER_FILTER: &str = "(|(member={dn})(uniqueMember={dn}))";
 /// A scheme, the longest host name and a port, in bytes.
 const LONGEST_ORIGIN: usize = 267;
 
@@ -30,6 +32,8 @@ pub struct LdapSettings {
     pub base_dn: String,
     /// The attribute with the name of a user.
     pub user_attribute: String,
+    /// The attribute that tells users apart; `None`: the id that the server gives to each entry.
+    pub id_attribute: Option<String>,
     /// A further condition for users.
     pub user_filter: Option<String>,
     /// Where groups are.
@@ -42,15 +46,24 @@ pub struct LdapSettings {
     pub timeout: Duration,
 }
 
+/// A client at a provider of OpenID Connect.
+#[derive(Clone, Debug)]
+pub struct OidcCredentials {
+    /// Its id.
+    pub id: String,
+    /// `None` for a public client.
+    pub secret: Option<Secret>,
+}
+
 /// How a node asks a provider of OpenID Connect. Each field is the setting `oidc_` with its name.
 #[derive(Clone, Debug)]
 pub struct OidcSettings {
     /// The URL of the provider.
     pub issuer: String,
-    /// The id of this cluster there.
-    pub client_id: String,
-    /// `None` for a public client.
-    pub client_secret: Option<Secret>,
+    /// The client of this cluster there.
+    pub client: OidcCredentials,
+    /// The client for the device flow; by default the same.
+    pub device_client: OidcCredentials,
     /// The console as browsers reach it; `None`: [`OIDC_CALLBACK`] at the origin of the page that begins a login.
     pub redirect_url: Option<String>,
     /// The scopes, with blanks between them.
@@ -110,7 +123,7 @@ pub fn callback_url(origin: &str, context_path: &str) -> Option<String> {
         .map(|_| format!("{origin}{context_path}{OIDC_CALLBACK}"))
 }
 
-/// Reads `ldap_user_attribute`.
+/// Reads `ldap_user_attribute` and `ldap_id_attribute`.
 pub(crate) fn attribute(text: &str) -> Result<String, ValueError> {
     match text.starts_with(char::is_alphabetic) && text.chars().all(|c| c.is_ascii_alphanumeric() || c == '-')
     {

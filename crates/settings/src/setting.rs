@@ -29,6 +29,7 @@ pub(super) const SECRETS: &[&str] = &[
     "admin_password",
     "ldap_bind_password",
     "oidc_client_secret",
+    "oidc_device_client_secret",
     "oidc_proxy",
     "token_keys",
     "webhook_proxy",

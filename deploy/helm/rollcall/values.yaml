@@ -31,7 +31,8 @@ existingSecret: ""
 # [old, new], [new, old] and [new].
 clusterSecretKeys: [cluster-secret]
 # Settings that `existingSecret` has under their own names, such as `webhook_proxy`. The chart refuses `admin_password`,
-# `token_keys`, `ldap_bind_password` and `oidc_client_secret` in `settings`, because a ConfigMap would show them.
+# `token_keys`, `ldap_bind_password`, `oidc_client_secret` and `oidc_device_client_secret` in `settings`, because a
+# ConfigMap would show them.
 secretSettings: []
 
 # Further variables of the nodes, as `env` and `envFrom` of a container. Variables take precedence over `settings`.

@@ -192,7 +192,7 @@ async fn a_user_is_a_subject_and_not_a_name() -> Result<()> {
 }
 
 #[tokio::test]
-async fn groups_come_from_the_newest_token_or_from_userinfo_of_its_subject() -> Result<()> {
+async fn groups_that_a_token_lacks_come_from_userinfo_of_its_subject() -> Result<()> {
     let provider = FakeProvider::start().await?;
     let (cluster, _) = start(with_oidc(1, &provider.issuer)).await?;
     for (status, sub, wanted) in [(200, "2", 403), (200, "1", 200), (500, "1", 503), (401, "1", 403)] {
@@ -201,10 +201,7 @@ async fn groups_come_from_the_newest_token_or_from_userinfo_of_its_subject() -> 
             .await?
             .with_status(wanted)?;
     }
-    list(cluster.node(0), &provider.token(&json!({"iat": now() - 300}))?)
-        .await?
-        .with_status(403)
-        .map(drop)
+    Ok(())
 }
 
 #[tokio::test]

@@ -1,13 +1,12 @@
-//! The main path of LDAP, with a directory that has only `ann`. `ldap.rs` has the tests with OpenLDAP.
+//! A directory with the entries that a test sets. It takes each password that begins with `password-`.
+
+use std::sync::Arc;
 
 use anyhow::{Context, Result};
-use cluster_tests::Cluster;
-use cluster_tests::identity_providers::BIND_PASSWORD;
-use cluster_tests::users::password_of;
+use cluster_tests::identity_providers::BIND_DN;
+use parking_lot::Mutex;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
-
-use super::steps::{stands_for, start};
 
 // Tags of BER and of RFC 4511.
 const STRING: u8 = 0x04;
@@ -35,16 +34,89 @@ fn done(tag: u8, code: u8) -> Vec<u8> {
     ber(tag, &[&[ENUMERATED, 1, code], &string(""), &string("")])
 }
 
-fn ann() -> Vec<u8> {
-    let attribute = |name, value| ber(SEQUENCE, &[&string(name), &ber(SET, &[&string(value)])]);
-    let attributes = ber(
-        SEQUENCE,
-        &[&attribute("uid", "ann"), &attribute("memberOf", "cn=shop")],
-    );
-    ber(ENTRY, &[&string("uid=ann,dc=example,dc=org"), &attributes])
+type Attributes = Vec<(&'static str, &'static str)>;
+
+fn entry(values: &Attributes) -> Vec<u8> {
+    let attribute =
+        |(name, value): &(&str, &str)| ber(SEQUENCE, &[&string(name), &ber(SET, &[&string(value)])]);
+    let attributes: Vec<_> = values.iter().flat_map(attribute).collect();
+    let dn = format!("uid={},dc=example,dc=org", values[0].1);
+    ber(ENTRY, &[&string(&dn), &ber(SEQUENCE, &[&attributes])])
 }
 
-async fn serve(mut stream: TcpStream) -> Result<()> {
+#[derive(Default)]
+struct State {
+    entries: Vec<Attributes>,
+    /// The refused binds, as text.
+    refused: Vec<String>,
+}
+
+impl State {
+    fn respond(&mut self, operation: &[u8]) -> Option<Vec<Vec<u8>>> {
+        let text = String::from_utf8_lossy(operation).to_lowercase();
+        let is_asked = |(name, value): &(&str, &str)| {
+            *name == "uid"
+                && text.contains(&format!(
+                    "uid\x04{}{}",
+                    value.len() as u8 as char,
+                    value.to_lowercase()
+                ))
+        };
+        Some(match operation[0] {
+            BIND if text.contains("password-") => vec![done(BIND_DONE, SUCCESS)],
+            BIND => {
+                self.refused.push(text);
+                vec![done(BIND_DONE, INVALID_CREDENTIALS)]
+            }
+            SEARCH => {
+                let found = self.entries.iter().filter(|values| values.iter().any(is_asked));
+                found.map(entry).chain([done(SEARCH_DONE, SUCCESS)]).collect()
+            }
+            _ => return None,
+        })
+    }
+}
+
+pub(super) struct FakeDirectory {
+    pub(super) url: String,
+    state: Arc<Mutex<State>>,
+}
+
+impl FakeDirectory {
+    pub(super) async fn start() -> Result<Self> {
+        let listener = TcpListener::bind("127.0.0.1:0").await?;
+        let (url, state) = (
+            format!("ldap://{}", listener.local_addr()?),
+            Arc::<Mutex<State>>::default(),
+        );
+        let shared = state.clone();
+        tokio::spawn(async move {
+            while let Ok((stream, _)) = listener.accept().await {
+                tokio::spawn(serve(stream, shared.clone()));
+            }
+        });
+        Ok(FakeDirectory { url, state })
+    }
+
+    /// Replaces all entries. Each has `name:value` pairs with `|` between them, and begins with a `uid`.
+    pub(super) fn set(&self, entries: &[&'static str]) {
+        let pairs = |entry: &&'static str| entry.split('|').filter_map(|pair| pair.split_once(':')).collect();
+        self.state.lock().entries = entries.iter().map(pairs).collect();
+    }
+
+    /// The number of refused binds of a user, or of the account for searches.
+    pub(super) fn n_refused(&self, user: Option<&str>) -> usize {
+        let dn = user.map_or(BIND_DN.into(), |user| format!("uid={user},"));
+        self.state
+            .lock()
+            .refused
+            .iter()
+            .filter(|bind| bind.contains(&dn))
+            .count()
+    }
+}
+
+async fn serve(mut stream: TcpStream, state: Arc<Mutex<State>>) -> Result<()> {
     loop {
         stream.read_u8().await?;
         let length = match stream.read_u8().await? {
@@ -55,43 +127,9 @@ async fn serve(mut stream: TcpStream) -> Result<()> {
         let mut request = vec![0; length.into()];
         stream.read_exact(&mut request).await?;
         let (id, operation) = request.split_at_checked(3).context("no id")?;
-        let text = String::from_utf8_lossy(operation);
-        let has_password = text.ends_with(BIND_PASSWORD) || text.ends_with(&password_of("ann"));
-        let responses = match operation[0] {
-            BIND if has_password => vec![done(BIND_DONE, SUCCESS)],
-            BIND => vec![done(BIND_DONE, INVALID_CREDENTIALS)],
-            SEARCH if text.contains("\x04\x03ann") => vec![ann(), done(SEARCH_DONE, SUCCESS)],
-            SEARCH => vec![done(SEARCH_DONE, SUCCESS)],
-            _ => return Ok(()),
-        };
+        let responses = state.lock().respond(operation).context("the end")?;
         for response in responses {
             stream.write_all(&ber(SEQUENCE, &[id, &response])).await?;
         }
     }
-}
-
-#[tokio::test]
-async fn a_user_gets_the_role_of_a_group_and_a_wrong_password_gets_nothing() -> Result<()> {
-    let listener = TcpListener::bind("127.0.0.1:0").await?;
-    let nodes = Cluster::builder(1).with_ldap(&format!("ldap://{}", listener.local_addr()?));
-    tokio::spawn(async move {
-        while let Ok((stream, _)) = listener.accept().await {
-            tokio::spawn(serve(stream));
-        }
-    });
-    let (cluster, admin) = start(nodes).await?;
-    admin
-        .ok("rollcall groups add ldap cn=shop ROLE_VIEWER 2>&1")
-        .await?;
-    let node = cluster.node(0);
-    stands_for(node, &node.http().token_of("ann").await?, "LDAP_ann ROLE_VIEWER").await?;
-    node.http()
-        .log_in("ann", "another password")
-        .await?
-        .with_status(403)?;
-    node.http()
-        .log_in("bob", &password_of("ann"))
-        .await?
-        .with_status(403)?;
-    Ok(())
 }

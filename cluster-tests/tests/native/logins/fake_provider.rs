@@ -14,11 +14,15 @@ use rustls::ServerConfig;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use serde_json::{Value, json};
-use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncWrite, AsyncWriteExt, BufReader};
+use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufReader};
 use tokio::net::TcpListener;
 use tokio_rustls::TlsAcceptor;
 
 pub(super) const DISCOVERY: &str = "/.well-known/openid-configuration";
+
+pub(super) const DEVICE: &str = "/device_authorization";
+/// Stands for the token endpoint in requests with a device code.
+pub(super) const DEVICE_POLL: &str = "/device_token";
 
 pub(super) fn now() -> i64 {
     jiff::Timestamp::now().as_second()
@@ -65,7 +69,8 @@ impl Key {
 #[derive(Default)]
 struct State {
     responses: BTreeMap<String, (u16, String)>,
-    asked: Vec<String>,
+    /// The path of each request, and its other lines with the body.
+    asked: Vec<(String, String)>,
 }
 
 pub(super) struct FakeProvider {
@@ -96,7 +101,7 @@ impl FakeProvider {
         let scheme = if tls.is_some() { "https" } else { "http" };
         let issuer = format!("{scheme}://{}", listener.local_addr()?);
         let mut document = json!({"issuer": issuer, "jwks_uri": format!("{issuer}/keys")});
-        for name in ["authorization", "token", "userinfo"] {
+        for name in ["authorization", "token", "userinfo", "device_authorization"] {
             document[format!("{name}_endpoint")] = format!("{issuer}/{name}").into();
         }
         let provider = FakeProvider {
@@ -107,6 +112,11 @@ impl FakeProvider {
         provider.respond(DISCOVERY, 200, &document);
         provider.publish_key();
         provider.respond("/token", 400, &json!({"error": "invalid_grant"}));
+        // The form of Google.
+        let device =
+            json!({"device_code": "d", "user_code": "u", "verification_url": provider.issuer, "interval": 1});
+        provider.respond(DEVICE, 200, &device);
+        provider.respond(DEVICE_POLL, 428, &json!({"error": "authorization_pending"}));
         tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
                 let (tls, state) = (tls.clone(), state.clone());
@@ -141,8 +151,15 @@ impl FakeProvider {
             .lock()
             .asked
             .iter()
-            .filter(|asked| *asked == path)
+            .filter(|(asked, _)| asked == path)
             .count()
+    }
+
+    /// Headers and body of each request for a path since the last call.
+    pub(super) fn take_requests(&self, path: &str) -> Vec<String> {
+        let asked = &mut self.state.lock().asked;
+        let taken = asked.extract_if(.., |(asked, _)| asked == path);
+        taken.map(|(_, request)| request).collect()
     }
 
     /// Good claims of the administrator `ann`, with these changes. Null removes a claim.
@@ -170,8 +187,22 @@ impl FakeProvider {
 async fn serve(stream: impl AsyncRead + AsyncWrite + Unpin, state: Arc<Mutex<State>>) -> Result<()> {
     let (mut stream, mut line) = (BufReader::new(stream), String::new());
     stream.read_line(&mut line).await?;
-    let path = line.split(' ').nth(1).unwrap_or_default();
-    state.lock().asked.push(path.into());
+    let (mut rest, mut length) = (String::new(), 0);
+    while !rest.ends_with("\r\n\r\n") && stream.read_line(&mut rest).await? > 0 {
+        if let Some(digits) = rest
+            .lines()
+            .last()
+            .and_then(|last| last.strip_prefix("content-length: "))
+        {
+            length = digits.parse()?;
+        }
+    }
+    (&mut stream).take(length).read_to_string(&mut rest).await?;
+    let path = match rest.contains("device_code=") {
+        true => DEVICE_POLL,
+        false => line.split(' ').nth(1).unwrap_or_default(),
+    };
+    state.lock().asked.push((path.into(), rest));
     let (status, body) = state
         .lock()
         .responses

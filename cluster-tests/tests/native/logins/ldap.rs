@@ -6,7 +6,7 @@ use cluster_tests::users::password_of;
 use cluster_tests::{Cluster, Instance, Service};
 use serde_json::json;
 
-use super::steps::{check_fails, documented, shell_at, stands_for, start};
+use super::steps::{check_fails, documented, logs_in_as, shell_at, stands_for, start};
 use crate::api::Api;
 
 #[tokio::test]
@@ -252,4 +252,46 @@ async fn a_backup_has_the_groups_and_their_roles() -> Result<()> {
     other_admin
         .shows(&restore, &[&format!("{mapping} LDAP_ann")])
         .await
+}
+
+#[tokio::test]
+async fn a_new_entry_with_an_old_name_is_refused_until_the_name_is_made_the_id() -> Result<()> {
+    let slapd = Slapd::start("").await?;
+    let nodes = Cluster::builder(2).with_ldap(&slapd.url("ldap"));
+    let (cluster, admin) = start(nodes.node_flag(1, "--ldap-id-attribute", "uid")).await?;
+    logs_in_as(cluster.node(0), ("bob", &password_of("bob")), "LDAP_bob").await?;
+    admin.ok("rollcall roles add LDAP_bob ROLE_VIEWER").await?;
+    let again = user("bob", "").replace(&password_of("bob"), "new");
+    slapd
+        .change(&format!("dn: {}\nchangetype: delete\n\n{again}", user_dn("bob")))
+        .await?;
+    logs_in_as(cluster.node(0), ("bob", "new"), "").await?;
+    logs_in_as(cluster.node(1), ("bob", "new"), "LDAP_bob ROLE_VIEWER").await
+}
+
+#[tokio::test]
+async fn a_wrong_password_is_sent_once_until_the_policy_notes_a_new_one() -> Result<()> {
+    let slapd = Slapd::start(&user("carl", "uid: c2\nuid: c3")).await?;
+    let policy =
+        format!("dn: cn=policy,{BASE_DN}\nchangetype: modify\nadd: pwdMaxFailure\npwdMaxFailure: 3\n");
+    slapd.change(&policy).await?;
+    let (cluster, _) = start(Cluster::builder(1).with_ldap(&slapd.url("ldap"))).await?;
+    let dn = user_dn("carl");
+    for name in ["carl", "c2"] {
+        logs_in_as(cluster.node(0), (name, "early"), "").await?;
+    }
+    ensure!(
+        slapd
+            .process
+            .log()
+            .matches(&format!("BIND dn=\"{dn}\" method"))
+            .count()
+            == 1
+    );
+    slapd
+        .change(&format!(
+            "dn: {dn}\nchangetype: modify\nreplace: userPassword\nuserPassword: early\n"
+        ))
+        .await?;
+    logs_in_as(cluster.node(0), ("c3", "early"), "LDAP_c2").await
 }

@@ -170,7 +170,7 @@ async fn a_provider_with_a_private_ca_counts_only_with_that_ca_and_only_over_tls
 }
 
 #[tokio::test]
-async fn the_audit_log_has_each_user_and_each_change_of_groups_that_a_bearer_token_brings() -> Result<()> {
+async fn the_audit_log_has_each_user_and_each_token_with_other_roles() -> Result<()> {
     let provider = FakeProvider::start().await?;
     let (cluster, _) = start(with_oidc(1, &provider.issuer)).await?;
     let node = cluster.node(0);
@@ -189,13 +189,7 @@ async fn the_audit_log_has_each_user_and_each_change_of_groups_that_a_bearer_tok
             null,
             ["platform"]
         ],
-        [
-            "login with other groups",
-            "user OIDC_ann",
-            "",
-            ["platform"],
-            ["shop"]
-        ],
+        ["token with other groups", "user OIDC_ann", "", null, null],
     ]);
     try_eventually(PATIENCE, || async {
         let log = node
@@ -229,7 +223,7 @@ async fn commands_and_applications_log_in() -> Result<()> {
     admin
         .shows(
             &format!("rollcall login check --token-file <(echo {token})"),
-            &["client ok", "ROLE_VIEWER (group shop)"],
+            &["client ok", "device ok", "ROLE_VIEWER (group shop)"],
         )
         .await?;
     stands_for(node, &token, "OIDC_orders ROLE_VIEWER").await?;

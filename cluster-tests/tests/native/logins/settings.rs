@@ -55,7 +55,7 @@ async fn variables_of_the_image_count_and_their_secrets_are_hidden() -> Result<(
         .with("NACOS_AUTH_SYSTEM_TYPE", "ldap");
     for (variables, shown) in [
         (
-            "NACOS_CORE_AUTH_LDAP_USERDN=cn=a NACOS_CORE_AUTH_LDAP_PASSWORD=sesame \
+            "NACOS_CORE_AUTH_LDAP_BASEDC=dc=a NACOS_CORE_AUTH_LDAP_USERDN=cn=a NACOS_CORE_AUTH_LDAP_PASSWORD=sesame \
              NACOS_PLUGIN_AUTH_LDAP_FILTER_PREFIX=mail NACOS_CORE_AUTH_LDAP_TIMEOUT=1500",
             ["cn=a", "mail", "1500ms"],
         ),
@@ -90,6 +90,12 @@ async fn settings_that_cannot_work_are_refused_with_their_rule() -> Result<()> {
         (ldap("--ldap-group-filter '(cn=*)'"), "{dn} or {name}"),
         (ldap("--ldap-authority missing.pem"), "missing.pem"),
         (ldap("--oidc-client-id a"), "needs oidc_issuer"),
+        (
+            "NACOS_AUTH_SYSTEM_TYPE=ldap NACOS_CORE_AUTH_LDAP_USERDN=cn={0},dc=a NACOS_CORE_AUTH_LDAP_BASEDC= \
+             rollcall settings --nacos-home ."
+                .into(),
+            "basedc, userDn and password",
+        ),
         (nacos("STRICT_AUDIENCE_VALIDATION=false"), "always checked"),
         (nacos("TOKEN_VALIDATION_METHOD=introspection"), "want jwt"),
         (
@@ -98,6 +104,32 @@ async fn settings_that_cannot_work_are_refused_with_their_rule() -> Result<()> {
         ),
     ] {
         shell.fails(&line, 64, rule).await?;
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_usual_variables_of_nacos_3_cause_a_warning_until_somebody_decides() -> Result<()> {
+    let shell = Shell::new()?.with("MODE", "standalone");
+    for (variables, warns) in [
+        ("", false),
+        ("NACOS_AUTH_TOKEN=any", true),
+        (
+            "NACOS_AUTH_TOKEN=any NACOS_AUTH_ENABLE=false NACOS_AUTH_ADMIN_ENABLE=true",
+            true,
+        ),
+        ("NACOS_AUTH_TOKEN=any ROLLCALL_AUTH=on", false),
+        (
+            "NACOS_AUTH_TOKEN=any NACOS_AUTH_CONSOLE_ENABLE=false NACOS_AUTH_ADMIN_ENABLE=false",
+            false,
+        ),
+    ] {
+        let listed = shell
+            .ok(&format!("{variables} rollcall settings --nacos-home ."))
+            .await?;
+        let is_warning =
+            |line: &str| line.starts_with("# warning") && line.contains("NACOS_AUTH_CONSOLE_ENABLE");
+        ensure!(listed.lines().any(is_warning) == warns, "{variables}: {listed}");
     }
     Ok(())
 }

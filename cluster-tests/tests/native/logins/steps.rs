@@ -62,6 +62,16 @@ pub(super) async fn stands_for(node: &Node, token: &str, wanted: &str) -> Result
     .await
 }
 
+/// Logs in with a password, and checks the name and the roles. An empty text stands for a refusal.
+pub(super) async fn logs_in_as(node: &Node, (name, password): (&str, &str), wanted: &str) -> Result<()> {
+    let reply = node.http().log_in(name, password).await?;
+    if wanted.is_empty() {
+        return reply.with_status(403).map(drop).context(name.to_owned());
+    }
+    let issued = reply.json().context(name.to_owned())?;
+    stands_for(node, issued["accessToken"].as_str().context("no token")?, wanted).await
+}
+
 /// Checks that `rollcall login check` fails at this step, for this reason.
 pub(super) async fn check_fails(shell: &Shell, arguments: &str, step: &str, reason: &str) -> Result<()> {
     let printed = shell.run(&format!("rollcall login check {arguments}")).await?;

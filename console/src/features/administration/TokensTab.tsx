@@ -80,6 +80,7 @@ export function TokensTab() {
             secondary: true,
             cell: (token) => <Time value={token.createdAt} />,
           },
+          { header: t.madeBy, secondary: true, cell: (token) => <SafeText>{token.madeBy ?? ''}</SafeText> },
           { header: t.expires, width: 100, cell: expiry },
           {
             header: common.actions,

@@ -183,6 +183,9 @@ pub struct MachineToken {
     pub created_at: Time,
     /// When it ends; null for never.
     pub expires_at: Option<Time>,
+    /// The user who has made it, directly or through other tokens, if that is known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub made_by: Option<String>,
 }
 
 /// A new machine token.

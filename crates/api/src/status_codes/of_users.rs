@@ -38,7 +38,9 @@ impl From<UserError> for HttpFailure {
             UserError::Exists(_) | UserError::LastAdministrator | UserError::KeysAreSet => {
                 Self::text(StatusCode::CONFLICT, text).with(Code::CONFLICT)
             }
-            UserError::Missing(_) => Self::not_found(text).with(Code::NOT_FOUND),
+            UserError::Missing(_) | UserError::OtherSpelling(_) => {
+                Self::not_found(text).with(Code::NOT_FOUND)
+            }
             UserError::Random | UserError::Store(_) => Self::text(StatusCode::SERVICE_UNAVAILABLE, text),
         }
     }

@@ -112,6 +112,7 @@ impl Users {
             networks: texts(&machine.networks),
             created_at: Time(machine.created),
             expires_at: machine.expires.map(Time),
+            made_by: machine.maker.as_ref().map(SmolStr::to_string),
         });
         all.collect()
     }

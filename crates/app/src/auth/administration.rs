@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 use rollcall_consensus::parts::users::{Command, Edit, Grant, Key, Provider, Row, Secret, User};
 use rollcall_domain::configs::table::Table;
-use rollcall_domain::users::external::prefix;
+use rollcall_domain::users::external::{name_at, prefix};
 use rollcall_domain::users::rules::{self, UserError};
 use rollcall_domain::users::warning::Warning;
 use smol_str::SmolStr;
@@ -62,11 +62,23 @@ impl Users {
 
     /// Changes a user with one write.
     pub async fn change_user(&self, name: &str, change: UserChange) -> Result<WarnedChange, UserError> {
+        let locks = change.is_locked == Some(true);
+        if locks && change.hash.is_none() && change.roles.is_none() && self.may_come_later(name).await? {
+            let user = User {
+                is_locked: true,
+                ..self.new_user(name, None)
+            };
+            let changed = self.write(Command::Add(Row::User(user))).await?;
+            let warnings = [Warning::LockedInAdvance(name.into())]
+                .into_iter()
+                .chain(self.tokens_left_by(name));
+            return Ok((changed, warnings.collect()));
+        }
         let revocation = change.revokes().then(|| Edit::RevokeTokens {
             time: self.exec.now().wall.0,
             spared: None,
         });
-        let (of_roles, warnings) = match &change.roles {
+        let (of_roles, mut warnings) = match &change.roles {
             Some(roles) => self.edits_for_roles(name, roles).await?,
             None => Default::default(),
         };
@@ -76,7 +88,29 @@ impl Users {
             change.is_locked.map(Edit::Lock),
         ];
         let edits = edits.into_iter().flatten().chain(of_roles).collect();
+        warnings.extend(self.tokens_left_by(name).filter(|_| locks));
         Ok((self.write(Command::Edit(name.into(), edits)).await?, warnings))
+    }
+
+    /// True for a name that no user has, and that the first login at a provider could get.
+    async fn may_come_later(&self, name: &str) -> Result<bool, UserError> {
+        let of_ldap = self.settings.ldap.as_ref().and(name_at(Provider::Ldap, name));
+        let is_of_oidc = self.settings.oidc.is_some() && name.starts_with(prefix(Provider::Oidc));
+        if of_ldap.is_none() && !is_of_oidc {
+            return Ok(false);
+        }
+        let directory = self.latest_directory().await?;
+        match of_ldap.and_then(|name| directory.spellings(&name).next()) {
+            _ if directory.user(name).is_some() => Ok(false),
+            // A second user would leave the sessions of the first one working.
+            Some(user) => Err(UserError::OtherSpelling(user.name.clone())),
+            None => Ok(true),
+        }
+    }
+
+    /// Names the machine tokens that outlast a lock or a removal of this user.
+    pub fn tokens_left_by(&self, name: &str) -> Option<Warning> {
+        warnings::about_tokens_of(&self.directory(), name, self.exec.now().earliest())
     }
 
     /// The edits after which the user `name` has exactly these roles, and warnings about the new ones.

@@ -47,7 +47,7 @@ impl Users {
                     limits.check(Limit::Roles, user.roles.len() + n_new)?;
                 }
             }
-            Command::Link(user, _) => {
+            Command::Link(user, _) | Command::Bind { user, .. } => {
                 rules::row(&Row::External(user.clone()), limits)?;
                 if directory.external(&user.name).is_none() {
                     limits.check(Limit::Accounts, directory.rows.len() + 2)?;

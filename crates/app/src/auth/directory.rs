@@ -10,8 +10,10 @@ use rollcall_consensus::parts::users::{
     ADMINISTRATOR, ExternalUser, Grant, GroupRole, Key, Machine, Provider, Row, Secret, User,
 };
 use rollcall_core::Millis;
+use rollcall_domain::users::external::compared_group;
 use rollcall_domain::users::jwt::{TokenKey, Tokens};
-use rollcall_domain::users::rules::rank_of;
+use rollcall_domain::users::rules::RANKS;
+use rollcall_logins::GroupNeed;
 use rollcall_node::rights::{Account, Accounts, Denial, Identity, Permission};
 use rollcall_platform::ip_network::Network;
 use rollcall_settings::features::UserSettings;
@@ -51,8 +53,12 @@ pub struct Directory {
     pub(super) group_roles: BTreeSet<GroupRole>,
     /// What the setting `oidc_admin_group` gives.
     pub(super) admin_group: Option<GroupRole>,
-    /// The names of the users of OIDC.
+    /// The same by the form in which groups are compared.
+    by_group: BTreeMap<(Provider, SmolStr), Vec<GroupRole>>,
+    /// The names of the users who are bound to an account of LDAP or OIDC.
     by_subject: BTreeMap<SmolStr, SmolStr>,
+    /// As [`Directory::index_ldap_names`].
+    pub(super) by_ldap_name: BTreeMap<String, Vec<SmolStr>>,
 }
 
 impl Directory {
@@ -85,7 +91,17 @@ impl Directory {
                 _ => {}
             }
         }
+        let mut by_group = BTreeMap::<_, Vec<_>>::new();
+        for mapping in &group_roles {
+            let group = compared_group(mapping.provider, &mapping.group);
+            by_group
+                .entry((mapping.provider, group))
+                .or_default()
+                .push(mapping.clone());
+        }
         let mut directory = Directory {
+            by_group,
+            by_ldap_name: BTreeMap::new(),
             group_roles,
             admin_group,
             by_subject,
@@ -99,6 +115,7 @@ impl Directory {
             Some((machine.hash.0.clone(), (machine.clone(), networks.ok()?)))
         });
         directory.by_hash = by_hash.collect();
+        directory.by_ldap_name = directory.index_ldap_names();
         directory.accounts = Arc::new(directory.make_accounts(&settings.dns_roles));
         directory
     }
@@ -111,22 +128,19 @@ impl Directory {
                 .or_default()
                 .extend(Permission::read(&grant.resource, &grant.action));
         }
-        let of_role: BTreeMap<_, Arc<[_]>> = of_role
-            .into_iter()
-            .map(|(role, all)| (role, all.into()))
-            .collect();
-        let account = |roles: &BTreeSet<SmolStr>, created| Account {
-            roles: roles.clone(),
-            rank: roles.iter().map(|role| rank_of(role)).max().unwrap_or_default(),
-            permissions: roles
-                .iter()
-                .filter_map(|role| of_role.get(role).cloned())
-                .collect(),
-            created,
-            ..Account::default()
-        };
+        let of_oidc = self
+            .group_roles
+            .iter()
+            .filter(|mapping| mapping.provider == Provider::Oidc);
         let mut accounts = Accounts {
-            dns: Arc::new(account(dns_roles, 0)),
+            ranks: RANKS.map(|(role, rank)| (role.into(), rank)).into(),
+            permissions: of_role
+                .into_iter()
+                .map(|(role, all)| (role.clone(), all.into()))
+                .collect(),
+            bearer_roles: of_oidc
+                .map(|mapping| (mapping.group.clone(), mapping.role.clone()))
+                .collect(),
             locked: self
                 .users()
                 .filter(|user| user.is_locked)
@@ -134,18 +148,22 @@ impl Directory {
                 .collect(),
             ..Accounts::default()
         };
+        accounts.dns = Arc::new(accounts.with_roles(dns_roles.clone()));
         for user in self.users().filter(|user| !user.is_locked) {
             let account = Account {
                 not_before: user.not_before,
                 spared: user.spared,
-                ..account(&self.roles_of(user), user.created)
+                assigned_roles: user.roles.clone(),
+                created: user.created,
+                ..accounts.with_roles(self.roles_of(user))
             };
             accounts.users.insert(user.name.clone(), Arc::new(account));
         }
         for machine in self.machines() {
             let account = Account {
                 expires: machine.expires.map(Millis),
-                ..account(&machine.roles, machine.created)
+                created: machine.created,
+                ..accounts.with_roles(machine.roles.clone())
             };
             accounts.machines.insert(machine.name.clone(), Arc::new(account));
         }
@@ -187,16 +205,27 @@ impl Directory {
 
     /// The roles that the groups of a user give.
     pub(super) fn mappings<'a>(&'a self, user: &'a ExternalUser) -> impl Iterator<Item = &'a GroupRole> {
-        user.groups.iter().flat_map(move |group| {
-            let first = GroupRole {
-                provider: user.provider,
-                group: group.clone(),
-                role: SmolStr::default(),
-            };
-            self.group_roles
-                .range(first..)
-                .take_while(move |mapping| mapping.provider == user.provider && mapping.group == *group)
-        })
+        user.groups
+            .iter()
+            .flat_map(|group| self.mappings_of(user.provider, group))
+    }
+
+    /// The roles of one group, in any of its spellings.
+    pub(super) fn mappings_of(&self, provider: Provider, group: &SmolStr) -> &[GroupRole] {
+        let found = self.by_group.get(&(provider, compared_group(provider, group)));
+        found.map_or(&[], Vec::as_slice)
+    }
+
+    /// Whether a login at this provider can do without the groups of its user.
+    pub(super) fn group_need(&self, provider: Provider) -> GroupNeed {
+        match self
+            .group_roles
+            .iter()
+            .any(|mapping| mapping.provider == provider)
+        {
+            true => GroupNeed::Required,
+            false => GroupNeed::Optional,
+        }
     }
 
     /// Each role of a user with its origin, in words.

@@ -1,6 +1,6 @@
-//! Turns a password of LDAP or a token of OIDC into a user of the store.
+//! Turns a login by LDAP or OIDC into a user of the store.
 //!
-//! A login writes only when the user is new or has other groups, so known users need no quorum.
+//! A login needs a write only when the user is new or has other groups, so known users need no quorum.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -8,22 +8,21 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use rollcall_consensus::parts::users::{Command, ExternalUser, Provider, User};
-use rollcall_domain::users::external::{group_name, user_name};
-use rollcall_domain::users::rules::{self, UserError};
-use rollcall_logins::oidc::OidcClient;
+use rollcall_domain::users::rules::UserError;
+use rollcall_logins::oidc::ProfileNeeds;
 use rollcall_logins::{Profile, ProviderError};
 use rollcall_node::Subject;
-use rollcall_node::rights::{Denial, Identity, Session};
-use sha2::{Digest, Sha256};
+use rollcall_node::rights::{ANONYMOUS, Denial, Identity, Session};
+use smol_str::SmolStr;
 use tokio::time::timeout;
-use tracing::info;
+use tracing::{info, warn};
 
 use crate::audit::{Audit, Entry, Verdict, short};
 use crate::auth::Users;
 use crate::auth::accounts::shown_provider;
 use crate::auth::directory::Directory;
+use crate::auth::external_names::taken;
 use crate::auth::ldap_passwords::LdapPasswords;
-use crate::auth::providers::CheckedBearer;
 
 /// Longest wait for the writes of other logins.
 const WAIT: Duration = Duration::from_secs(5);
@@ -47,16 +46,49 @@ pub(super) fn origins(directory: &Directory, user: &ExternalUser) -> [(String, S
     ]
 }
 
-fn taken(name: &str) -> ProviderError {
-    ProviderError::Refused(format!(
-        "the name {name} belongs to another account; an administrator can remove that user"
-    ))
+/// Notes in the audit log why a provider's account gets no user.
+pub(super) fn note_refusal(error: &ProviderError, from: IpAddr, audit: &Audit) {
+    let entry = Entry {
+        reason: error.to_string(),
+        ..Entry::new(&ANONYMOUS, from, "login".into(), None)
+    };
+    audit.note(entry, Verdict::Refused);
+}
+
+/// An entry of the audit log about a user, with the origin of each role.
+pub(super) fn entry_about(directory: &Directory, row: &ExternalUser, call: &str, from: IpAddr) -> Entry {
+    let who = Identity::User(row.name.clone(), Session::Own { since: 0, id: None });
+    Entry {
+        parameters: origins(directory, row).into(),
+        ..Entry::new(&who, from, call.into(), Some(Subject::Users))
+    }
+}
+
+fn not_stored(reason: &str) -> ProviderError {
+    ProviderError::Unavailable(format!("a new user or new groups cannot be stored: {reason}"))
+}
+
+/// What the store lacks for a login.
+struct LinkPlan {
+    row: ExternalUser,
+    command: Option<Command>,
+    /// False when the command only binds a known user, which a later login can do as well.
+    is_needed: bool,
 }
 
 impl Users {
     /// The time with which the tokens of a provider are compared, in seconds since 1970.
     pub(super) fn token_time(&self) -> u64 {
         self.issue_time().0 / 1_000
+    }
+
+    /// What the OIDC provider need not be asked for.
+    pub(super) fn profile_needs(&self) -> ProfileNeeds {
+        let directory = self.directory();
+        ProfileNeeds {
+            groups: directory.group_need(Provider::Oidc),
+            is_known: Box::new(move |subject| directory.user_of_subject(subject).is_some()),
+        }
     }
 
     pub(super) async fn by_ldap(
@@ -70,162 +102,127 @@ impl Users {
         if !self.exec.node().rights().has_accounts() {
             return Err(Denial::Unavailable);
         }
-        let accounts = self.directory().accounts.clone();
+        let before = self.directory();
+        let groups = before.group_need(Provider::Ldap);
         let is_locked = move |profile: &Profile| {
-            accounts
-                .locked
-                .contains(&user_name(Provider::Ldap, &profile.name))
+            let name = before.name_for(Provider::Ldap, profile);
+            name.is_ok_and(|name| before.accounts.locked.contains(&name))
         };
-        let accepted = ldap.check(typed, from, is_locked).await?;
+        let accepted = ldap.check(typed, from, groups, is_locked).await?;
         let is_stored = || accepted.is_stored.load(Ordering::Relaxed);
         // Most logins end here, whatever number of groups the user has.
-        let (directory, name) = (
-            self.directory(),
-            user_name(Provider::Ldap, &accepted.profile.name),
-        );
+        let directory = self.directory();
         if is_stored()
+            && let Ok(name) = directory.name_for(Provider::Ldap, &accepted.profile)
             && let Some(user) = directory.external(&name).and(directory.user(&name))
         {
             return Ok(logged_in(user));
         }
         let user = self
-            .link(Provider::Ldap, &accepted.profile, |_| is_stored(), from, audit)
+            .link(Provider::Ldap, &accepted.profile, is_stored, from, audit)
             .await
             .map_err(|error| match error {
                 ProviderError::Unavailable(reason) => self.providers.health.failed(&reason),
-                _ => Denial::NoUser,
+                error => {
+                    note_refusal(&error, from, audit);
+                    Denial::NoUser
+                }
             })?;
         accepted.is_stored.store(true, Ordering::Relaxed);
         Ok(logged_in(&user))
     }
 
-    pub(super) async fn by_bearer(
-        &self,
-        oidc: &OidcClient,
-        token: &str,
-        from: IpAddr,
-        audit: &Audit,
-    ) -> Result<Identity, Denial> {
-        let bearer = self
-            .check_bearer(oidc, token, from, audit)
-            .await
-            .map_err(|error| self.providers.health.denial(&error))?;
-        let directory = self.directory();
-        let user = directory
-            .user_of_subject(&bearer.subject)
-            .ok_or(Denial::NoAccount)?;
-        if bearer.end < self.token_time() {
-            Err(Denial::Expired)
-        } else if user.not_before > user.created && bearer.issued <= user.not_before / 1_000 {
-            Err(Denial::Revoked)
-        } else {
-            Ok(logged_in(user))
-        }
-    }
-
-    async fn check_bearer(
-        &self,
-        oidc: &OidcClient,
-        token: &str,
-        from: IpAddr,
-        audit: &Audit,
-    ) -> Result<CheckedBearer, ProviderError> {
-        let (key, keys_hash): ([u8; 32], _) = (Sha256::digest(token).into(), oidc.keys_hash().await?);
-        if let Some(known) = self.providers.bearers.get(&key)
-            && known.keys_hash == keys_hash
-            && self.directory().user_of_subject(&known.subject).is_some()
-        {
-            return Ok(known);
-        }
-        let (profile, end) = Box::pin(oidc.bearer(token, self.token_time())).await?;
-        // An older token must not bring back a group that its user has lost.
-        self.link(
-            Provider::Oidc,
-            &profile,
-            |stored| profile.issued < stored.issued,
-            from,
-            audit,
-        )
-        .await?;
-        let bearer = CheckedBearer {
-            subject: profile.subject.into(),
-            issued: profile.issued,
-            end,
-            keys_hash,
-        };
-        self.providers.bearers.insert(key, bearer.clone());
-        Ok(bearer)
-    }
-
-    /// The row for a profile. A subject keeps its first name, so a new name at the provider escapes no lock.
-    pub(super) fn row_for(
-        &self,
-        provider: Provider,
-        profile: &Profile,
-    ) -> Result<ExternalUser, ProviderError> {
-        let directory = self.directory();
-        let name = match directory.user_of_subject(&profile.subject) {
-            Some(user) => user.name.clone(),
-            None => match user_name(provider, &profile.name) {
-                name if provider == Provider::Oidc && directory.user(&name).is_some() => {
-                    return Err(taken(&name));
-                }
-                name => name,
-            },
-        };
-        Ok(ExternalUser {
-            name: rules::name("username", &name)
-                .map_err(|_| ProviderError::Refused("the name of the user is too long".into()))?,
-            provider,
-            subject: profile.subject.as_str().into(),
-            groups: profile
-                .groups
-                .iter()
-                .filter_map(|group| group_name(provider, group))
-                .collect(),
-            issued: profile.issued,
-        })
-    }
-
-    /// The user of a profile. Stores its groups, unless `is_outdated` says that the stored ones are newer.
+    /// The user of a profile. Stores its groups, unless the user is known and `keeps_groups` says so.
     pub(super) async fn link(
         &self,
         provider: Provider,
         profile: &Profile,
-        is_outdated: impl Fn(&ExternalUser) -> bool,
+        keeps_groups: impl Fn() -> bool,
         from: IpAddr,
         audit: &Audit,
     ) -> Result<User, ProviderError> {
-        let not_stored = |reason: &str| {
-            ProviderError::Unavailable(format!("a new user or new groups cannot be stored: {reason}"))
-        };
         if !self.exec.node().rights().has_accounts() {
             return Err(not_stored("this node does not know the users yet"));
         }
-        let row = self.row_for(provider, profile)?;
-        let current = || {
-            let directory = self.directory();
-            let stored = directory
-                .external(&row.name)
-                .filter(|stored| stored.subject == row.subject)?;
-            directory
-                .user(&row.name)
-                .filter(|_| stored.groups == row.groups || is_outdated(stored))
-                .cloned()
+        let plan = || self.plan_link(provider, profile, keeps_groups());
+        let first = plan()?;
+        if first.command.is_some() {
+            let written = match timeout(WAIT, self.providers.linking.lock()).await {
+                Ok(_turn) => self.write_link(plan()?, profile, from, audit).await,
+                Err(_) => Err(not_stored("too many wait")),
+            };
+            written.or_else(|error| if first.is_needed { Err(error) } else { Ok(()) })?;
+        }
+        let last = if first.command.is_some() { plan()? } else { first };
+        let user = self.directory().user(&last.row.name).cloned();
+        user.filter(|_| !last.is_needed)
+            .ok_or_else(|| not_stored("the user has changed meanwhile"))
+    }
+
+    fn plan_link(
+        &self,
+        provider: Provider,
+        profile: &Profile,
+        keeps_groups: bool,
+    ) -> Result<LinkPlan, ProviderError> {
+        let (directory, time) = (self.directory(), self.exec.now().wall.0);
+        let mut row = directory.row_for(provider, profile)?;
+        let stored = directory.external(&row.name);
+        if let Some(stored) = stored.filter(|_| keeps_groups) {
+            (row.groups, row.issued) = (stored.groups.clone(), stored.issued);
+        }
+        let is_needed = stored.is_none_or(|stored| stored.groups != row.groups);
+        let former = stored.map(|stored| stored.subject.clone()).unwrap_or_default();
+        if let Some(bind) = self.binding(&row, &former, time)
+            && (is_needed || self.store.status().leader.is_some())
+        {
+            return Ok(LinkPlan {
+                row,
+                command: Some(bind),
+                is_needed,
+            });
+        }
+        // Members of 0.2.0 would refuse a user whose subject is not the one that they expect.
+        if provider == Provider::Ldap || stored.is_some() {
+            row.subject = former;
+        }
+        Ok(LinkPlan {
+            command: is_needed.then(|| Command::Link(row.clone(), time)),
+            row,
+            is_needed,
+        })
+    }
+
+    /// The command that gives a user the subject of `row`, if that is a new one and all members know the command.
+    fn binding(&self, row: &ExternalUser, former: &SmolStr, time: u64) -> Option<Command> {
+        let bind = (row.subject != *former).then(|| Command::Bind {
+            user: row.clone(),
+            former: former.clone(),
+            time,
+        });
+        bind.filter(|bind| {
+            self.store
+                .all_know(&rollcall_consensus::Command::Users(bind.clone()))
+        })
+    }
+
+    async fn write_link(
+        &self,
+        LinkPlan { row, command, .. }: LinkPlan,
+        profile: &Profile,
+        from: IpAddr,
+        audit: &Audit,
+    ) -> Result<(), ProviderError> {
+        let (Some(command), directory) = (command, self.directory()) else {
+            return Ok(());
         };
-        if let Some(user) = current() {
-            return Ok(user);
-        }
-        let turn = timeout(WAIT, self.providers.linking.lock())
-            .await
-            .map_err(|_| not_stored("too many wait"))?;
-        if let Some(user) = current() {
-            return Ok(user);
-        }
-        let mut begun = audit.begin(self.entry_of_link(&row, from));
-        let written = Box::pin(self.write(Command::Link(row.clone(), self.exec.now().wall.0))).await;
-        drop(turn);
-        match written {
+        let call = match (directory.external(&row.name), &command) {
+            (None, _) => "first login",
+            (_, Command::Bind { .. }) => "first login with an id",
+            _ => "login with other groups",
+        };
+        let mut begun = audit.begin(entry_about(&directory, &row, call, from));
+        match Box::pin(self.write(command)).await {
             Ok(changed) => begun.entry.changes.push(changed),
             Err(error) => {
                 // Each request may fail anew. Refusals are counted, so they push no change out of the log.
@@ -239,19 +236,9 @@ impl Users {
         }
         begun.end(Verdict::Done).await;
         info!(user = %row.name, n_groups = row.groups.len(), "stored the groups of a user");
-        current().ok_or_else(|| not_stored("the user has changed meanwhile"))
-    }
-
-    fn entry_of_link(&self, row: &ExternalUser, from: IpAddr) -> Entry {
-        let directory = self.directory();
-        let call = match directory.external(&row.name) {
-            None => "first login",
-            Some(_) => "login with other groups",
-        };
-        let who = Identity::User(row.name.clone(), Session::Own { since: 0, id: None });
-        Entry {
-            parameters: origins(&directory, row).into(),
-            ..Entry::new(&who, from, call.into(), Some(Subject::Users))
+        if let Some(unused) = directory.unused_roles(&row.name, profile) {
+            warn!("{unused}");
         }
+        Ok(())
     }
 }

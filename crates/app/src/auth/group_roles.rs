@@ -1,5 +1,7 @@
 //! The table that gives roles to groups, and the check that shows which roles a login would get.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use rollcall_api_types::administration as shown;
 use rollcall_api_types::administration::{IdentityProvider, ListedGroupRole, LoginCheck, LoginCheckRequest};
 use rollcall_consensus::parts::users::{Command, GroupRole, Key, Provider, Row};
@@ -7,39 +9,49 @@ use rollcall_domain::users::rules::{self, UserError};
 use rollcall_logins::{Profile, Trace};
 
 use crate::audit::Changed;
-use crate::auth::accounts::shown_mapping;
+use crate::auth::accounts::{shown_mapping, texts};
 use crate::auth::administration::WarnedChange;
+use crate::auth::directory::Directory;
 use crate::auth::{Users, warnings};
 
-fn stored(mapping: &shown::GroupRole) -> Result<GroupRole, UserError> {
+/// The mapping in the spelling that the store has, if it has one.
+fn stored(directory: &Directory, mapping: &shown::GroupRole) -> Result<GroupRole, UserError> {
     let provider = match mapping.provider {
         IdentityProvider::Ldap => Provider::Ldap,
         IdentityProvider::Oidc => Provider::Oidc,
     };
-    Ok(GroupRole {
+    let (group, role) = (
+        rules::group(provider, &mapping.group)?,
+        rules::name("role", &mapping.role)?,
+    );
+    let known = directory
+        .mappings_of(provider, &group)
+        .iter()
+        .find(|known| known.role == role);
+    Ok(known.cloned().unwrap_or(GroupRole {
         provider,
-        group: rules::group(provider, &mapping.group)?,
-        role: rules::name("role", &mapping.role)?,
-    })
+        group,
+        role,
+    }))
 }
 
 impl Users {
     /// The table, with the known members of each group.
     pub fn group_roles(&self) -> Vec<ListedGroupRole> {
         let directory = self.directory();
-        let users: Vec<_> = directory
+        let mut members = BTreeMap::<_, BTreeSet<_>>::new();
+        for user in directory
             .users()
             .filter_map(|user| directory.external(&user.name))
-            .collect();
-        let all = directory.group_roles.iter().map(|mapping| {
-            let members = users
-                .iter()
-                .filter(|user| user.provider == mapping.provider && user.groups.contains(&mapping.group));
-            ListedGroupRole {
-                mapping: shown_mapping(mapping),
-                from_settings: directory.admin_group.as_ref() == Some(mapping),
-                users: members.map(|user| user.name.to_string()).collect(),
+        {
+            for mapping in directory.mappings(user) {
+                members.entry(mapping).or_default().insert(&user.name);
             }
+        }
+        let all = directory.group_roles.iter().map(|mapping| ListedGroupRole {
+            mapping: shown_mapping(mapping),
+            from_settings: directory.admin_group.as_ref() == Some(mapping),
+            users: texts(members.remove(mapping).unwrap_or_default()),
         });
         all.collect()
     }
@@ -49,7 +61,7 @@ impl Users {
     /// # Errors
     /// As [`Users::write`].
     pub async fn add_group_role(&self, mapping: &shown::GroupRole) -> Result<WarnedChange, UserError> {
-        let mapping = stored(mapping)?;
+        let mapping = stored(&self.directory(), mapping)?;
         let warnings = warnings::about_roles(&self.directory(), &[mapping.role.clone()].into());
         Ok((self.write(Command::Add(Row::GroupRole(mapping))).await?, warnings))
     }
@@ -59,7 +71,7 @@ impl Users {
     /// # Errors
     /// As [`Users::write`].
     pub async fn remove_group_role(&self, mapping: &shown::GroupRole) -> Result<Changed, UserError> {
-        let mapping = stored(mapping)?;
+        let mapping = stored(&self.directory(), mapping)?;
         if self.directory().admin_group.as_ref() == Some(&mapping) {
             return Err(UserError::Illegal(
                 "group",
@@ -75,7 +87,11 @@ impl Users {
         if let Some(ldap) = &self.providers.ldap {
             let local = name.filter(|name| self.directory().user(name).is_some());
             let asked = name.filter(|_| local.is_none());
-            for (mut trace, profile) in Box::pin(ldap.client.check(asked, request.password.as_deref())).await
+            let groups = self.directory().group_need(Provider::Ldap);
+            for (mut trace, profile) in ldap
+                .client
+                .check(asked, request.password.as_deref(), groups)
+                .await
             {
                 if let Some(name) = local {
                     trace.begin("user");
@@ -89,7 +105,7 @@ impl Users {
         }
         if let Some(oidc) = &self.providers.oidc {
             let (mut trace, profile) =
-                Box::pin(oidc.check(request.token.as_deref(), self.token_time())).await;
+                Box::pin(oidc.check(request.token.as_deref(), self.profile_needs(), self.token_time())).await;
             self.trace_roles(Provider::Oidc, profile, &mut trace);
             steps.extend(trace.steps);
         }
@@ -101,7 +117,7 @@ impl Users {
             return;
         };
         trace.begin("user");
-        let row = match self.row_for(provider, &profile) {
+        let row = match directory.row_for(provider, &profile) {
             Ok(row) if directory.accounts.locked.contains(&row.name) => {
                 return trace.fail(format_args!("{} is locked", row.name));
             }
@@ -109,6 +125,9 @@ impl Users {
             Err(error) => return trace.fail(error),
         };
         trace.pass(&row.name);
+        if let Some(unused) = directory.unused_roles(&row.name, &profile) {
+            trace.fail(unused);
+        }
         trace.begin("roles");
         match directory.role_origins(&row) {
             roles if roles.is_empty() => {

@@ -8,8 +8,9 @@ use std::time::Duration;
 
 use quick_cache::sync::Cache;
 use rollcall_core::Millis;
-use rollcall_logins::ldap::{LdapClient, folded};
-use rollcall_logins::{Profile, ProviderError};
+use rollcall_domain::users::external::folded;
+use rollcall_logins::ldap::LdapClient;
+use rollcall_logins::{GroupNeed, Profile, ProviderError};
 use rollcall_node::rights::Denial;
 use rollcall_platform::address_queues::network_of;
 use rollcall_settings::providers::LdapSettings;
@@ -58,6 +59,7 @@ struct Attempt {
     name: String,
     password: String,
     from: IpAddr,
+    groups: GroupNeed,
     /// The name under which wrong passwords count. No local user has a blank.
     counted_as: String,
     /// A salted hash of name and password.
@@ -103,19 +105,22 @@ impl LdapPasswords {
     /// Checks a password. That of a user for whom `is_locked` holds counts as wrong.
     pub(super) async fn check(
         self: &Arc<Self>,
-        (name, password): (&str, &str),
+        (typed, password): (&str, &str),
         from: IpAddr,
+        groups: GroupNeed,
         is_locked: impl Fn(&Profile) -> bool + Send + 'static,
     ) -> Result<Arc<Accepted>, Denial> {
-        if !(1..=LONGEST.0).contains(&name.trim().len()) || !(1..=LONGEST.1).contains(&password.len()) {
+        let name = self.client.plain_name(typed);
+        if !(1..=LONGEST.0).contains(&name.len()) || !(1..=LONGEST.1).contains(&password.len()) {
             return Err(self.local.counted(Denial::NoUser));
         }
         let counted_as = format!("LDAP {}", folded(name));
         let salt = self.random.hash_one(&counted_as);
         let attempt = Attempt {
-            name: name.trim().to_owned(),
+            name: name.to_owned(),
             password: password.to_owned(),
             from: network_of(from),
+            groups,
             key: Sha256::digest(format!("{salt} {counted_as}\n{password}")).into(),
             counted_as,
             until: Instant::now() + self.wait,
@@ -208,7 +213,12 @@ impl LdapPasswords {
 
     async fn ask(&self, attempt: &Attempt) -> Result<Option<Arc<Accepted>>, Denial> {
         self.health.ldap_checks.add();
-        match Box::pin(self.client.log_in(&attempt.name, &attempt.password)).await {
+        match Box::pin(
+            self.client
+                .log_in(&attempt.name, &attempt.password, attempt.groups),
+        )
+        .await
+        {
             Ok(profile) => Ok(Some(Arc::new(Accepted {
                 profile,
                 is_stored: false.into(),

@@ -91,10 +91,13 @@ impl Users {
             Entry::new(identity, from, "login".into(), subject),
             self.directory(),
         );
-        if let Identity::User(name, _) = identity
-            && let Some(user) = directory.external(name)
+        if let Identity::User(name, session) = identity
+            && let Some(mut user) = directory.external(name).cloned()
         {
-            entry.parameters.extend(origins(&directory, user));
+            if let Session::Bearer { groups, .. } = session {
+                user.groups.clone_from(groups);
+            }
+            entry.parameters.extend(origins(&directory, &user));
         }
         match self
             .exec

@@ -7,7 +7,8 @@
 //! | [`sessions`] | signed sessions for browsers |
 //! | `refresh.rs` | refresh tokens, for the command line |
 //! | `passwords.rs`, `login_delays.rs` | bcrypt, and delays after wrong passwords |
-//! | `external_users.rs`, `oidc_flows.rs` | from a login by LDAP or OIDC to a user of the store |
+//! | `external_users.rs`, `oidc_flows.rs`, `bearer_tokens.rs` | from a login by LDAP or OIDC to a user of the store |
+//! | `external_names.rs` | which user that is |
 //! | `providers.rs`, `ldap_passwords.rs`, `provider_health.rs` | their clients, caches, limits and metrics |
 //! | `group_roles.rs` | the roles that their groups give |
 //! | [`directory`], `copies.rs`, `follow.rs` | the copy of all rows in memory, and from when on the node may use it |
@@ -19,10 +20,12 @@
 
 pub mod accounts;
 pub mod administration;
+mod bearer_tokens;
 pub mod changes;
 mod copies;
 pub mod credentials;
 pub mod directory;
+mod external_names;
 mod external_users;
 pub mod first_administrator;
 mod follow;

@@ -4,12 +4,13 @@ use std::net::IpAddr;
 
 use rollcall_api_types::administration::{DeviceLogin, DeviceProgress, IdentityProvider, OidcCallback};
 use rollcall_consensus::parts::users::{Provider, User};
-use rollcall_logins::oidc::{DevicePoll, OidcClient};
+use rollcall_logins::oidc::OidcClient;
+use rollcall_logins::oidc::device::DevicePoll;
 use rollcall_logins::{Profile, ProviderError};
-use rollcall_node::rights::{ANONYMOUS, Denial};
+use rollcall_node::rights::Denial;
 
 use crate::audit::{Audit, Entry, Verdict};
-use crate::auth::external_users::logged_in;
+use crate::auth::external_users::{logged_in, note_refusal};
 use crate::auth::login::LoginError;
 use crate::auth::sessions::BegunSession;
 use crate::auth::{Users, random_text};
@@ -38,10 +39,13 @@ impl Users {
         from: IpAddr,
         audit: &Audit,
     ) -> Result<BegunSession, LoginError> {
-        let profile = Box::pin(
-            self.oidc()?
-                .redeem(callback, secret, redirect_url, self.token_time()),
-        )
+        let profile = Box::pin(self.oidc()?.redeem(
+            callback,
+            secret,
+            redirect_url,
+            self.profile_needs(),
+            self.token_time(),
+        ))
         .await;
         let (user, entry) = self.admit_profile(profile, from, audit).await?;
         let session = self.begin_session(logged_in(&user), None).await?;
@@ -62,7 +66,13 @@ impl Users {
         from: IpAddr,
         audit: &Audit,
     ) -> Result<DeviceProgress, LoginError> {
-        let profile = match Box::pin(self.oidc()?.poll_device_login(code, self.token_time())).await {
+        let profile = match Box::pin(self.oidc()?.poll_device_login(
+            code,
+            self.profile_needs(),
+            self.token_time(),
+        ))
+        .await
+        {
             Ok(DevicePoll::Confirmed(profile)) => Ok(profile),
             Ok(poll) => {
                 return Ok(DeviceProgress {
@@ -88,13 +98,9 @@ impl Users {
         from: IpAddr,
         audit: &Audit,
     ) -> Result<(User, Entry), LoginError> {
-        let user = async { self.link(Provider::Oidc, &profile?, |_| false, from, audit).await }.await;
+        let user = async { self.link(Provider::Oidc, &profile?, || false, from, audit).await }.await;
         let user = user.map_err(|error| {
-            let entry = Entry {
-                reason: error.to_string(),
-                ..Entry::new(&ANONYMOUS, from, "login".into(), None)
-            };
-            audit.note(entry, Verdict::Refused);
+            note_refusal(&error, from, audit);
             self.login_error(&error)
         })?;
         let (_, entry) = self.admit_login(&logged_in(&user), None, from, audit)?;

@@ -5,23 +5,55 @@
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;
+use std::sync::Arc;
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use rollcall_api_types::administration::{Caller, CallerKind};
+use rollcall_consensus::parts::users::Provider;
 use rollcall_domain::users::jwt::{Claims, TokenKey, Tokens};
 use rollcall_domain::users::rules::UserError;
-use rollcall_node::rights::{Denial, Identity, Session};
+use rollcall_node::rights::{Denial, Identity, Scope, Session};
 use rollcall_wire::credentials::Credentials;
-use smol_str::format_smolstr;
+use sha2::{Digest, Sha256};
+use smol_str::{SmolStr, format_smolstr};
 
 use crate::audit::{Audit, Changed, Verdict};
+use crate::auth::directory::Directory;
 use crate::auth::login::LoginError;
 use crate::auth::{Users, accounts, changes};
 
 const OF_USER: &str = "session of user ";
+/// The name follows, and then the marks of the groups of the provider's token, with blanks between them.
+const OF_BEARER: &str = "session of bearer ";
 const OF_MACHINE: &str = "session of token ";
 const OF_OPERATOR: &str = "session of operator";
+
+/// Largest number of groups that fit into a session.
+const MAX_MARKS: usize = 48;
+
+/// A short hash of a group. It is compared only with those of the groups that give roles.
+fn mark(group: &str) -> String {
+    URL_SAFE_NO_PAD.encode(&Sha256::digest(group)[..6])
+}
+
+/// The subject of a session that is begun with a token of the provider. It has no role that the token lacks.
+fn subject_of_bearer(directory: &Directory, name: &str, groups: &BTreeSet<SmolStr>) -> SmolStr {
+    let mapped = groups
+        .iter()
+        .filter(|group| !directory.mappings_of(Provider::Oidc, group).is_empty());
+    let marks: Vec<_> = mapped.take(MAX_MARKS).map(|group| mark(group)).collect();
+    format_smolstr!("{OF_BEARER}{name} {}", marks.join(" "))
+}
+
+/// Reads what follows [`OF_BEARER`].
+fn bearer_of_subject(directory: &Directory, text: &str, since: u64) -> Identity {
+    let (name, marks) = text.split_once(' ').unwrap_or((text, ""));
+    let mapped = directory.accounts.bearer_roles.iter().map(|(group, _)| group);
+    let groups = mapped.filter(|group| marks.contains(&mark(group))).cloned();
+    let groups = Arc::new(groups.collect());
+    Identity::User(name.into(), Session::Bearer { since, groups })
+}
 
 /// A session that has just begun.
 pub struct BegunSession {
@@ -66,16 +98,19 @@ impl Users {
         let mut life = self.settings.token_life.0 / 1_000;
         let now = self.issue_time().0 / 1_000;
         let (sub, since) = match &identity {
-            Identity::User(name, _) => {
+            Identity::User(name, session) => {
                 // Else a token could be exchanged for a session that outlives it.
                 if let Some(Credentials::Token(token)) = credentials {
                     life = life.min(end_of(token).unwrap_or(now).saturating_sub(now));
                 }
-                let since = match identity {
-                    Identity::User(_, Session::Own { since, .. }) => since,
-                    _ => directory.user(name).map_or(0, |user| user.created),
-                };
-                (format_smolstr!("{OF_USER}{name}"), since)
+                let of_user = format_smolstr!("{OF_USER}{name}");
+                match session {
+                    Session::Bearer { since, groups } => {
+                        (subject_of_bearer(&directory, name, groups), *since)
+                    }
+                    Session::Own { since, .. } => (of_user, *since),
+                    _ => (of_user, directory.user(name).map_or(0, |user| user.created)),
+                }
             }
             Identity::Machine(name, created) => (format_smolstr!("{OF_MACHINE}{name}"), *created),
             Identity::TokenFile => (OF_OPERATOR.into(), 0),
@@ -118,6 +153,9 @@ impl Users {
             let Identity::User(subject, session @ Session::Own { since, .. }) = signed else {
                 return Err(Denial::Invalid);
             };
+            if let Some(rest) = subject.strip_prefix(OF_BEARER) {
+                return Ok(bearer_of_subject(&directory, rest, since));
+            }
             match (subject.strip_prefix(OF_USER), subject.strip_prefix(OF_MACHINE)) {
                 (Some(name), _) => Ok(Identity::User(name.into(), session)),
                 (_, Some(name)) => directory.machine_of_session((name, since), from, now),
@@ -130,21 +168,19 @@ impl Users {
 
     /// The caller with roles and permissions; `None` unless the credentials are valid now.
     pub fn caller(&self, identity: &Identity) -> Option<Caller> {
-        self.exec
+        let scope = self
+            .exec
             .node()
             .rights()
             .scope_with_login(identity, self.exec.now())
             .ok()?;
         let (directory, none) = (self.directory(), BTreeSet::new());
-        let (kind, name, roles) = match identity {
-            Identity::User(name, _) => (
-                CallerKind::User,
-                name.to_string(),
-                &directory.roles_of(directory.user(name)?),
-            ),
-            Identity::Machine(name, _) => {
-                let machine = directory.machines().find(|machine| machine.name == *name)?;
-                (CallerKind::Token, name.to_string(), &machine.roles)
+        let (kind, name, roles) = match (identity, &scope) {
+            (Identity::User(name, _), Scope::Of(account)) => {
+                (CallerKind::User, name.to_string(), &account.roles)
+            }
+            (Identity::Machine(name, _), Scope::Of(account)) => {
+                (CallerKind::Token, name.to_string(), &account.roles)
             }
             _ => (CallerKind::OperatorToken, identity.to_string(), &none),
         };

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use rollcall_core::Millis;
 use rollcall_core::model::configuration_key::namespace_of;
 use rollcall_domain::configs::table::Table;
 use rollcall_domain::users::rules::rank_of;
@@ -14,6 +15,8 @@ use crate::auth::directory::Directory;
 
 /// Largest number of roles that one change is warned about.
 const ROLES_NAMED: usize = 8;
+/// The same for machine tokens.
+const TOKENS_NAMED: usize = 20;
 
 /// Warns of the roles that allow nothing.
 pub(super) fn about_roles(directory: &Directory, roles: &BTreeSet<SmolStr>) -> Vec<Warning> {
@@ -22,6 +25,19 @@ pub(super) fn about_roles(directory: &Directory, roles: &BTreeSet<SmolStr>) -> V
         .iter()
         .filter(|role| rank_of(role) == Rank::Client && !granted.contains(role));
     empty.take(ROLES_NAMED).cloned().map(Warning::EmptyRole).collect()
+}
+
+/// Warns of the machine tokens that a user has made, who loses access.
+pub(super) fn about_tokens_of(directory: &Directory, user: &str, now: Millis) -> Option<Warning> {
+    let made = directory.machines().filter(|machine| {
+        machine.maker.as_deref() == Some(user) && machine.expires.is_none_or(|end| now.0 < end)
+    });
+    let mut names: Vec<_> = made.map(|machine| machine.name.as_str()).collect();
+    if names.len() > TOKENS_NAMED {
+        names.truncate(TOKENS_NAMED);
+        names.push("and more that `rollcall tokens` lists");
+    }
+    (!names.is_empty()).then(|| Warning::MadeTokens(user.into(), names.join(", ")))
 }
 
 /// Warns of a permission for a built-in role, whose name is an ordinary one in Nacos.

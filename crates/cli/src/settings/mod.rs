@@ -71,7 +71,8 @@ fn list(
     let config = defaults_and_checks::config(draft.clone())?;
     start_files::check(&config).map_err(|(key, rule)| ConfigError::new(key, draft.source(key), rule))?;
     let mut list = String::new();
-    for note in notes {
+    let warnings = config.warnings.iter().map(|text| format!("warning: {text}"));
+    for note in notes.into_iter().chain(warnings) {
         let _ = writeln!(list, "# {}", Printable(note));
     }
     for key in KEYS {

@@ -170,10 +170,12 @@ fn audit_lines(found: Found, since: Option<Time>) -> Output {
 /// Scripts read these tables, so only a terminal gets the headings and times of the other tables.
 fn table(columns: &str, items: &[Value]) -> Output {
     let is_terminal = stdout().is_terminal();
-    // Only users of LDAP and OIDC have these fields.
+    // Only users of LDAP and OIDC have these fields, and tokens whose maker is known.
     let is_further =
         |name: &&str| !columns.contains(name) && items.iter().any(|item| item.get(name).is_some());
-    let further = ["provider", "roles", "groupRoles"].into_iter().filter(is_further);
+    let further = ["provider", "roles", "groupRoles", "madeBy"]
+        .into_iter()
+        .filter(is_further);
     let columns = &further.fold(columns.to_owned(), |all, name| all + " " + name);
     let row = |item: &Value| {
         columns

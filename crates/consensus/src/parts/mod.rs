@@ -171,6 +171,7 @@ impl Command {
                     false => 1,
                 },
                 users::Command::Link(..) | users::Command::PutMachine { .. } => 5,
+                users::Command::Bind { .. } => 6,
             },
             Command::Webhooks(command) => match command {
                 webhooks::Command::Put { .. }

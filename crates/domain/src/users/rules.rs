@@ -39,6 +39,9 @@ pub enum UserError {
     /// The row does not exist.
     #[error("{} does not exist", describe(.0))]
     Missing(Key),
+    /// The user of LDAP is stored under a name that differs in case or blanks.
+    #[error("no user has this name; that of the same person is {0}")]
+    OtherSpelling(SmolStr),
     /// No administrator would be left.
     #[error("this user is the last administrator; give ROLE_ADMIN to another user first")]
     LastAdministrator,

@@ -15,6 +15,14 @@ pub enum Warning {
     /// A new user has no password.
     #[error("the user {0} has no password, and can log in only with a client certificate")]
     NoPassword(SmolStr),
+    /// A lock has created its user.
+    #[error(
+        "{0} has never logged in, and is now a locked user. A renamed person keeps the first name here: look in `rollcall users`"
+    )]
+    LockedInAdvance(SmolStr),
+    /// Machine tokens outlast the access of their maker.
+    #[error("these machine tokens that {0} has made still work: {1}. `rollcall tokens remove` revokes one")]
+    MadeTokens(SmolStr, String),
     /// A role gives nothing.
     #[error(
         "the role {0} allows nothing yet: it has no permission, and is none of ROLE_VIEWER, ROLE_OPERATOR and ROLE_ADMIN"

@@ -10,10 +10,11 @@ use ldap3::{
     Ldap, LdapConnAsync, LdapConnSettings, LdapError, LdapResult, Scope, SearchOptions, SearchResult,
     StdStream,
 };
+use rollcall_outbound::connect::first_responding;
 use rollcall_outbound::trusted_authorities::TrustedAuthorities;
 use rustls::pki_types::ServerName;
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt, BufReader};
-use tokio::net::{TcpStream, UnixStream};
+use tokio::net::{UnixStream, lookup_host};
 use tokio::task::JoinSet;
 use tokio_rustls::TlsConnector;
 use url::Url;
@@ -42,10 +43,12 @@ impl Connection {
         let is_ldaps = url.scheme() == "ldaps";
         let host = url.host_str().unwrap_or_default().replace(['[', ']'], "");
         let port = url.port().unwrap_or(if is_ldaps { 636 } else { 389 });
-        let mut stream = TcpStream::connect((host.as_str(), port))
+        // The name of a domain has the addresses of all its controllers.
+        let addresses = lookup_host((host.as_str(), port))
             .await
-            .map_err(unavailable)?;
-        stream.set_nodelay(true).map_err(unavailable)?;
+            .map_err(unavailable)?
+            .collect();
+        let mut stream = first_responding(addresses).await.map_err(unavailable)?;
         trace.pass(stream.peer_addr().map_err(unavailable)?);
         trace.begin("TLS");
         if !is_ldaps {

@@ -2,40 +2,52 @@
 
 mod connection;
 mod groups;
+mod names;
+mod refused_passwords;
 mod responses;
+mod search_account;
 
+use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
 
 use futures_util::future::BoxFuture;
-use ldap3::ldap_escape;
+use ldap3::LdapResult;
+use rollcall_domain::users::external::folded;
 use rollcall_outbound::trusted_authorities::TrustedAuthorities;
 use rollcall_settings::providers::LdapSettings;
 use tokio::time::timeout;
-use url::Url;
 
 use self::connection::Connection;
 use self::groups::MEMBER_OF;
+use self::refused_passwords::{PasswordState, PasswordVerdict, RefusedPasswords};
 use self::responses::Entry;
-use crate::outcome::{Profile, ProviderError, Trace, refused, unavailable};
+use self::search_account::{Purpose, SearchAccount};
+use crate::outcome::{GroupNeed, Profile, ProviderError, Trace, refused, unavailable};
 
 /// The results of a bind that are about the account: constraintViolation, noSuchObject, inappropriateAuthentication,
 /// invalidCredentials, insufficientAccessRights and unwillingToPerform. Servers differ in what they say for a locked one.
 const REFUSALS: [u32; 6] = [19, 32, 48, 49, 50, 53];
+/// Largest number of names of one entry that count. Each takes a search.
+const MAX_ALIASES: usize = 8;
 
-/// A name as directories compare it: without case and surplus blanks.
-pub fn folded(name: &str) -> String {
-    name.split_whitespace()
-        .collect::<Vec<_>>()
-        .join(" ")
-        .to_lowercase()
+/// What a server is asked about a user.
+#[derive(Clone, Copy)]
+struct Inquiry<'a> {
+    name: &'a str,
+    password: Option<&'a str>,
+    groups: GroupNeed,
+    purpose: Purpose,
 }
 
-/// Asks the servers of one directory.
+/// Asks the servers of one directory. A server is known by its place in `ldap_urls`.
 pub struct LdapClient {
     settings: LdapSettings,
     authorities: TrustedAuthorities,
     /// The server that has responded last.
     preferred: AtomicUsize,
+    search_account: SearchAccount,
+    refused: RefusedPasswords,
 }
 
 impl LdapClient {
@@ -43,12 +55,19 @@ impl LdapClient {
     pub fn new(settings: LdapSettings) -> Self {
         LdapClient {
             authorities: TrustedAuthorities::new(settings.authority.clone()),
+            search_account: SearchAccount::new(settings.urls.len()),
             settings,
             preferred: AtomicUsize::new(0),
+            refused: RefusedPasswords::new(),
         }
     }
 
-    /// Checks a password at the first server that responds.
+    /// The name to look up for what a user has typed.
+    pub fn plain_name<'a>(&self, typed: &'a str) -> &'a str {
+        names::plain(&self.settings, typed)
+    }
+
+    /// Checks the password of a [plain name](Self::plain_name) at the first server that responds.
     ///
     /// # Errors
     /// The refusal, or the faults of all servers.
@@ -57,21 +76,25 @@ impl LdapClient {
         &'a self,
         name: &'a str,
         password: &'a str,
+        groups: GroupNeed,
     ) -> BoxFuture<'a, Result<Profile, ProviderError>> {
         Box::pin(async move {
+            let inquiry = Inquiry {
+                name,
+                password: Some(password),
+                groups,
+                purpose: Purpose::Login,
+            };
             let (urls, mut faults) = (&self.settings.urls, Vec::new());
             let first = self.preferred.load(Ordering::Relaxed);
-            for (at, url) in urls.iter().enumerate().cycle().skip(first).take(urls.len()) {
+            for (server, url) in urls.iter().enumerate().cycle().skip(first).take(urls.len()) {
                 let mut trace = Trace::new(url.as_str());
-                match self
-                    .in_time(self.ask(url, name, Some(password), &mut trace))
-                    .await
-                {
+                match within(self.settings.timeout, self.ask(server, inquiry, &mut trace)).await {
                     Err(ProviderError::Unavailable(fault)) => {
                         faults.push(format!("{url}, {}: {fault}", trace.step))
                     }
                     result => {
-                        self.preferred.store(at, Ordering::Relaxed);
+                        self.preferred.store(server, Ordering::Relaxed);
                         return result;
                     }
                 }
@@ -84,23 +107,27 @@ impl LdapClient {
     #[inline(never)]
     pub fn check<'a>(
         &'a self,
-        name: Option<&'a str>,
+        typed: Option<&'a str>,
         password: Option<&'a str>,
+        groups: GroupNeed,
     ) -> BoxFuture<'a, Vec<(Trace, Option<Profile>)>> {
         Box::pin(async move {
+            let inquiry = typed.map(|typed| Inquiry {
+                name: self.plain_name(typed),
+                password,
+                groups,
+                purpose: Purpose::Check,
+            });
             let mut all = Vec::new();
-            for url in &self.settings.urls {
+            for (server, url) in self.settings.urls.iter().enumerate() {
                 let mut trace = Trace::new(url.as_str());
-                let found = match name {
-                    Some(name) => self
-                        .in_time(self.ask(url, name, password, &mut trace))
-                        .await
-                        .map(Some),
-                    None => self
-                        .in_time(self.find_anybody(url, &mut trace))
-                        .await
-                        .map(|()| None),
+                let steps = async {
+                    match inquiry {
+                        Some(inquiry) => self.ask(server, inquiry, &mut trace).await.map(Some),
+                        None => self.find_anybody(server, &mut trace).await.map(|()| None),
+                    }
                 };
+                let found = within(self.settings.timeout, steps).await;
                 let profile = found.inspect_err(|error| trace.fail(error)).unwrap_or_default();
                 all.push((trace, profile));
             }
@@ -108,161 +135,215 @@ impl LdapClient {
         })
     }
 
-    async fn in_time<T>(
-        &self,
-        work: impl Future<Output = Result<T, ProviderError>>,
-    ) -> Result<T, ProviderError> {
-        let limit = self.settings.timeout;
-        timeout(limit, work)
-            .await
-            .map_err(|_| unavailable(format_args!("no response within {limit:?}")))?
-    }
-
-    async fn connect(&self, url: &Url, trace: &mut Trace) -> Result<Connection, ProviderError> {
+    async fn connect(&self, server: usize, trace: &mut Trace) -> Result<Connection, ProviderError> {
+        let LdapSettings { urls, start_tls, .. } = &self.settings;
         Box::pin(Connection::open(
-            url,
-            self.settings.start_tls,
+            &urls[server],
+            *start_tls,
             &self.authorities,
             trace,
         ))
         .await
     }
 
-    /// Binds for searches, and finds up to two users whose attribute fits `pattern`.
-    async fn search(
+    /// Connects, binds for searches, and begins the step of the search.
+    async fn open(
         &self,
-        url: &Url,
-        pattern: &str,
+        server: usize,
+        purpose: Purpose,
         trace: &mut Trace,
-    ) -> Result<(Connection, Vec<Entry>), ProviderError> {
-        let bind = &self.settings.bind;
-        let mut connection = self.connect(url, trace).await?;
+    ) -> Result<Connection, ProviderError> {
+        let mut connection = self.connect(server, trace).await?;
         trace.begin("bind");
-        if let Some((dn, password)) = bind {
-            let result = connection.bind(dn, &password.0).await?;
-            if result.rc != 0 {
-                return Err(unavailable(format_args!(
-                    "ldap_bind_dn and ldap_bind_password are refused: {result}"
-                )));
-            }
-        }
-        trace.pass(bind.as_ref().map_or("anonymous", |(dn, _)| dn));
+        self.search_account
+            .bind(&mut connection, &self.settings, server, purpose)
+            .await?;
+        trace.pass(self.settings.bind.as_ref().map_or("anonymous", |(dn, _)| dn));
         trace.begin("search");
-        let entries = self.users(&mut connection, pattern).await?;
-        Ok((connection, entries))
+        Ok(connection)
     }
 
-    async fn users(&self, connection: &mut Connection, pattern: &str) -> Result<Vec<Entry>, ProviderError> {
-        let LdapSettings {
-            base_dn,
-            user_attribute,
-            user_filter,
-            ..
-        } = &self.settings;
-        let filter = format!(
-            "(&({user_attribute}={pattern}){})",
-            user_filter.as_deref().unwrap_or_default()
-        );
+    /// Up to two users who fit a filter.
+    async fn users(&self, connection: &mut Connection, filter: &str) -> Result<Vec<Entry>, ProviderError> {
+        let further = self.settings.user_filter.as_deref().unwrap_or_default();
+        let mut attributes = vec![MEMBER_OF];
+        attributes.extend(refused_passwords::ATTRIBUTES);
+        attributes.extend(names::attributes(&self.settings));
         connection
-            .search(base_dn, &filter, &[user_attribute, MEMBER_OF], 2)
+            .search(
+                &self.settings.base_dn,
+                &format!("(&{filter}{further})"),
+                &attributes,
+                2,
+            )
             .await
     }
 
-    async fn find_anybody(&self, url: &Url, trace: &mut Trace) -> Result<(), ProviderError> {
-        let (_, entries) = self.search(url, "*", trace).await?;
-        let entry = entries.first().ok_or_else(|| self.nobody("*"))?;
+    async fn find_anybody(&self, server: usize, trace: &mut Trace) -> Result<(), ProviderError> {
+        let mut connection = self.open(server, Purpose::Check, trace).await?;
+        let filter = format!("({}=*)", self.settings.user_attribute);
+        let entries = self.users(&mut connection, &filter).await?;
+        let entry = entries.first().ok_or_else(|| self.nobody(&filter))?;
         trace.pass(format_args!("finds users, such as {}", entry.dn));
         Ok(())
     }
 
-    fn nobody(&self, name: &str) -> ProviderError {
-        let LdapSettings {
-            base_dn,
-            user_attribute,
-            user_filter,
-            ..
-        } = &self.settings;
-        let filter = user_filter.as_deref().unwrap_or_default();
-        refused(format_args!(
-            "no entry below {base_dn} fits ({user_attribute}={name}){filter}"
-        ))
+    fn nobody(&self, filter: &str) -> ProviderError {
+        let (base, further) = (&self.settings.base_dn, &self.settings.user_filter);
+        let further = further.as_deref().unwrap_or_default();
+        refused(format_args!("no entry below {base} fits {filter}{further}"))
     }
 
     async fn ask(
         &self,
-        url: &Url,
-        typed: &str,
-        password: Option<&str>,
+        server: usize,
+        inquiry: Inquiry<'_>,
         trace: &mut Trace,
     ) -> Result<Profile, ProviderError> {
-        let (mut connection, entries) = self.search(url, &ldap_escape(typed.trim()), trace).await?;
-        let found = self.the_user(typed, &entries);
-        if found.is_err() && password.is_some() {
-            // An unknown name takes the same round trips as a wrong password.
-            let nobody = format!("cn=rollcall-unknown-user,{}", self.settings.base_dn);
-            let _ = self.check_password(url, &nobody, "none").await;
-        }
-        let (entry, name) = found?;
+        let mut connection = self.open(server, inquiry.purpose, trace).await?;
+        let entry = match self.the_entry(&mut connection, inquiry.name).await {
+            Err(refusal @ ProviderError::Refused(_)) if inquiry.password.is_some() => {
+                self.pretend_to_bind(server).await;
+                return Err(refusal);
+            }
+            found => found?,
+        };
         trace.pass(&entry.dn);
-        if let Some(password) = password {
+        if let Some(password) = inquiry.password {
             trace.begin("password");
-            self.check_password(url, &entry.dn, password).await?;
+            self.check_password(server, &entry, password, inquiry.purpose)
+                .await?;
             trace.pass("accepted");
         }
-        if folded(name) != folded(typed) {
-            // Else an entry could become another user by having that name as a second one.
-            trace.begin("alias");
-            self.the_user(name, &self.users(&mut connection, &ldap_escape(name)).await?)?;
-            trace.pass(format_args!("of {name}"));
-        }
-        trace.begin("groups");
-        let groups = groups::collect(&mut connection, &self.settings, entry, name).await?;
-        trace.pass_with(&groups);
-        let name = if self.settings.lower_case {
-            name.to_lowercase()
-        } else {
-            name.to_owned()
-        };
+        let (name, aliases) = self.names(&mut connection, &entry, inquiry.name, trace).await?;
+        trace.begin("id");
+        let subject = names::subject(&self.settings, &entry);
+        trace.pass(subject.as_deref().unwrap_or(
+            "none, so a later entry with this name would be the same user. Set ldap_id_attribute",
+        ));
+        let groups = self
+            .groups(&mut connection, (&entry, name), inquiry.groups, trace)
+            .await?;
         Ok(Profile {
-            name,
+            name: match self.settings.lower_case {
+                true => name.to_lowercase(),
+                false => name.to_owned(),
+            },
+            aliases,
+            subject: subject.unwrap_or_default(),
             groups,
             ..Profile::default()
         })
     }
 
-    /// The one entry, and its name. Of several names it is always the same, so that no alias escapes a lock.
-    fn the_user<'a>(&self, typed: &str, entries: &'a [Entry]) -> Result<(&'a Entry, &'a str), ProviderError> {
-        let entry = match entries {
-            [] => return Err(self.nobody(typed)),
-            [entry] => entry,
-            [one, other, ..] => {
-                return Err(refused(format_args!(
-                    "both {} and {} have the name {typed}",
-                    one.dn, other.dn
-                )));
-            }
-        };
-        let names = || entry.values(&self.settings.user_attribute);
-        // Servers fold more, such as full-width letters. Each such spelling would have its own count of wrong passwords.
-        let name = names()
-            .min()
-            .filter(|_| names().any(|name| folded(name) == folded(typed)));
-        Ok((
-            entry,
-            name.ok_or_else(|| refused(format_args!("{} does not show this name", entry.dn)))?,
-        ))
+    /// The one entry with this name.
+    async fn the_entry(&self, connection: &mut Connection, name: &str) -> Result<Entry, ProviderError> {
+        let filter = names::filter(&self.settings, name);
+        let mut entries = self.users(connection, &filter).await?.into_iter();
+        match (entries.next(), entries.next()) {
+            (None, _) => Err(self.nobody(&filter)),
+            (Some(entry), None) if names::shows(&self.settings, &entry, name) => Ok(entry),
+            (Some(entry), None) => Err(refused(format_args!("{} does not show this name", entry.dn))),
+            (Some(one), Some(other)) => Err(refused(format_args!(
+                "both {} and {} have the name {name}",
+                one.dn, other.dn
+            ))),
+        }
     }
 
-    async fn check_password(&self, url: &Url, dn: &str, password: &str) -> Result<(), ProviderError> {
-        // Such a bind is anonymous, and may succeed (RFC 4513, 5.1). Some servers end a password at NUL.
-        if dn.is_empty() || password.is_empty() || password.contains('\0') {
-            return Err(refused("an empty password is never accepted"));
+    /// The first name of an entry in sort order, and all its names that no other entry has. The first must be one of these, or
+    /// an entry could become another user by having that name as a second one.
+    async fn names<'a>(
+        &self,
+        connection: &mut Connection,
+        entry: &'a Entry,
+        typed: &str,
+        trace: &mut Trace,
+    ) -> Result<(&'a str, Vec<String>), ProviderError> {
+        trace.begin("alias");
+        let all: BTreeSet<_> = entry.values(&self.settings.user_attribute).collect();
+        let first = *all
+            .first()
+            .ok_or_else(|| refused(format_args!("{} shows no name", entry.dn)))?;
+        let mut unique = Vec::new();
+        for (place, name) in all.into_iter().enumerate() {
+            if folded(name) == folded(typed) {
+                unique.push(name.to_owned());
+            } else if place < MAX_ALIASES {
+                match self.the_entry(connection, name).await {
+                    Ok(_) => unique.push(name.to_owned()),
+                    Err(ProviderError::Refused(_)) if name != first => {}
+                    Err(error) => return Err(error),
+                }
+            }
         }
-        let mut connection = self.connect(url, &mut Trace::new("")).await?;
-        match connection.bind(dn, password).await? {
-            result if result.rc == 0 => Ok(()),
-            result if REFUSALS.contains(&result.rc) => Err(refused(result)),
-            result => Err(unavailable(result)),
+        if folded(first) != folded(typed) {
+            trace.pass(format_args!("of {first}"));
+        }
+        Ok((first, unique))
+    }
+
+    async fn groups(
+        &self,
+        connection: &mut Connection,
+        (entry, name): (&Entry, &str),
+        need: GroupNeed,
+        trace: &mut Trace,
+    ) -> Result<BTreeSet<String>, ProviderError> {
+        trace.begin("groups");
+        // A search that the login can do without must not use up its time.
+        let limit = self.settings.timeout / if need == GroupNeed::Optional { 2 } else { 1 };
+        match within(limit, groups::collect(connection, &self.settings, entry, name)).await {
+            Err(error) if need == GroupNeed::Optional => {
+                trace.pass(format_args!("left out while no group gives a role: {error}"));
+                Ok(BTreeSet::new())
+            }
+            found => found.inspect(|groups| trace.pass_with(groups)),
         }
     }
+
+    async fn check_password(
+        &self,
+        server: usize,
+        entry: &Entry,
+        password: &str,
+        purpose: Purpose,
+    ) -> Result<(), ProviderError> {
+        // Such a bind is anonymous, and may succeed (RFC 4513, 5.1). Some servers end a password at NUL.
+        if entry.dn.is_empty() || password.is_empty() || password.contains('\0') {
+            return Err(refused("an empty password is never accepted"));
+        }
+        let (login, state) = ((entry.dn.as_str(), password), PasswordState::of(entry));
+        if purpose == Purpose::Login && self.refused.is_held(login, &state) {
+            self.pretend_to_bind(server).await;
+            return Err(refused("the directory has refused this password before"));
+        }
+        let result = self.bind(server, login).await?;
+        self.refused.note(login, state, PasswordVerdict::of(&result));
+        match result.rc {
+            0 => Ok(()),
+            code if REFUSALS.contains(&code) => Err(refused(result)),
+            _ => Err(unavailable(result)),
+        }
+    }
+
+    /// Takes the round trips of a wrong password, so that the time of a refusal does not tell which names exist.
+    async fn pretend_to_bind(&self, server: usize) {
+        let nobody = format!("cn=rollcall-unknown-user,{}", self.settings.base_dn);
+        let _ = self.bind(server, (&nobody, "none")).await;
+    }
+
+    async fn bind(&self, server: usize, (dn, password): (&str, &str)) -> Result<LdapResult, ProviderError> {
+        let mut connection = self.connect(server, &mut Trace::new("")).await?;
+        connection.bind(dn, password).await
+    }
+}
+
+async fn within<T>(
+    limit: Duration,
+    work: impl Future<Output = Result<T, ProviderError>>,
+) -> Result<T, ProviderError> {
+    timeout(limit, work)
+        .await
+        .map_err(|_| unavailable(format_args!("no response within {limit:?}")))?
 }

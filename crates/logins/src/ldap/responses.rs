@@ -27,11 +27,11 @@ mod id {
     pub(super) const EXTENDED_RESPONSE: u64 = 24;
 }
 
-/// An entry, with those of its values that are text.
+/// An entry, with the values of its attributes.
 #[derive(Debug)]
 pub(super) struct Entry {
     pub(super) dn: String,
-    values: Vec<(String, Vec<String>)>,
+    values: Vec<(String, Vec<Vec<u8>>)>,
 }
 
 impl Entry {
@@ -43,7 +43,10 @@ impl Entry {
             let [name, values] = parts(attribute)? else {
                 return None;
             };
-            Some((text(name)?, parts(values)?.iter().filter_map(text).collect()))
+            Some((
+                text(name)?,
+                parts(values)?.iter().filter_map(octets).map(Vec::from).collect(),
+            ))
         });
         Some(Entry {
             dn: text(dn)?,
@@ -51,12 +54,30 @@ impl Entry {
         })
     }
 
-    pub(super) fn values(&self, attribute: &str) -> impl Iterator<Item = &str> {
+    pub(super) fn raw_values(&self, attribute: &str) -> impl Iterator<Item = &[u8]> {
         let found = self
             .values
             .iter()
             .filter(move |(name, _)| name.eq_ignore_ascii_case(attribute));
-        found.flat_map(|(_, values)| values).map(String::as_str)
+        found.flat_map(|(_, values)| values).map(Vec::as_slice)
+    }
+
+    /// The values that are text.
+    pub(super) fn values(&self, attribute: &str) -> impl Iterator<Item = &str> {
+        self.raw_values(attribute)
+            .filter_map(|value| str::from_utf8(value).ok())
+    }
+
+    pub(super) fn has(&self, attribute: &str) -> bool {
+        self.raw_values(attribute).next().is_some()
+    }
+
+    /// True when the server has sent only a part of the values, as Active Directory does above 1,500.
+    pub(super) fn has_only_range_of(&self, attribute: &str) -> bool {
+        let start = format!("{attribute};range=").to_ascii_lowercase();
+        self.values
+            .iter()
+            .any(|(name, _)| name.to_ascii_lowercase().starts_with(&start))
     }
 }
 
@@ -164,11 +185,15 @@ fn parts(tag: &StructureTag) -> Option<&[StructureTag]> {
     }
 }
 
-fn text(tag: &StructureTag) -> Option<String> {
+fn octets(tag: &StructureTag) -> Option<&[u8]> {
     match &tag.payload {
-        PL::P(bytes) => String::from_utf8(bytes.clone()).ok(),
+        PL::P(bytes) => Some(bytes),
         PL::C(_) => None,
     }
+}
+
+fn text(tag: &StructureTag) -> Option<String> {
+    String::from_utf8(octets(tag)?.into()).ok()
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@ use jsonwebtoken::{AlgorithmFamily, DecodingKey, Header, Validation};
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::signatures;
+use super::{claims, signatures};
 use crate::outcome::{ProviderError, refused, unavailable};
 
 /// Longest token, in bytes.
@@ -106,7 +106,7 @@ fn check_claims(claims: Value, issuer: &str, now: u64) -> Result<Value, Provider
         Err(ProviderError::Expired)
     } else if is_early("nbf") || is_early("iat") {
         Err(refused("the token is not valid yet; compare the clocks"))
-    } else if claims["sub"] == "" || claims.get("events").is_some() {
+    } else if claims["sub"] == "" || claims.get("events").is_some() || claims::is_refresh_token(&claims) {
         Err(refused("the token stands for no login"))
     } else {
         Ok(claims)

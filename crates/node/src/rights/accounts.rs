@@ -29,6 +29,8 @@ pub enum Rank {
 pub struct Account {
     /// Its roles.
     pub roles: BTreeSet<SmolStr>,
+    /// Those of a user's roles that come from no group.
+    pub assigned_roles: BTreeSet<SmolStr>,
     /// The highest rank of its roles.
     pub rank: Rank,
     /// The permissions of each of its roles.
@@ -61,8 +63,9 @@ impl Account {
         self.expires.is_none_or(|end| now < end)
     }
 
-    fn accepts(&self, session: Session) -> bool {
-        match session {
+    fn accepts(&self, session: &Session) -> bool {
+        match *session {
+            Session::Bearer { since, .. } => since >= self.not_before,
             Session::Own { since, id } => since >= self.not_before || (id.is_some() && id == self.spared),
             Session::Foreign => self.not_before == self.created,
             Session::Certificate => true,
@@ -81,18 +84,51 @@ pub struct Accounts {
     pub machines: BTreeMap<SmolStr, Arc<Account>>,
     /// What DNS queries may read.
     pub dns: Arc<Account>,
+    /// The ranks of the built-in roles.
+    pub ranks: BTreeMap<SmolStr, Rank>,
+    /// The permissions, by role.
+    pub permissions: BTreeMap<SmolStr, Arc<[Permission]>>,
+    /// Each group of bearer tokens with a role that it gives.
+    pub bearer_roles: Vec<(SmolStr, SmolStr)>,
 }
 
 impl Accounts {
+    /// An account that has nothing but these roles.
+    pub fn with_roles(&self, roles: BTreeSet<SmolStr>) -> Account {
+        let ranks = roles.iter().filter_map(|role| self.ranks.get(role));
+        let permissions = roles.iter().filter_map(|role| self.permissions.get(role));
+        Account {
+            rank: ranks.max().copied().unwrap_or_default(),
+            permissions: permissions.cloned().collect(),
+            roles,
+            ..Account::default()
+        }
+    }
+
+    /// The account of a user who shows a token with these groups.
+    fn of_bearer(&self, user: &Arc<Account>, groups: &BTreeSet<SmolStr>) -> Arc<Account> {
+        let of_groups = self
+            .bearer_roles
+            .iter()
+            .filter(|(group, _)| groups.contains(group));
+        let roles = of_groups.map(|(_, role)| role).chain(&user.assigned_roles);
+        match roles.cloned().collect::<BTreeSet<_>>() {
+            // Callers with the same account share filtered lists.
+            roles if roles == user.roles => user.clone(),
+            roles => Arc::new(self.with_roles(roles)),
+        }
+    }
+
     /// The account of a caller at the wall time `now`.
-    pub(super) fn of(&self, identity: &Identity, now: Millis) -> Result<&Arc<Account>, Denial> {
+    pub(super) fn of(&self, identity: &Identity, now: Millis) -> Result<Arc<Account>, Denial> {
         match identity {
             Identity::User(name, session) => {
                 let account = self.users.get(name).ok_or(Denial::NoAccount)?;
-                account
-                    .accepts(*session)
-                    .then_some(account)
-                    .ok_or(Denial::Revoked)
+                match session {
+                    _ if !account.accepts(session) => Err(Denial::Revoked),
+                    Session::Bearer { groups, .. } => Ok(self.of_bearer(account, groups)),
+                    _ => Ok(account.clone()),
+                }
             }
             Identity::Machine(name, created) => {
                 let account = self
@@ -101,9 +137,10 @@ impl Accounts {
                     .filter(|account| account.created == *created);
                 account
                     .filter(|account| account.lasts(now))
+                    .cloned()
                     .ok_or(Denial::NoAccount)
             }
-            Identity::Dns => Ok(&self.dns),
+            Identity::Dns => Ok(self.dns.clone()),
             Identity::Unknown(denial) => Err(*denial),
             Identity::TokenFile | Identity::SetupSecret | Identity::Member => Err(Denial::NoRight),
         }

@@ -1,6 +1,8 @@
 //! Who a caller is, and why a caller is refused. The server checks passwords, signatures and certificates.
 
+use std::collections::BTreeSet;
 use std::fmt;
+use std::sync::Arc;
 
 use smol_str::SmolStr;
 
@@ -58,7 +60,7 @@ impl fmt::Display for Identity {
 }
 
 /// How a user has logged in. Decides whether a revocation of tokens concerns the caller.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Session {
     /// With the password, or with a token of this cluster.
     Own {
@@ -66,6 +68,13 @@ pub enum Session {
         since: u64,
         /// Id of the token.
         id: Option<u64>,
+    },
+    /// With a token of the OIDC provider.
+    Bearer {
+        /// The not-before time that the user had when the token was checked.
+        since: u64,
+        /// The groups in the token. They count in place of those of the user's last login.
+        groups: Arc<BTreeSet<SmolStr>>,
     },
     /// With a token that another server has signed with the same key. The first revocation ends all such tokens.
     Foreign,

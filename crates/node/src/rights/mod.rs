@@ -106,7 +106,7 @@ impl Rights {
     pub fn scope_with_login(&self, identity: &Identity, now: Now) -> Result<Scope, Denial> {
         match (identity, &*self.accounts.load()) {
             (Identity::TokenFile | Identity::Member, _) => Ok(Scope::Everything),
-            (_, Some(accounts)) => accounts.of(identity, now.earliest()).cloned().map(Scope::Of),
+            (_, Some(accounts)) => accounts.of(identity, now.earliest()).map(Scope::Of),
             (_, None) => Err(Denial::NoUser),
         }
     }

@@ -83,6 +83,7 @@ pub(crate) fn read(
         check_readable(given)?;
         taken_over.take(given, has_login)?;
     }
+    taken_over.has_token_key = find(&given, Effect::TokenKey).is_some_and(|key| key.unresolved.is_none());
     if let Some(database) = database(&given) {
         taken_over.await_import(&database.source_name);
     }

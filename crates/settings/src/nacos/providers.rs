@@ -52,8 +52,10 @@ fn select<'a>(all: &'a [Given], starts: [&str; 2]) -> Selected<'a> {
     for start in starts.map(plain) {
         for given in all.iter().filter(|given| given.row.effect == Effect::Provider) {
             match plain(&given.name).strip_prefix(&start) {
-                // The template `userdn`, which Nacos does not use, differs from `userDn` only in case.
-                Some("userdn") if given.name.ends_with(".userdn") || given.text.contains("{0}") => None,
+                // The template `userdn` differs from `userDn` only in case. Nacos 2.0 binds with it, and needs no search.
+                Some("userdn") if given.name.ends_with(".userdn") || given.text.contains("{0}") => {
+                    selected.insert("template".into(), given)
+                }
                 Some("basedc") => selected.insert("basedn".into(), given),
                 Some(rest) => selected.insert(rest.into(), given),
                 None => None,
@@ -100,12 +102,18 @@ fn take_ldap(
 ) -> Result<(), ConfigError> {
     let rows = [
         ("url", "ldap_urls", Some("ldap://localhost:389")),
-        ("basedn", "ldap_base_dn", Some("dc=example,dc=org")),
+        ("basedn", "ldap_base_dn", None),
         ("userdn", "ldap_bind_dn", None),
         ("password", "ldap_bind_password", None),
         ("filterprefix", "ldap_user_attribute", None),
     ];
     copy(taken_over, selected, kind, &rows)?;
+    if let Some(template) = selected.remove("template") {
+        taken_over.notes.push(format!(
+            "{} has no effect here: users are searched below basedc, with the account in userDn and password",
+            template.name
+        ));
+    }
     if let Some(given) = used(selected, "timeout")? {
         taken_over.set("ldap_timeout", &with_unit(given, "ms")?, &given.source_name);
     }

@@ -10,6 +10,8 @@ pub(crate) struct TakenOver {
     pub settings: Vec<Setting>,
     /// What the log has to say about settings without an effect.
     pub notes: Vec<String>,
+    /// There is a key for tokens, also one that is not used.
+    pub has_token_key: bool,
     /// The error for a node that should have members, unless a setting of Rollcall names them.
     pub lacks_members: Option<ConfigError>,
 }

@@ -1,8 +1,9 @@
 //! `/rollcall/tokens` and `/rollcall/tokenKey`: machine tokens, and the key that signs tokens of users.
 
 use rollcall_consensus::parts::users::Row;
+use rollcall_domain::users::item::UserItem;
 
-use super::users::{done, shown, texts, warned};
+use super::users::{done, texts, warned};
 use crate::http::app::HttpApp;
 use crate::http::handler::handlers;
 use crate::http::reply::Reply;
@@ -18,9 +19,15 @@ handlers! {
 
 /// GET: all machine tokens, without their texts.
 fn list(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
-    Ok(shown(
-        app.users().directory().machines().cloned().map(Row::Machine),
-    ))
+    let directory = app.users().directory();
+    let all = directory.machines().filter_map(|machine| {
+        let mut item = UserItem::without_secrets(Row::Machine(machine.clone()))?;
+        if let UserItem::Machine { made_by, .. } = &mut item {
+            made_by.clone_from(&machine.maker);
+        }
+        Some(item)
+    });
+    Ok(Reply::bare(&all.collect::<Vec<_>>()))
 }
 
 /// POST: creates a machine token with `roles`, for `networks` and `seconds`. Only this answer has its text.

@@ -34,11 +34,6 @@ pub(super) fn texts<T: FromIterator<SmolStr>>(params: &Params, name: &str) -> T 
         .collect()
 }
 
-/// A list of rows without their secrets.
-pub(super) fn shown(rows: impl Iterator<Item = Row>) -> Reply {
-    Reply::bare(&rows.filter_map(UserItem::without_secrets).collect::<Vec<_>>())
-}
-
 /// Notes a change for the audit log, and says that it is done.
 pub(super) fn done(params: &Params, changed: Changed) -> Reply {
     params.note([changed]);
@@ -124,7 +119,8 @@ async fn change(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
             "send one of 'password', 'passwordHash', 'locked' and 'revokeTokens'",
         ));
     }
-    Ok(done(params, app.users().change_user(name, change).await?.0))
+    let (changed, warnings) = app.users().change_user(name, change).await?;
+    Ok(warned(done(params, changed), &warnings))
 }
 
 /// DELETE: removes a user.
@@ -133,5 +129,6 @@ async fn change(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 /// 404 for an unknown user, 409 for the last administrator. 503 when the store does not take the change.
 async fn remove(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let name = params.required("username")?;
-    Ok(done(params, app.users().remove_user(name).await?))
+    let reply = done(params, app.users().remove_user(name).await?);
+    Ok(warned(reply, app.users().tokens_left_by(name).as_slice()))
 }

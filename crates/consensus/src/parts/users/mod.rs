@@ -42,6 +42,16 @@ pub enum Command {
         /// True does as [`Command::Restore`], and false as [`Command::Add`].
         replaces: bool,
     },
+    /// As [`Command::Link`], for a subject that is new to its name. The outcome is also [`Outcome::Exists`] when the subject
+    /// has another name.
+    Bind {
+        /// The new row.
+        user: ExternalUser,
+        /// The subject that the name has had; empty for none.
+        former: SmolStr,
+        /// When a new user is created, in milliseconds since 1970.
+        time: u64,
+    },
 }
 
 /// A change of a user.
@@ -106,7 +116,7 @@ impl Command {
                 Key::User(name.clone())
             }
             Command::RotateKey(_) => Key::TokenKeys,
-            Command::Link(user, _) => Key::External(user.name.clone()),
+            Command::Link(user, _) | Command::Bind { user, .. } => Key::External(user.name.clone()),
             Command::PutMachine { machine, .. } => Key::Machine(machine.name.clone()),
         }
     }
@@ -143,6 +153,13 @@ impl Command {
             (Command::FirstAdministrator(_), _) if n_administrators(tables) > 0 => return Outcome::Exists,
             (Command::Link(user, time), known) => match claim_name(tables, &user, known, time) {
                 true => Some(Row::External(user)),
+                false => return Outcome::Exists,
+            },
+            (Command::Bind { user, former, time }, known) => match may_bind(tables, &user, known, &former) {
+                true => {
+                    provide_user(tables, &user.name, time);
+                    Some(Row::External(user))
+                }
                 false => return Outcome::Exists,
             },
             (Command::Remove(_), Some(_)) => None,
@@ -183,25 +200,49 @@ impl Command {
 
 /// Creates the user of `external` if there is none. False when the name is somebody else's.
 fn claim_name(tables: &mut Tables<'_>, external: &ExternalUser, known: Option<Row>, time: u64) -> bool {
-    let name = external.name.clone();
-    let exists = tables.get(USERS, &Key::User(name.clone()).bytes()).is_some();
     let is_own = match known {
         Some(Row::External(known)) => known.subject == external.subject,
         // A name of LDAP identifies its user, so roles from Nacos fit. With OIDC, users may choose their names.
-        _ => !exists || external.provider == Provider::Ldap,
+        _ => external.provider == Provider::Ldap || user_row(tables, &external.name).is_none(),
     };
-    if is_own && !exists {
-        write(
-            tables,
-            &Row::User(User {
-                name,
-                created: time,
-                not_before: time,
-                ..User::default()
-            }),
-        );
+    if is_own {
+        provide_user(tables, &external.name, time);
     }
     is_own
+}
+
+/// True when the name is as the sender has seen it, and the subject has no other name.
+fn may_bind(tables: &mut Tables<'_>, external: &ExternalUser, known: Option<Row>, former: &str) -> bool {
+    let is_free = match (known, user_row(tables, &external.name)) {
+        (Some(Row::External(known)), _) => known.subject == former || known.subject == external.subject,
+        (_, Some(Row::User(user))) => user.may_be_claimed_by(external.provider),
+        _ => true,
+    };
+    let mut has_other_name = false;
+    tables.scan(USERS, &[], |_, value| {
+        if let Some(Row::External(other)) = read_row(value) {
+            has_other_name |= other.subject == external.subject && other.name != external.name;
+        }
+        ControlFlow::Continue(())
+    });
+    is_free && !has_other_name
+}
+
+fn user_row(tables: &mut Tables<'_>, name: &SmolStr) -> Option<Row> {
+    read_row(&tables.get(USERS, &Key::User(name.clone()).bytes())?)
+}
+
+/// Creates a user without roles, unless there is one.
+fn provide_user(tables: &mut Tables<'_>, name: &SmolStr, time: u64) {
+    if user_row(tables, name).is_none() {
+        let user = User {
+            name: name.clone(),
+            created: time,
+            not_before: time,
+            ..User::default()
+        };
+        write(tables, &Row::User(user));
+    }
 }
 
 fn edited(mut user: User, edit: Edit) -> User {

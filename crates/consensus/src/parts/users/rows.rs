@@ -43,6 +43,12 @@ impl User {
     pub fn can_administer(&self) -> bool {
         !self.is_locked && self.roles.contains(ADMINISTRATOR)
     }
+
+    /// True when a first login with this name may become this user. Users of OIDC may choose their names, so they inherit
+    /// nothing but a lock.
+    pub fn may_be_claimed_by(&self, provider: Provider) -> bool {
+        provider == Provider::Ldap || (self.roles.is_empty() && self.hash.is_none())
+    }
 }
 
 /// What a role may do.
@@ -94,7 +100,8 @@ pub struct ExternalUser {
     pub name: SmolStr,
     /// The provider.
     pub provider: Provider,
-    /// For OIDC, the issuer and the subject to which the name is bound. Empty for LDAP.
+    /// The account to which the name is bound: where its id is from, a blank, and the id. Empty for a user of LDAP who has
+    /// none yet.
     pub subject: SmolStr,
     /// The groups.
     pub groups: BTreeSet<SmolStr>,

@@ -125,3 +125,52 @@ fn the_maker_of_a_token_follows_a_row_that_earlier_releases_read() {
     assert_eq!(postcard::from_bytes(row), Ok(Row::Machine(plain)));
     assert_eq!(read_row(row), Some(made));
 }
+
+fn bind(provider: Provider, name: &str, former: &str, subject: &str) -> Command {
+    let user = ExternalUser {
+        name: name.into(),
+        provider,
+        subject: subject.into(),
+        groups: [].into(),
+        issued: 0,
+    };
+    Command::Bind {
+        user,
+        former: former.into(),
+        time: 2,
+    }
+}
+
+#[test]
+fn a_name_has_one_subject_and_a_subject_has_one_name() {
+    let (mut store, first) = (Store::default(), bind(Provider::Ldap, "a", "", "1"));
+    assert_eq!(crate::Command::Users(first.clone()).level(), 6);
+    assert_eq!(
+        postcard::to_stdvec(&first).unwrap(),
+        b"\x08\x01a\0\x011\0\0\0\x02"
+    );
+    store.after(Command::Add(Row::User(administrator("a"))));
+    for (command, passes) in [
+        bind(Provider::Oidc, "a", "", "1"),
+        first.clone(),
+        first,
+        bind(Provider::Ldap, "a", "", "2"),
+        bind(Provider::Ldap, "b", "", "1"),
+        bind(Provider::Ldap, "a", "1", "2"),
+        bind(Provider::Ldap, "b", "", "1"),
+    ]
+    .into_iter()
+    .zip([false, true, true, false, false, true, true])
+    {
+        assert_eq!(
+            store.apply(command.clone()) != Outcome::Exists,
+            passes,
+            "{command:?}"
+        );
+    }
+    assert!(
+        page(&store.0, 0, usize::MAX)
+            .unwrap()
+            .contains(&Row::User(administrator("a")))
+    );
+}
