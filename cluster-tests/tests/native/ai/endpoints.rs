@@ -13,11 +13,12 @@ async fn a_deregistration_finds_its_address_in_each_version_and_why_explains_it(
         .refused(404)?;
     let why = caller.command(&["why", "early"]).await?;
     assert!(why.contains("MCP server `early` not found"), "{why}");
-    for (body, version, port) in [
+    for (mut body, version, port) in [
         (referring(server("weather", "1"), "SHOP", "backend"), "1", 81),
         (server("weather", "2"), "2", 81),
         (server("weather", "3"), "3", 83),
     ] {
+        body["serverSpecification"]["versionDetail"]["is_latest"] = false.into();
         caller.send(RELEASE, body).await?.accepted()?;
         caller
             .send(ENDPOINT, endpoint("weather", version, port, "register"))

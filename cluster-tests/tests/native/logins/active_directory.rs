@@ -76,7 +76,10 @@ async fn names_ids_and_nested_groups_count_in_a_domain_with_500_groups() -> Resu
     let (first, second) = (cluster.node(0), cluster.node(1));
     for (name, role) in [(r"Shop\, East #1", "a"), ("équipe", "b"), ("top", "c")] {
         admin
-            .ok(&format!("rollcall groups add ldap '{}' {role}", group_dn(name)))
+            .ok(&format!(
+                "rollcall groups add ldap '{}' {role} 2>&1",
+                group_dn(name)
+            ))
             .await?;
     }
     for name in ["ann", "ANN@example.org", r"EXAMPLE\ann"] {

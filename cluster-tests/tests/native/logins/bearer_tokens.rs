@@ -27,8 +27,9 @@ async fn a_token_has_the_roles_of_its_own_groups_and_changes_no_other_session() 
     let node = cluster.node(0);
     let login = log_in(node, &provider, &json!({"iat": now() - 100})).await?;
     admin
-        .ok("rollcall roles add OIDC_ann own; rollcall groups add oidc shop shop; rollcall rights add shop ':*:naming/a' r")
+        .ok("rollcall rights add shop ':*:naming/a' r && rollcall groups add oidc shop shop")
         .await?;
+    admin.ok("rollcall roles add OIDC_ann own 2>&1").await?;
     provider.respond("/userinfo", 401, &json!({}));
     let of_shop = provider.token(&json!({"groups": ["shop", "other"]}))?;
     let tokens = [
@@ -85,7 +86,7 @@ async fn the_claims_of_common_providers_give_the_right_user() -> Result<()> {
     let node = cluster.node(0);
     provider.respond("/userinfo", 401, &json!({}));
     admin
-        .ok("rollcall groups add oidc company/dev ROLE_VIEWER; rollcall users lock OIDC_left")
+        .ok("rollcall groups add oidc company/dev ROLE_VIEWER; rollcall users lock OIDC_left 2>&1")
         .await?;
     let of_okta =
         json!({"sub": "bo@example.org", "uid": "00u1", "cid": "0oa1", "ver": 1, "preferred_username": null});
