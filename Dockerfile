@@ -22,8 +22,8 @@ RUN SOURCE_COMMIT=${SOURCE_COMMIT:-$(mkdir -p .git/objects && git rev-parse --sh
 
 # scripts/release.sh takes the place of this stage and the one before it, with the program of the package.
 FROM ${SYSTEM_BASE} AS system
-RUN command -v readelf && command -v busybox && command -v curl \
-    || { apt-get update && apt-get install -y --no-install-recommends binutils busybox curl; }
+RUN command -v readelf && command -v busybox && command -v curl && command -v nc.openbsd \
+    || { apt-get update && apt-get install -y --no-install-recommends binutils busybox curl netcat-openbsd; }
 COPY --from=build /source/target/release/rollcall /source/deploy/image/collect-files.sh /
 COPY --from=build /usr/share/ca-certificates/mozilla /authorities
 RUN /collect-files.sh /rollcall /authorities / /image

@@ -116,7 +116,7 @@ venv() {
 # debian_system: makes a Debian with systemd, Python and the tools of the image for the tests, and prints its directory
 debian_system() {
   local dir=$cache/debian
-  local included=systemd,systemd-sysv,dbus,python3,python3-pip,binutils,busybox,curl
+  local included=systemd,systemd-sysv,dbus,python3,python3-pip,binutils,busybox,curl,netcat-openbsd
   if [ "$(cat "$dir.txt" 2>/dev/null)" != "$included" ] || [ ! -d "$dir" ]; then
     needs mmdebstrap mmdebstrap debian-archive-keyring
     mkdir -p "$cache"

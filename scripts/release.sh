@@ -76,7 +76,7 @@ image() {
   local buildah=(buildah --root "$work/images" --runroot "$work/run" --storage-driver vfs)
   local tag=docker.io/library/rollcall:$version # What Docker means by the short name. buildah would put `localhost/` in front.
   mmdebstrap --quiet --mode=chrootless --variant=extract --architectures="$(dpkg --print-architecture)" \
-    --include=base-files,bash,busybox,curl bookworm "$work/tools"
+    --include=base-files,bash,busybox,curl,netcat-openbsd bookworm "$work/tools"
   deploy/image/collect-files.sh "$program" /usr/share/ca-certificates/mozilla "$work/tools" "$work/system/image"
   "${buildah[@]}" build --quiet --pull-never --format docker --isolation chroot --timestamp "$SOURCE_DATE_EPOCH" \
     --identity-label=false --label "org.opencontainers.image.version=$version" --build-context "system=$work/system" \

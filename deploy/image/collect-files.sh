@@ -4,8 +4,8 @@
 #   collect-files.sh PROGRAM AUTHORITIES SYSTEM DIR
 #
 # AUTHORITIES is a directory with the public CAs, for receivers of webhooks and address servers with HTTPS. SYSTEM has the
-# files of Debian's bash, busybox and curl for the processor of PROGRAM; none of them is run. DIR/root gets the files of
-# root, and DIR/home those of the user.
+# files of Debian's bash, busybox, curl and netcat-openbsd for the processor of PROGRAM; none of them is run. DIR/root gets
+# the files of root, and DIR/home those of the user.
 set -eu
 program=$1 authorities=$2 system=$3 root=$4/root home=$4/home
 umask 022
@@ -33,9 +33,10 @@ add "$program" /usr/bin/rollcall
 for tool in bash busybox curl; do
   add "$(in_system bin/$tool)" /usr/bin/$tool
 done
+add "$(in_system bin/nc.openbsd)" /usr/bin/nc # That of busybox lacks -z.
 ln -s usr/bin "$root/bin"
 ln -s bash "$root/usr/bin/sh"
-for applet in awk cat cut echo egrep env false grep head hostname ls nc netstat ps sed sleep tail test timeout tr true wc wget; do
+for applet in awk cat cut echo egrep env false grep head hostname ls netstat ps sed sleep tail test timeout tr true wc wget; do
   ln -s busybox "$root/usr/bin/$applet"
 done
 (cd "$system" && tar -ch usr/share/common-licenses usr/share/doc/*/copyright) | tar -x -C "$root"
