@@ -4,5 +4,5 @@
 # shellcheck source=scripts/lib.sh
 source "$(dirname "$0")/lib.sh"
 
-unpacked_programs dns-clients "bind9-dnsutils dnsperf dnsmasq-base unbound nginx haproxy" \
+unpacked_programs dns-clients "bind9-dnsutils dnsperf dnsmasq-base unbound nginx libnginx-mod-stream haproxy" \
   bin/dig bin/dnsperf sbin/dnsmasq sbin/unbound sbin/nginx sbin/haproxy

@@ -96,7 +96,7 @@ tier_interop() {
   scripts/identity-providers.sh slapd >/dev/null
   scripts/identity-providers.sh oidc >/dev/null
   with_program
-  all_tests --test native -- dns:: logins:: rollouts::python:: webhooks::events:: cli::free_ports::
+  all_tests --test native -- dns:: logins:: rollouts::python:: rollouts::layouts:: webhooks::events:: cli::free_ports::
   ignored_tests --test native -- rollouts::python::
   if unshare --mount true 2>/dev/null; then
     scripts/identity-providers.sh samba >/dev/null
@@ -165,6 +165,7 @@ tier_sim() {
   deal consensus group --ignored
   MIRROR_SEEDS=2000 deal mirror simulation random_runs::
   ROLLOUT_SEEDS=20000 deal rollout simulation no_fault
+  ROLLOUT_SEEDS=20000 deal rollout simulation a_good_content
   ROLLCALL_FUZZ_RUNS=1000000 deal fuzz mutate
 }
 

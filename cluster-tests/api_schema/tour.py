@@ -140,6 +140,7 @@ def rollouts(call, base):
     version = call("PublishConfiguration", {"content": "1", "baseVersion": "0"}, **name)["version"]
     urllib.request.urlopen(f"{base}/nacos/v1/cs/configs/listener", b"Listening-Configs=stepwise%02DEFAULT_GROUP%02%01").close()
     call("PreviewRollout", {"steps": ["1"]}, **name)
+    call("CheckRollout", {"content": "2", "baseVersion": version}, **name)
     started = call("StartRollout", {"content": "2", "baseVersion": version}, **name)
     call("GetRollout", **name)
     call("ControlRollout", {"id": started["id"], "action": "abort"}, **name)

@@ -116,6 +116,7 @@ CASES = [
         nodes("rollcall_webhooks_failing", "1x9 0x60", "0x9 1x60"),
         nodes("rollcall_webhooks_failing", "1x9 0x60", "0x10 1x9 0x60"),
     ),
+    flag("RollcallRolloutStalled", 5, "rollcall_rollouts_stalled", 1),
     flag("RollcallWebhookQueueStuck", 30, "rollcall_webhook_events_queued", 1),
     Case("RollcallWebhookDisabled", 66, {DISABLED: "0x60 1x60"}, nodes(DISABLED, "1x30 0x90", "0x30 1x90")),
     Case("RollcallWebhookEventsDropped", 1, {DROPPED: "0 1x60"}, {DROPPED: "7x60"}),

@@ -278,6 +278,16 @@ groups:
           summary: "{{ $labels.job }} has dropped events that a webhook did not take in time."
           action: Find the webhook with `rollcall webhooks`, and mend it. Its receiver must read the present state from the API.
 
+  - name: rollcall-rollouts
+    rules:
+      - alert: RollcallRolloutStalled
+        expr: max by (job) (rollcall_rollouts_stalled) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: A rollout in {{ $labels.job }} has paused by itself, and waits for a person.
+          action: Run `rollcall status`. `rollcall config rollout status` names the cause; then resume or abort the rollout.
+
   - name: rollcall-bridge
     rules:
       - alert: RollcallBridgeFailing

@@ -49,7 +49,10 @@ pub fn follow(app: Application, mut changes: Changes) -> BoxFuture<'static, ()> 
                             Change::Proposal(change) => app.proposals().take(change),
                             Change::ClosedProposal(change) => app.proposals().take_closed(change),
                             Change::Users(change) => users.take(*change),
-                            Change::Rollout(change) => app.rollouts().take(change),
+                            Change::Rollout(change) => {
+                                app.rollouts().take(change);
+                                app.rollouts().trace_at(node, turn.now);
+                            }
                             Change::Notice(number, notice) => {
                                 events::configurations::record_notice(node, number, *notice)
                             }
@@ -60,6 +63,7 @@ pub fn follow(app: Application, mut changes: Changes) -> BoxFuture<'static, ()> 
                     node.persistent.complete(turn);
                     configurations.complete(node, turn);
                     app.rollouts().rows.complete();
+                    app.rollouts().trace_at(node, turn.now);
                     app.proposals().complete();
                     users.complete();
                 }

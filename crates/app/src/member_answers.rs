@@ -41,6 +41,8 @@ const QUESTIONS: &[Row] = &[
     row::<crate::configs::listeners::ListenersQuestion>(),
     row::<crate::review::census::ServedFor>(),
     row::<crate::rollouts::status::ProgressQuestion>(),
+    row::<crate::rollouts::survey::PublishersHere>(),
+    row::<crate::rollouts::traces::TracesHere>(),
     // The cluster and its administration.
     row::<crate::bridge::applications::MovedClients>(),
     row::<cluster::audit_logs::Entries>(),

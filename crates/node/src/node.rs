@@ -293,7 +293,8 @@ impl Node {
         }
         self.watches.forget(id);
         self.configuration_watches.forget(id);
-        self.configurations.forget(id);
+        self.configurations
+            .connection_ended(&connection, ending.cause, turn.now);
         self.deregistrations.ended(&connection, turn);
         if !self.base.engine.is_leaving() {
             self.departures.ended(&connection, ending, turn.now);

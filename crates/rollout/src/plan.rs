@@ -2,10 +2,12 @@
 
 use std::fmt;
 
-use rollcall_api_types::rollouts::RolloutPlan;
+use rollcall_api_types::rollouts::{RolloutPlan, RolloutSignal};
 use rollcall_api_types::{ApiError, Span};
 use serde::{Deserialize, Serialize};
 use url::Url;
+
+use crate::watched_services::checked_names;
 
 const MAX_STEPS: usize = 10;
 /// Longest text of a step, in bytes. Rules and proposals keep their plans as they were written.
@@ -16,7 +18,7 @@ const WAITS: std::ops::RangeInclusive<Span> = Span(1_000)..=Span(86_400_000);
 /// Longest path or URL, in bytes.
 const MAX_URL: usize = 1024;
 
-/// How many addresses have the content at a step. Steps must rise in the order of this type.
+/// How many listeners have the content at a step. Steps must rise in the order of this type.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum StepSize {
@@ -27,7 +29,7 @@ pub enum StepSize {
 }
 
 impl StepSize {
-    /// The number of addresses, when `n_listeners` listen.
+    /// The number of listeners, when `n_listeners` listen.
     pub fn of(self, n_listeners: usize) -> usize {
         match self {
             StepSize::Count(count) => count,
@@ -79,6 +81,8 @@ pub struct Plan {
     pub health_port: Option<u16>,
     pub check_url: Option<String>,
     pub timed: bool,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub services: Vec<String>,
 }
 
 impl Plan {
@@ -116,6 +120,7 @@ impl Plan {
             health_path,
             check_url: text(&wanted.check_url, &defaults.check_url),
             timed: wanted.timed.or(defaults.timed).unwrap_or(false),
+            services: checked_names(&defaults.services, &wanted.services)?,
         };
         let (field, rule) = if !WAITS.contains(&plan.wait) {
             ("wait", "want a time from 1s to 1d")
@@ -152,7 +157,27 @@ impl Plan {
             health_port: self.health_port,
             check_url: self.check_url.clone(),
             timed: Some(self.timed),
+            services: self.services.clone(),
         }
+    }
+
+    /// True when the author wants all listeners to get the content in the first step.
+    pub(crate) fn is_at_once(&self) -> bool {
+        self.steps == [StepSize::Percent(100)]
+    }
+
+    /// True when a failure would show. An author who names a health path relies on it, so then only it counts.
+    pub(crate) fn trusts(&self, signal: RolloutSignal) -> bool {
+        match self.health_path {
+            Some(_) => signal == RolloutSignal::HealthPath,
+            None => signal != RolloutSignal::Listening,
+        }
+    }
+
+    /// True when a person must judge the steps of an application with this signal.
+    pub(crate) fn needs_person(&self, signal: RolloutSignal) -> bool {
+        let is_checked = self.check_url.is_some() && self.health_path.is_none();
+        !self.timed && !is_checked && !self.trusts(signal)
     }
 }
 

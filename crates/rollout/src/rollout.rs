@@ -1,20 +1,15 @@
-//! The state of a rollout, and its transitions. The store and backups have it as JSON, so add only optional fields.
+//! The state of a rollout. The store and backups have it as JSON, so add only optional fields.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rollcall_api_types::Time;
-use rollcall_api_types::rollouts::{
-    RolloutAction, RolloutCause as Cause, RolloutFinding, RolloutState as State, RolloutStep,
-};
+use rollcall_api_types::rollouts::{RolloutCause, RolloutFinding, RolloutState as State};
+use rollcall_api_types::{Name, Time};
+use rollcall_core::model::audience::{EVERYBODY, NOBODY};
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
-use crate::plan::Plan;
-use crate::survey::{Address, Survey};
-use crate::wording::finding;
-
-/// Number of addresses without the content whose health path is asked, for comparison.
-const CONTROLS: usize = 32;
+use crate::plan::{Plan, StepSize};
+use crate::survey::Endpoint;
 
 /// All that a new leader needs to go on.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -26,59 +21,126 @@ pub struct Rollout {
     pub state: State,
     /// Why it is paused or has stopped.
     pub finding: Option<RolloutFinding>,
-    /// When each step so far began; `None` for a skipped one. The publication follows the steps of the plan.
-    pub began: Vec<Option<Time>>,
-    /// The addresses that were given the content.
-    pub chosen: BTreeMap<SmolStr, Chosen>,
-    /// The number of listeners when addresses were chosen last.
+    /// When each step so far began; `None` for a skipped one.
+    pub(crate) began: Vec<Option<Time>>,
+    /// The units that were given the content, by their entries in an audience.
+    pub(crate) chosen: BTreeMap<SmolStr, Chosen>,
+    /// The number of listeners when units were chosen last.
     pub n_listeners: usize,
     /// When it began.
     pub started: Time,
-    /// When its state or its step has changed last. Always rises.
+    /// When it has changed last. Always rises.
     pub changed: Time,
     /// A person has excused the signs before this time.
-    pub heeded_since: Time,
+    pub(crate) heeded_since: Time,
     /// A new leader must read the events from this time on.
     pub judged_until: Time,
+    /// Those of the plan, those that were added, and that for everybody.
+    #[serde(default)]
+    pub(crate) steps: Vec<Step>,
+    #[serde(default)]
+    pub(crate) groups: BTreeMap<u64, Group>,
+    /// Those of the watched units.
+    #[serde(default)]
+    pub(crate) hosts: BTreeMap<SmolStr, WatchedHost>,
+    /// The addresses that have had several listeners.
+    #[serde(default)]
+    pub(crate) shared: BTreeSet<SmolStr>,
+    /// True while it is paused, and all get the former content.
+    #[serde(default)]
+    pub is_held_back: bool,
+    /// The first signs and departures that were too few to count.
+    #[serde(default)]
+    pub tolerated: Vec<RolloutFinding>,
+    /// The number of all of those.
+    #[serde(default)]
+    pub n_tolerated: usize,
+    /// Some keys that the former content lacks.
+    #[serde(default)]
+    pub added_keys: Vec<String>,
 }
 
-/// An address that was given the content.
+/// Who has the content at a step.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) enum Step {
+    Planned(StepSize),
+    /// One unit of each group that has not passed a step.
+    Each,
+    /// Everybody, new clients included.
+    All,
+}
+
+/// A unit that was given the content.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct Chosen {
+pub(crate) struct Chosen {
     /// The step that has added it, from 1.
-    pub step: usize,
+    pub(crate) step: usize,
     /// When, in milliseconds since 1970.
-    pub since: u64,
-    /// The ports at which its health path has passed.
-    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    pub passed: BTreeSet<u16>,
-    /// True when a person has resumed while it was gone or behind. It then holds no step.
+    pub(crate) since: u64,
+    /// In a rollout of 0.2.0: the ports at which its health path has passed.
+    #[serde(default, skip_serializing)]
+    pub(crate) passed: BTreeSet<u16>,
+    /// True when it has gone or is stuck. It is then neither served nor watched.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub excused: bool,
+    pub(crate) excused: bool,
+    /// True when a person has resumed while it was behind. It is not chosen again.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) stuck: bool,
+    #[serde(default = "one", skip_serializing_if = "is_one")]
+    pub(crate) listeners: usize,
+    #[serde(default)]
+    pub(crate) group: u64,
+    /// The key of its host, unless that is its own entry.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) host: Option<SmolStr>,
 }
 
-/// Why a rollout cannot do what a person asks.
-#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
-#[allow(missing_docs)] // Each is described by its text.
-pub enum Obstacle {
-    #[error("nobody listens to it and fetches its changes, so no step could be watched")]
-    NoListeners,
-    #[error(
-        "the health path {0} responds with 200 at none of the listeners that were asked. Check the path, the port, and the setting health_check_networks"
-    )]
-    HealthPath(String),
-    #[error("the check URL does not respond with 200 now. Check it, and the setting health_check_networks")]
-    CheckUrl,
-    #[error("it cannot go on before the bridge to Nacos has finished")]
-    Bridge,
-    #[error("its rollout is {0}")]
-    State(String),
+fn one() -> usize {
+    1
+}
+
+fn is_one(count: &usize) -> bool {
+    *count == 1
+}
+
+impl Chosen {
+    pub(crate) fn host<'a>(&'a self, entry: &'a SmolStr) -> &'a SmolStr {
+        self.host.as_ref().unwrap_or(entry)
+    }
+}
+
+/// An application, as it was when units were chosen last.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Group {
+    pub(crate) name: Option<SmolStr>,
+    /// The first ones.
+    pub(crate) services: Vec<Name>,
+    pub(crate) listeners: usize,
+    /// True when one of its units has had the content for a whole wait.
+    pub(crate) tried: bool,
+    /// Some of its units when the step began. If one is still in the group at the end, the group is no passing state of
+    /// processes that start or stop.
+    pub(crate) witnesses: Vec<SmolStr>,
+}
+
+/// What was seen at a host when units were chosen last.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct WatchedHost {
+    /// Since when it has the content, in milliseconds since 1970.
+    pub(crate) since: u64,
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) endpoints: BTreeSet<Endpoint>,
+    /// Where the health path has passed.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) passed: BTreeSet<Endpoint>,
 }
 
 impl Rollout {
     /// A rollout before its first step.
     pub fn new(plan: Plan, now: Time) -> Self {
         Rollout {
+            steps: steps_of(&plan),
             plan,
             state: State::Running,
             finding: None,
@@ -89,7 +151,35 @@ impl Rollout {
             changed: Time(0),
             heeded_since: now,
             judged_until: now,
+            groups: BTreeMap::new(),
+            hosts: BTreeMap::new(),
+            shared: BTreeSet::new(),
+            is_held_back: false,
+            tolerated: Vec::new(),
+            n_tolerated: 0,
+            added_keys: Vec::new(),
         }
+    }
+
+    /// Fills in what a rollout of 0.2.0 lacks. Call it for each one that was read. Its addresses are in no group, so each
+    /// application is tried before another step.
+    #[must_use]
+    pub fn upgraded(mut self) -> Self {
+        if !self.steps.is_empty() {
+            return self;
+        }
+        self.steps = steps_of(&self.plan);
+        for (ip, chosen) in self.chosen.iter_mut().filter(|(_, chosen)| !chosen.excused) {
+            let ports = std::mem::take(&mut chosen.passed).into_iter();
+            let passed: BTreeSet<_> = ports.map(|port| Endpoint::new(ip, port)).collect();
+            let host = WatchedHost {
+                since: chosen.since,
+                endpoints: passed.clone(),
+                passed,
+            };
+            self.hosts.insert(ip.clone(), host);
+        }
+        self
     }
 
     /// The number of the present step, from 1.
@@ -97,207 +187,93 @@ impl Rollout {
         self.began.len()
     }
 
-    /// Begins the first step. `survey` has the results of [`Rollout::probes`], with those for the next step.
-    ///
-    /// # Errors
-    /// There is nobody to watch, or a signal of the plan does not work.
-    pub fn start(&self, survey: &Survey, now: Time) -> Result<Self, Obstacle> {
-        let has_signal = survey
-            .listeners()
-            .any(|(_, address)| address.has_signal(&self.plan));
-        match &self.plan.health_path {
-            _ if survey.listeners().next().is_none() => Err(Obstacle::NoListeners),
-            Some(path) if !has_signal => Err(Obstacle::HealthPath(path.clone())),
-            _ if survey.check == Some(false) => Err(Obstacle::CheckUrl),
-            _ => Ok(self.advanced(survey, now)),
-        }
+    /// True when only the publication is left.
+    pub fn is_at_last_step(&self) -> bool {
+        self.step() == self.steps.len()
     }
 
-    /// Does what a person asks. Only resuming and promoting read `survey`, as [`Rollout::start`] does.
-    ///
-    /// # Errors
-    /// The action does not fit the state, or nobody is left to watch.
-    pub fn act(
-        &self,
-        action: RolloutAction,
-        by: Option<&str>,
-        survey: &Survey,
-        now: Time,
-    ) -> Result<Self, Obstacle> {
-        let by = Some(finding(Cause::Operator, by, now));
-        match (action, self.state) {
-            (RolloutAction::Pause, State::Running) => Ok(self.turned(State::Paused, by, now)),
-            (RolloutAction::Abort, State::Running | State::Paused) => {
-                Ok(self.turned(State::Aborted, by, now))
-            }
-            (RolloutAction::Promote | RolloutAction::Resume, _) if survey.has_bridge => Err(Obstacle::Bridge),
-            (RolloutAction::Promote, State::Running | State::Paused) => Ok(self
-                .excusing(survey, now)
-                .at_step(self.plan.steps.len() + 1, survey, now)),
-            (RolloutAction::Resume, State::Paused) => self.resumed(survey, now),
-            _ => Err(Obstacle::State(self.summary())),
-        }
+    /// True for a state that a rollout can have had while it was open.
+    pub fn is_within_steps(&self) -> bool {
+        !self.chosen.is_empty()
+            && (1..=self.steps.len()).contains(&self.step())
+            && self.steps.last() == Some(&Step::All)
     }
 
-    fn resumed(&self, survey: &Survey, now: Time) -> Result<Self, Obstacle> {
-        let next = match self.finding.as_ref().map(|finding| finding.cause) {
-            Some(Cause::NoSignal) => self.advanced(survey, now),
-            Some(Cause::Operator | Cause::Bridge) => self.at_step(self.step(), survey, now),
-            _ => self.excusing(survey, now).at_step(self.step(), survey, now),
-        };
-        (next.n_watched() > 0)
-            .then_some(next)
-            .ok_or(Obstacle::NoListeners)
+    /// True while somebody gets the content as a gray release.
+    pub fn is_served(&self) -> bool {
+        self.state.is_gray() && !self.is_held_back
     }
 
-    /// The same rollout, for which all that has happened so far does not count.
-    fn excusing(&self, survey: &Survey, now: Time) -> Self {
-        let mut next = self.clone();
-        next.heeded_since = now.max(Time(self.changed.0 + 1));
-        next.judged_until = now;
-        for (ip, chosen) in &mut next.chosen {
-            let address = survey.addresses.get(ip);
-            chosen.excused = !address.is_some_and(Address::has_content);
-            chosen.passed = address.into_iter().flat_map(Address::passing).collect();
-        }
-        next
+    /// True during a pause that no person has asked for.
+    pub fn is_stalled(&self) -> bool {
+        let cause = self.finding.as_ref().map(|finding| finding.cause);
+        self.state == State::Paused && cause != Some(RolloutCause::Operator)
     }
 
     /// The same rollout in another state.
     #[must_use]
     pub fn turned(&self, state: State, finding: Option<RolloutFinding>, now: Time) -> Self {
-        Rollout {
+        let mut next = Rollout {
             state,
             finding,
             changed: now.max(Time(self.changed.0.saturating_add(1))),
+            is_held_back: false,
             ..self.clone()
-        }
-    }
-
-    pub(crate) fn n_watched(&self) -> usize {
-        self.chosen.values().filter(|chosen| !chosen.excused).count()
-    }
-
-    /// The number of addresses that a step must add.
-    fn n_lacking(&self, step: usize, survey: &Survey) -> usize {
-        let n_listeners = survey.listeners().count();
-        let size = self.plan.steps.get(step.saturating_sub(1));
-        size.map_or(n_listeners, |size| {
-            size.of(n_listeners).saturating_sub(self.n_watched())
-        })
-    }
-
-    /// The next step that adds an address, or else the publication.
-    fn next_step(&self, survey: &Survey) -> usize {
-        let last = self.plan.steps.len() + 1;
-        (self.step() + 1..last)
-            .find(|step| self.n_lacking(*step, survey) > 0)
-            .unwrap_or(last)
-    }
-
-    pub(crate) fn advanced(&self, survey: &Survey, now: Time) -> Self {
-        self.at_step(self.next_step(survey), survey, now)
-    }
-
-    fn at_step(&self, step: usize, survey: &Survey, now: Time) -> Self {
-        let state = if step > self.plan.steps.len() {
-            State::Watching
-        } else {
-            State::Running
         };
-        let mut next = self.turned(state, None, now);
-        next.began.resize(step.saturating_sub(1), None);
-        next.began.push(Some(now));
-        next.n_listeners = survey.listeners().count();
-        let candidates = survey.candidates(|ip| self.chosen.contains_key(ip));
-        for (ip, address) in candidates.into_iter().take(self.n_lacking(step, survey)) {
-            next.chosen.insert(
-                ip.clone(),
-                Chosen {
-                    step,
-                    since: now.0,
-                    passed: address.passing().collect(),
-                    excused: false,
-                },
-            );
+        if state.has_ended() {
+            next.hosts.clear();
+            next.shared.clear();
         }
         next
     }
 
-    /// Where to ask the health path: at the chosen addresses and some others, and `with_next` at those of the next step. A
-    /// content can break a process at once, so the path must have passed before.
-    pub fn probes(&self, survey: &Survey, with_next: bool) -> Vec<(SmolStr, u16)> {
-        if self.plan.health_path.is_none() {
-            return Vec::new();
+    /// The same rollout in a pause during which all get the former content.
+    #[must_use]
+    pub fn held_back(&self, finding: RolloutFinding, now: Time) -> Self {
+        Rollout {
+            is_held_back: true,
+            ..self.turned(State::Paused, Some(finding), now)
         }
-        let is_chosen = |ip: &str| self.chosen.contains_key(ip);
-        let chosen = survey.addresses.iter().filter(|(ip, _)| is_chosen(ip));
-        let n_to_replace = chosen
-            .clone()
-            .filter(|(_, address)| !address.has_content())
-            .count();
-        let n_next = if with_next {
-            self.n_lacking(self.next_step(survey), survey) + n_to_replace
-        } else {
-            0
-        };
-        let asked = chosen.chain(survey.candidates(is_chosen).into_iter().take(n_next + CONTROLS));
-        asked
-            .flat_map(|(ip, address)| {
-                address
-                    .health_ports(&self.plan)
-                    .into_iter()
-                    .map(|port| (ip.clone(), port))
-            })
-            .collect()
     }
 
-    /// The chosen addresses, with commas between them.
+    /// A unit, if it is served and watched.
+    pub(crate) fn watched(&self, entry: &str) -> Option<&Chosen> {
+        self.chosen.get(entry).filter(|chosen| !chosen.excused)
+    }
+
+    pub(crate) fn all_watched(&self) -> impl Iterator<Item = (&SmolStr, &Chosen)> {
+        self.chosen.iter().filter(|(_, chosen)| !chosen.excused)
+    }
+
+    /// The number of listeners in the watched units.
+    pub(crate) fn n_watched(&self) -> usize {
+        self.all_watched().map(|(_, chosen)| chosen.listeners).sum()
+    }
+
+    /// The number of listeners that were given the content, also of those that have gone.
+    pub fn n_chosen(&self) -> usize {
+        let all = self.chosen.values();
+        all.fold(0, |count, chosen| count.saturating_add(chosen.listeners))
+    }
+
+    pub(crate) fn is_tried(&self, group: u64) -> bool {
+        self.groups.get(&group).is_some_and(|group| group.tried)
+    }
+
+    /// Who gets the content, as the audience of a gray release.
     pub fn audience(&self) -> SmolStr {
-        self.chosen
-            .keys()
-            .map(SmolStr::as_str)
-            .collect::<Vec<_>>()
-            .join(",")
-            .into()
-    }
-
-    /// The steps in the API.
-    pub fn steps(&self) -> Vec<RolloutStep> {
-        let sizes = self.plan.shown().steps.into_iter().chain(["all".into()]);
-        let step = |(index, size)| RolloutStep {
-            size,
-            added: self
-                .chosen
-                .values()
-                .filter(|chosen| chosen.step == index + 1)
-                .count(),
-            began_at: self.began.get(index).copied().flatten(),
-        };
-        sizes.enumerate().map(step).collect()
-    }
-
-    /// Its state in one line, such as `withdrawn at step 1 of 4: the health path fails at 10.0.0.7:8080`.
-    pub fn summary(&self) -> String {
-        let at = format!("at step {} of {}", self.step(), self.plan.steps.len() + 1);
-        let state = match self.state {
-            State::Running => format!(
-                "running {at}, for {} of {} listeners",
-                self.n_watched(),
-                self.n_listeners
-            ),
-            State::Paused => format!("paused {at}"),
-            State::Watching => format!("published for everybody, and watched for {}", self.plan.wait),
-            State::Promoted if self.finding.is_some() => "promoted, but a bad sign has followed".into(),
-            State::Promoted => "promoted".into(),
-            State::Withdrawn => format!("withdrawn {at}"),
-            State::Aborted => format!("aborted {at}"),
-            State::Superseded => format!("superseded {at} through another change"),
-        };
-        match &self.finding {
-            Some(finding) if finding.cause == Cause::Operator => format!("{state} {}", finding.message),
-            Some(finding) => format!("{state}: {}", finding.message),
-            None => state,
+        let entries: Vec<_> = self.all_watched().map(|(entry, _)| entry.as_str()).collect();
+        if self.is_held_back || entries.is_empty() {
+            NOBODY.into()
+        } else if self.is_at_last_step() {
+            EVERYBODY.into()
+        } else {
+            entries.join(",").into()
         }
     }
+}
+
+fn steps_of(plan: &Plan) -> Vec<Step> {
+    let planned = plan.steps.iter().copied().map(Step::Planned);
+    planned.chain([Step::All]).collect()
 }

@@ -1,112 +1,145 @@
-//! What the cluster knows of the listeners at one moment, and the order in which they get a content.
+//! What the cluster knows of the listeners to a configuration at one moment. `join.rs` makes it.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 
-use rollcall_api_types::ColdSort;
+use rollcall_api_types::rollouts::RolloutSignal;
+use rollcall_api_types::{MissingMember, Time};
+use rollcall_core::ServiceKey;
+use rollcall_core::model::host;
+use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
-use crate::plan::Plan;
+/// The canonical address and the port of a process. Several instances may have the same.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+pub struct Endpoint(SmolStr, u16);
 
-/// Largest number of ports of one address at which the health path is asked.
-const MAX_PORTS: usize = 8;
+impl Endpoint {
+    /// Takes any spelling of an address.
+    pub fn new(ip: &str, port: u16) -> Self {
+        Endpoint(host::canonical(ip).into(), port)
+    }
 
-/// The listeners to a configuration, joined with instances by IP address.
+    /// The IP address or host name.
+    pub fn ip(&self) -> &str {
+        &self.0
+    }
+
+    /// The port.
+    pub fn port(&self) -> u16 {
+        self.1
+    }
+}
+
+impl fmt::Display for Endpoint {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.0.contains(':') {
+            true => write!(f, "[{}]:{}", self.0, self.1),
+            false => write!(f, "{}:{}", self.0, self.1),
+        }
+    }
+}
+
+/// The listeners to a configuration as units, with their groups and instances.
 #[derive(Clone, Debug, Default)]
 pub struct Survey {
     /// When it began, in milliseconds of the monotonic clock.
     pub began: u64,
-    /// The addresses that listen or were chosen.
-    pub addresses: BTreeMap<SmolStr, Address>,
-    /// A member whose listeners are missing.
-    pub silent_member: Option<String>,
-    /// True while a bridge runs, during which nothing can be promoted.
-    pub has_bridge: bool,
-    /// Whether the check URL has passed, if there is one.
+    /// The members whose listeners are missing.
+    pub missing: Vec<MissingMember>,
+    /// Whether the check URL has passed, if it was asked.
     pub check: Option<bool>,
+    /// True when the health path was also asked where the content may go next.
+    pub looks_ahead: bool,
+    /// `changed` of the rollout whose units it has.
+    pub(crate) stage: Time,
+    pub(crate) n_listeners: usize,
+    /// By their entries in an audience.
+    pub(crate) units: BTreeMap<SmolStr, Unit>,
+    pub(crate) groups: BTreeMap<u64, SeenGroup>,
+    /// Those of the units, and those that the rollout watches.
+    pub(crate) hosts: BTreeMap<SmolStr, Host>,
+    /// The addresses with several listeners.
+    pub(crate) shared: BTreeSet<SmolStr>,
+    /// Whether the health path has passed, where it was asked.
+    pub(crate) probes: BTreeMap<Endpoint, bool>,
 }
 
-/// All at one IP address.
+/// The fewest listeners that can get a content alone.
 #[derive(Clone, Debug, Default)]
-pub struct Address {
-    /// True when a client there listens.
-    pub listens: bool,
+pub(crate) struct Unit {
+    pub(crate) listeners: usize,
     /// True when one of them lacks the content of the rollout.
-    pub is_behind: bool,
-    /// The application of a listener.
-    pub application: Option<SmolStr>,
-    /// Service and cluster of an instance.
-    pub cluster: Option<(SmolStr, SmolStr)>,
-    /// The ports of its enabled instances.
-    pub ports: BTreeSet<u16>,
-    /// True when one of them is healthy.
-    pub has_healthy_instance: bool,
-    /// Whether the health path has passed, for each port at which it was asked.
-    pub probes: BTreeMap<u16, bool>,
+    pub(crate) is_behind: bool,
+    pub(crate) host: SmolStr,
+    pub(crate) group: u64,
 }
 
-impl Address {
-    /// The ports at which to ask the health path.
-    pub(crate) fn health_ports(&self, plan: &Plan) -> Vec<u16> {
-        match (&plan.health_path, plan.health_port) {
-            (None, _) => Vec::new(),
-            (_, Some(port)) if self.listens || !self.ports.is_empty() => vec![port],
-            _ => self.ports.iter().copied().take(MAX_PORTS).collect(),
-        }
-    }
+/// The units of one application.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct SeenGroup {
+    pub(crate) name: Option<SmolStr>,
+    pub(crate) listeners: usize,
+    pub(crate) units: Vec<SmolStr>,
+    /// Hashes of what shows an application: a name, or a set of configurations, alone and with each service.
+    pub(crate) traits: BTreeSet<u64>,
+}
 
-    pub(crate) fn passing(&self) -> impl Iterator<Item = u16> {
-        self.probes
-            .iter()
-            .filter(|(_, passes)| **passes)
-            .map(|(port, _)| *port)
-    }
+/// The instances that may belong to the listeners at one address.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Host {
+    /// Each with the ports of its instances.
+    pub(crate) services: BTreeMap<ServiceKey, BTreeSet<u16>>,
+    /// The cluster of one of them.
+    pub(crate) cluster: SmolStr,
+    /// Those of the enabled instances, each with true if one of them is healthy.
+    pub(crate) endpoints: BTreeMap<Endpoint, bool>,
+    pub(crate) n_healthy: usize,
+    /// The number of listeners to which the instances may belong, at least 1.
+    pub(crate) n_claimants: usize,
+    /// Where to ask the health path.
+    pub(crate) targets: BTreeSet<Endpoint>,
+    pub(crate) passing: BTreeSet<Endpoint>,
+    pub(crate) was_asked: bool,
+}
 
-    pub(crate) fn has_content(&self) -> bool {
-        self.listens && !self.is_behind
-    }
-
-    /// True when a failure here would show. An author who names a health path relies on it, so then only it counts.
-    pub fn has_signal(&self, plan: &Plan) -> bool {
-        match plan.health_path {
-            Some(_) => self.passing().next().is_some(),
-            None => self.has_healthy_instance,
+impl Host {
+    /// The signal of each listener. With fewer instances than listeners, the chosen one may be one without.
+    pub(crate) fn signal(&self) -> RolloutSignal {
+        if self.passing.len() >= self.n_claimants {
+            RolloutSignal::HealthPath
+        } else if self.n_healthy >= self.n_claimants {
+            RolloutSignal::Instances
+        } else {
+            RolloutSignal::Listening
         }
     }
 }
 
 impl Survey {
-    /// The addresses that listen.
-    pub fn listeners(&self) -> impl Iterator<Item = (&SmolStr, &Address)> {
-        self.addresses.iter().filter(|(_, address)| address.listens)
+    /// The number of listeners.
+    pub fn n_listeners(&self) -> usize {
+        self.n_listeners
     }
 
-    /// The listeners that are not chosen, the next one first. Those whose failure would show come first. Among them, the
-    /// next one is in the application and cluster that then has the smallest share, so that none loses all its instances early.
-    pub(crate) fn candidates(&self, is_chosen: impl Fn(&str) -> bool) -> Vec<(&SmolStr, &Address)> {
-        let mut groups = BTreeMap::<_, Vec<_>>::new();
-        for (ip, address) in self.listeners() {
-            groups
-                .entry((&address.application, &address.cluster))
-                .or_default()
-                .push((ip, address));
+    /// Takes the results of the health path.
+    pub fn set_probes(&mut self, results: impl IntoIterator<Item = (Endpoint, bool)>) {
+        self.probes = results.into_iter().collect();
+        let probes = &self.probes;
+        for host in self.hosts.values_mut() {
+            let passes = |target: &&Endpoint| probes.get(target) == Some(&true);
+            host.passing = host.targets.iter().filter(passes).cloned().collect();
+            host.was_asked = host.targets.iter().any(|target| probes.contains_key(target));
         }
-        let mut ranked = Vec::new();
-        for mut group in groups.into_values() {
-            let size = group.len();
-            group.retain(|(ip, _)| !is_chosen(ip));
-            for (place, (ip, address)) in (size - group.len()..).zip(group) {
-                let blindness = (
-                    address.passing().next().is_none(),
-                    address.probes.is_empty(),
-                    !address.has_healthy_instance,
-                );
-                ranked.push((
-                    (blindness, (place as u64 + 1) * 1_000_000 / size as u64),
-                    (ip, address),
-                ));
-            }
-        }
-        ranked.cold_sort_by_key(|(rank, _)| *rank);
-        ranked.into_iter().map(|(_, candidate)| candidate).collect()
+    }
+
+    pub(crate) fn host_of(&self, unit: &str) -> Option<&Host> {
+        self.hosts.get(&self.units.get(unit)?.host)
+    }
+
+    /// The best signal that one of these units has.
+    pub(crate) fn signal_of<'a>(&self, units: impl IntoIterator<Item = &'a SmolStr>) -> RolloutSignal {
+        let hosts = units.into_iter().filter_map(|unit| self.host_of(unit));
+        hosts.map(Host::signal).min().unwrap_or(RolloutSignal::Listening)
     }
 }

@@ -1,124 +1,95 @@
-//! What the leader has seen of one rollout, and what follows from it. A new leader begins with an empty watch and the events
-//! of the step, and waits anew.
+//! What the leader has seen of one rollout, and what follows from it. A new leader begins with an empty watch, reads the
+//! events and traces of the step, and waits anew.
 
-use std::collections::BTreeMap;
-
-use rollcall_api_types::events::{Event, EventKind};
+use rollcall_api_types::events::Event;
 use rollcall_api_types::rollouts::{
     RolloutAddress, RolloutAddressState as AddressState, RolloutCause as Cause, RolloutFinding,
     RolloutProgress, RolloutState as State,
 };
-use rollcall_api_types::{Span, Time};
-use rollcall_core::model::host;
+use rollcall_api_types::{ColdSort, MissingReason, Span, Time};
 use smol_str::SmolStr;
 
-use crate::rollout::Rollout;
-use crate::sign::Sign;
+use crate::rollout::{Chosen, Rollout};
+use crate::sign::{Sign, Trace};
+use crate::signs::{FAILURES, PATIENCE, Signs, has_content, is_connection, is_present};
 use crate::survey::Survey;
-use crate::wording::{finding, instance};
+use crate::troubles::{Clocks, Severity, Source};
+use crate::watched_services::WatchedServices;
+use crate::wording::{address_of, finding};
 
-// Times are in milliseconds.
-/// Failures in a row that make a bad sign.
-const FAILURES: u8 = 3;
-/// Time between a bad sign and the decision, in which a common outage shows at other addresses.
-const SETTLE: u64 = 300;
-/// Signs that are at most so far apart belong together.
-const TOGETHER: u64 = 10_000;
-/// For this time after the loss of a member, a silent client may only have lost its node.
-const AFTER_MEMBER_LOSS: u64 = 45_000;
-/// Time for which an address may be absent or behind before a person is asked, and for which a former listener is known.
-const PATIENCE: u64 = 60_000;
-/// Largest number of addresses in a view.
+/// Largest number of units in a view.
 const MAX_SHOWN: usize = 200;
 
-/// The present time.
-#[derive(Clone, Copy, Debug)]
-pub struct Clocks {
-    /// Milliseconds of the monotonic clock, for all waits.
-    pub mono: u64,
-    /// Dates what happens.
-    pub wall: Time,
-}
-
-/// The observations of one leader about one rollout.
+/// The observations of one leader about one rollout. Times are milliseconds of the monotonic clock.
 #[derive(Debug, Default)]
 pub struct Watch {
-    /// `changed` and `heeded_since` of the rollout that the rest is about.
-    stage: (Time, Time),
-    /// When the watch has first seen that stage.
-    stage_began: u64,
+    /// `changed` of the rollout that the rest is about.
+    stage: Time,
+    /// Its `heeded_since`.
+    heeded_since: Time,
+    signs: Signs,
     survey: Option<Survey>,
-    /// True until the passes of that survey were compared with those in the rollout.
+    /// True until replacements were looked for in that survey.
     has_new_survey: bool,
-    /// How listeners spell their addresses, where that is not the canonical form. Made when a sign needs it, and with the
-    /// `changed` of the rollout whose addresses it has.
-    spellings: Option<(Time, BTreeMap<SmolStr, SmolStr>)>,
-    /// When each address has listened last.
-    listened: BTreeMap<SmolStr, u64>,
-    /// The last failure of each address.
-    failures: BTreeMap<SmolStr, Sign>,
-    /// Its last deregistration.
-    departures: BTreeMap<SmolStr, Sign>,
-    /// Failures in a row, where the health path has passed.
-    streaks: BTreeMap<(SmolStr, u16), u8>,
+    /// All members have told their traces up to this time.
+    traced_until: u64,
+    /// The troubles up to this time are in a decision that is on its way to the store.
+    reported_until: Option<u64>,
     check_streak: u8,
-    member_lost: Option<Time>,
     /// The end of the last gap in the journal.
     gap: Option<Time>,
-    /// Since when all chosen addresses have the content and all members respond.
+    /// Since when all chosen listeners have the content and all members respond.
     waits_since: Option<u64>,
-    /// What keeps the wait from running, and since when something does.
-    hold: Option<(RolloutFinding, u64)>,
-    /// When the first bad sign was noticed.
-    alarmed: Option<u64>,
+    /// A silent member or a listener that is behind.
+    hold: Option<RolloutFinding>,
+    behind_since: Option<u64>,
 }
 
 impl Watch {
+    /// Begins the wait anew when the rollout has changed.
+    fn follow(&mut self, rollout: &Rollout) {
+        if rollout.changed <= self.stage {
+            return;
+        }
+        self.stage = rollout.changed;
+        if std::mem::replace(&mut self.heeded_since, rollout.heeded_since) != rollout.heeded_since {
+            self.signs = Signs::default();
+            self.check_streak = 0;
+        }
+        if let Some(until) = self.reported_until.take() {
+            let troubles = &mut self.signs.troubles;
+            troubles.retain(|_, _, trouble| {
+                trouble.noticed > until || trouble.counts || trouble.severity == Severity::Suspicion
+            });
+        }
+        self.signs.follow(rollout);
+        self.waits_since = None;
+        self.hold = None;
+        self.behind_since = None;
+    }
+
     /// Takes an event of the journal.
-    pub fn note(&mut self, rollout: &Rollout, event: &Event) {
-        if event.kind == EventKind::MemberDown {
-            self.member_lost = self.member_lost.max(Some(event.time));
-        }
-        if let Some((ip, sign)) = Sign::of(event)
-            && let Some(ip) = self.listener_at(rollout, &ip)
-        {
-            self.add(rollout, ip, sign);
+    pub fn note(&mut self, rollout: &Rollout, services: &WatchedServices, event: &Event, now: Clocks) {
+        self.follow(rollout);
+        if let Some(sign) = Sign::of(event, services) {
+            self.signs.note_sign(rollout, &sign, event.time, now);
         }
     }
 
-    /// The address of an instance as its listener spells it. IPv6 has many spellings.
-    fn listener_at(&mut self, rollout: &Rollout, ip: &str) -> Option<SmolStr> {
-        self.spellings.take_if(|(changed, _)| *changed != rollout.changed);
-        let (_, spellings) = self.spellings.get_or_insert_with(|| {
-            let all = self.listened.keys().chain(rollout.chosen.keys());
-            let all = all.map(|ip| (SmolStr::from(host::canonical(ip)), ip.clone()));
-            (
-                rollout.changed,
-                all.filter(|(canonical, ip)| canonical != ip).collect(),
-            )
-        });
-        let canonical = host::canonical(ip);
-        let spelled = spellings.get(&*canonical).map(SmolStr::as_str);
-        let all = [Some(ip), Some(&*canonical), spelled].into_iter().flatten();
-        let mut all = all.filter(|spelled| host::is_same(spelled, ip));
-        let chosen = all.clone().find(|ip| rollout.chosen.contains_key(*ip));
-        chosen
-            .or_else(|| all.find(|ip| self.listened.contains_key(*ip)))
-            .map(SmolStr::new)
-    }
-
-    fn add(&mut self, rollout: &Rollout, ip: SmolStr, sign: Sign) {
-        // A process that shuts down also fails its health path, and may leave other instances to its connection.
-        let is_leaving = heeded(rollout, &ip, self.departures.get(&ip))
-            .is_some_and(|left| left.time.0.abs_diff(sign.time.0) < TOGETHER);
-        let signs = match sign.cause {
-            Cause::Deregistered => &mut self.departures,
-            _ if is_leaving => return,
-            _ => &mut self.failures,
-        };
-        if signs.get(&ip).is_none_or(|known| known.time < sign.time) {
-            signs.insert(ip, sign);
+    /// Takes new traces. `complete_until` is the time at which all members were asked, if all have responded.
+    pub fn note_traces(
+        &mut self,
+        rollout: &Rollout,
+        traces: &[Trace],
+        complete_until: Option<u64>,
+        now: Clocks,
+    ) {
+        self.follow(rollout);
+        for trace in traces {
+            self.signs.note_trace(rollout, trace, now);
         }
+        self.signs.traced_at = now.mono;
+        self.traced_until = complete_until.unwrap_or(self.traced_until);
     }
 
     /// Notes that no member has the events of a time that ends at `to`.
@@ -126,321 +97,209 @@ impl Watch {
         self.gap = self.gap.max(Some(to));
     }
 
-    /// Begins the wait anew when the rollout has changed.
-    fn follow(&mut self, rollout: &Rollout, now: Clocks) {
-        let stage = (rollout.changed, rollout.heeded_since);
-        if stage.1 != self.stage.1 {
-            (self.streaks, self.check_streak) = Default::default();
-        }
-        if std::mem::replace(&mut self.stage, stage) != stage {
-            (self.waits_since, self.hold, self.alarmed, self.stage_began) = (None, None, None, now.mono);
-        }
+    /// True when a survey that begins at this time may lead to the choice of units, and so must look ahead.
+    pub fn must_look_ahead(&self, rollout: &Rollout, mono: u64) -> bool {
+        rollout.state == State::Running
+            && (self.is_due(rollout, mono) || self.signs.missed_connections().next().is_some())
     }
 
-    /// True when a survey that begins at this time may end the step, and so needs the probes for the next one.
-    pub fn is_due(&self, rollout: &Rollout, mono: u64) -> bool {
-        rollout.state != State::Paused
-            && self
-                .waits_since
-                .is_some_and(|since| mono >= since + rollout.plan.wait.0)
+    fn is_due(&self, rollout: &Rollout, mono: u64) -> bool {
+        self.waits_since
+            .is_some_and(|since| mono >= since + rollout.plan.wait.0)
     }
 
     /// Takes a survey with the results of its probes.
     pub fn observe(&mut self, rollout: &Rollout, survey: Survey, now: Clocks) {
-        self.follow(rollout, now);
-        if survey.began < self.stage_began && self.survey.is_some() {
+        self.follow(rollout);
+        if survey.stage != rollout.changed {
             return;
         }
-        self.listened
-            .extend(survey.listeners().map(|(ip, _)| (ip.clone(), now.mono)));
-        self.listened.retain(|_, last| now.mono < *last + PATIENCE);
-        for signs in [&mut self.failures, &mut self.departures] {
-            signs.retain(|ip, _| self.listened.contains_key(ip) || rollout.chosen.contains_key(ip));
-        }
-        self.count_failures(rollout, &survey, now.wall);
-        if survey.silent_member.is_some() {
-            self.member_lost = Some(now.wall);
-        }
-        let held_since = self
-            .hold
-            .take()
-            .filter(|(hold, _)| hold.cause != Cause::SilentMember)
-            .map(|(_, since)| since);
-        self.hold = hold(rollout, &survey, now.wall).map(|hold| (hold, held_since.unwrap_or(now.mono)));
-        self.waits_since = self.hold.is_none().then(|| self.waits_since.unwrap_or(now.mono));
-        (self.survey, self.has_new_survey, self.spellings) = (Some(survey), true, None);
-    }
-
-    fn count_failures(&mut self, rollout: &Rollout, survey: &Survey, time: Time) {
-        let former = std::mem::take(&mut self.streaks);
-        for (ip, address) in &survey.addresses {
-            let chosen = rollout.chosen.get(ip);
-            for (&port, &passes) in &address.probes {
-                // A process that starts again after a deregistration must pass anew.
-                let stored = chosen.filter(|chosen| {
-                    chosen.passed.contains(&port) && heeded(rollout, ip, self.departures.get(ip)).is_none()
-                });
-                let key = (ip.clone(), port);
-                let streak = match former.get(&key).copied().or(stored.map(|_| 0)) {
-                    _ if passes => 0,
-                    Some(streak) if chosen.is_none() || stored.is_some() => streak.saturating_add(1),
-                    _ => continue,
-                };
-                self.streaks.insert(key, streak);
-                if let Some(chosen) = chosen.filter(|_| streak >= FAILURES) {
-                    // The clock of the member that has chosen it may be ahead.
-                    let time = time.max(Time(chosen.since)).max(rollout.heeded_since);
-                    self.add(
-                        rollout,
-                        ip.clone(),
-                        Sign {
-                            cause: Cause::HealthPath,
-                            port,
-                            time,
-                        },
-                    );
-                }
-            }
-        }
+        self.signs.observe(rollout, &survey, now);
         self.check_streak = match survey.check {
             Some(false) => self.check_streak.saturating_add(1),
             _ if self.check_streak >= FAILURES => self.check_streak,
             _ => 0,
         };
+        self.hold = self.hold_in(rollout, &survey, now.wall);
+        let is_behind = self.hold.as_ref().is_some_and(|hold| hold.cause == Cause::Behind);
+        self.behind_since = is_behind.then(|| self.behind_since.unwrap_or(now.mono));
+        self.waits_since = self.hold.is_none().then(|| self.waits_since.unwrap_or(now.mono));
+        self.survey = Some(survey);
+        self.has_new_survey = true;
+    }
+
+    /// What keeps the wait from running, beside departures.
+    fn hold_in(&self, rollout: &Rollout, survey: &Survey, now: Time) -> Option<RolloutFinding> {
+        if let Some(member) = survey.missing.first() {
+            let cause = match member.reason {
+                MissingReason::Silent => Cause::SilentMember,
+                MissingReason::Older => Cause::OlderMember,
+            };
+            return Some(finding(cause, Some(&member.node), now));
+        }
+        let (entry, _) = rollout.all_watched().find(|(entry, chosen)| {
+            survey.units.get(*entry).is_some_and(|unit| unit.is_behind)
+                && self.signs.troubles.of_unit(chosen.host(entry), entry).is_none()
+        })?;
+        Some(finding(Cause::Behind, Some(address_of(entry)), now))
     }
 
     /// The next state of the rollout, if it must change now. Call it after all events so far were noted.
     pub fn decide(&mut self, rollout: &Rollout, now: Clocks) -> Option<Rollout> {
-        self.follow(rollout, now);
-        let turn = |state, finding| Some(rollout.turned(state, Some(finding), now.wall));
-        let paused_by = rollout.finding.as_ref().map(|finding| finding.cause);
-        if rollout.state.has_ended() || matches!(paused_by, Some(Cause::Outage | Cause::Restored)) {
+        self.follow(rollout);
+        if rollout.state == State::Watching {
+            return Some(rollout.turned(State::Promoted, None, now.wall));
+        }
+        if !rollout.is_served() {
             return None;
         }
-        if let Some(bad) = self.bad_sign(rollout, now.wall) {
-            if now.mono < *self.alarmed.get_or_insert(now.mono) + SETTLE {
-                return None;
-            }
-            return match rollout.state {
-                State::Watching => turn(State::Promoted, bad),
-                _ if self.is_outage(rollout, &bad) => turn(
-                    State::Paused,
-                    finding(Cause::Outage, bad.subject.as_deref(), bad.time),
-                ),
-                _ => turn(State::Withdrawn, bad),
-            };
+        self.signs.settle(rollout, now);
+        self.signs.troubles.weigh(rollout, now);
+        if let Some(bad) = self.bad_sign(now.wall) {
+            return Some(rollout.turned(State::Withdrawn, Some(bad), now.wall));
         }
-        if let Some(doubt) = self
-            .doubt(rollout, now)
-            .filter(|_| rollout.state == State::Running)
+        if let Some((source, gone)) = self.signs.overdue(rollout, now) {
+            return Some(rollout.held_back(gone.finding(source), now.wall));
+        }
+        if rollout.state != State::Running {
+            return None;
+        }
+        if let Some(to) = self.gap.filter(|to| *to >= rollout.heeded_since) {
+            return Some(rollout.held_back(finding(Cause::JournalGap, None, to), now.wall));
+        }
+        if self.signs.troubles.first_counting(Severity::Departure).is_some() {
+            self.waits_since = None;
+            return None;
+        }
+        if self
+            .behind_since
+            .is_some_and(|since| now.mono >= since + PATIENCE)
         {
-            return turn(State::Paused, doubt);
+            return Some(rollout.turned(State::Paused, self.hold.clone(), now.wall));
         }
+        self.without_moved(rollout, now)
+            .or_else(|| self.after_wait(rollout, now))
+    }
+
+    fn bad_sign(&self, now: Time) -> Option<RolloutFinding> {
+        let failure = self.signs.troubles.first_counting(Severity::Failure);
+        let failure = failure.map(|(source, trouble)| trouble.finding(source));
+        failure.or_else(|| (self.check_streak >= FAILURES).then(|| finding(Cause::CheckUrl, None, now)))
+    }
+
+    /// The last survey, if units can be chosen from it.
+    fn survey_ahead(&self, rollout: &Rollout) -> Option<&Survey> {
         let survey = self.survey.as_ref()?;
-        if !self.is_due(rollout, survey.began) || self.failing(rollout, now.wall).is_some() {
-            let is_new = std::mem::take(&mut self.has_new_survey);
-            return is_new.then(|| self.with_new_passes(rollout)).flatten();
+        (survey.looks_ahead && survey.missing.is_empty() && survey.stage == rollout.changed).then_some(survey)
+    }
+
+    /// The rollout with other units in the place of the connections that have moved.
+    fn without_moved(&mut self, rollout: &Rollout, now: Clocks) -> Option<Rollout> {
+        let moved = self.signs.moved(self.traced_until);
+        let (entry, missed) = moved.first()?;
+        std::mem::take(&mut self.has_new_survey).then_some(())?;
+        let entries: Vec<_> = moved.iter().map(|(entry, _)| entry.clone()).collect();
+        let next = rollout.refilled(&entries, self.survey_ahead(rollout)?, now.wall);
+        if next.n_watched() > 0 {
+            return Some(next);
         }
-        let (plan, mut chosen) = (
-            &rollout.plan,
-            rollout.chosen.keys().filter_map(|ip| survey.addresses.get(ip)),
-        );
-        if rollout.state == State::Watching {
-            Some(rollout.turned(State::Promoted, None, now.wall))
-        } else if plan.timed
-            || plan.check_url.is_some()
-            || chosen.any(|address| address.has_content() && address.has_signal(plan))
+        let absent = finding(Cause::Absent, Some(address_of(entry)), now.wall);
+        (now.mono >= missed + PATIENCE).then(|| rollout.held_back(absent, now.wall))
+    }
+
+    /// The rollout after its step, if that has passed.
+    fn after_wait(&mut self, rollout: &Rollout, now: Clocks) -> Option<Rollout> {
+        let survey = self.survey_ahead(rollout)?;
+        if !self.is_due(rollout, survey.began.min(self.traced_until))
+            || self.suspicion(rollout, now).is_some()
         {
-            Some(Rollout {
-                judged_until: now.wall,
-                ..rollout.advanced(survey, now.wall)
-            })
-        } else {
-            turn(State::Paused, finding(Cause::NoSignal, None, now.wall))
+            return None;
         }
-    }
-
-    fn bad_sign(&self, rollout: &Rollout, now: Time) -> Option<RolloutFinding> {
-        first(rollout, &self.failures)
-            .or_else(|| (self.check_streak >= FAILURES).then(|| finding(Cause::CheckUrl, None, now)))
-    }
-
-    /// What only a person can judge.
-    fn doubt(&self, rollout: &Rollout, now: Clocks) -> Option<RolloutFinding> {
-        let gap = self
-            .gap
-            .filter(|to| *to >= rollout.heeded_since)
-            .map(|to| finding(Cause::JournalGap, None, to));
-        let stuck = self
-            .hold
-            .as_ref()
-            .filter(|(hold, since)| hold.cause != Cause::SilentMember && now.mono >= since + PATIENCE);
-        // A survey from before a person has resumed would pause again.
-        let bridge = self
-            .survey
-            .as_ref()
-            .filter(|survey| survey.has_bridge && survey.began >= self.stage_began);
-        first(rollout, &self.departures)
-            .or(gap)
-            .or(bridge.map(|_| finding(Cause::Bridge, None, now.wall)))
-            .or(stuck.map(|(hold, _)| hold.clone()))
-    }
-
-    /// A check that has failed last time, but not yet often enough.
-    fn failing(&self, rollout: &Rollout, now: Time) -> Option<RolloutFinding> {
-        let path = self
-            .streaks
-            .iter()
-            .find(|((ip, _), streak)| **streak > 0 && rollout.chosen.contains_key(ip));
-        let path = path.map(|((ip, port), _)| finding(Cause::HealthPath, Some(&instance(ip, *port)), now));
-        path.or_else(|| (self.check_streak > 0).then(|| finding(Cause::CheckUrl, None, now)))
-    }
-
-    /// True when the addresses without the content fail at half the rate of the chosen ones, or more.
-    fn is_outage(&self, rollout: &Rollout, bad: &RolloutFinding) -> bool {
-        let is_near = |time: Time, within| time.0.abs_diff(bad.time.0) < within;
-        let is_other = |ip: &SmolStr| !rollout.chosen.contains_key(ip);
-        let (n_failed, n_others) = match bad.cause {
-            Cause::CheckUrl => return false,
-            Cause::Silent
-                if self
-                    .member_lost
-                    .is_some_and(|lost| is_near(lost, AFTER_MEMBER_LOSS)) =>
-            {
-                return true;
+        let (findings, gone) = self.signs.troubles.report();
+        let mut passed = rollout.clone();
+        passed.tolerate(findings, &gone);
+        let next = match passed.blind_unit(survey) {
+            Some(entry) => {
+                let blind = finding(Cause::NoSignal, Some(address_of(&entry)), now.wall);
+                passed.turned(State::Paused, Some(blind), now.wall)
             }
-            Cause::HealthPath => {
-                let others = self.streaks.iter().filter(|((ip, _), _)| is_other(ip));
-                (
-                    others
-                        .clone()
-                        .filter(|(_, streak)| (1..=3 * FAILURES).contains(streak))
-                        .count(),
-                    others.count(),
-                )
-            }
-            _ => (
-                self.failures
-                    .iter()
-                    .filter(|(ip, sign)| is_other(ip) && is_near(sign.time, TOGETHER))
-                    .count(),
-                self.listened.keys().filter(|ip| is_other(ip)).count(),
-            ),
+            None => passed.advanced(survey, now.wall),
         };
-        let n_bad = self
-            .failures
-            .iter()
-            .filter_map(|(ip, sign)| heeded(rollout, ip, Some(sign)))
-            .count();
-        n_failed > 0 && 2 * n_failed * rollout.n_watched() >= n_bad * n_others
+        self.reported_until = Some(now.mono);
+        Some(next)
     }
 
-    /// The rollout with the ports at which the health path has passed only after their address was chosen.
-    fn with_new_passes(&self, rollout: &Rollout) -> Option<Rollout> {
-        let mut next = None;
-        for ((ip, port), streak) in &self.streaks {
-            if *streak == 0
-                && rollout
-                    .chosen
-                    .get(ip)
-                    .is_some_and(|chosen| !chosen.passed.contains(port))
-            {
-                next.get_or_insert_with(|| rollout.clone())
-                    .chosen
-                    .get_mut(ip)?
-                    .passed
-                    .insert(*port);
-            }
-        }
-        next
+    /// What may turn out as a bad sign in a moment.
+    fn suspicion(&self, rollout: &Rollout, now: Clocks) -> Option<RolloutFinding> {
+        let check = (self.check_streak > 0).then(|| finding(Cause::CheckUrl, None, now.wall));
+        self.signs.troubles.grave_suspicion(rollout, now).or(check)
     }
 
-    /// The live view. An empty watch lists the chosen addresses without their states.
+    /// The live view. An empty watch lists the chosen units without their states.
     pub fn progress(&mut self, rollout: &Rollout, now: Clocks) -> RolloutProgress {
-        self.follow(rollout, now);
-        let seen = |ip: &SmolStr| self.survey.as_ref()?.addresses.get(ip);
-        let state = |ip: &SmolStr| {
-            let mut streaks = self.streaks.range((ip.clone(), 0)..=(ip.clone(), u16::MAX));
-            match seen(ip).filter(|address| address.listens) {
-                _ if streaks.any(|(_, streak)| *streak > 0)
-                    || heeded(rollout, ip, self.failures.get(ip)).is_some() =>
-                {
-                    AddressState::Failing
-                }
-                None => AddressState::Absent,
-                Some(address) if address.is_behind => AddressState::Behind,
-                Some(address) if address.has_signal(&rollout.plan) => AddressState::Healthy,
-                Some(_) => AddressState::NoSignal,
-            }
-        };
-        let mut all: Vec<_> = rollout
-            .chosen
-            .iter()
-            .map(|(ip, chosen)| (self.survey.as_ref().map(|_| state(ip)), chosen.step, ip))
-            .collect();
-        all.sort_unstable();
-        let shown = all
+        self.follow(rollout);
+        let survey = self.survey.as_ref().filter(|_| rollout.is_served());
+        let listed = rollout.chosen.iter().map(|(entry, chosen)| {
+            let survey = survey.filter(|_| !chosen.excused);
+            let state = survey.map(|survey| self.state_of(rollout, survey, entry, chosen));
+            (state, entry, chosen)
+        });
+        let mut listed: Vec<_> = listed.collect();
+        listed.cold_sort_by_key(|(state, _, chosen)| (chosen.excused, *state, chosen.step));
+        let shown = listed
             .into_iter()
             .take(MAX_SHOWN)
-            .map(|(state, step, ip)| RolloutAddress {
-                ip: ip.to_string(),
-                step,
-                application: seen(ip)
-                    .and_then(|address| address.application.as_deref())
+            .map(|(state, entry, chosen)| RolloutAddress {
+                ip: address_of(entry).into(),
+                connection: is_connection(entry),
+                listeners: chosen.listeners,
+                step: chosen.step,
+                application: rollout
+                    .groups
+                    .get(&chosen.group)
+                    .and_then(|group| group.name.as_deref())
                     .map(Into::into),
                 state,
             });
-        let waits_since = self.waits_since.filter(|_| rollout.state != State::Paused);
+        let fetched = rollout
+            .all_watched()
+            .filter(|(entry, _)| survey.is_some_and(|survey| has_content(rollout, survey, entry)));
+        let departure = self.signs.troubles.first_counting(Severity::Departure);
+        let departure = departure.map(|(source, trouble)| trouble.finding(source));
+        let waits_since = self
+            .waits_since
+            .filter(|_| rollout.state == State::Running && departure.is_none());
+        let time_left = waits_since.map(|since| (since + rollout.plan.wait.0).saturating_sub(now.mono));
+        let hold = departure
+            .or_else(|| self.hold.clone())
+            .or_else(|| self.suspicion(rollout, now));
         RolloutProgress {
-            hold: self
-                .hold
-                .as_ref()
-                .map(|(hold, _)| hold.clone())
-                .or_else(|| self.failing(rollout, now.wall)),
-            time_left: waits_since.map(|since| {
-                Span(
-                    (since + rollout.plan.wait.0)
-                        .saturating_sub(now.mono)
-                        .next_multiple_of(1000),
-                )
-            }),
-            fetched: rollout
-                .chosen
-                .keys()
-                .filter_map(seen)
-                .filter(|address| address.has_content())
-                .count(),
+            hold: hold.filter(|_| rollout.is_served()),
+            time_left: time_left.map(|left| Span(left.next_multiple_of(1000))),
+            fetched: fetched.map(|(_, chosen)| chosen.listeners).sum(),
             addresses: shown.collect(),
         }
     }
-}
 
-/// What keeps the wait from running. After the publication nothing does.
-fn hold(rollout: &Rollout, survey: &Survey, now: Time) -> Option<RolloutFinding> {
-    rollout.state.is_gray().then_some(())?;
-    if let Some(member) = &survey.silent_member {
-        return Some(finding(Cause::SilentMember, Some(member), now));
+    fn state_of(&self, rollout: &Rollout, survey: &Survey, entry: &SmolStr, chosen: &Chosen) -> AddressState {
+        let is_failing = self
+            .signs
+            .troubles
+            .at(chosen.host(entry))
+            .any(|(source, trouble)| {
+                let is_own = !matches!(source, Source::Unit(other) if other != entry);
+                is_own && (trouble.severity == Severity::Failure || trouble.cause == Cause::HealthPath)
+            });
+        if is_failing {
+            AddressState::Failing
+        } else if !is_present(rollout, survey, entry) {
+            AddressState::Absent
+        } else if !has_content(rollout, survey, entry) {
+            AddressState::Behind
+        } else if rollout.plan.trusts(survey.signal_of([entry])) {
+            AddressState::Healthy
+        } else {
+            AddressState::NoSignal
+        }
     }
-    let mut watched = rollout.chosen.iter().filter(|(_, chosen)| !chosen.excused);
-    watched.find_map(
-        |(ip, _)| match survey.addresses.get(ip).filter(|address| address.listens) {
-            None => Some(finding(Cause::Absent, Some(ip), now)),
-            Some(address) => address.is_behind.then(|| finding(Cause::Behind, Some(ip), now)),
-        },
-    )
-}
-
-/// The sign, if its address had the content then and nobody has excused it.
-fn heeded(rollout: &Rollout, ip: &str, sign: Option<&Sign>) -> Option<Sign> {
-    let since = Time(rollout.chosen.get(ip)?.since).max(rollout.heeded_since);
-    sign.copied().filter(|sign| sign.time >= since)
-}
-
-/// The earliest of the signs that count.
-fn first(rollout: &Rollout, signs: &BTreeMap<SmolStr, Sign>) -> Option<RolloutFinding> {
-    let counting = signs
-        .iter()
-        .filter_map(|(ip, sign)| Some((ip, heeded(rollout, ip, Some(sign))?)));
-    let (ip, sign) = counting.min_by_key(|(_, sign)| sign.time)?;
-    Some(finding(sign.cause, Some(&instance(ip, sign.port)), sign.time))
 }

@@ -2,6 +2,7 @@
 
 use rollcall_api_types::Time;
 use rollcall_api_types::rollouts::{RolloutCause as Cause, RolloutFinding};
+use rollcall_core::model::audience;
 
 /// A finding with its message.
 pub fn finding(cause: Cause, subject: Option<&str>, time: Time) -> RolloutFinding {
@@ -18,8 +19,11 @@ pub fn finding(cause: Cause, subject: Option<&str>, time: Time) -> RolloutFindin
         Cause::Behind => format!("{it} has not fetched the content"),
         Cause::Absent => format!("{it} does not listen any more"),
         Cause::NoSignal => {
-            "no address with the content has a health signal, so a person must judge the step".into()
+            format!("the application at {it} has no health signal, so a person must judge the step")
         }
+        Cause::ListenerEnded => format!("a listener at {it} has ended after it had fetched the content"),
+        Cause::RestartFailed => format!("{it} has restarted with the content, and has not come back healthy"),
+        Cause::OlderMember => format!("the member {it} runs an older version; finish the upgrade"),
         Cause::JournalGap => {
             "the journal lacks events of this step, so a failure may have gone unseen".into()
         }
@@ -40,10 +44,10 @@ pub fn finding(cause: Cause, subject: Option<&str>, time: Time) -> RolloutFindin
     }
 }
 
-/// An IP address with a port.
-pub(crate) fn instance(ip: &str, port: u16) -> String {
-    ip.parse().map_or_else(
-        |_| format!("{ip}:{port}"),
-        |ip| std::net::SocketAddr::new(ip, port).to_string(),
-    )
+/// The address of a unit, for people.
+pub(crate) fn address_of(entry: &str) -> &str {
+    match audience::parts(entry).0 {
+        "" => "an unknown address",
+        ip => ip,
+    }
 }

@@ -221,7 +221,7 @@ impl Executor {
     /// Ends the wait of a request for a change of configurations.
     pub fn end_poll(&self, ticket: Ticket) {
         self.0.polls.remove(&ticket);
-        self.0.node.configurations.end_poll(ticket);
+        self.0.node.configurations.end_poll(ticket, self.now());
     }
 
     /// Answers all requests that wait for a change of configurations.

@@ -8,17 +8,18 @@ use crate::ecosystem::app::{App, Site};
 use crate::ecosystem::configurations::{has_settings, publish};
 use crate::ecosystem::steps::JVM_STARTS;
 
-fn watched(site: &Site, host: u8) -> Result<App> {
+fn watched(site: &Site, (host, port): (u8, u16)) -> Result<App> {
     let ip = site.ip(host);
     let args = [
         "--spring.config.name=watched".into(),
         format!("--server.address={ip}"),
+        format!("--server.port={port}"),
         format!("--spring.cloud.nacos.server-addr={}", site.servers()),
         format!("--spring.cloud.nacos.discovery.ip={ip}"),
     ];
     let options = [format!("-Dcom.alibaba.nacos.client.local.ip={ip}")];
     site.start(
-        &format!("watched-{host}"),
+        &format!("watched-{host}-{port}"),
         &options,
         "ecosystem.spring.Watched",
         &args,
@@ -28,10 +29,24 @@ fn watched(site: &Site, host: u8) -> Result<App> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "run by scripts/test.sh ecosystem"]
 async fn a_wrong_value_reaches_only_one_spring_application() -> Result<()> {
+    only_a_good_value_reaches_all([(101, 8080), (102, 8080), (103, 8080)]).await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "run by scripts/test.sh ecosystem"]
+async fn a_wrong_value_reaches_only_one_spring_application_on_one_host() -> Result<()> {
+    only_a_good_value_reaches_all([(101, 8080), (101, 8081), (101, 8082)]).await
+}
+
+/// `places` are the last byte of the address, and the port.
+async fn only_a_good_value_reaches_all(places: [(u8, u16); 3]) -> Result<()> {
     let cluster = Cluster::start(1).await;
     let (site, node) = (Site::beside(&cluster, "spring").await?, cluster.node(0));
     publish(&node.http(), "DEFAULT_GROUP", "watched.properties", "mode=old").await;
-    let apps = [watched(&site, 101)?, watched(&site, 102)?, watched(&site, 103)?];
+    let apps: Vec<_> = places
+        .iter()
+        .map(|place| watched(&site, *place))
+        .collect::<Result<_>>()?;
     let roll_out = async |mode: &str, flags: &str| {
         std::fs::write(node.dir().join("new"), format!("mode={mode}"))?;
         let words =
@@ -42,8 +57,8 @@ async fn a_wrong_value_reaches_only_one_spring_application() -> Result<()> {
         "three applications that listen and are healthy",
         3 * JVM_STARTS,
         || async {
-            for host in 101..=103 {
-                cluster_tests::Http::new((site.ip(host), 8080).into())
+            for (host, port) in places {
+                cluster_tests::Http::new((site.ip(host), port).into())
                     .get_json("/actuator/health")
                     .await?;
             }
@@ -53,28 +68,22 @@ async fn a_wrong_value_reaches_only_one_spring_application() -> Result<()> {
         },
     )
     .await;
-    let first = format!("{}:8080", site.ip(101));
-    for (mode, end, afterwards, survivors) in [
+    let first = site.ip(101);
+    for (mode, end, afterwards) in [
         (
             "sick",
-            format!("withdrawn at step 1 of 4: the health path fails at {first}"),
+            format!("withdrawn at step 1 of 4: the health path fails at {first}:"),
             "old",
-            &apps[..],
         ),
-        ("good", ": promoted\n".into(), "good", &apps[..]),
-        (
-            "exit",
-            format!("withdrawn at step 1 of 4: {first} has lost its connection"),
-            "good",
-            &apps[1..],
-        ),
+        ("good", ": promoted\n".into(), "good"),
+        ("exit", "withdrawn at step 1 of 4: ".into(), "good"),
     ] {
         let printed = roll_out(mode, "--wait 10s").await?;
         assert!(
             printed.output.contains(&end) && (printed.code == 0) == (mode == "good"),
             "{printed:?}"
         );
-        for app in survivors {
+        for app in apps.iter().filter(|app| !app.log().contains("has the mode exit")) {
             has_settings(app, afterwards, JVM_STARTS).await;
         }
         let n_reached = apps

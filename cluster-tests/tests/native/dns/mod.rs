@@ -3,7 +3,7 @@
 #[cfg(feature = "all")]
 mod port;
 #[cfg(feature = "all")]
-mod programs;
+pub(crate) mod programs;
 #[cfg(feature = "all")]
 mod proxies;
 mod queries;

@@ -15,7 +15,7 @@ use super::dns_address;
 use crate::cli::manual::blocks;
 
 /// A free address in the loopback network of the cluster, for `host` from 10 to 250.
-pub(super) fn beside(cluster: &Cluster, host: u8) -> Result<IpAddr> {
+pub(crate) fn beside(cluster: &Cluster, host: u8) -> Result<IpAddr> {
     match cluster.node(0).http_address().ip() {
         IpAddr::V4(ip) if ip.is_loopback() => {
             Ok(Ipv4Addr::from_bits(ip.to_bits() & !0xFF | u32::from(host)).into())
@@ -25,6 +25,11 @@ pub(super) fn beside(cluster: &Cluster, host: u8) -> Result<IpAddr> {
 }
 
 async fn program(name: &str) -> Result<Command> {
+    Ok(Command::new(unpacked().await?.join(name)))
+}
+
+/// The directory with the programs.
+pub(crate) async fn unpacked() -> Result<&'static PathBuf> {
     static DIR: OnceCell<PathBuf> = OnceCell::const_new();
     let unpack = async || {
         let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("../scripts/dns-clients.sh");
@@ -36,7 +41,7 @@ async fn program(name: &str) -> Result<Command> {
         );
         Ok(PathBuf::from(String::from_utf8(output.stdout)?.trim_end()))
     };
-    Ok(Command::new(DIR.get_or_try_init(unpack).await?.join(name)))
+    DIR.get_or_try_init(unpack).await
 }
 
 /// What dig has got.
@@ -106,7 +111,7 @@ pub(super) fn documented(language: &str, cluster: &Cluster, replacements: &[(&st
 }
 
 /// A program that runs until it is dropped.
-pub(super) struct Daemon {
+pub(crate) struct Daemon {
     child: Child,
     dir: tempfile::TempDir,
 }
@@ -114,7 +119,7 @@ pub(super) struct Daemon {
 impl Daemon {
     /// Starts a program in a directory of its own, and waits until `address` takes connections. The last argument is followed
     /// by the path of `settings`.
-    pub(super) async fn start(
+    pub(crate) async fn start(
         name: &str,
         arguments: &[&str],
         settings: &str,

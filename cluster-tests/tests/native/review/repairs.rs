@@ -140,6 +140,10 @@ async fn a_new_configuration_needs_a_rollout_while_somebody_may_listen() -> Resu
         admin.get("configuration/requirements?name=c.yaml").await?["rollout"],
         Value::Null
     );
+    let bob = user(cluster.node(0), "bob", "rw").await?;
+    let new = json!({"content": "a: bad", "baseVersion": "0"});
+    approve(&bob, &admin.post(PROPOSAL, new).await?, 200, "\"version\":null").await?;
+    assert_eq!(admin.get("rollout?name=c.yaml").await?["state"], "running");
     Ok(())
 }
 

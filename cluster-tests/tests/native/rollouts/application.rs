@@ -28,10 +28,15 @@ impl Application {
     /// One without an instance. Steps take them in the order of their numbers.
     pub(super) async fn listening(node: &Node, number: usize) -> Result<Self> {
         let ip = format!("127.0.{}.{}", 100 + number / 100, 100 + number % 100);
-        let client = Arc::new(Client::connect_as(node.grpc_address(), &ip).await?);
+        Application::at(node, &ip, 1).await
+    }
+
+    /// The same at any address. `port` is for its instance.
+    pub(super) async fn at(node: &Node, ip: &str, port: u16) -> Result<Self> {
+        let client = Arc::new(Client::connect_as(node.grpc_address(), ip).await?);
         let mut name = json!({"dataId": NAME, "group": "DEFAULT_GROUP", "tenant": ""});
-        let first = client.send("ConfigQueryRequest", &name).await?.accepted()?.body;
-        name["md5"] = first["md5"].clone();
+        let first = client.send("ConfigQueryRequest", &name).await?.body;
+        name["md5"] = first["md5"].as_str().unwrap_or_default().into();
         client
             .send(
                 "ConfigBatchListenRequest",
@@ -53,7 +58,7 @@ impl Application {
         });
         Ok(Application {
             client,
-            instance: Instance::at(&ip, 1),
+            instance: Instance::at(ip, port),
             fetched,
             task,
         })
@@ -70,6 +75,17 @@ impl Application {
 
     pub(super) async fn several(node: &Node, n: usize) -> Result<Vec<Self>> {
         futures_util::future::try_join_all((0..n).map(|number| Application::registered(node, number))).await
+    }
+
+    pub(super) fn fetched(&self) -> Vec<Value> {
+        self.fetched.borrow().clone()
+    }
+
+    /// Waits until one of them has this content, and returns its position.
+    pub(super) async fn first_to_get(all: &[Self], content: &str) -> Result<usize> {
+        let waiting = all.iter().map(|one| Box::pin(one.gets(content)));
+        let (result, position, _) = futures_util::future::select_all(waiting).await;
+        result.map(|_| position)
     }
 
     /// Waits until it has this content. Returns all that it has fetched.

@@ -1,24 +1,17 @@
 //! Rollouts as people see and steer them.
 
 use anyhow::{Result, ensure};
-use cluster_tests::command_line::{Printed, rollcall};
-use cluster_tests::{Cluster, Node, eventually};
+use cluster_tests::{Cluster, eventually};
 use reqwest::Method;
 use serde_json::{Value, json};
 
 use super::application::{Application, orders};
-use super::{CONFIGURATION, NAME, PATIENCE, ROLLOUT, act, change, nodes, planned, start, stops_as};
+use super::{
+    CONFIGURATION, NAME, PATIENCE, ROLLOUT, act, assert_has, change, command, nodes, planned, start,
+    stops_as, until,
+};
 use crate::api::Api;
 use crate::webhooks::receiver::{Receiver, Response};
-
-async fn command(node: &Node, words: &str) -> Result<Printed> {
-    rollcall(node, &words.split(' ').collect::<Vec<_>>()).await
-}
-
-#[track_caller]
-fn assert_has(text: &str, part: &str) {
-    assert!(text.contains(part), "no {part:?} in {text}");
-}
 
 #[tokio::test]
 async fn a_withdrawal_is_named_by_the_command_an_event_a_webhook_and_why() -> Result<()> {
@@ -27,21 +20,30 @@ async fn a_withdrawal_is_named_by_the_command_an_event_a_webhook_and_why() -> Re
     api.post("webhook?name=all", json!({"url": receiver.url()}))
         .await?;
     let mut applications = Application::several(node, 4).await?;
+    // As an SDK does, the first one registers on a connection of its own. That one closes, so the cause is certain.
+    let first = &applications[0];
+    first.client.deregister(&orders(), &first.instance).await?;
+    let provider = node.client().await?;
+    provider.register(&orders(), &first.instance).await?;
     std::fs::write(node.dir().join("new"), "secret value")?;
     let crash = async {
-        applications[1].gets("secret value").await?;
         applications[0].gets("secret value").await?;
-        Ok(applications.remove(0).instance.address())
+        drop(provider);
+        Ok(first.instance.address())
     };
     let (printed, crashed) = tokio::try_join!(
-        command(node, "config rollout start orders.txt new --steps 2 --wait 1h"),
+        command(node, "config rollout start orders.txt new --steps 1 --wait 1h"),
         crash
     )?;
     let line = format!("withdrawn at step 1 of 2: {crashed} has lost its connection");
     assert_eq!(printed.code, 1);
     assert_has(&printed.output, "4 listeners, 4 with a health signal");
     assert_has(&printed.output, &line);
-    assert_eq!(applications[0].gets("old").await?, ["old", "secret value", "old"]);
+    assert_has(&printed.output, "1 of cluster-tests, at 127.0.100.100");
+    assert_eq!(
+        applications.remove(0).gets("old").await?,
+        ["old", "secret value", "old"]
+    );
 
     assert_has(
         &printed.output,
@@ -108,9 +110,7 @@ async fn a_withdrawal_is_named_by_the_command_an_event_a_webhook_and_why() -> Re
     );
     assert_eq!(applications[2].gets("secret value").await?.len(), 2);
     receiver.takes("rollout.promoted orders.txt").await;
-    command(node, dry_run)
-        .await?
-        .refused("has this content already")?;
+    assert_has(&command(node, dry_run).await?.ok()?, "has this content already");
     command(node, "config rollout dismiss orders.txt").await?.ok()?;
     assert!(api.all("rollouts").await?.is_empty());
     api.refused(
@@ -158,7 +158,7 @@ async fn a_rollout_that_cannot_work_is_refused_and_publishes_nothing() -> Result
         refused(&api, "new", plan, status, text).await?;
     }
     assert_eq!(failing.n_requests(), 2);
-    refused(&api, "old", json!({}), 409, "this content already").await?;
+    assert_eq!(start(&api, "old", json!({})).await?["id"], "0");
 
     start(&api, "new", json!({})).await?;
     refused(&api, "newer", json!({}), 409, "a rollout already").await?;
@@ -209,6 +209,7 @@ async fn without_a_signal_each_step_waits_for_a_person_unless_it_is_timed_or_has
     stops_as(&api, "promoted").await?;
     start(&api, "timed", json!({"wait": "1s", "timed": true})).await?;
     second.gets("timed").await?;
+    stops_as(&api, "promoted").await?;
 
     let check = Receiver::start(Response::status(200)).await?;
     start(&api, "checked", json!({"checkUrl": check.url()})).await?;
@@ -219,7 +220,7 @@ async fn without_a_signal_each_step_waits_for_a_person_unless_it_is_timed_or_has
 }
 
 #[tokio::test]
-async fn a_deregistration_pauses_and_an_ordinary_publication_ends_the_rollout() -> Result<()> {
+async fn a_deregistration_holds_the_step_and_an_ordinary_publication_ends_the_rollout() -> Result<()> {
     let (cluster, api) = nodes(Cluster::builder(1)).await?;
     let applications = Application::several(cluster.node(0), 2).await?;
     start(&api, "new", json!({})).await?;
@@ -228,16 +229,12 @@ async fn a_deregistration_pauses_and_an_ordinary_publication_ends_the_rollout() 
         .client
         .deregister(&orders(), &applications[0].instance)
         .await?;
-    assert_eq!(
-        stops_as(&api, "paused").await?["finding"]["cause"],
-        "deregistered"
-    );
+    until(&api, |rollout| rollout["hold"]["cause"] == "deregistered").await;
+    assert_eq!(act(&api, "pause").await?["finding"]["cause"], "operator");
     assert_eq!(
         cluster.node(0).http().metric("rollcall_rollouts_paused").await?,
         1.0
     );
-    act(&api, "resume").await?;
-    assert_eq!(act(&api, "pause").await?["finding"]["cause"], "operator");
     eventually("the entry in the audit log", PATIENCE, || async {
         let log = api.get("audit").await?.to_string();
         ensure!(log.contains(r#""action":"pause""#), "{log}");
@@ -315,8 +312,9 @@ async fn a_rollout_comes_back_from_a_backup_paused() -> Result<()> {
         );
     }
     let applications = Application::several(other.node(0), 2).await?;
-    applications[0].gets("new").await?;
+    assert_eq!(applications[0].fetched(), ["old"]);
     act(&api, "resume").await?;
+    applications[0].gets("new").await?;
     act(&api, "promote").await?;
     assert_eq!(applications[1].gets("new").await?, ["old", "new"]);
     Ok(())

@@ -8,7 +8,7 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 use serde_json::json;
 
 use super::application::Application;
-use super::{CONFIGURATION, change, nodes, start, stops_as, until};
+use super::{CONFIGURATION, act, change, nodes, start, stops_as, until};
 
 const ROUNDS: usize = 5;
 
@@ -53,7 +53,7 @@ async fn a_step_and_a_withdrawal_with_ten_thousand_listeners() -> Result<()> {
     let (cluster, api) = nodes(builder).await?;
     let (node, half) = (cluster.node(0), n / 2);
     let mut applications = connect(node, 0..half).await?;
-    let [mut plain, mut steps, mut first_back, mut all_back] = [const { Vec::new() }; 4];
+    let [mut plain, mut steps, mut withdrawn, mut first_back, mut all_back] = [const { Vec::new() }; 5];
     for round in (0..ROUNDS).rev() {
         let (content, began) = (format!("plain {round}"), Instant::now());
         api.put(CONFIGURATION, change(&api, &content).await?).await?;
@@ -62,33 +62,45 @@ async fn a_step_and_a_withdrawal_with_ten_thousand_listeners() -> Result<()> {
     }
     let plain = report(&format!("a plain publication to {half} listeners"), plain);
     applications.extend(connect(node, half..n).await?);
-    for round in 0..ROUNDS {
-        let began = Instant::now();
-        start(&api, "new", json!({"steps": [half.to_string()]})).await?;
-        all_get(&applications[..half], "new").await?;
-        steps.push(began.elapsed());
+    let plan = json!({"steps": ["1", half.to_string()], "wait": "10s"});
+    let n_crashed = half / 10 + 1;
+    for _ in 0..ROUNDS {
+        start(&api, "new", plan.clone()).await?;
         until(&api, |rollout| rollout["timeLeft"].is_string()).await;
-
         let began = Instant::now();
         applications.remove(0);
+        stops_as(&api, "withdrawn").await?;
+        withdrawn.push(began.elapsed());
+        applications.splice(..0, connect(node, 0..1).await?);
+
+        start(&api, "new", plan.clone()).await?;
+        applications[1].gets("new").await?;
+        let began = Instant::now();
+        all_get(&applications[..half], "new").await?;
+        steps.push(began.elapsed());
+        act(&api, "pause").await?;
+
+        // The last of these crashes makes the bad sign.
+        applications.drain(..n_crashed);
+        let began = Instant::now();
         applications[0].gets("plain 0").await?;
         first_back.push(began.elapsed());
-        all_get(&applications[..half - 1], "plain 0").await?;
+        all_get(&applications[..half - n_crashed], "plain 0").await?;
         all_back.push(began.elapsed());
         stops_as(&api, "withdrawn").await?;
-        let [step, first, all] = [&steps, &first_back, &all_back].map(|times| times[round]);
-        println!("a step in {step:.2?}; the former content after {first:.2?} to {all:.2?}");
+        applications.splice(..0, connect(node, 0..n_crashed).await?);
     }
+    let withdrawn = report("from a crash in the first step until the withdrawal", withdrawn);
     let step = report(&format!("a step to {half} of {n} listeners"), steps);
     println!("the step takes {:.2} times as long", step.div_duration_f64(plain));
     let first_back = report(
-        "from a crash until another listener has the former content",
+        "from the crash of a tenth of them until another listener has the former content",
         first_back,
     );
     report("until all have it", all_back);
     ensure!(step <= 2 * plain, "a step costs more than two publications");
     ensure!(
-        first_back <= Duration::from_secs(1),
+        first_back.max(withdrawn) <= Duration::from_secs(1),
         "the withdrawal takes more than 1 s"
     );
     Ok(())

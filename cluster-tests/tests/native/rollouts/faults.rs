@@ -51,8 +51,9 @@ async fn after_a_restart_of_the_only_node_a_person_must_judge_the_gap() -> Resul
 
     let after = Application::several(cluster.node(0), 2).await?;
     have_signals(&api, 2).await;
-    after[0].gets("new").await?;
+    assert_eq!(after[0].fetched(), ["old"]);
     act(&api, "resume").await?;
+    after[0].gets("new").await?;
     assert_eq!(
         until(&api, |rollout| rollout["timeLeft"].is_string()).await["chosen"],
         1

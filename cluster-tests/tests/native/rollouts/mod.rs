@@ -6,12 +6,18 @@ mod control;
 mod cost;
 mod faults;
 #[cfg(feature = "all")]
+mod fleet;
+#[cfg(feature = "all")]
+mod layouts;
+#[cfg(feature = "all")]
 mod python;
+mod sharing;
 
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use cluster_tests::{Cluster, ClusterBuilder, eventually};
+use cluster_tests::command_line::{Printed, rollcall};
+use cluster_tests::{Cluster, ClusterBuilder, Node, eventually};
 use serde_json::{Value, json};
 
 use crate::api::Api;
@@ -30,6 +36,15 @@ async fn nodes(builder: ClusterBuilder) -> Result<(Cluster, Api)> {
     api.put(CONFIGURATION, json!({"content": "old", "baseVersion": "0"}))
         .await?;
     Ok((cluster, api))
+}
+
+async fn command(node: &Node, words: &str) -> Result<Printed> {
+    rollcall(node, &words.split(' ').collect::<Vec<_>>()).await
+}
+
+#[track_caller]
+fn assert_has(text: &str, part: &str) {
+    assert!(text.contains(part), "no {part:?} in {text}");
 }
 
 /// A new version on top of the present one.
@@ -66,7 +81,7 @@ async fn until(api: &Api, holds: impl Fn(&Value) -> bool) -> Value {
 }
 
 fn is_moving(rollout: &Value) -> bool {
-    rollout["state"] == "running" || rollout["state"] == "watching"
+    rollout["state"] == "running"
 }
 
 /// Waits until the rollout pauses or ends, which must be in this state.

@@ -1,114 +1,26 @@
 //! Twenty applications of the official Python SDK, over gRPC and with long polls.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::process::{Child, Command};
-
 use anyhow::{Context, Result, ensure};
-use cluster_tests::{Cluster, Node, binary, eventually, reaper};
+use cluster_tests::{Cluster, eventually};
 use serde_json::{Value, json};
 
+use super::fleet::{Fleet, processes, servers};
 use super::{NAME, PATIENCE, have_signals, is_moving, leader, nodes, start, stops_as, until};
 use crate::api::Api;
 
 const N_APPLICATIONS: usize = 20;
 
-/// The processes of `fleet.py`. Dropping it ends them.
-struct Fleet {
-    process: Child,
-    dir: tempfile::TempDir,
-}
-
-impl Fleet {
-    async fn start(cluster: &Cluster, protocol: &str) -> Result<Self> {
-        static ONE_AT_A_TIME: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());
-        let (_turn, mut install) = (ONE_AT_A_TIME.lock().await, Command::new("bash"));
-        let script = r#"source ../scripts/lib.sh; venv "client-$0" "cluster-tests/clients/python/requirements-$0.txt""#;
-        install
-            .args(["-c", script, protocol])
-            .current_dir(env!("CARGO_MANIFEST_DIR"));
-        let installed = binary::output(install).await?;
-        ensure!(installed.status.success(), "{installed:?}");
-
-        let (dir, first) = (
-            tempfile::tempdir()?,
-            cluster.node(0).http_address().ip().to_string(),
-        );
-        let (network, _) = first.rsplit_once('.').context("no IPv4")?;
-        let servers: Vec<_> = cluster.nodes().iter().map(Node::address).collect();
-        let mut command = Command::new(format!(
-            "{}/bin/python",
-            String::from_utf8(installed.stdout)?.trim()
-        ));
-        command
-            .args([
-                concat!(env!("CARGO_MANIFEST_DIR"), "/tests/native/rollouts/fleet.py"),
-                protocol,
-                &servers.join(","),
-            ])
-            .args((0..N_APPLICATIONS).map(|n| format!("{network}.{}", 100 + n)))
-            .env_clear()
-            .env("HOME", dir.path())
-            .env("TMPDIR", dir.path())
-            .current_dir(dir.path())
-            .stdout(
-                std::fs::File::options()
-                    .create(true)
-                    .append(true)
-                    .open(dir.path().join("contents"))?,
-            );
-        let process = binary::spawn(&mut command)?;
-        reaper::watch_pid(process.id());
-        Ok(Fleet { process, dir })
-    }
-
-    /// Each content that an address has got, in order.
-    fn contents(&self) -> Result<Vec<(String, String)>> {
-        let text = std::fs::read_to_string(self.dir.path().join("contents"))?;
-        Ok(text
-            .lines()
-            .filter_map(|line| line.split_once(' '))
-            .map(|(ip, content)| (ip.into(), content.into()))
-            .collect())
-    }
-
-    async fn have(&self, content: &str, n: usize) {
-        eventually(&format!("{n} applications with {content}"), PATIENCE, || async {
-            let last = BTreeMap::from_iter(self.contents()?);
-            ensure!(
-                last.values().filter(|last| *last == content).count() == n,
-                "{last:?}"
-            );
-            Ok(())
-        })
-        .await;
-    }
-
-    /// Checks that only the address which the rollout blames has ever had this content, and returns it.
-    fn only_victim(&self, content: &str, rollout: &Value) -> Result<String> {
-        let (blamed, _) = rollout["finding"]["subject"]
-            .as_str()
-            .and_then(|it| it.split_once(':'))
-            .context("no instance")?;
-        let reached: BTreeSet<_> = self
-            .contents()?
-            .into_iter()
-            .filter(|(_, got)| got == content)
-            .map(|(ip, _)| ip)
-            .collect();
-        ensure!(
-            reached.iter().eq([blamed]) && rollout["step"] == 1,
-            "{reached:?} {rollout}"
-        );
-        Ok(blamed.into())
-    }
-}
-
-impl Drop for Fleet {
-    fn drop(&mut self) {
-        self.process.kill().ok();
-        self.process.wait().ok();
-        reaper::forget_pid(self.process.id());
-    }
+/// Checks that only the address which the rollout blames has ever had this content, and returns it.
+fn only_victim(fleet: &Fleet, content: &str, rollout: &Value) -> Result<String> {
+    let subject = rollout["finding"]["subject"].as_str().context("no subject")?;
+    let blamed = subject.split(':').next().unwrap_or_default();
+    let name = format!("orders-{}", blamed.rsplit('.').next().unwrap_or_default());
+    let reached = fleet.reached(content)?;
+    ensure!(
+        reached.iter().eq([&name]) && rollout["step"] == 1,
+        "{reached:?} {rollout}"
+    );
+    Ok(blamed.into())
 }
 
 /// Rolls a content out. In a cluster, kills the leader at each step, and starts it again once another member leads.
@@ -130,7 +42,8 @@ async fn roll_out(cluster: &Cluster, content: &str, wait: &str, end: &str) -> Re
 
 async fn only_a_good_content_reaches_all(protocol: &str, n_nodes: usize) -> Result<()> {
     let (cluster, api) = nodes(Cluster::builder(n_nodes)).await?;
-    let fleet = Fleet::start(&cluster, protocol).await?;
+    let all = processes(&cluster, "orders", 100, N_APPLICATIONS as u8)?;
+    let fleet = Fleet::start(protocol, &servers(&cluster), &all).await?;
 
     let sick = roll_out(&cluster, "sick", "4s", "withdrawn").await?;
     assert_eq!(sick["finding"]["cause"], "healthPath");
@@ -142,15 +55,16 @@ async fn only_a_good_content_reaches_all(protocol: &str, n_nodes: usize) -> Resu
 
     let exit = roll_out(&cluster, "exit", "8s", "withdrawn").await?;
     fleet.have("good", N_APPLICATIONS - 1).await;
-    fleet.only_victim("sick", &sick)?;
-    let victim = fleet.only_victim("exit", &exit)?;
+    only_victim(&fleet, "sick", &sick)?;
+    let victim = only_victim(&fleet, "exit", &exit)?;
     if n_nodes == 1 {
         assert_eq!(
             [0, 1, 2, 3].map(|step| good["steps"][step]["added"].clone()),
             [1, 1, 8, 10]
         );
         if protocol == "grpc" {
-            assert_eq!(exit["finding"]["cause"], "connectionClosed");
+            let cause = &exit["finding"]["cause"];
+            assert!(cause == "connectionClosed" || cause == "listenerEnded", "{exit}");
         }
         eventually("the fetch in the explanation", PATIENCE, || async {
             let why = api.get(&format!("why?ip={victim}")).await?;

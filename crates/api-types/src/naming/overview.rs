@@ -63,7 +63,7 @@ pub struct OverviewCounts {
 pub struct Problem {
     /// What is wrong.
     pub kind: ProblemKind,
-    /// The service, or for `listenersBehind` the configuration.
+    /// The service, or for `listenersBehind` and `rolloutPaused` the configuration.
     pub subject: Option<Name>,
     /// The member.
     pub node: Option<String>,
@@ -123,6 +123,8 @@ pub enum ProblemKind {
     PushesFailing,
     /// Listeners lack the current content of the configuration.
     ListenersBehind,
+    /// The rollout of the configuration has paused by itself, and waits for a person.
+    RolloutPaused,
     /// A kind of a later version.
     #[serde(other)]
     #[cfg_attr(test, schemars(skip))]

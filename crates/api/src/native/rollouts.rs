@@ -2,10 +2,10 @@
 
 use rollcall_api_types::Page;
 use rollcall_api_types::rollouts::{
-    ControlRollout, DismissRollout, GetRollout, GetRolloutContent, ListRollouts, PreviewRollout, Rollout,
-    RolloutContent, RolloutPreview, RolloutStatus, StartRollout,
+    CheckRollout, ControlRollout, DismissRollout, GetRollout, GetRolloutContent, ListRollouts,
+    PreviewRollout, Rollout, RolloutContent, RolloutPreview, RolloutStatus, StartRollout,
 };
-use rollcall_app::rollouts::{control, start, status};
+use rollcall_app::rollouts::{control, preview, start, status};
 use rollcall_node::{Subject, Verb};
 
 use crate::native::failure::Failure;
@@ -21,7 +21,8 @@ pub(super) fn rows() -> Vec<Row> {
         ),
         row::<GetRollout, _>(Verb::Read, configuration, get),
         row::<GetRolloutContent, _>(Verb::Read, configuration, content),
-        row::<PreviewRollout, _>(Verb::Read, configuration, preview),
+        row::<PreviewRollout, _>(Verb::Read, configuration, preview_plan),
+        row::<CheckRollout, _>(Verb::Read, configuration, check).with_texts(),
         row::<StartRollout, _>(Verb::Write, configuration, begin).with_texts(),
         row::<ControlRollout, _>(Verb::Write, configuration, act),
         row::<DismissRollout, _>(Verb::Remove, configuration, dismiss),
@@ -44,8 +45,24 @@ async fn content(request: Request<GetRolloutContent>) -> Result<RolloutContent, 
     Ok(status::content(request.app.application(), &request.query).await?)
 }
 
-async fn preview(request: Request<PreviewRollout>) -> Result<RolloutPreview, Failure> {
-    Ok(start::preview(request.app.application(), &request.query, &request.body).await?)
+async fn preview_plan(request: Request<PreviewRollout>) -> Result<RolloutPreview, Failure> {
+    Ok(preview::of_plan(
+        request.app.application(),
+        &request.sender,
+        &request.query,
+        &request.body,
+    )
+    .await?)
+}
+
+async fn check(request: Request<CheckRollout>) -> Result<RolloutPreview, Failure> {
+    Ok(preview::of_change(
+        request.app.application(),
+        &request.sender,
+        &request.query,
+        request.body,
+    )
+    .await?)
 }
 
 async fn begin(request: Request<StartRollout>) -> Result<Rollout, Failure> {

@@ -16,10 +16,19 @@ const MAX_FETCHES: usize = 50_000;
 #[derive(Clone, Debug)]
 pub(crate) struct Fetch {
     pub(crate) ip: SmolStr,
+    /// The address of its socket. A container states its inner address, and registers this one.
+    pub(crate) remote_ip: Option<SmolStr>,
     pub(crate) key: ConfigurationKey,
     pub(crate) version: u64,
     pub(crate) is_gray: bool,
     pub(crate) time: Time,
+}
+
+impl Fetch {
+    /// The addresses at which its process may have registered.
+    pub(crate) fn ips(&self) -> impl Iterator<Item = &SmolStr> {
+        std::iter::once(&self.ip).chain(&self.remote_ip)
+    }
 }
 
 /// The last fetches, the oldest first.
@@ -28,9 +37,17 @@ pub struct Fetches(Mutex<VecDeque<Fetch>>);
 
 impl Fetches {
     /// Notes that the listener at `ip` gets a release.
-    pub fn note(&self, ip: &SmolStr, key: &ConfigurationKey, release: &Release, now: Now) {
+    pub fn note(
+        &self,
+        ip: &SmolStr,
+        remote_ip: Option<SmolStr>,
+        key: &ConfigurationKey,
+        release: &Release,
+        now: Now,
+    ) {
         let fetch = Fetch {
             ip: ip.clone(),
+            remote_ip,
             key: key.clone(),
             version: release.version,
             is_gray: release.audience.is_some(),

@@ -10,6 +10,7 @@ use rollcall_api_types::configurations::{
 };
 use rollcall_api_types::{MissingMember, Name, Page, U64};
 use rollcall_consensus::parts::configurations::hex;
+use rollcall_core::model::audience::Channel;
 use rollcall_core::{ConfigurationKey, Now};
 use rollcall_domain::configs::table::{Reader, Releases, Tag};
 use rollcall_node::Node;
@@ -46,6 +47,13 @@ pub struct Listening {
     waited: u64,
     #[serde(skip_serializing_if = "Option::is_none")]
     poll: Option<Poll>,
+    /// The number of its channel. Members of 0.2.0 tell neither this nor the following.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    connection: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) remote: Option<SmolStr>,
+    #[serde(default)]
+    pub(crate) keys: u64,
 }
 
 /// See [`rollcall_node::configurations::PollAges`].
@@ -92,6 +100,9 @@ impl From<ListenerProgress> for Listening {
             sdk: progress.client.sdk,
             md5: progress.md5.map(|md5| hex(&md5)),
             waited: progress.waited.0,
+            connection: progress.channel.connection(),
+            remote: progress.remote_ip,
+            keys: progress.listens_to,
             poll: progress.poll.map(|ages| Poll {
                 began: ages.began.0,
                 answered: ages.answered.map(|age| age.0),
@@ -102,10 +113,15 @@ impl From<ListenerProgress> for Listening {
 }
 
 impl Listening {
+    pub(crate) fn channel(&self) -> Channel {
+        self.connection.map_or(Channel::Http, Channel::Connection)
+    }
+
     fn state(&self, releases: &Releases, now: Now) -> ListenerState {
         let reader = Reader {
             ip: self.ip.clone(),
             tag: self.tag.clone().map_or(Tag::None, Tag::Own),
+            channel: Some(self.channel()),
         };
         let meant = releases.for_reader(&reader);
         // The listener's member may not have applied the change yet.

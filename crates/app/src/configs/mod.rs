@@ -8,8 +8,7 @@
 //! | `rule_checks.rs`, `listener_census.rs` | what the store must know to decide on rules, and what a refused writer is told |
 //! | `store_changes.rs`, `group_watch.rs`, `rollout_releases.rs` | the way of each change from the store to the table, indexes and listeners |
 //! | [`metadata`] | changes description and tags |
-//! | `promote.rs` | makes a gray release the formal one |
-//! | `undo.rs` | undoes the last change |
+//! | `promote.rs`, `undo.rs`, `unchanged.rs` | makes a gray release the formal one; undoes the last change; finds publications that change nothing |
 //! | [`import`], [`import_zip`], [`export`] | publishes a batch or a zip file; writes a zip file |
 //! | [`clone`] | copies configurations to another namespace or name |
 //! | `change_counts.rs` | the configurations that change most |
@@ -43,6 +42,7 @@ mod store_changes;
 pub mod take_over;
 pub mod texts;
 pub mod transfer;
+mod unchanged;
 mod undo;
 pub mod upstream;
 mod versions;
@@ -100,6 +100,16 @@ pub struct ReleaseContent {
     pub text: Bytes,
     /// Form of the text. A gray release without one has that of the formal release.
     pub kind: SmolStr,
+}
+
+impl ReleaseContent {
+    /// Notes that a client gets this. A rollout must also know of a process that fails before it listens.
+    pub fn trace(&self, key: &ConfigurationKey, reader: &Reader, exec: &Executor) {
+        if let Some(channel) = reader.channel.filter(|_| self.release.audience.is_some()) {
+            let listeners = &exec.node().configurations;
+            listeners.gray_served(key, self.release.md5, (&reader.ip, channel), exec.now());
+        }
+    }
 }
 
 /// All configurations, as clients and operators use them.

@@ -5,8 +5,9 @@ use std::sync::Arc;
 use rollcall_consensus::parts::configurations::{Change, Which};
 use rollcall_core::ConfigurationKey;
 use rollcall_domain::configs::draft::table_key;
-use rollcall_domain::configs::table::Releases;
+use rollcall_domain::configs::table::{Reader, Releases};
 use rollcall_node::{Node, Turn};
+use smol_str::SmolStr;
 
 use super::Configurations;
 use super::group_watch::GroupWatch;
@@ -30,23 +31,23 @@ impl Configurations {
             self.table.take(change);
             return;
         };
-        let step = (*which == Which::Beta).then(|| table_key(key));
-        let before_step = step
-            .filter(|key| self.rollouts.contains(key))
-            .map(|key| self.table.releases(&key));
+        let is_formal = *which == Which::Formal;
+        let rolled_out = Some(table_key(key)).filter(|key| self.rollouts.contains(key));
+        let before_step = rolled_out.map(|key| self.table.releases(&key));
         let group = key.group.clone();
         let changed = self.table.take(change);
         for watch in self.group_watches.read().iter() {
             watch.note(Some(&group));
         }
-        match (changed, before_step) {
-            (Some(key), Some(before)) => self.tell_of_step(&key, &before, node, turn),
-            // As in Nacos, another gray release wakes all listeners.
-            (Some(key), None) => {
+        if let Some(key) = changed {
+            if is_formal || before_step.is_none() {
                 self.changes.note(&key);
-                node.configurations.changed(&key, turn);
             }
-            (None, _) => {}
+            match before_step {
+                Some(before) => self.tell_of_step(&key, &before, node, turn),
+                // As in Nacos, another gray release wakes all listeners.
+                None => node.configurations.changed(&key, turn),
+            }
         }
         node.configuration_watches.names_changed(turn);
     }
@@ -54,11 +55,16 @@ impl Configurations {
     /// Tells only those who get another content.
     fn tell_of_step(&self, key: &ConfigurationKey, before: &Releases, node: &Node, turn: &mut Turn<'_>) {
         let after = self.table.releases(key);
-        // The publication for everybody has just told them all.
-        if before.get(&Which::Beta).map(|gray| gray.md5) != after.formal().map(|formal| formal.md5) {
-            let is_concerned = |ip: &str| before.is_gray_for(ip) != after.is_gray_for(ip);
-            node.configurations.changed_for(key, Some(&is_concerned), turn);
-        }
+        let is_concerned = |ip: &SmolStr, channel| {
+            let reader = Reader {
+                ip: ip.clone(),
+                channel: Some(channel),
+                ..Reader::default()
+            };
+            let md5 = |releases: &Releases| Some(releases.for_reader(&reader)?.md5);
+            md5(before) != md5(&after)
+        };
+        node.configurations.changed_for(key, Some(&is_concerned), turn);
     }
 
     /// Ends what [`Configurations::begin_anew`] has begun.

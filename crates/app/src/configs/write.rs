@@ -71,6 +71,9 @@ impl Configurations {
         writer: &Writer,
         exec: &Executor,
     ) -> Result<Outcome, Refusal> {
+        if let Some(version) = self.repeated_beside_rollout(&edits, writer, exec).await? {
+            return Ok(Outcome::Published { version });
+        }
         let exemption = exemption(writer, exec);
         match self.upstream() {
             Some(upstream) => Box::pin(self.pass_to(&*upstream, edits, exemption)).await,

@@ -90,6 +90,13 @@ pub async fn get(app: &Application, sender: &Sender, query: &OverviewQuery) -> R
     // Each reader of configurations meets this one.
     let awaits_import = app.configurations().check_imported().is_err();
     problems.extend(awaits_import.then(|| problem(ProblemKind::AwaitsImport)));
+    let stalled = app.rollouts().stalled().into_iter();
+    let stalled = stalled.filter(|(key, _)| within.has_namespace(key.namespace()) && sender.scope.shows(key));
+    problems.extend(stalled.map(|(key, since)| Problem {
+        subject: Some(names::configuration_name(&key)),
+        since: Some(since),
+        ..problem(ProblemKind::RolloutPaused)
+    }));
     for (_, OverviewPart { clients, .. }) in &parts.answers {
         counts.clients += clients.n_clients;
         counts.subscriptions += clients.n_subscriptions;

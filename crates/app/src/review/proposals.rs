@@ -21,6 +21,7 @@ use crate::application::Application;
 use crate::configs::api_values::key_of;
 use crate::configs::edit::{Editor, remark};
 use crate::configs::request_error::{RequestError, check_readable};
+use crate::rollouts::start::check_services;
 use crate::sender::Sender;
 
 /// Largest content of a proposal, in bytes.
@@ -70,6 +71,7 @@ impl Proposals<'_> {
         }
         check(content.as_deref(), &details)?;
         if let Some(plan) = &details.plan {
+            check_services(self.sender, &key, plan)?;
             // Its approval uses no exempt role.
             rollout_rules::check_plan(self.app, &key, plan, &Exemption::default(), &mut None)?;
         }

@@ -1,8 +1,9 @@
-//! A rollout as a line of a backup. It comes back paused: its addresses may be gone, and nobody has watched them since.
+//! A rollout as a line of a backup. It comes back paused, and serves the former content: its listeners may be gone, and nobody
+//! has watched them since.
 
 use rollcall_api_types::ApiError;
-use rollcall_api_types::rollouts::{RolloutCause, RolloutState};
-use rollcall_consensus::parts::configurations::{Action, Edit, Key, Release};
+use rollcall_api_types::rollouts::RolloutCause;
+use rollcall_consensus::parts::configurations::{Action, Edit, Key, Release, Which};
 use rollcall_consensus::parts::rollouts::{self as part, Command, Start};
 use rollcall_domain::backup::configuration_item::{ConfigurationItem, RolloutItem};
 use rollcall_domain::backup::item::Item;
@@ -37,9 +38,11 @@ pub(crate) fn saved_rollout(key: Key, gray: Release, text: String, row: part::Ro
 pub(crate) fn restorable_rollout(app: &Application, item: &RolloutItem) -> Result<Start, RequestError> {
     let (configurations, exec) = (app.configurations(), app.executor());
     configurations.check_no_upstream("a rollout")?;
-    let saved = Rollout::deserialize(&item.state).map_err(|error| ApiError::invalid("state", error))?;
+    let saved = Rollout::deserialize(&item.state)
+        .map_err(|error| ApiError::invalid("state", error))?
+        .upgraded();
     Plan::new(&saved.plan.shown())?;
-    if saved.chosen.is_empty() || !(1..=saved.plan.steps.len()).contains(&saved.step()) {
+    if !saved.is_within_steps() {
         return Err(ApiError::invalid("state", "want a step of the plan, with its addresses").into());
     }
     let (draft, now) = (Draft::from(item.configuration.clone()), clocks(exec.now()).wall);
@@ -47,11 +50,7 @@ pub(crate) fn restorable_rollout(app: &Application, item: &RolloutItem) -> Resul
     let action = Action::Publish(Box::new(
         draft.check(configurations.table(), exec.node().limits())?,
     ));
-    let paused = saved.turned(
-        RolloutState::Paused,
-        Some(finding(RolloutCause::Restored, None, now)),
-        now,
-    );
+    let paused = saved.held_back(finding(RolloutCause::Restored, None, now), now);
     Ok(start::command(
         Edit {
             note: item.note.clone(),
@@ -63,8 +62,11 @@ pub(crate) fn restorable_rollout(app: &Application, item: &RolloutItem) -> Resul
 
 /// Starts the rollout of a line. The restore of its configuration has ended any other one.
 pub(crate) async fn restore_rollout(app: &Application, item: &RolloutItem) -> Result<(), RequestError> {
-    let start = restorable_rollout(app, item)?;
+    let mut start = restorable_rollout(app, item)?;
     let key = table_key(start.edit.action.key());
+    if app.configurations().table().releases(&key).formal().is_none() {
+        start.edit.base.push((Which::Formal, 0));
+    }
     let is_done = transition::write(
         app,
         Command::Start(Box::new(start), exemption(&Writer::exempt(None), app.executor())),

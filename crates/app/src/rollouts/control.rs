@@ -1,7 +1,7 @@
 //! What people do to a rollout. Any member does it, on the condition that the rollout has not changed.
 
 use rollcall_api_types::rollouts::{self as api, RolloutAction, RolloutControl};
-use rollcall_api_types::{ApiError, Name};
+use rollcall_api_types::{ApiError, MissingMember, MissingReason, Name};
 use rollcall_rollout::Survey;
 
 use crate::application::Application;
@@ -9,7 +9,8 @@ use crate::configs::api_values::{author_of, key_of};
 use crate::configs::request_error::{RequestError, check_readable};
 use crate::review::rollout_rules;
 use crate::rollouts::state::clocks;
-use crate::rollouts::{status, survey, transition};
+use crate::rollouts::survey::{self, Probing};
+use crate::rollouts::{status, transition};
 use crate::sender::Sender;
 
 /// Number of attempts to pause or abort a rollout that the leader changes at the same moment.
@@ -36,24 +37,24 @@ pub async fn act(
                 .at("id")
                 .into());
         }
-        let by = match wanted.action == RolloutAction::Promote && stored.row.is_gray {
+        let skips_steps = stored.row.is_gray && !stored.rollout.is_at_last_step();
+        let by = match wanted.action == RolloutAction::Promote && skips_steps {
             true => rollout_rules::check_promotion(app, sender, &key, &stored.row)?,
             false => author_of(sender),
         };
-        let survey = match widens && stored.row.is_gray {
-            true => survey::for_step(app, &key, &stored.rollout, stored.row.md5).await,
+        let survey = match wanted.action == RolloutAction::Resume && stored.row.is_gray {
+            true => survey::take(app, &key, &stored.rollout, stored.row.md5, Probing::Ahead).await,
             false => Survey::default(),
         };
         // Its listeners would count as gone, and others would take their place.
-        if let Some(member) = survey
-            .silent_member
-            .as_ref()
-            .filter(|_| wanted.action == RolloutAction::Resume)
-        {
-            return Err(ApiError::conflict(format!(
-                "cannot resume while the member {member} does not respond"
-            ))
-            .into());
+        if let Some(MissingMember { node, reason }) = survey.missing.first() {
+            let why = match reason {
+                MissingReason::Silent => "does not respond",
+                MissingReason::Older => {
+                    "runs an older version. Finish the upgrade; `promote` and `abort` work meanwhile"
+                }
+            };
+            return Err(ApiError::conflict(format!("cannot resume while the member {node} {why}")).into());
         }
         let next = stored.rollout.act(
             wanted.action,

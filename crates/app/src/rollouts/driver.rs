@@ -1,5 +1,5 @@
-//! The tasks of the leader. Each open rollout has two loops: a slow one surveys listeners and health paths, and a quick one reads
-//! events and decides. So no silent member and no hanging probe delays a withdrawal.
+//! The tasks of the leader. Each open rollout has three loops: a slow one surveys listeners and health paths, one collects
+//! traces, and a quick one reads events and decides. So no large survey and no hanging probe delays a withdrawal.
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -11,9 +11,10 @@ use futures_util::stream::FuturesUnordered;
 use parking_lot::Mutex;
 use rollcall_api_types::Time;
 use rollcall_api_types::events::{Event, EventFilter};
+use rollcall_api_types::rollouts::RolloutState;
 use rollcall_core::{ConfigurationKey, Millis};
 use rollcall_domain::configs::writer::Writer;
-use rollcall_rollout::{EVENT_KINDS, Rollout, Watch};
+use rollcall_rollout::{Clocks, EVENT_KINDS, Rollout, Watch, WatchedServices};
 use tokio::time::sleep;
 use tracing::debug;
 
@@ -22,10 +23,14 @@ use crate::events::convert;
 use crate::events::history::{self, EventSearch, MAX_EVENTS};
 use crate::leadership::{Reads, while_leader};
 use crate::rollouts::state::{StoredRollout, clocks};
-use crate::rollouts::{survey, transition};
+use crate::rollouts::survey::{self, Probing};
+use crate::rollouts::traces::TracesHere;
+use crate::rollouts::transition;
 
 /// Longest time between two decisions. New events bring one at once.
 const TICK: Duration = Duration::from_millis(50);
+/// Time between two questions for traces.
+const TRACE_POLL_INTERVAL: Duration = Duration::from_millis(150);
 /// Pause after a failure.
 const PAUSE: Duration = Duration::from_millis(250);
 /// Time between two looks for old rollouts.
@@ -60,6 +65,7 @@ async fn drive_all(app: &Application) -> Infallible {
                     app: app.clone(),
                     key: stored.key.clone(),
                     id: stored.row.id,
+                    services: survey::services(&stored.key, &stored.rollout),
                     watch: Arc::default(),
                 };
                 let watch = driver.watch.clone();
@@ -80,6 +86,7 @@ struct Driver {
     app: Application,
     key: ConfigurationKey,
     id: u64,
+    services: WatchedServices,
     watch: Arc<Mutex<Watch>>,
 }
 
@@ -89,6 +96,7 @@ impl Driver {
         if !stored.rollout.state.has_ended() {
             tokio::select! {
                 () = self.survey() => {}
+                () = self.trace() => {}
                 () = self.decide() => {}
             }
         } else if !transition::forget(&self.app, &stored).await.unwrap_or(false) {
@@ -108,35 +116,53 @@ impl Driver {
         let app = &self.app;
         while let Some(stored) = self.current() {
             let rollout = &stored.rollout;
-            let (mut survey, _) = survey::look(app, &self.key, rollout, stored.row.md5).await;
-            let with_next = self.watch.lock().is_due(rollout, survey.began);
-            survey::probe(app, rollout, &mut survey, with_next).await;
-            // Many listeners take long to list.
-            let pause = (rollout.plan.wait.0 / 8).clamp(200, 1000) + survey.addresses.len() as u64 / 10;
-            if self
-                .current()
-                .is_some_and(|current| current.row.revision == stored.row.revision)
-            {
-                self.watch
-                    .lock()
-                    .observe(rollout, survey, clocks(app.executor().now()));
+            let mut pause = (rollout.plan.wait.0 / 8).clamp(200, 1000);
+            if rollout.is_served() {
+                let probing = match self.watch.lock().must_look_ahead(rollout, self.now().mono) {
+                    true => Probing::Ahead,
+                    false => Probing::Chosen,
+                };
+                let survey = survey::take(app, &self.key, rollout, stored.row.md5, probing).await;
+                // Many listeners take long to list.
+                pause += survey.n_listeners() as u64 / 10;
+                if let Some(current) = self.current() {
+                    self.watch.lock().observe(&current.rollout, survey, self.now());
+                }
             }
             sleep(Duration::from_millis(pause)).await;
         }
-        // The other loop may still wait for its last write.
+        // The loop that decides may still wait for its last write.
         std::future::pending().await
+    }
+
+    async fn trace(&self) {
+        let mut question = TracesHere::of(self.id);
+        loop {
+            let (traces, complete_until) = question.collect(&self.app).await;
+            if let Some(stored) = self.current() {
+                self.watch
+                    .lock()
+                    .note_traces(&stored.rollout, &traces, complete_until, self.now());
+            }
+            sleep(TRACE_POLL_INTERVAL).await;
+        }
+    }
+
+    fn now(&self) -> Clocks {
+        clocks(self.app.executor().now())
     }
 
     async fn decide(&self) {
         let (app, mut position, mut news) = (&self.app, None, self.app.events().subscribe());
         while let Some(stored) = self.current() {
             position = self.read_events(&stored.rollout, position).await;
-            let next = self
-                .watch
-                .lock()
-                .decide(&stored.rollout, clocks(app.executor().now()));
+            // The other loops may have shown the watch a newer state meanwhile.
+            let Some(stored) = self.current() else { return };
+            let next = self.watch.lock().decide(&stored.rollout, self.now());
             // Without all events, a rollout may stop, but not go on.
-            if let Some(next) = next.filter(|next| position.is_some() || next.step() == stored.rollout.step())
+            let goes_on =
+                |next: &Rollout| matches!(next.state, RolloutState::Running | RolloutState::Promoted);
+            if let Some(next) = next.filter(|next| position.is_some() || !goes_on(next))
                 && let Err(error) = transition::commit(app, &stored, &next, &Writer::exempt(None)).await
             {
                 debug!(configuration = %self.key, %error, "a rollout changes later");
@@ -163,18 +189,22 @@ impl Driver {
             }
         };
         // They have just happened, whatever the clocks of other members say.
-        let time = clocks(self.app.executor().now()).wall.max(rollout.changed);
-        let mut watch = self.watch.lock();
+        let time = self.now().wall.max(rollout.changed);
         for record in records.iter().filter(|record| EVENT_KINDS.contains(&record.kind)) {
-            watch.note(
-                rollout,
-                &Event {
-                    time,
-                    ..convert::event(record)
-                },
-            );
+            self.note(&Event {
+                time,
+                ..convert::event(record)
+            });
         }
         Some(position + records.len() as u64)
+    }
+
+    fn note(&self, event: &Event) {
+        if let Some(stored) = self.current() {
+            self.watch
+                .lock()
+                .note(&stored.rollout, &self.services, event, self.now());
+        }
     }
 
     /// Returns false when a member that does not respond may have further events.
@@ -196,11 +226,7 @@ impl Driver {
         let mut is_whole = true;
         loop {
             let found = history::search(&self.app, &survey::cluster(), search.clone()).await;
-            found
-                .events
-                .iter()
-                .rev()
-                .for_each(|event| self.watch.lock().note(rollout, event));
+            found.events.iter().rev().for_each(|event| self.note(event));
             match found
                 .gaps
                 .iter()

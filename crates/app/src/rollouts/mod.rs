@@ -3,16 +3,18 @@
 //! | file | contents |
 //! |---|---|
 //! | `state` | this member's copy of the rows, and the metrics |
-//! | `survey` | finds listeners and their instances, and asks health paths |
+//! | `survey`, `traces` | finds listeners and their instances, and asks health paths; collects fetches and ends of listeners |
 //! | `transition` | writes the next state |
-//! | `start`, `control`, `status`, `backup` | the use cases |
+//! | `preview`, `start`, `control`, `status`, `backup` | the use cases |
 //! | `driver` | the tasks of the leader |
 
 pub(crate) mod backup;
 pub mod control;
 pub mod driver;
+pub mod preview;
 pub mod start;
 pub(crate) mod state;
 pub mod status;
-mod survey;
+pub(crate) mod survey;
+pub(crate) mod traces;
 mod transition;

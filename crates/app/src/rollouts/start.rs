@@ -1,12 +1,16 @@
-//! Previews and starts a rollout.
+//! Starts a rollout.
 
-use rollcall_api_types::rollouts::{self as api, RolloutBody, RolloutPlan, RolloutPreview};
+use std::sync::Arc;
+
+use rollcall_api_types::rollouts::{self as api, RolloutBody, RolloutPlan, RolloutState};
 use rollcall_api_types::{ApiError, Name};
-use rollcall_consensus::parts::configurations::{Action, Audience, Edit};
-use rollcall_consensus::parts::rollouts::{Command, Start};
+use rollcall_consensus::StoreError;
+use rollcall_consensus::parts::configurations::{Action, Audience, Edit, Release, Which};
+use rollcall_consensus::parts::rollouts::{self as part, Command, Start};
 use rollcall_core::ConfigurationKey;
+use rollcall_domain::configs::differences::{Differences, Typed};
 use rollcall_domain::configs::draft::table_key;
-use rollcall_rollout::{Plan, Rollout};
+use rollcall_rollout::{Plan, Rollout, WatchedServices};
 
 use crate::application::Application;
 use crate::configs::api_values::{author_of, key_of, name_of};
@@ -15,52 +19,71 @@ use crate::configs::request_error::{RequestError, check_readable};
 use crate::configs::write::exemption;
 use crate::review::rollout_rules;
 use crate::review::rules::default_plan;
-use crate::rollouts::state::clocks;
-use crate::rollouts::{status, survey, transition};
+use crate::rollouts::state::{StoredRollout, clocks};
+use crate::rollouts::survey::{self, Probing};
+use crate::rollouts::{status, transition};
 use crate::sender::Sender;
 
 /// Largest number of rollouts that have not ended. The leader surveys each one every second.
 const MAX_OPEN: usize = 32;
+/// Largest number of added keys that are named.
+const MAX_ADDED_KEYS: usize = 10;
+
+/// What makes a start needless, as when a job runs again.
+pub(super) enum Repetition {
+    /// The formal release has this content and these attributes.
+    Published(Arc<Release>),
+    /// This rollout has them, and the same plan.
+    Open(Arc<StoredRollout>),
+}
 
 /// A rollout before its first step.
-fn planned(app: &Application, key: &ConfigurationKey, wanted: &RolloutPlan) -> Result<Rollout, ApiError> {
+pub(super) fn planned(
+    app: &Application,
+    key: &ConfigurationKey,
+    wanted: &RolloutPlan,
+) -> Result<Rollout, ApiError> {
     let plan = Plan::with_defaults(wanted, &default_plan(app, key))?;
     Ok(Rollout::new(plan, clocks(app.executor().now()).wall))
 }
 
-/// What a plan would do now.
-///
-/// # Errors
-/// A wrong name or plan.
-pub async fn preview(
+/// Checks that the author of a plan may read the services that it names.
+pub(crate) fn check_services(
+    sender: &Sender,
+    key: &ConfigurationKey,
+    plan: &RolloutPlan,
+) -> Result<(), RequestError> {
+    let services = WatchedServices::new(key.namespace(), &plan.services);
+    services
+        .named()
+        .iter()
+        .try_for_each(|service| check_readable(sender, service))
+}
+
+/// The publication with which a rollout would end, and its plan.
+pub(super) async fn checked(
     app: &Application,
+    sender: &Sender,
     name: &Name,
-    wanted: &RolloutPlan,
-) -> Result<RolloutPreview, RequestError> {
+    body: RolloutBody,
+) -> Result<(Edit, RolloutPlan), RequestError> {
     let key = key_of(name)?;
-    let rollout = planned(app, &key, wanted)?;
-    let (survey, missing) = survey::look(app, &key, &rollout, [0; 16]).await;
-    let (plan, listeners, mut reached) = (rollout.plan, survey.listeners().count(), 0);
-    let steps = plan.steps.iter().map(|size| {
-        reached = size.of(listeners).max(reached);
-        reached
-    });
-    Ok(RolloutPreview {
-        listeners,
-        with_signal: survey
-            .listeners()
-            .filter(|(_, address)| address.has_healthy_instance || plan.health_port.is_some())
-            .count(),
-        steps: steps.collect(),
-        plan: plan.shown(),
-        missing,
-    })
+    // Its author learns who listens, and whether the content is the present one.
+    check_readable(sender, &key)?;
+    let (publication, plan) = body.into_parts();
+    check_services(sender, &key, &plan)?;
+    let editor = Editor {
+        exec: app.executor(),
+        configurations: app.configurations(),
+        sender,
+    };
+    Ok((editor.prepare(name, publication).await?, plan))
 }
 
 /// Starts a rollout.
 ///
 /// # Errors
-/// As for a publication; a wrong plan; a conflict when nothing could be watched, or there is a gray release.
+/// As for a publication; a wrong plan; a conflict when the plan cannot work, or there is a gray release.
 pub async fn start(
     app: &Application,
     sender: &Sender,
@@ -68,15 +91,15 @@ pub async fn start(
     body: RolloutBody,
 ) -> Result<api::Rollout, RequestError> {
     let key = key_of(name)?;
-    // Its author learns who listens, and whether the content is the present one.
-    check_readable(sender, &key)?;
-    let (publication, plan) = body.into_parts();
-    let editor = Editor {
-        exec: app.executor(),
-        configurations: app.configurations(),
-        sender,
-    };
-    let edit = editor.prepare(name, publication).await?;
+    let (edit, plan) = checked(app, sender, name, body).await?;
+    let rollout = planned(app, &key, &plan)?;
+    match repetition(app, &edit, &rollout.plan).await? {
+        Some(Repetition::Published(formal)) => {
+            return Ok(status::shown(&unchanged(key, &formal, &rollout), sender));
+        }
+        Some(Repetition::Open(stored)) => return Ok(status::shown(&stored, sender)),
+        None => {}
+    }
     let mut exemption = exemption(&author_of(sender), app.executor());
     exemption.is_rollout = true;
     // A rule must be named before all other obstacles. But the store decides, and adds an override to the note.
@@ -90,7 +113,47 @@ pub async fn start(
     Ok(status::shown(&*status::find(app, &key)?, sender))
 }
 
-/// Makes the start of a rollout from the publication of a formal release, and chooses the addresses of the first step.
+/// Whether an edit is published or rolled out already.
+pub(super) async fn repetition(
+    app: &Application,
+    edit: &Edit,
+    plan: &Plan,
+) -> Result<Option<Repetition>, RequestError> {
+    app.store().catch_up().await?;
+    let key = table_key(edit.action.key());
+    let releases = app.configurations().table().releases(&key);
+    let (release, repetition) = match app.rollouts().get(&key).filter(|stored| stored.row.is_gray) {
+        Some(stored) if stored.rollout.plan != *plan => return Ok(None),
+        Some(stored) => (releases.get(&Which::Beta), Some(Repetition::Open(stored))),
+        None => (
+            releases.formal(),
+            releases.formal().cloned().map(Repetition::Published),
+        ),
+    };
+    match release {
+        Some(release) if app.configurations().repeats(edit, release).await? => Ok(repetition),
+        _ => Ok(None),
+    }
+}
+
+/// What stands for the rollout of a content that is published already. It is never stored.
+fn unchanged(key: ConfigurationKey, formal: &Release, rollout: &Rollout) -> StoredRollout {
+    let row = part::Rollout {
+        id: 0,
+        revision: 0,
+        base: formal.version,
+        md5: formal.md5,
+        author: formal.author.clone(),
+        note: None,
+        is_gray: false,
+        interruption: None,
+        state: String::new(),
+    };
+    let rollout = rollout.turned(RolloutState::Promoted, None, rollout.started);
+    StoredRollout { key, row, rollout }
+}
+
+/// Makes the start of a rollout from the publication of a formal release, and chooses the listeners of the first step.
 pub(crate) async fn prepare(
     app: &Application,
     edit: Edit,
@@ -100,17 +163,54 @@ pub(crate) async fn prepare(
     let Action::Publish(publication) = &edit.action else {
         return Err(refusal(&key, "a removal has no steps").into());
     };
-    let rollout = planned(app, &key, plan)?;
+    let mut rollout = planned(app, &key, plan)?;
     app.configurations().check_no_upstream("a rollout")?;
-    app.store().catch_up().await?;
-    if let Some(obstacle) = obstacle(app, &key, publication.md5) {
+    if let Some(Repetition::Published(_)) = repetition(app, &edit, &rollout.plan).await? {
+        return Err(refusal(&key, "it has this content already").into());
+    }
+    if let Some(obstacle) = obstacle(app, &key) {
         return Err(refusal(&key, obstacle).into());
     }
-    let survey = survey::for_step(app, &key, &rollout, publication.md5).await;
-    let rollout = rollout
-        .start(&survey, clocks(app.executor().now()).wall)
-        .map_err(|obstacle| refusal(&key, obstacle))?;
-    Ok(command(edit, &rollout))
+    rollout.added_keys = added_keys(app, &edit).await?;
+    let survey = survey::take(app, &key, &rollout, publication.md5, Probing::Ahead).await;
+    let now = clocks(app.executor().now()).wall;
+    let started = app.scans().run(move |_| rollout.start(&survey, now)).await;
+    Ok(command(
+        edit,
+        &started.map_err(|obstacle| refusal(&key, obstacle))?,
+    ))
+}
+
+/// The first keys of a publication that the formal release lacks.
+pub(super) async fn added_keys(app: &Application, edit: &Edit) -> Result<Vec<String>, StoreError> {
+    let releases = app
+        .configurations()
+        .table()
+        .releases(&table_key(edit.action.key()));
+    let (Action::Publish(publication), Some(formal)) = (&edit.action, releases.formal()) else {
+        return Ok(Vec::new());
+    };
+    let former = app
+        .configurations()
+        .texts()
+        .read(formal.version)
+        .await?
+        .unwrap_or_default();
+    let kind = publication.attributes.kind.clone().unwrap_or_default();
+    let text = publication.text.clone();
+    let compare = move |_: &_, deadline: tokio::time::Instant| {
+        let texts = [&former[..], &text[..]].map(String::from_utf8_lossy);
+        let [left, right] = texts.each_ref().map(|text| Typed { kind: &kind, text });
+        let differences = Differences::between(left, right, deadline.into_std())
+            .listed
+            .into_iter();
+        let added = differences.filter(|difference| difference.left.is_none());
+        added
+            .filter_map(|difference| difference.path)
+            .take(MAX_ADDED_KEYS)
+            .collect()
+    };
+    Ok(app.scans().page(compare).await)
 }
 
 /// The start of a rollout in this state.
@@ -125,24 +225,23 @@ pub(super) fn command(mut edit: Edit, rollout: &Rollout) -> Start {
     }
 }
 
-fn obstacle(app: &Application, key: &ConfigurationKey, md5: [u8; 16]) -> Option<String> {
-    let (releases, rollouts) = (app.configurations().table().releases(key), app.rollouts());
-    Some(match releases.formal() {
-        None => "it does not exist, so there is no content to go back to".into(),
-        _ if rollouts.get(key).is_some_and(|stored| stored.row.is_gray) => {
-            "it has a rollout already; abort or promote that first".into()
-        }
-        _ if releases.gray().next().is_some() => {
-            "it has a gray release; withdraw or promote that first".into()
-        }
-        Some(formal) if formal.md5 == md5 => "it has this content already".into(),
-        _ if !app.events().is_on() => {
-            "a rollout needs the event journal, which the setting events_size switches off".into()
-        }
-        _ if rollouts.count(|state| !state.has_ended()) >= MAX_OPEN => {
-            format!("{MAX_OPEN} rollouts are open already")
-        }
-        _ => return None,
+/// What keeps any rollout of a configuration from starting.
+pub(super) fn obstacle(app: &Application, key: &ConfigurationKey) -> Option<String> {
+    let rollouts = app.rollouts();
+    Some(if rollouts.get(key).is_some_and(|stored| stored.row.is_gray) {
+        "it has a rollout already; abort or promote that first".into()
+    } else if app.configurations().table().releases(key).gray().next().is_some() {
+        "it has a gray release; withdraw or promote that first".into()
+    } else if !app.events().is_on() {
+        "a rollout needs the event journal, which the setting events_size switches off".into()
+    } else if rollouts.count(|state| !state.has_ended()) >= MAX_OPEN {
+        format!("{MAX_OPEN} rollouts are open already")
+    } else {
+        return app
+            .configurations()
+            .check_no_upstream("a rollout")
+            .err()
+            .map(|bridged| bridged.to_string());
     })
 }
 

@@ -10,6 +10,8 @@ use rollcall_api_types::rollouts::{RolloutCause, RolloutState};
 use rollcall_consensus::parts::rollouts::{self as part, Change};
 use rollcall_core::{ConfigurationKey, Metrics, Now};
 use rollcall_domain::configs::draft::table_key;
+use rollcall_node::Node;
+use rollcall_node::configurations::TracedContent;
 use rollcall_outbound::webhook_client::WebhookClient;
 use rollcall_platform::metrics::counters;
 use rollcall_platform::work_limit::WorkLimit;
@@ -45,7 +47,8 @@ pub(crate) struct StoredRollout {
 
 impl StoredRollout {
     fn read(key: ConfigurationKey, mut row: part::Rollout) -> Option<Self> {
-        let mut rollout: Rollout = serde_json::from_str(&std::mem::take(&mut row.state)).ok()?;
+        let state = std::mem::take(&mut row.state);
+        let mut rollout = serde_json::from_str::<Rollout>(&state).ok()?.upgraded();
         if let Some(end) = &row.interruption {
             let state = if end.supersedes {
                 RolloutState::Superseded
@@ -94,6 +97,32 @@ impl Rollouts {
         self.rows.set(key, now);
     }
 
+    /// Lets the node keep traces of the contents that are being rolled out.
+    pub(crate) fn trace_at(&self, node: &Node, now: Now) {
+        let open = self
+            .rows
+            .all()
+            .into_iter()
+            .filter(|(_, stored)| stored.row.is_gray);
+        let contents = open.map(|(key, stored)| {
+            let part::Rollout { id, md5, .. } = stored.row;
+            (key, TracedContent { rollout: id, md5 })
+        });
+        node.configurations.trace(contents.collect(), now);
+    }
+
+    /// The configurations whose rollouts have paused by themselves, each with the time of the pause.
+    pub(crate) fn stalled(&self) -> Vec<(ConfigurationKey, Time)> {
+        let stalled = self
+            .rows
+            .all()
+            .into_iter()
+            .filter(|(_, stored)| stored.rollout.is_stalled());
+        stalled
+            .map(|(key, stored)| (key, stored.rollout.changed))
+            .collect()
+    }
+
     pub(super) fn get(&self, key: &ConfigurationKey) -> Option<Arc<StoredRollout>> {
         self.rows.get(key)
     }
@@ -117,6 +146,11 @@ impl Rollouts {
             "rollcall_rollouts_paused",
             "Rollouts in the cluster that wait for a person",
             self.count(|state| state == RolloutState::Paused),
+        );
+        out.gauge(
+            "rollcall_rollouts_stalled",
+            "Rollouts in the cluster that have paused although no person has asked for it",
+            self.rows.count(|stored| stored.rollout.is_stalled()),
         );
         out.gauge(
             "rollcall_rollout_probes_waiting",

@@ -20,6 +20,7 @@ use crate::application::Application;
 use crate::configs::api_values::{key_of, name_of};
 use crate::configs::request_error::RequestError;
 use crate::member_questions::{Question, ask_one};
+use crate::naming::names::known_key;
 use crate::rollouts::state::{StoredRollout, clocks};
 use crate::sender::Sender;
 
@@ -118,8 +119,13 @@ pub(super) fn shown(StoredRollout { key, row, rollout }: &StoredRollout, sender:
         plan: rollout.plan.shown(),
         step: rollout.step(),
         steps: rollout.steps(),
-        chosen: rollout.chosen.len(),
+        chosen: rollout.n_chosen(),
         listeners: rollout.n_listeners,
+        held_back: rollout.is_held_back,
+        applications: rollout.reach(&|service| sender.scope.shows(&known_key(service))),
+        tolerated: rollout.tolerated.clone(),
+        tolerated_count: rollout.n_tolerated,
+        added_keys: rollout.added_keys.clone(),
         base_version: U64(row.base),
         md5: hex(&row.md5),
         author: row.author.user.as_deref().map(Into::into),

@@ -1,22 +1,27 @@
 //! Finds the listeners to a configuration at all members, joins them with instances, and asks their health paths.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeSet;
 
 use futures_util::future::{OptionFuture, join};
 use futures_util::{StreamExt, stream};
-use rollcall_api_types::MissingMember;
 use rollcall_consensus::parts::configurations::hex;
 use rollcall_core::ConfigurationKey;
 use rollcall_core::model::host;
 use rollcall_node::Node;
+use rollcall_node::reports::local_clients::LocalClient;
 use rollcall_node::rights::Scope;
-use rollcall_rollout::{Address, Rollout, Survey};
+use rollcall_rollout::{Endpoint, Join, Listener, Publisher, Registration, Rollout, Survey, WatchedServices};
+use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
 use crate::application::Application;
-use crate::configs::listeners;
+use crate::configs::listeners::{self, Listening};
+use crate::member_questions::{Question, ask_all};
 use crate::rollouts::state::MAX_PROBES;
 use crate::sender::Sender;
+
+/// Largest number of addresses in a question. With more, members tell of all their publishers.
+const MAX_ASKED: usize = 300;
 
 /// The cluster itself, as the sender of questions.
 pub(super) fn cluster() -> Sender {
@@ -26,100 +31,156 @@ pub(super) fn cluster() -> Sender {
     }
 }
 
-/// A survey without probes, and the members that have not responded. `md5` is that of the content of the rollout.
-pub(super) async fn look(
-    app: &Application,
-    key: &ConfigurationKey,
-    rollout: &Rollout,
-    md5: [u8; 16],
-) -> (Survey, Vec<MissingMember>) {
-    let began = app.executor().now().mono.0;
-    let (found, missing) = listeners::present(app, &cluster(), key).await;
-    let mut addresses: BTreeMap<_, _> = rollout
-        .chosen
-        .keys()
-        .map(|ip| (ip.clone(), Address::default()))
-        .collect();
-    let joining = app.scans().run(move |node| {
-        let md5 = Some(hex(&md5));
-        // A client says its own address, and a gray release is a list of them.
-        for one in found
-            .into_iter()
-            .filter(|one| host::ip_of(&one.ip).is_some() && !one.ip.contains(',') && one.ip == one.ip.trim())
-        {
-            let address = addresses.entry(one.ip).or_default();
-            address.listens = true;
-            address.is_behind |= one.md5 != md5;
-            address.application = address.application.take().max(one.app);
-        }
-        add_instances(node, &mut addresses);
-        addresses
-    });
-    let silent_member = missing.first().map(|member| member.node.clone());
-    (
-        Survey {
-            began,
-            addresses: joining.await,
-            silent_member,
-            has_bridge: app.configurations().check_no_upstream("a rollout").is_err(),
-            check: None,
-        },
-        missing,
-    )
+/// How much a survey asks of applications.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Probing {
+    Nothing,
+    /// The health path at those who would come first.
+    Preview,
+    /// The health path at the chosen units, and the check URL.
+    Chosen,
+    /// All of that.
+    Ahead,
 }
 
-fn add_instances(node: &Node, addresses: &mut BTreeMap<SmolStr, Address>) {
-    let mut by_ip: HashMap<_, _> = addresses
-        .iter_mut()
-        .map(|(ip, address)| (host::canonical(ip), address))
-        .collect();
-    node.registry().each_service(|service| {
-        for instance in service.view().instances().filter(|instance| instance.enabled) {
-            if let Some(address) = by_ip.get_mut(&*host::canonical(&instance.ip)) {
-                address.ports.insert(instance.port);
-                address.has_healthy_instance |= instance.healthy;
-                address.cluster = address
-                    .cluster
-                    .take()
-                    .max(Some((service.key.name().into(), instance.cluster.clone())));
-            }
-        }
-    });
-}
+/// Asks a member for the connections from these addresses that say more about their instances than the registry does.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct PublishersHere(Option<BTreeSet<SmolStr>>);
 
-/// Adds the results of the health paths and of the check URL.
-pub(super) async fn probe(app: &Application, rollout: &Rollout, survey: &mut Survey, with_next: bool) {
-    let (rollouts, plan) = (app.rollouts(), &rollout.plan);
-    let (Some(prober), Some(checker)) = (app.executor().prober(), &rollouts.checker) else {
-        return;
-    };
-    let path = plan.health_path.as_deref().unwrap_or_default();
-    let ask = |(ip, port): (SmolStr, u16)| async move {
-        let _place = rollouts.probes.take().await;
-        (prober.passes(&ip, port, path).await, ip, port)
-    };
-    // One rollout leaves places for the others.
-    let asking = stream::iter(rollout.probes(survey, with_next))
-        .map(ask)
-        .buffer_unordered(MAX_PROBES as usize / 2);
-    let checking = OptionFuture::from(plan.check_url.as_deref().map(|url| checker.responds_with_ok(url)));
-    let (results, check): (Vec<_>, _) = join(asking.collect(), checking).await;
-    survey.check = check;
-    for (passes, ip, port) in results {
-        if let Some((address, passes)) = survey.addresses.get_mut(&ip).zip(passes) {
-            address.probes.insert(port, passes);
+impl Question for PublishersHere {
+    const NAME: &'static str = "rolloutPublishers";
+    type Answer = Vec<Publisher>;
+
+    async fn answer(self, app: &Application, scope: Scope) -> Vec<Publisher> {
+        if !matches!(scope, Scope::Everything) {
+            return Vec::new();
         }
+        let scan = move |node: &Node, _| {
+            let is_asked = |client: &&LocalClient| {
+                let ips = self.0.as_ref();
+                ips.is_none_or(|ips| ips.contains(&*host::canonical(client.ip())))
+            };
+            let clients = node.reports.local_clients();
+            let asked = clients.iter().filter(is_asked);
+            asked.filter_map(|client| publisher(node, client)).collect()
+        };
+        app.scans().page(scan).await
     }
 }
 
-/// A survey from which a step can begin.
-pub(super) async fn for_step(
+fn publisher(node: &Node, client: &LocalClient) -> Option<Publisher> {
+    let published = node.registry().iter_publications_of(client.connection()?.1)?;
+    let endpoints: BTreeSet<_> = published
+        .map(|(_, own)| Endpoint::new(&own.ip, own.port))
+        .collect();
+    let says_more = |own: &Endpoint| client.application().is_some() || !host::is_same(own.ip(), client.ip());
+    endpoints.iter().any(says_more).then(|| Publisher {
+        ip: client.ip().into(),
+        remote_ip: client.remote_ip().filter(|ip| *ip != client.ip()).map(Into::into),
+        application: client.application().map(Into::into),
+        endpoints,
+    })
+}
+
+/// The services that a rollout of this configuration watches.
+pub(super) fn services(key: &ConfigurationKey, rollout: &Rollout) -> WatchedServices {
+    WatchedServices::new(key.namespace(), &rollout.plan.services)
+}
+
+/// Surveys the listeners. `md5` is that of the content of the rollout.
+pub(super) async fn take(
     app: &Application,
     key: &ConfigurationKey,
     rollout: &Rollout,
     md5: [u8; 16],
+    probing: Probing,
 ) -> Survey {
-    let (mut survey, _) = look(app, key, rollout, md5).await;
-    probe(app, rollout, &mut survey, true).await;
+    let began = app.executor().now().mono.0;
+    let (found, mut missing) = listeners::present(app, &cluster(), key).await;
+    let ips = found.iter().map(|one| SmolStr::from(host::canonical(&one.ip)));
+    let ips = (found.len() <= MAX_ASKED).then(|| ips.filter(|ip| host::ip_of(ip).is_some()).collect());
+    let publishers = ask_all(app, &cluster(), PublishersHere(ips)).await;
+    for member in publishers.missing {
+        if missing.iter().all(|known| known.node != member.node) {
+            missing.push(member);
+        }
+    }
+    let services = services(key, rollout);
+    let own = rollout.clone();
+    let joining = app.scans().run(move |node| {
+        let md5 = hex(&md5);
+        let listeners: Vec<_> = found.into_iter().map(|one| listener(one, &md5)).collect();
+        let mut join = Join::new(&own, &services, &listeners, missing);
+        let answers = publishers.answers.into_iter();
+        join.add_publishers(&answers.flat_map(|(_, found)| found).collect::<Vec<_>>());
+        add_instances(node, &services, &mut join);
+        let mut survey = join.finish();
+        survey.began = began;
+        survey.looks_ahead = matches!(probing, Probing::Preview | Probing::Ahead);
+        let targets = own.probes(&survey);
+        (survey, targets)
+    });
+    let (mut survey, targets) = joining.await;
+    if probing != Probing::Nothing {
+        let path = rollout.plan.health_path.as_deref().unwrap_or_default();
+        let url = rollout
+            .plan
+            .check_url
+            .as_deref()
+            .filter(|_| probing != Probing::Preview);
+        let checker = app.rollouts().checker.as_ref();
+        let checking = checker
+            .zip(url)
+            .map(|(checker, url)| checker.responds_with_ok(url));
+        let (results, check) = join(probe(app, targets, path), OptionFuture::from(checking)).await;
+        survey.set_probes(results);
+        survey.check = check;
+    }
     survey
+}
+
+fn listener(one: Listening, md5: &str) -> Listener {
+    Listener {
+        channel: one.channel(),
+        has_content: one.md5.as_deref() == Some(md5),
+        ip: one.ip,
+        remote_ip: one.remote,
+        application: one.app,
+        configurations: one.keys,
+    }
+}
+
+fn add_instances(node: &Node, services: &WatchedServices, join: &mut Join<'_>) {
+    node.registry().each_service(|service| {
+        if !services.has(&service.key) {
+            return;
+        }
+        for instance in service.view().instances() {
+            join.add_instance(Registration {
+                service: &service.key,
+                ip: &instance.ip,
+                port: instance.port,
+                cluster: &instance.cluster,
+                is_healthy: instance.healthy,
+                is_enabled: instance.enabled,
+            });
+        }
+    });
+}
+
+/// Whether the path passes at each target. It fails at one that this node may not ask.
+async fn probe(app: &Application, targets: BTreeSet<Endpoint>, path: &str) -> Vec<(Endpoint, bool)> {
+    let Some(prober) = app.executor().prober() else {
+        return Vec::new();
+    };
+    let ask = |target: Endpoint| async move {
+        let _place = app.rollouts().probes.take().await;
+        let passes = prober.passes(target.ip(), target.port(), path).await;
+        (target, passes == Some(true))
+    };
+    // One rollout leaves places for the others.
+    let asking = stream::iter(targets)
+        .map(ask)
+        .buffer_unordered(MAX_PROBES as usize / 2);
+    asking.collect().await
 }

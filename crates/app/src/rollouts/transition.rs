@@ -30,14 +30,15 @@ pub(super) async fn commit(
 ) -> Result<bool, Refusal> {
     let effect = match next.state {
         _ if !stored.row.is_gray => Effect::None,
-        RolloutState::Watching => Effect::Promote,
+        RolloutState::Promoted => Effect::Promote,
         state if !state.is_gray() => Effect::Withdraw,
-        _ if next.chosen.len() > stored.rollout.chosen.len() => Effect::Widen(next.audience()),
-        _ => Effect::None,
+        _ => match next.audience() {
+            audience if audience == stored.rollout.audience() => Effect::None,
+            audience => Effect::Widen(audience),
+        },
     };
-    // The promotion was reported when the last wait began.
-    let is_news = next.changed != stored.rollout.changed
-        && (next.state != RolloutState::Promoted || next.finding.is_some());
+    // A rollout of 0.2.0 has reported its promotion before its last wait.
+    let is_news = stored.row.is_gray;
     let update = Update {
         key: store_key(&stored.key),
         revision: stored.row.revision,
@@ -50,7 +51,7 @@ pub(super) async fn commit(
     if is_done && is_news {
         info!(configuration = %stored.key, state = next.summary(), "a rollout has changed");
         match next.state {
-            RolloutState::Watching => app.rollouts().counts.promoted.add(),
+            RolloutState::Promoted => app.rollouts().counts.promoted.add(),
             RolloutState::Withdrawn => app.rollouts().counts.withdrawn.add(),
             _ => {}
         }
@@ -64,8 +65,9 @@ pub(super) fn report(rollout: &Rollout) -> Report {
     let details = json!({
         "state": rollout.state,
         "step": rollout.step(),
-        "chosen": rollout.chosen.len(),
+        "chosen": rollout.n_chosen(),
         "listeners": rollout.n_listeners,
+        "heldBack": rollout.is_held_back,
         "cause": finding.map(|finding| finding.cause),
         "subject": finding.map(|finding| &finding.subject),
     });
@@ -73,8 +75,7 @@ pub(super) fn report(rollout: &Rollout) -> Report {
         kind: match rollout.state {
             RolloutState::Running => NoticeKind::RolloutAdvanced,
             RolloutState::Paused => NoticeKind::RolloutPaused,
-            RolloutState::Watching => NoticeKind::RolloutPromoted,
-            RolloutState::Promoted => NoticeKind::RolloutAlarm,
+            RolloutState::Watching | RolloutState::Promoted => NoticeKind::RolloutPromoted,
             RolloutState::Withdrawn | RolloutState::Aborted | RolloutState::Superseded => {
                 NoticeKind::RolloutStopped
             }

@@ -140,6 +140,10 @@ fn sentence(problem: &Problem) -> String {
             format!("listeners lack the current {name}"),
             format!("config listeners {subject}"),
         ),
+        ProblemKind::RolloutPaused => (
+            format!("the rollout of {name} waits for a person"),
+            format!("config rollout status {subject}"),
+        ),
         ProblemKind::Other => ("one that only a newer release knows".into(), "--version".into()),
     };
     let since = problem.since.map(|since| format!(", for {}", age(since)));

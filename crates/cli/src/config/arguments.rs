@@ -223,15 +223,19 @@ pub(crate) enum RolloutAction {
     #[command(arg = json())]
     List(Scope),
     /// Begins no further step. A bad sign still takes the text back
+    #[command(arg = json())]
     Pause(OneConfiguration),
     /// Goes on after a pause
+    #[command(arg = json())]
     Resume(OneConfiguration),
     /// Publishes the text for everybody now
-    #[command(arg = override_rule())]
+    #[command(arg = json(), arg = override_rule())]
     Promote(OneConfiguration),
     /// Takes the text back
+    #[command(arg = json())]
     Abort(OneConfiguration),
     /// Removes a rollout that has ended from the list
+    #[command(arg = json())]
     Dismiss(OneConfiguration),
 }
 
@@ -250,6 +254,9 @@ pub(crate) struct RolloutStart {
     /// exit once the first step has begun
     #[arg(long)]
     pub detach: bool,
+    /// abort the rollout if it has not ended after this time
+    #[arg(long, value_name = "time", conflicts_with = "detach")]
+    pub timeout: Option<rollcall_api_types::Span>,
     /// only check, and say whom the steps would reach
     #[arg(long)]
     pub dry_run: bool,

@@ -24,6 +24,7 @@ mod proposal_report;
 mod proposals;
 mod publish;
 mod rollout;
+mod rollout_wording;
 mod rules;
 pub(crate) mod server;
 mod shared_arguments;

@@ -21,6 +21,9 @@ pub(crate) struct PlanFlags {
     /// a URL that must respond with 200 all the time
     #[arg(long, value_name = "url")]
     check_url: Option<String>,
+    /// also watch this service: [NAMESPACE_ID##][GROUP@@]NAME
+    #[arg(long, value_name = "service")]
+    service: Vec<String>,
     /// let a step without a health signal end by its time
     #[arg(long)]
     timed: bool,
@@ -36,6 +39,7 @@ impl PlanFlags {
             health_port: self.health_port,
             check_url: self.check_url,
             timed: self.timed.then_some(true),
+            services: self.service,
         }
     }
 }

@@ -3,26 +3,28 @@
 use std::time::Duration;
 
 use rollcall_api_types::rollouts::{
-    ControlRollout, DismissRollout, GetRollout, GetRolloutContent, ListRollouts, PreviewRollout, Rollout,
-    RolloutAction as Action, RolloutAddressState, RolloutBody, RolloutControl, RolloutPreview,
-    RolloutState as State, RolloutStatus, RolloutsQuery, StartRollout,
+    CheckRollout, ControlRollout, DismissRollout, GetRollout, GetRolloutContent, ListRollouts,
+    PreviewRollout, Rollout, RolloutAction as Action, RolloutAddressState, RolloutBody, RolloutControl,
+    RolloutPreview, RolloutStatus, RolloutsQuery, StartRollout,
 };
-use rollcall_platform::printable::Printable;
+use rollcall_api_types::{ErrorCode, Name};
+use rollcall_domain::configs::draft::kind_of;
 use tokio::time::{Instant, sleep};
 
 use super::arguments::{RolloutAction, RolloutStart};
 use super::lookup;
 use super::publish::{check_syntax, read_file};
+use super::rollout_wording::{headline, outlook, tone};
 use super::shared_arguments::OneConfiguration;
 use crate::common_flags::Scope;
 use crate::error::CommandError;
 use crate::exit_code::{FAILURE, SUCCESS};
 use crate::invocation::{Invocation, Outcome, api_name};
-use crate::naming::selection::{arguments_for, short_name, within};
+use crate::naming::selection::{short_name, within};
 use crate::output::colour::Tone;
 use crate::output::table::{Cell, Table, cell, maybe};
 use crate::output::times::age;
-use crate::output::{Output, counted, note};
+use crate::output::{Output, note};
 
 /// Time between two looks at a rollout.
 const PERIOD: Duration = Duration::from_millis(500);
@@ -49,10 +51,9 @@ pub(super) async fn run(call: &Invocation, action: RolloutAction) -> Result<Outc
                 .into());
         }
         RolloutAction::Dismiss(of) => {
-            call.connection
-                .call::<DismissRollout>(&of.name(call).await?, &())
-                .await?;
-            return Ok(Outcome::silent());
+            let name = of.name(call).await?;
+            call.connection.call::<DismissRollout>(&name, &()).await?;
+            return Ok(call.show(&name, |_| Output::Text(String::new())).into());
         }
         RolloutAction::Pause(of) => (of, Action::Pause),
         RolloutAction::Resume(of) => (of, Action::Resume),
@@ -64,7 +65,7 @@ pub(super) async fn run(call: &Invocation, action: RolloutAction) -> Result<Outc
         .connection
         .call::<ControlRollout>(&name, &RolloutControl { id, action })
         .await?;
-    Ok(headline(&changed).into())
+    Ok(call.show(&changed, headline).into())
 }
 
 async fn read(call: &Invocation, of: &OneConfiguration) -> Result<RolloutStatus, CommandError> {
@@ -74,73 +75,121 @@ async fn read(call: &Invocation, of: &OneConfiguration) -> Result<RolloutStatus,
 }
 
 async fn start(call: &Invocation, arguments: RolloutStart) -> Result<Outcome, CommandError> {
-    let (name, content, plan) = (
-        arguments.of.name(call).await?,
-        read_file(&arguments.file)?,
-        arguments.plan.plan(),
-    );
-    let present = lookup::read(call, &name, None).await?;
-    let warning = check_syntax(
-        &name,
-        &api_name(&present.attributes.kind),
-        &content,
-        arguments.how.check || arguments.dry_run,
-    )?;
-    let preview = call.connection.call::<PreviewRollout>(&name, &plan).await?;
-    let outlook = Output::Text(outlook(&preview) + &warning);
-    if arguments.dry_run {
-        if content == present.content {
-            return Err(CommandError::Failed(format!("{name} has this content already")));
-        }
-        if content.trim().is_empty() {
-            return Err(CommandError::Failed("content: it must not be blank".into()));
-        }
-        if preview.listeners == 0 && preview.missing.is_empty() {
-            return Err(CommandError::Failed(format!(
-                "nobody listens to {name}, so no step could be watched"
-            )));
-        }
-        return Ok(Outcome::without(
-            call.show(&preview, |_| outlook),
-            &preview.missing,
-        ));
+    let began = Instant::now();
+    let name = arguments.of.name(call).await?;
+    let content = read_file(&arguments.file)?;
+    if content.trim().is_empty() {
+        return Err(CommandError::Failed("content: it must not be blank".into()));
     }
+    let (base_version, present) = lookup::present(call, &name).await?;
+    let kind = present.map_or_else(
+        || kind_of(&name.name).into(),
+        |present| api_name(&present.attributes.kind),
+    );
+    let warning = check_syntax(&name, &kind, &content, arguments.how.check || arguments.dry_run)?;
     let body = RolloutBody {
         content,
-        base_version: present.revision.version,
-        plan,
+        base_version,
+        plan: arguments.plan.plan(),
         note: arguments.how.why.note,
         ..RolloutBody::default()
     };
-    let started = call.connection.call::<StartRollout>(&name, &body).await?;
-    if !call.json {
-        print(outlook)?;
+    let preview = preview(call, &name, &body).await?;
+    if preview.is_new && preview.listeners == 0 && preview.missing.is_empty() {
+        // The name is probably wrong.
+        let missing = lookup::missing(call, &name).await;
+        let obstacle = preview.obstacle.unwrap_or_default();
+        return Err(CommandError::Failed(format!("{missing}; {obstacle}")));
     }
+    if arguments.dry_run {
+        return dry_run(call, &name, &preview, warning);
+    }
+    let started = call.connection.call::<StartRollout>(&name, &body).await?;
+    if !call.json && !preview.unchanged {
+        outlook(&preview)
+            .into_iter()
+            .chain([Output::Text(warning)])
+            .try_for_each(print)?;
+    }
+    let deadline = arguments
+        .timeout
+        .and_then(|timeout| began.checked_add(Duration::from_millis(timeout.0)));
     match arguments.detach {
         true => Ok(call.show(&started, headline).into()),
-        false => follow(call, started).await,
+        false => follow_until(call, started, deadline).await,
     }
 }
 
-fn outlook(preview: &RolloutPreview) -> String {
-    // A step that adds nobody keeps its number.
-    let mut reached = None;
-    let step = |size: &usize| match reached.replace(*size) == Some(*size) {
-        true => "skipped".to_owned(),
-        false => size.to_string(),
+async fn preview(call: &Invocation, name: &Name, body: &RolloutBody) -> Result<RolloutPreview, CommandError> {
+    match call.connection.call::<CheckRollout>(name, body).await {
+        // A node of 0.2.0.
+        Err(refusal) if refusal.code == Some(ErrorCode::UnknownPath) => {
+            Ok(call.connection.call::<PreviewRollout>(name, &body.plan).await?)
+        }
+        checked => Ok(checked?),
+    }
+}
+
+fn dry_run(
+    call: &Invocation,
+    name: &Name,
+    preview: &RolloutPreview,
+    warning: String,
+) -> Result<Outcome, CommandError> {
+    if call.json {
+        print(Output::json(preview))?;
+    } else if preview.unchanged {
+        print(Output::line(format_args!(
+            "{}: unchanged: it has this content already",
+            short_name(name)
+        )))?;
+    } else if preview.listeners > 0 {
+        outlook(preview)
+            .into_iter()
+            .chain([Output::Text(warning)])
+            .try_for_each(print)?;
+    }
+    match &preview.obstacle {
+        Some(obstacle) => Err(CommandError::Failed(format!(
+            "cannot roll out {name}: {obstacle}"
+        ))),
+        None => Ok(Outcome::without(Output::Text(String::new()), &preview.missing)),
+    }
+}
+
+/// Aborts a rollout whose time is over. One that has just ended stays as it is.
+async fn abort_late(call: &Invocation, Rollout { name, id, .. }: &Rollout) -> Result<Rollout, CommandError> {
+    let control = RolloutControl {
+        id: *id,
+        action: Action::Abort,
     };
-    let steps: Vec<_> = preview.steps.iter().map(step).collect();
-    format!(
-        "{}, {} with a health signal. Steps: {}, all; each is watched for {}\n",
-        counted(preview.listeners, "listener"),
-        preview.with_signal,
-        steps.join(", "),
-        preview.plan.wait.unwrap_or_default()
-    )
+    let refusal = match call.connection.call::<ControlRollout>(name, &control).await {
+        Ok(aborted) => {
+            note("the rollout has not ended within --timeout");
+            return Ok(aborted);
+        }
+        Err(refusal) => refusal,
+    };
+    match call.connection.call::<GetRollout>(name, &()).await {
+        Ok(status) if status.rollout.id == *id && status.rollout.state.has_ended() => Ok(status.rollout),
+        _ => Err(CommandError::Failed(format!(
+            "the rollout has not ended within --timeout, and may go on, since it could not be aborted: {}",
+            refusal.text
+        ))),
+    }
 }
 
 /// Prints each change until the rollout ends. Only a promotion without a bad sign is a success.
-pub(super) async fn follow(call: &Invocation, mut rollout: Rollout) -> Result<Outcome, CommandError> {
+pub(super) async fn follow(call: &Invocation, rollout: Rollout) -> Result<Outcome, CommandError> {
+    follow_until(call, rollout, None).await
+}
+
+/// The same, but aborts the rollout at a deadline.
+async fn follow_until(
+    call: &Invocation,
+    mut rollout: Rollout,
+    deadline: Option<Instant>,
+) -> Result<Outcome, CommandError> {
     let (mut printed, mut told_hold) = (None, None);
     let (mut heard, mut unheld) = (Instant::now(), Instant::now());
     loop {
@@ -161,6 +210,10 @@ pub(super) async fn follow(call: &Invocation, mut rollout: Rollout) -> Result<Ou
                 code,
                 ..Outcome::silent()
             });
+        }
+        if deadline.is_some_and(|deadline| Instant::now() >= deadline) {
+            rollout = abort_late(call, &rollout).await?;
+            continue;
         }
         sleep(PERIOD).await;
         let hold = match call.connection.call::<GetRollout>(&rollout.name, &()).await {
@@ -196,52 +249,6 @@ fn print(output: Output) -> Result<(), CommandError> {
     output.print().map_err(CommandError::Output)
 }
 
-fn tone(rollout: &Rollout) -> Tone {
-    match rollout.state {
-        State::Running | State::Watching => Tone::Plain,
-        State::Paused | State::Aborted | State::Superseded => Tone::Warning,
-        State::Promoted if rollout.finding.is_none() => Tone::Good,
-        State::Promoted | State::Withdrawn => Tone::Bad,
-    }
-}
-
-/// The state, and what follows from it.
-fn headline(rollout: &Rollout) -> Output {
-    let (arguments, base) = (arguments_for(&rollout.name), rollout.base_version);
-    let advice = match rollout.state {
-        State::Paused => Some(format!(
-            "  `rollcall config rollout resume {arguments}` goes on; `abort` takes the content back"
-        )),
-        State::Withdrawn | State::Aborted => Some(format!(
-            "  it had reached {} of {}; all get version {base} again",
-            rollout.chosen,
-            counted(rollout.listeners, "listener")
-        )),
-        State::Promoted if rollout.finding.is_some() => Some(format!(
-            "  `rollcall config rollback {arguments} {base}` brings the former content back"
-        )),
-        _ => None,
-    };
-    let first = (
-        tone(rollout),
-        format!("{}: {}", short_name(&rollout.name), rollout.summary),
-    );
-    let is_unpublished = rollout.state.has_ended() && rollout.state != State::Promoted;
-    let repair =
-        is_unpublished.then(|| format!("  `rollcall config rollout get {arguments}` prints its content"));
-    let lines = [first].into_iter().chain(
-        advice
-            .into_iter()
-            .chain(repair)
-            .map(|advice| (Tone::Plain, advice)),
-    );
-    Output::Lines(
-        lines
-            .map(|(tone, line)| (tone, Printable(line).to_string()))
-            .collect(),
-    )
-}
-
 fn show(call: &Invocation, status: &RolloutStatus) -> Result<Outcome, CommandError> {
     if call.json {
         return Ok(Output::json(status).into());
@@ -257,7 +264,8 @@ fn show(call: &Invocation, status: &RolloutStatus) -> Result<Outcome, CommandErr
         rollout.plan.steps.join(","),
         rollout.plan.wait.unwrap_or_default(),
     );
-    let n_more = rollout.chosen.saturating_sub(progress.addresses.len());
+    let n_shown = progress.addresses.iter().map(|address| address.listeners.max(1));
+    let n_more = rollout.chosen.saturating_sub(n_shown.sum());
     let lines = [
         Some(format!(
             "  started {} ago{author}, with the steps {steps} and a wait of {wait}",
@@ -273,7 +281,7 @@ fn show(call: &Invocation, status: &RolloutStatus) -> Result<Outcome, CommandErr
             .hold
             .as_ref()
             .map(|hold| format!("  waiting: {}", hold.message)),
-        (n_more > 0).then(|| format!("  {n_more} more addresses are not shown")),
+        (n_more > 0).then(|| format!("  {n_more} more listeners are not shown")),
         Some(String::new()),
     ];
     print(Output::plain_lines(lines.into_iter().flatten()))?;
@@ -288,9 +296,21 @@ fn show(call: &Invocation, status: &RolloutStatus) -> Result<Outcome, CommandErr
             cell(address.step),
             maybe(address.application.as_ref()),
             Cell::toned(api_name(&address.state), tone),
+            cell(match address.listeners {
+                _ if address.connection => "one connection".to_owned(),
+                0 | 1 => "the address".to_owned(),
+                n_polls => format!("{n_polls} long polls"),
+            }),
         ]
     });
-    Ok(Output::Table(Table::new("ADDRESS STEP APPLICATION STATE", rows)).into())
+    let is_shared = progress
+        .addresses
+        .iter()
+        .any(|address| address.connection || address.listeners > 1);
+    Ok(Output::Table(
+        Table::new("ADDRESS STEP APPLICATION STATE CHOSEN", rows).column_if("CHOSEN", is_shared),
+    )
+    .into())
 }
 
 async fn list(call: &Invocation, scope: &Scope) -> Result<Outcome, CommandError> {

@@ -209,6 +209,7 @@ pub(super) fn plan_text(plan: &RolloutPlan) -> String {
             .map(|path| format!("health path {path:?}")),
         plan.health_port.map(|port| format!("health port {port}")),
         plan.check_url.as_ref().map(|url| format!("check URL {url:?}")),
+        (!plan.services.is_empty()).then(|| format!("services {:?}", plan.services.join(","))),
         plan.timed
             .map(|timed| if timed { "timed" } else { "not timed" }.to_owned()),
     ];

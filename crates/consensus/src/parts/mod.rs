@@ -182,7 +182,9 @@ impl Command {
                 webhooks::Command::Skip { .. } => 4,
             },
             Command::Rollouts(command) => match command {
-                rollouts::Command::Start(..) | rollouts::Command::Forget(..) => 5,
+                // Members of level 5 start none for a new configuration, and serve none to single connections.
+                rollouts::Command::Start(..) => 6,
+                rollouts::Command::Forget(..) => 5,
                 rollouts::Command::Update(update) => match update.effect {
                     rollouts::Effect::None
                     | rollouts::Effect::Widen(_)
@@ -191,6 +193,7 @@ impl Command {
                 },
             },
             Command::Proposals(command) => match command {
+                proposals::Command::Approve(_, proposals::Effect::Rollout(_), _) => 6,
                 proposals::Command::Open { .. }
                 | proposals::Command::Dismiss(..)
                 | proposals::Command::Approve(..) => 5,

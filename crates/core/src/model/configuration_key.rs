@@ -35,6 +35,11 @@ impl ConfigurationKey {
     pub fn data_id(&self) -> &str {
         self.0.name()
     }
+
+    /// A hash that is the same on every member and in every version.
+    pub fn stable_hash(&self) -> u64 {
+        self.0.stable_hash()
+    }
 }
 
 /// The namespace that clients mean by this text. Old clients write nothing, `PUBLIC` or `null` for the default one.

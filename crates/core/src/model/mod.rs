@@ -1,5 +1,6 @@
-//! Services, instances and metadata, and the rules for their values. Also the keys of configurations.
+//! Services, instances and metadata, and the rules for their values. Also the keys and readers of configurations.
 
+pub mod audience;
 pub mod configuration_key;
 pub mod dns_label;
 pub mod glob;

@@ -9,6 +9,7 @@ use parking_lot::RwLock;
 use rollcall_consensus::parts::configurations::rules::Rule;
 use rollcall_consensus::parts::configurations::{Audience, Change, Release, Which};
 use rollcall_core::ConfigurationKey;
+use rollcall_core::model::audience::{Channel, EVERYBODY, is_address};
 use rollcall_node::pattern_watches::Names;
 use smol_str::SmolStr;
 
@@ -19,6 +20,8 @@ pub struct Reader {
     pub ip: SmolStr,
     /// Tag of the reader.
     pub tag: Tag,
+    /// How a client reads. `None` for an operator, who wants the formal release during a rollout too.
+    pub channel: Option<Channel>,
 }
 
 /// The tag of a reader.
@@ -92,16 +95,16 @@ impl Releases {
     }
 
     /// True when the gray release by addresses has this one.
-    pub fn is_gray_for(&self, ip: &str) -> bool {
-        self.1.as_ref().is_some_and(|all| all.contains(ip))
+    fn is_gray_for(&self, Reader { ip, channel, .. }: &Reader) -> bool {
+        let (Some(all), Some(channel)) = (&self.1, channel) else {
+            return false;
+        };
+        all.contains(EVERYBODY) || (is_address(ip) && all.contains(ip)) || all.contains(&channel.entry(ip))
     }
 
     /// The release that a reader gets. The addresses of a release count before its tag.
     pub fn for_reader(&self, reader: &Reader) -> Option<&Arc<Release>> {
-        let beta = self
-            .is_gray_for(&reader.ip)
-            .then(|| self.get(&Which::Beta))
-            .flatten();
+        let beta = self.is_gray_for(reader).then(|| self.get(&Which::Beta)).flatten();
         beta.or_else(|| match &reader.tag {
             Tag::None => self.formal(),
             Tag::Own(tag) => self.get(&Which::Tag(tag.clone())).or_else(|| self.formal()),
@@ -401,7 +404,11 @@ mod tests {
             table.take(change("a", Some(release(id, 0, audience))));
         }
         let got = |ip: &str, tag| {
-            let reader = Reader { ip: ip.into(), tag };
+            let reader = Reader {
+                ip: ip.into(),
+                tag,
+                channel: Some(Channel::Http),
+            };
             table.release(&key("a"), &reader).map(|release| release.id)
         };
         assert_eq!(got("10.0.0.2", Tag::None), Some(2));

@@ -8,6 +8,7 @@ use std::sync::{Arc, OnceLock};
 use foldhash::fast::FixedState;
 use hashbrown::HashMap;
 use parking_lot::Mutex;
+use rollcall_core::model::audience::Channel;
 use rollcall_core::registry::ClientId;
 use rollcall_core::{ClusterFilter, ConfigurationKey, Limit, Limits, Millis, ServiceKey};
 use smol_str::SmolStr;
@@ -19,7 +20,7 @@ use crate::rights::Identity;
 
 /// A client counts as moving if its connection ends within this time after it was asked to move, or after this node
 /// stood still.
-pub(super) const LEAVES_WITHIN: Millis = Millis(30_000);
+pub(crate) const LEAVES_WITHIN: Millis = Millis(30_000);
 
 /// A message that a client has to answer.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -100,6 +101,11 @@ impl Connection {
         }
     }
 
+    /// How its client reads configurations.
+    pub(crate) fn channel(&self) -> Channel {
+        Channel::Connection(self.client.origin.0 ^ self.client.number)
+    }
+
     /// Who has sent the last request that needed a right.
     pub(crate) fn identity(&self) -> Identity {
         self.identities.lock().last().cloned().unwrap_or_default()
@@ -163,7 +169,7 @@ impl Connection {
     }
 
     /// True when the client was asked to go to another member a short time ago.
-    pub(super) fn is_moving(&self, now: Millis) -> bool {
+    pub(crate) fn is_moving(&self, now: Millis) -> bool {
         self.asked_to_move()
             .is_some_and(|asked| now.since(asked) <= LEAVES_WITHIN)
     }

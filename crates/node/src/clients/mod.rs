@@ -10,6 +10,7 @@ pub(crate) mod deregistrations;
 use std::sync::Arc;
 
 use rollcall_core::events::Cause;
+use rollcall_core::model::audience::Channel;
 use rollcall_core::registry::{ClientId, Kind};
 use rollcall_core::{Instance, Limit, Metrics, Millis, Now, RowKey, ServiceKey};
 use smol_str::SmolStr;
@@ -89,10 +90,16 @@ impl Clients {
         Some(connection.info.client_version.clone())
     }
 
-    /// IP address and tag of the client of a connection, as the client has sent them.
-    pub fn address_and_tag(&self, id: ConnectionId) -> Option<(SmolStr, Option<SmolStr>)> {
+    /// IP address and tag of the client of a connection, as the client has sent them, and its channel.
+    pub fn reader(&self, id: ConnectionId) -> Option<(SmolStr, Option<SmolStr>, Channel)> {
         let connection = self.connections.get(id)?;
-        Some((connection.info.client_ip.clone(), connection.info.tag.clone()))
+        let info = &connection.info;
+        Some((info.client_ip.clone(), info.tag.clone(), connection.channel()))
+    }
+
+    /// IP address of the socket of a connection.
+    pub fn remote_ip(&self, id: ConnectionId) -> Option<SmolStr> {
+        Some(self.connections.get(id)?.info.remote_ip.clone())
     }
 
     /// The number of subscriptions of a connection.

@@ -5,16 +5,19 @@
 //! and again until it acknowledges one. The message has no text: the client then asks for the configuration, and
 //! is reminded if it does not. A 1.x client sends a request that waits for the next change ([`Configurations::poll`]).
 
+mod endings;
 mod listener;
 mod polls;
 mod progress;
 mod state;
+mod traces;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use parking_lot::Mutex;
+use rollcall_core::model::audience::Channel;
 use rollcall_core::{ConfigurationKey, Count, Limit, Metrics, Millis, Now};
 use smol_str::SmolStr;
 
@@ -28,13 +31,14 @@ use crate::configurations::listener::{Listener, Message};
 pub use crate::configurations::polls::ListeningClient;
 pub use crate::configurations::progress::{ListenerProgress, PollAges};
 use crate::configurations::state::{State, Who};
+pub use crate::configurations::traces::{Trace, TraceCursor, TraceKind, TracedContent};
 use crate::error::NodeError;
 use crate::request::ConnectionId;
 use crate::room::Room;
 use crate::turn::Turn;
 
-/// Accepts some IP addresses; `None` stands for all.
-pub type IpFilter<'a> = Option<&'a dyn Fn(&str) -> bool>;
+/// Accepts some clients by IP address and channel; `None` stands for all.
+pub type ClientFilter<'a> = Option<&'a dyn Fn(&SmolStr, Channel) -> bool>;
 
 /// Who listens to configurations.
 pub struct Configurations {
@@ -117,7 +121,7 @@ impl Configurations {
         drop(state);
         // The connection may have ended meanwhile. Then nobody else would forget it.
         if self.connections.get(id).is_none() {
-            self.forget(id);
+            self.state.lock().end_connection(id);
             return Err(NodeError::UnknownConnection);
         }
         Ok(others)
@@ -135,15 +139,6 @@ impl Configurations {
         }
     }
 
-    /// Notes that the client of a connection no longer listens to these configurations.
-    pub fn end(&self, id: ConnectionId, keys: &[ConfigurationKey]) {
-        let mut state = self.state.lock();
-        for key in keys {
-            state.forget(key, Who::Connection(id));
-        }
-        state.with(id, |listener| keys.iter().for_each(|key| listener.forget(key)));
-    }
-
     /// Notes that a client asks for a configuration over its connection, and gets the text with `md5`. Only a client that was
     /// told of a change waits for the lock of all listeners.
     pub fn read(&self, id: ConnectionId, key: &ConfigurationKey, md5: impl FnOnce() -> Md5) {
@@ -159,11 +154,6 @@ impl Configurations {
             listener.has_unread()
         });
         connection.may_have_unread.store(has_unread, Ordering::Relaxed);
-    }
-
-    /// Forgets a connection that has ended.
-    pub(crate) fn forget(&self, id: ConnectionId) {
-        self.state.lock().end_connection(id);
     }
 
     /// Notes a request of a 1.x client that waits for a change of one of these configurations. Asks for
@@ -194,22 +184,26 @@ impl Configurations {
         }
     }
 
-    /// Ends the wait of a request whose client has gone.
-    pub fn end_poll(&self, ticket: Ticket) {
-        self.state.lock().end_poll(ticket);
-    }
-
     /// Tells everybody who listens to this configuration that clients may read another text now.
     pub fn changed(&self, key: &ConfigurationKey, turn: &mut Turn<'_>) {
         self.changed_for(key, None, turn);
     }
 
-    /// The same for the listeners at the IP addresses that `picks` accepts.
-    pub fn changed_for(&self, key: &ConfigurationKey, picks: IpFilter<'_>, turn: &mut Turn<'_>) {
+    /// The same for the listeners that `picks` accepts.
+    pub fn changed_for(&self, key: &ConfigurationKey, picks: ClientFilter<'_>, turn: &mut Turn<'_>) {
         let mut state = self.state.lock();
         let mut listeners = state.by_key.get(key).cloned().unwrap_or_default();
         if let Some(picks) = picks {
-            listeners.retain(|who| self.heard(&state, *who).is_some_and(|(ip, _)| picks(&ip)));
+            listeners.retain(|who| match who {
+                Who::Connection(id) => {
+                    let connection = self.connections.get(*id);
+                    connection.is_some_and(|found| picks(&found.info.client_ip, found.channel()))
+                }
+                Who::Poll(ticket) => {
+                    let poll = state.polls.get(ticket);
+                    poll.is_some_and(|poll| picks(&poll.client.ip, Channel::Http))
+                }
+            });
         }
         for listener in listeners {
             match listener {
@@ -483,6 +477,11 @@ impl Room for Configurations {
             "rollcall_configurations_listened",
             "Configurations to which clients listen at this node",
             n_keys,
+        );
+        out.gauge(
+            "rollcall_rollout_traces_kept",
+            "Fetches and ends of listeners that this node keeps for open rollouts",
+            self.state.lock().traces.len(),
         );
         out.counter(
             "rollcall_configuration_messages_sent",

@@ -1,11 +1,14 @@
 //! How far a listener is with a configuration, for operators.
 
+use std::collections::BTreeMap;
+
+use rollcall_core::model::audience::Channel;
 use rollcall_core::{ConfigurationKey, Millis};
 use smol_str::SmolStr;
 
 use crate::action::Ticket;
 use crate::clients::connection::Connection;
-use crate::configurations::listener::{Listener, Md5};
+use crate::configurations::listener::{Heard, Listener, Md5};
 use crate::configurations::polls::{ListeningClient, Poll};
 
 /// What a listener has of a configuration.
@@ -15,6 +18,12 @@ pub struct ListenerProgress {
     pub number: u64,
     /// Who it is.
     pub client: ListeningClient,
+    /// How it reads.
+    pub channel: Channel,
+    /// IP address of the socket of a connection, if the client states another one.
+    pub remote_ip: Option<SmolStr>,
+    /// A hash of the set of configurations to which it listens.
+    pub listens_to: u64,
     /// MD5 of the text that it has fetched last, or else has said to have.
     pub md5: Md5,
     /// Time since it was told that its text is old. Says nothing about a listener with the right text.
@@ -51,6 +60,9 @@ impl ListenerProgress {
                 app: said(&info.app),
                 sdk: said(&info.client_version),
             },
+            channel: connection.channel(),
+            remote_ip: (info.remote_ip != info.client_ip).then(|| info.remote_ip.clone()),
+            listens_to: hash_of(&listener.heard),
             md5,
             waited: now.since(since),
             poll: None,
@@ -66,6 +78,9 @@ impl ListenerProgress {
             md5: poll.heard.get(key)?.md5,
             number: ticket.0,
             client: poll.client.clone(),
+            channel: Channel::Http,
+            remote_ip: None,
+            listens_to: hash_of(&poll.heard),
             waited: now.since(poll.since),
             poll: Some(PollAges {
                 began: now.since(poll.began),
@@ -74,4 +89,8 @@ impl ListenerProgress {
             }),
         })
     }
+}
+
+fn hash_of(heard: &BTreeMap<ConfigurationKey, Heard>) -> u64 {
+    heard.keys().fold(0, |hash, key| hash ^ key.stable_hash())
 }

@@ -7,6 +7,7 @@ use rollcall_core::{ConfigurationKey, Millis};
 use crate::action::Ticket;
 use crate::configurations::listener::Listener;
 use crate::configurations::polls::{AnsweredPolls, Poll};
+use crate::configurations::traces::Traces;
 use crate::request::ConnectionId;
 
 #[derive(Debug, Default)]
@@ -21,6 +22,7 @@ pub(super) struct State {
     pub(super) withheld: BTreeMap<ConnectionId, BTreeSet<ConfigurationKey>>,
     /// The version of the rights with which `withheld` was last checked.
     pub(super) rights_version: u64,
+    pub(super) traces: Traces,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -3,9 +3,10 @@
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use rollcall_core::{ConfigurationKey, Limit, Millis, Now};
-use rollcall_node::configurations::ListeningClient;
+use rollcall_node::configurations::{ListeningClient, TraceCursor, TracedContent};
 use rollcall_node::{
-    Action, Actions, ConnectionId, ConnectionInfo, Heard, Node, NodeConfig, NodeError, Ticket, Turn,
+    Action, Actions, CloseReason, ConnectionId, ConnectionInfo, Heard, Node, NodeConfig, NodeError, Ticket,
+    Turn,
 };
 
 const ADDRESS: &str = "10.0.0.1:8848";
@@ -101,7 +102,7 @@ fn each_change_is_told_once_to_everybody_who_listens() {
         []
     );
 
-    node.configurations.end(b, &[key("x")]);
+    node.configurations.end(b, &[key("x")], clock(0));
     run(&node, 60, |turn| node.close_connection(a, turn));
     assert_eq!(told(&node, 70, change("x")), []);
     assert_eq!(node.configurations.listeners_to(&key("x")), []);
@@ -185,7 +186,7 @@ fn a_client_that_no_longer_listens_is_not_reminded() {
     listen(&node, id, &["x"]).unwrap();
     let messages = told(&node, 10, |turn| node.configurations.changed(&key("x"), turn));
     told(&node, 20, |turn| node.answered(id, messages[0].1, true, turn));
-    node.configurations.end(id, &[key("x")]);
+    node.configurations.end(id, &[key("x")], clock(0));
     let (next, actions) = run(&node, 5_020, |turn| node.tick(turn));
     assert!(next > Millis(5_020), "the node has nothing to do now");
     assert!(
@@ -257,7 +258,7 @@ fn a_client_listens_to_a_limited_number_of_configurations() {
     listen(&node, id, &["x", "y"]).unwrap();
     listen(&node, id, &["x", "y"]).unwrap();
     assert!(matches!(listen(&node, id, &["z"]), Err(NodeError::AboveLimit(_))));
-    node.configurations.end(id, &[key("x")]);
+    node.configurations.end(id, &[key("x")], clock(0));
     listen(&node, id, &["z"]).unwrap();
     assert_eq!(
         listen(&node, ConnectionId(99), &["x"]),
@@ -321,7 +322,7 @@ fn an_answered_poll_stays_for_a_minute_or_until_its_client_polls_again() {
         node.configurations
             .poll(ticket, poller(), heard(&["x"]), clock(0));
     }
-    node.configurations.end_poll(Ticket(3));
+    node.configurations.end_poll(Ticket(3), clock(0));
     run(&node, 10, |turn| node.configurations.changed(&key("x"), turn));
     assert_eq!(answered(10), 2, "a client that has gone is not listed");
     node.configurations
@@ -339,4 +340,39 @@ fn answered_polls_take_bounded_memory() {
     }
     let kept = node.configurations.polled_keys();
     assert_eq!((kept.len(), &kept[kept.len() - 1].1), (9_090, &key("19999")));
+}
+
+#[test]
+fn only_a_listener_that_ends_by_itself_with_the_content_of_a_rollout_leaves_a_trace() {
+    let node = node(|_| {});
+    let content = TracedContent {
+        rollout: 7,
+        md5: [1; 16],
+    };
+    node.configurations.trace(vec![(key("x"), content)], clock(0));
+    let [crashed, unlistened, cut_off, other] = ["a", "b", "c", "d"].map(|ip| client(&node, ip));
+    for id in [crashed, unlistened, cut_off] {
+        listen(&node, id, &["x", "y"]).unwrap();
+    }
+    listen(&node, other, &["y"]).unwrap();
+    node.configurations.end(unlistened, &[key("y")], clock(1));
+    run(&node, 1, |turn| {
+        node.close_connection(crashed, turn);
+        node.close_connection(other, turn);
+        node.cut_off_connection(cut_off, CloseReason::Memory, turn);
+    });
+    let after = |cursor| {
+        let (traces, next) = node.configurations.traces(7, cursor).unwrap();
+        (
+            String::from_iter(traces.iter().map(|trace| trace.ip.as_str())),
+            next,
+        )
+    };
+    let (first, cursor) = after(TraceCursor::default());
+    node.configurations.end(unlistened, &[key("x")], clock(2));
+    assert_eq!([first, after(cursor).0], ["a", "b"]);
+    let of_former_process = TraceCursor { began: 1, number: 99 };
+    assert_eq!(after(of_former_process).0, "ab");
+    node.configurations.trace(Vec::new(), clock(3));
+    assert_eq!(node.configurations.traces(7, cursor), None);
 }

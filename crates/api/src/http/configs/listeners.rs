@@ -132,7 +132,9 @@ async fn poll(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     // The client fetches what the response names, perhaps at another node.
     let note_fetch = |key: &ConfigurationKey| {
         if let Some(release) = configurations.table().release(key, &reader) {
-            configurations.fetches.note(&reader.ip, key, &release, exec.now());
+            configurations
+                .fetches
+                .note(&reader.ip, None, key, &release, exec.now());
         }
     };
     now.iter().for_each(|known| note_fetch(&known.key));

@@ -27,6 +27,7 @@ use bytes::Bytes;
 use http::header::CONTENT_TYPE;
 use http::{HeaderMap, HeaderValue, StatusCode};
 use rollcall_consensus::parts::configurations::{Release, Which};
+use rollcall_core::model::audience::Channel;
 use rollcall_core::{ConfigurationKey, Limit};
 use rollcall_domain::configs::draft;
 use rollcall_domain::configs::refusal::Refusal;
@@ -121,7 +122,11 @@ fn reader(params: &Params) -> Result<Reader, HttpFailure> {
         Some(tag) => Tag::Only(SmolStr::new(tag)),
         None => params.header(TAG)?.map_or(Tag::None, |tag| Tag::Own(tag.into())),
     };
-    Ok(Reader { ip: ip(params), tag })
+    Ok(Reader {
+        ip: ip(params),
+        tag,
+        channel: Some(Channel::Http),
+    })
 }
 
 /// The parameter `tag`. Refuses a tag of invisible characters, which would otherwise mean the formal release.

@@ -4,8 +4,9 @@ use axum::body::Body;
 use http::header::{CACHE_CONTROL, CONTENT_TYPE, LAST_MODIFIED};
 use http::{HeaderName, HeaderValue, Response};
 use rollcall_app::audit::Target;
-use rollcall_app::configs::{Configurations, ReleaseContent};
+use rollcall_app::configs::ReleaseContent;
 use rollcall_consensus::parts::configurations::{Attributes, Audience, Condition};
+use rollcall_core::model::audience::Channel;
 use rollcall_domain::configs::draft::Draft;
 use rollcall_domain::configs::table::Reader;
 use rollcall_wire::api_version::Api;
@@ -93,7 +94,7 @@ async fn get_v1(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 /// # Errors
 /// As [`get_v1`].
 async fn get(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
-    let found = find(app.configurations(), &as_read(params), &reader(params)?).await?;
+    let found = find(app, &as_read(params), &reader(params)?).await?;
     let (release, kind) = (found.release.clone(), found.kind);
     let (mut response, content_type) = match params.api() {
         Api::V1 => (Response::new(Body::from(found.text)), TEXT_PLAIN),
@@ -128,16 +129,13 @@ async fn get(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     Ok(Reply::Whole(response))
 }
 
-async fn find(
-    configurations: &Configurations,
-    params: &Params,
-    reader: &Reader,
-) -> Result<ReleaseContent, HttpFailure> {
+async fn find(app: &HttpApp, params: &Params, reader: &Reader) -> Result<ReleaseContent, HttpFailure> {
     let key = key(params)?;
-    if let Some(found) = configurations.find_now(&key, reader) {
-        return Ok(found);
-    }
-    let found = configurations.find(&key, reader).await?;
+    let found = match app.configurations().find_now(&key, reader) {
+        None => app.configurations().find(&key, reader).await?,
+        found => found,
+    };
+    let found = found.inspect(|found| found.trace(&key, reader, app.exec()));
     found.ok_or_else(|| missing(params.api()))
 }
 
@@ -150,8 +148,9 @@ async fn get_v3_client(app: &HttpApp, params: &Params) -> Result<Reply, HttpFail
     let reader = Reader {
         ip: super::ip(params),
         tag: Default::default(),
+        channel: Some(Channel::Http),
     };
-    let found = match find(app.configurations(), params, &reader).await {
+    let found = match find(app, params, &reader).await {
         Err(failure) if failure.code == Code::NOT_FOUND => {
             return Ok(Reply::bare(&serde_json::json!({
                 "code": Code::NOT_FOUND.number, "message": Code::NOT_FOUND.message, "data": null,

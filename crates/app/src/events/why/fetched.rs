@@ -38,11 +38,13 @@ impl Question for FetchesHere {
             let found = application
                 .configurations()
                 .fetches
-                .find(|fetch| ips.contains(&*host::canonical(&fetch.ip)));
+                .find(|fetch| fetch.ips().any(|ip| ips.contains(&*host::canonical(ip))));
             let of = |(ip, failed): &(String, Time)| {
                 let before = failed.0.saturating_sub(WINDOW)..=failed.0;
                 let own = found.iter().filter(|fetch| {
-                    before.contains(&fetch.time.0) && host::is_same(ip, &fetch.ip) && scope.shows(&fetch.key)
+                    before.contains(&fetch.time.0)
+                        && fetch.ips().any(|own| host::is_same(ip, own))
+                        && scope.shows(&fetch.key)
                 });
                 own.take(MAX_EACH).map(shown).collect()
             };

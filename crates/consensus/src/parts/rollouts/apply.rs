@@ -32,14 +32,15 @@ impl Command {
 fn start(tables: &mut Tables<'_>, Start { edit, state, report }: Start) -> Outcome {
     let key = edit.action.key().clone();
     let releases = configurations::releases(tables, &key);
-    let (Action::Publish(publication), [(Which::Formal, formal)]) = (&edit.action, releases.as_slice())
-    else {
+    let Action::Publish(publication) = &edit.action else {
         return Outcome::Conflict;
     };
-    let is_on_base = edit
-        .base
-        .iter()
-        .all(|base| *base == (Which::Formal, formal.version));
+    let base = match releases.as_slice() {
+        [(Which::Formal, formal)] => formal.version,
+        [] if !edit.base.is_empty() => 0,
+        _ => return Outcome::Conflict,
+    };
+    let is_on_base = edit.base.iter().all(|seen| *seen == (Which::Formal, base));
     if !is_on_base || Which::of(publication.audience.as_ref()) != Which::Beta {
         return Outcome::Conflict;
     }
@@ -47,7 +48,7 @@ fn start(tables: &mut Tables<'_>, Start { edit, state, report }: Start) -> Outco
     let rollout = Rollout {
         id,
         revision: id,
-        base: formal.version,
+        base,
         md5: publication.md5,
         author: edit.origin.author.clone(),
         note: edit.note.clone(),

@@ -21,7 +21,7 @@ pub struct Rollout {
     pub id: u64,
     /// Number of the write that has changed it last.
     pub revision: u64,
-    /// The version of the formal release that it replaces.
+    /// The version of the formal release that it replaces; 0 for a new configuration.
     pub base: u64,
     /// MD5 of its content.
     pub md5: [u8; 16],
@@ -92,7 +92,7 @@ pub struct Update {
 pub enum Effect {
     /// Nothing.
     None,
-    /// These addresses get it, with commas between them.
+    /// These readers get it, and no others: entries of an audience, with commas between them.
     Widen(SmolStr),
     /// It becomes the formal release.
     Promote,
@@ -103,7 +103,7 @@ pub enum Effect {
 /// A change of a rollout.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Command {
-    /// Starts one, if the configuration has a formal release and no other.
+    /// Starts one, if the configuration has no gray release. Without a formal release, the edit must name the base version 0.
     Start(Box<Start>, Exemption),
     /// Changes one.
     Update(Box<Update>),

@@ -162,7 +162,7 @@ fn of_two_decisions_about_one_revision_only_the_first_counts() {
 
 #[test]
 fn a_rollout_needs_its_base_and_has_the_only_gray_release() {
-    assert_eq!(Store::default().write(start(0)), CONFLICT);
+    assert_eq!(Store::default().write(start(1)), CONFLICT);
     let mut store = Store::rolling();
     assert_eq!(store.write(start(1)), CONFLICT);
     store.write(ordinary(publish(3, Some("b")), 1));
@@ -172,6 +172,23 @@ fn a_rollout_needs_its_base_and_has_the_only_gray_release() {
     store.write(update(2, Effect::Withdraw));
     assert_eq!(store.write(start(9)), CONFLICT);
     assert_eq!(store.contents(), [1]);
+}
+
+#[test]
+fn a_new_configuration_is_absent_after_a_withdrawal_and_there_after_a_promotion() {
+    assert_eq!(start(0).level(), 6);
+    for (end, left) in [
+        (update(1, Effect::Withdraw), vec![]),
+        (update(1, Effect::Promote), vec![2]),
+        (ordinary(publish(3, None), 0), vec![3]),
+    ] {
+        let mut store = Store::default();
+        store.write(start(0));
+        assert_eq!(store.write(start(0)), CONFLICT);
+        store.write(end);
+        assert_eq!(store.contents(), left);
+        assert!(!store.rollout().unwrap().is_gray);
+    }
 }
 
 #[test]

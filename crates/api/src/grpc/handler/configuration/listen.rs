@@ -65,7 +65,7 @@ impl<'a> Request<'a> for ConfigBatchListenRequest<'a> {
         let mut contexts = possible(contexts)?;
         if !self.listen.0 {
             let keys: Vec<_> = contexts.into_iter().map(|(key, _)| key).collect();
-            node.configurations.end(id, &keys);
+            node.configurations.end(id, &keys, context.exec.now());
             return Ok(answer(std::iter::empty()));
         }
         context.sender.keep_allowed(&mut contexts, |(key, _)| key)?;

@@ -22,10 +22,10 @@ fn subject<'a>(namespace: &'a Text<'_>, group: &'a Text<'_>, data_id: &'a Text<'
 
 /// The client of a connection as a reader of configurations.
 fn reader(context: &Context<'_>) -> Reader {
-    let client = context.exec.node().clients.address_and_tag(context.connection.id);
-    let (ip, tag) = client.unwrap_or_default();
-    Reader {
+    let client = context.exec.node().clients.reader(context.connection.id);
+    client.map_or_else(Reader::default, |(ip, tag, channel)| Reader {
         ip,
         tag: tag.map_or(Tag::None, Tag::Own),
-    }
+        channel: Some(channel),
+    })
 }

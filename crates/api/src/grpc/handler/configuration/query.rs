@@ -48,18 +48,21 @@ impl<'a> Request<'a> for ConfigQueryRequest<'a> {
         let app = context.app.clone();
         let md5 = || {
             let release = app.configurations().table().release(&key, &reader)?;
+            let remote_ip = context.exec.node().clients.remote_ip(context.connection.id);
             app.configurations()
                 .fetches
-                .note(&reader.ip, &key, &release, context.exec.now());
+                .note(&reader.ip, remote_ip, &key, &release, context.exec.now());
             Some(release.md5)
         };
         let listeners = &context.exec.node().configurations;
         listeners.read(context.connection.id, &key, md5);
         if let Some(found) = app.configurations().find_now(&key, &reader) {
+            found.trace(&key, &reader, context.exec);
             return Ok(answer(found).into());
         }
         Ok(Reply::Later(Box::pin(async move {
             let found = app.configurations().find(&key, &reader).await?;
+            let found = found.inspect(|found| found.trace(&key, &reader, app.executor()));
             found.map(answer).ok_or_else(GrpcFailure::no_configuration)
         })))
     }

@@ -1,10 +1,13 @@
 //! Rollouts: a new content reaches the listeners of a configuration in steps, and is withdrawn when they fail.
 
+mod preview;
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+pub use self::preview::{RolloutApplication, RolloutPreview, RolloutService, RolloutSignal};
 use crate::configurations::{ConfigurationType, PublishBody};
-use crate::{Json, May, MissingMember, Name, Nothing, Page, Paging, Span, Time, U64};
+use crate::{Json, May, Name, Nothing, Page, Paging, Span, Time, U64};
 
 crate::endpoints! {
     /// Lists the last rollout of each configuration, the newest first. One that has ended stays for 7 days.
@@ -19,9 +22,15 @@ crate::endpoints! {
     GetRolloutContent: GET "rollout/content" (Name, Nothing) -> Json<RolloutContent>;
     /// Checks a plan, and says how many listeners each step would reach. Changes nothing, and asks no health path.
     PreviewRollout: POST "rollout/preview" (Name, Json<RolloutPlan>) -> Json<RolloutPreview>;
+    /// Says what a start with this body would do, or why it would be refused. Changes nothing.
+    ///
+    /// Asks the health path if the caller may write the configuration, but never the check URL.
+    CheckRollout: POST "rollout/check" (Name, Json<RolloutBody>) -> Json<RolloutPreview>;
     /// Starts a rollout: the listeners of the first step get the content.
     ///
-    /// 409 without listeners, beside a gray release, during a bridge, and unless `baseVersion` is the present version.
+    /// 409 for a plan that cannot work, beside a gray release, during a bridge, and unless `baseVersion` is the present
+    /// version. A repeated request gets the rollout that is open. For the present content and attributes, nothing is stored,
+    /// and the response is a `promoted` rollout with the id 0.
     StartRollout: POST "rollout" (Name, Json<RolloutBody>) -> Json<Rollout>;
     /// Pauses, resumes, promotes or aborts a rollout.
     ControlRollout: PUT "rollout" (Name, Json<RolloutControl>) -> Json<Rollout>;
@@ -45,8 +54,8 @@ pub struct RolloutsQuery {
 #[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct RolloutPlan {
-    /// How many addresses have the content at each step: rising counts such as `3`, then rising shares such as `10%`. At most
-    /// 10; the default is `1`, `10%`, `50%`. The publication for everybody follows the last one.
+    /// How many listeners have the content at each step: rising counts such as `3`, then rising shares such as `10%`. At most
+    /// 10; the default is `1`, `10%`, `50%`. A step for everybody follows the last one, and then the publication.
     #[serde(
         default,
         skip_serializing_if = "Vec::is_empty",
@@ -65,9 +74,17 @@ pub struct RolloutPlan {
     /// A URL that must respond with 200 all the time. Readers of the configuration see it. Empty for none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub check_url: Option<String>,
-    /// True lets a step without any health signal end by its time. Otherwise it waits for a person.
+    /// True lets a step end by its time for an application without a health signal. Otherwise it waits for a person.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub timed: Option<bool>,
+    /// Services to watch beside those in the namespace of the configuration, as `namespace##group@@name` with the id of the
+    /// namespace. At most 20, which the author may read. Those of a rule are always watched.
+    #[serde(
+        default,
+        skip_serializing_if = "Vec::is_empty",
+        deserialize_with = "crate::short_list::required"
+    )]
+    pub services: Vec<String>,
 }
 
 /// A new version of a configuration, to be published in steps. Attributes that are left out stay as they are.
@@ -77,7 +94,7 @@ pub struct RolloutPlan {
 pub struct RolloutBody {
     /// The content.
     pub content: String,
-    /// The version that the author has seen.
+    /// The version that the author has seen; 0 for a new configuration.
     pub base_version: U64,
     /// The steps and the health signals.
     #[serde(default)]
@@ -123,21 +140,20 @@ pub struct RolloutContent {
     pub content: String,
 }
 
-/// What a plan would do now.
+/// How far the content has come in one application.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[cfg_attr(test, derive(JsonSchema))]
-#[serde(rename_all = "camelCase")]
-pub struct RolloutPreview {
-    /// The plan with its defaults.
-    pub plan: RolloutPlan,
-    /// The number of addresses that listen.
+pub struct RolloutReach {
+    /// The name that its clients send.
+    pub name: Option<String>,
+    /// Its first services, as far as the caller may read them.
+    pub services: Vec<Name>,
+    /// The number of its listeners.
     pub listeners: usize,
-    /// The number of those with a health signal: a healthy instance, or the health port.
-    pub with_signal: usize,
-    /// The number of addresses that would have the content at each step.
-    pub steps: Vec<usize>,
-    /// The members whose listeners are not counted.
-    pub missing: Vec<MissingMember>,
+    /// The number of listeners that were given the content.
+    pub chosen: usize,
+    /// Their first IP addresses; 5 at most.
+    pub ips: Vec<String>,
 }
 
 /// What a person does to a rollout.
@@ -158,8 +174,8 @@ pub struct RolloutControl {
 pub enum RolloutAction {
     /// Begins no further step. A bad sign still withdraws the content.
     Pause,
-    /// Watches the step anew, with other addresses in the place of those that are gone or behind. After `noSignal` it begins the
-    /// next step.
+    /// Hands the content out again if it was taken back, and watches the step anew, with other listeners in the place of those
+    /// that are gone or behind. After `noSignal` it begins the next step.
     Resume,
     /// Publishes the content for everybody now.
     Promote,
@@ -172,13 +188,13 @@ pub enum RolloutAction {
 #[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum RolloutState {
-    /// Chosen addresses have the content, and are watched.
+    /// Chosen listeners, or at the last step all, have the content and are watched.
     Running,
-    /// The same, but it waits for a person.
+    /// It waits for a person. With `heldBack`, all have the former content meanwhile.
     Paused,
-    /// The content is published for everybody, and is watched for one more wait.
+    /// The content is published for everybody, and is watched for one more wait. Only in a rollout of version 0.2.0.
     Watching,
-    /// It has ended with the publication. With a `finding`, a bad sign came afterwards.
+    /// It has ended with the publication. In a rollout of version 0.2.0, a `finding` is a bad sign that came afterwards.
     Promoted,
     /// A bad sign has ended it, and all have the former content.
     Withdrawn,
@@ -189,7 +205,7 @@ pub enum RolloutState {
 }
 
 impl RolloutState {
-    /// True while only chosen addresses have the content.
+    /// True while the content is a gray release.
     pub fn is_gray(self) -> bool {
         matches!(self, Self::Running | Self::Paused)
     }
@@ -219,13 +235,13 @@ pub enum RolloutCause {
     CheckUrl,
     /// An instance has deregistered: a deployment, or a shutdown because of the content.
     Deregistered,
-    /// Addresses without the content fail too, or clients have lost their node.
+    /// Addresses without the content fail too, or clients have lost their node. Only in a rollout of version 0.2.0.
     Outage,
-    /// A chosen address has not fetched the content.
+    /// A chosen listener has not fetched the content.
     Behind,
-    /// A chosen address does not listen any more.
+    /// A chosen listener is gone, and nothing says why.
     Absent,
-    /// No address with the content has a health signal.
+    /// No listener of an application that has the content has a health signal.
     NoSignal,
     /// The journal lacks events of a part of the step.
     JournalGap,
@@ -233,12 +249,18 @@ pub enum RolloutCause {
     SilentMember,
     /// The store has no leader, so the rollout can neither go on nor be withdrawn.
     NoQuorum,
-    /// A bridge to Nacos runs, so the content cannot be published.
+    /// A bridge to Nacos runs, so the content cannot be published. Only in a rollout of version 0.2.0.
     Bridge,
     /// It has come from a backup.
     Restored,
     /// A person has asked for it.
     Operator,
+    /// A listener has ended after it had fetched the content, without a deregistration.
+    ListenerEnded,
+    /// After a deregistration, an address has fetched the content and has not come back healthy.
+    RestartFailed,
+    /// A member runs a version that cannot watch listeners.
+    OlderMember,
     /// A cause of a later version.
     #[serde(other)]
     #[cfg_attr(test, schemars(skip))]
@@ -264,9 +286,9 @@ pub struct RolloutFinding {
 #[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct RolloutStep {
-    /// As in the plan; `all` for the publication, which is the last step.
+    /// As in the plan; `each` for a step that tries each application that has not had the content; `all` for the last step.
     pub size: String,
-    /// The number of addresses that it has added. 0 for a step that is still to come, or was skipped because it would add none.
+    /// The number of listeners that it has added. 0 for a step that is still to come, or was skipped because it would add none.
     pub added: usize,
     /// When it began; null for the same steps.
     pub began_at: Option<Time>,
@@ -294,11 +316,26 @@ pub struct Rollout {
     pub step: usize,
     /// All steps.
     pub steps: Vec<RolloutStep>,
-    /// The number of addresses that were given the content.
+    /// The number of listeners that were given the content.
     pub chosen: usize,
-    /// The number of addresses that listened when the step began.
+    /// The number of listeners when the step began.
     pub listeners: usize,
-    /// The version that it replaces.
+    /// True while it is paused and all have the former content.
+    #[serde(default)]
+    pub held_back: bool,
+    /// Its applications, first those that have got the content; 100 at most.
+    #[serde(default)]
+    pub applications: Vec<RolloutReach>,
+    /// Signs and departures that were too few to count; the first 20.
+    #[serde(default)]
+    pub tolerated: Vec<RolloutFinding>,
+    /// The number of all of those.
+    #[serde(default)]
+    pub tolerated_count: usize,
+    /// As in the preview.
+    #[serde(default)]
+    pub added_keys: Vec<String>,
+    /// The version that it replaces; 0 for a new configuration.
     pub base_version: U64,
     /// The MD5 of its content.
     pub md5: String,
@@ -335,21 +372,27 @@ pub struct RolloutProgress {
     pub hold: Option<RolloutFinding>,
     /// The rest of the wait; null while it does not run.
     pub time_left: Option<Span>,
-    /// The number of chosen addresses that have the content now.
+    /// The number of chosen listeners that have the content now.
     pub fetched: usize,
-    /// The chosen addresses, those with a problem first; 200 at most.
+    /// The chosen addresses and connections, those with a problem first; 200 at most.
     pub addresses: Vec<RolloutAddress>,
 }
 
-/// An address that was given the content.
+/// An address, or a connection from it, that was given the content.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[cfg_attr(test, derive(JsonSchema))]
 pub struct RolloutAddress {
     /// The IP address.
     pub ip: String,
+    /// True for one connection from an address that has several listeners.
+    #[serde(default)]
+    pub connection: bool,
+    /// The number of its listeners. Long polls from one address cannot be told apart.
+    #[serde(default)]
+    pub listeners: usize,
     /// The step that has added it, from 1.
     pub step: usize,
-    /// The application of its listener, while it is watched.
+    /// The name of its application.
     pub application: Option<String>,
     /// How it is; null while it is not watched.
     pub state: Option<RolloutAddressState>,

@@ -1,0 +1,89 @@
+//! Collects from all members who has fetched the content of a rollout, and which listeners have ended with it.
+
+use std::collections::BTreeMap;
+
+use rollcall_api_types::{ColdSort, Time};
+use rollcall_core::model::audience::Channel;
+use rollcall_node::configurations::{self as local, TraceCursor, TraceKind};
+use rollcall_node::rights::Scope;
+use rollcall_rollout::Trace;
+use serde::{Deserialize, Serialize};
+use smol_str::SmolStr;
+
+use crate::application::Application;
+use crate::member_questions::{Question, ask_all};
+use crate::rollouts::survey::cluster;
+
+/// The fields of a [`TraceCursor`].
+type Cursor = (u64, u64);
+
+/// Asks each member for its traces of a rollout after its cursor.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct TracesHere {
+    rollout: u64,
+    cursors: BTreeMap<SmolStr, Cursor>,
+}
+
+/// A trace in the answer of a member.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct SentTrace {
+    ended: bool,
+    ip: SmolStr,
+    connection: Option<u64>,
+    /// In milliseconds, so clocks need not agree.
+    age: u64,
+}
+
+impl Question for TracesHere {
+    const NAME: &'static str = "rolloutTraces";
+    /// `None` while the member does not know the rollout.
+    type Answer = Option<(Vec<SentTrace>, Cursor)>;
+
+    async fn answer(self, app: &Application, scope: Scope) -> Self::Answer {
+        matches!(scope, Scope::Everything).then_some(())?;
+        let node = app.executor().node();
+        let (began, number) = self.cursors.get(node.address()).copied().unwrap_or_default();
+        let (traces, next) = node
+            .configurations
+            .traces(self.rollout, TraceCursor { began, number })?;
+        let now = app.executor().now().mono;
+        let sent = |trace: local::Trace| SentTrace {
+            ended: trace.kind == TraceKind::Ended,
+            ip: trace.ip,
+            connection: trace.channel.connection(),
+            age: now.since(trace.time).0,
+        };
+        Some((traces.into_iter().map(sent).collect(), (next.began, next.number)))
+    }
+}
+
+impl TracesHere {
+    /// Begins with the oldest traces of a rollout.
+    pub(super) fn of(rollout: u64) -> Self {
+        TracesHere {
+            rollout,
+            cursors: BTreeMap::new(),
+        }
+    }
+
+    /// The traces since the last call, the oldest first, and the monotonic time until which they are complete.
+    pub(super) async fn collect(&mut self, app: &Application) -> (Vec<Trace>, Option<u64>) {
+        let asked = app.executor().now();
+        let found = ask_all(app, &cluster(), self.clone()).await;
+        let is_complete =
+            found.missing.is_empty() && found.answers.iter().all(|(_, answer)| answer.is_some());
+        let mut traces = Vec::new();
+        for (member, answer) in found.answers {
+            let Some((sent, cursor)) = answer else { continue };
+            self.cursors.insert(member, cursor);
+            traces.extend(sent.into_iter().map(|sent| Trace {
+                has_ended: sent.ended,
+                ip: sent.ip,
+                channel: sent.connection.map_or(Channel::Http, Channel::Connection),
+                time: Time(asked.wall.0.saturating_sub(sent.age)),
+            }));
+        }
+        traces.cold_sort_by_key(|trace| trace.time);
+        (traces, is_complete.then_some(asked.mono.0))
+    }
+}

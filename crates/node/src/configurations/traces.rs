@@ -1,0 +1,136 @@
+//! Who has fetched the content of a rollout at this node, and which listeners have ended with it. The leader of the store
+//! collects these traces, since a process that a content ends is in no list of listeners.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use rollcall_core::model::audience::Channel;
+use rollcall_core::{ConfigurationKey, Millis, Now};
+use smol_str::SmolStr;
+
+use crate::configurations::listener::Md5;
+
+/// Largest number of fetches, and of ends, that are kept for one rollout. The oldest go first.
+const MAX_KEPT: usize = 20_000;
+
+/// What a client has done.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TraceKind {
+    /// It has fetched the content.
+    Fetched,
+    /// It had the content, and has stopped listening without being asked to.
+    Ended,
+}
+
+/// One act of a client.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Trace {
+    /// Rises with each trace of a rollout.
+    pub number: u64,
+    /// What it has done.
+    pub kind: TraceKind,
+    /// Its IP address.
+    pub ip: SmolStr,
+    /// How it reads.
+    pub channel: Channel,
+    /// When, on the monotonic clock.
+    pub time: Millis,
+}
+
+/// A rollout whose content is traced.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct TracedContent {
+    /// The id of the rollout.
+    pub rollout: u64,
+    /// MD5 of its content.
+    pub md5: [u8; 16],
+}
+
+/// How far a reader of traces is.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct TraceCursor {
+    /// Wall time at which the node began to trace. A node that restarts numbers its traces anew.
+    pub began: u64,
+    /// The number of the last trace.
+    pub number: u64,
+}
+
+#[derive(Debug)]
+struct Log {
+    content: TracedContent,
+    head: TraceCursor,
+    /// Apart from the ends, which no flood of reads may push out.
+    fetches: VecDeque<Trace>,
+    ends: VecDeque<Trace>,
+}
+
+/// The traces of all open rollouts.
+#[derive(Debug, Default)]
+pub(super) struct Traces(BTreeMap<ConfigurationKey, Log>);
+
+impl Traces {
+    /// Begins or continues to trace these contents, and forgets all others.
+    pub(super) fn follow(&mut self, contents: Vec<(ConfigurationKey, TracedContent)>, now: Now) {
+        let mut former = std::mem::take(&mut self.0);
+        for (key, content) in contents {
+            let kept = former.remove(&key).filter(|log| log.content == content);
+            let log = kept.unwrap_or_else(|| Log {
+                content,
+                head: TraceCursor {
+                    began: now.wall.0,
+                    number: 0,
+                },
+                fetches: VecDeque::new(),
+                ends: VecDeque::new(),
+            });
+            self.0.insert(key, log);
+        }
+    }
+
+    /// Adds a trace to each rollout whose content the client has. `has` says what it has of a configuration.
+    pub(super) fn add(
+        &mut self,
+        kind: TraceKind,
+        (ip, channel): (&SmolStr, Channel),
+        has: &dyn Fn(&ConfigurationKey) -> Md5,
+        now: Now,
+    ) {
+        for (key, log) in &mut self.0 {
+            if has(key) != Some(log.content.md5) {
+                continue;
+            }
+            let kept = match kind {
+                TraceKind::Fetched => &mut log.fetches,
+                TraceKind::Ended => &mut log.ends,
+            };
+            if kept.len() == MAX_KEPT {
+                kept.pop_front();
+            }
+            log.head.number += 1;
+            kept.push_back(Trace {
+                number: log.head.number,
+                kind,
+                ip: ip.clone(),
+                channel,
+                time: now.mono,
+            });
+        }
+    }
+
+    /// The traces of a rollout after a cursor, the oldest first, and the next cursor.
+    pub(super) fn after(&self, rollout: u64, cursor: TraceCursor) -> Option<(Vec<Trace>, TraceCursor)> {
+        let log = self.0.values().find(|log| log.content.rollout == rollout)?;
+        let is_new = |trace: &&Trace| cursor.began != log.head.began || trace.number > cursor.number;
+        let fetches = log.fetches.iter().rev().take_while(is_new);
+        let ends = log.ends.iter().rev().take_while(is_new);
+        let mut found: Vec<_> = fetches.chain(ends).cloned().collect();
+        found.sort_unstable_by_key(|trace| trace.number);
+        Some((found, log.head))
+    }
+
+    pub(super) fn len(&self) -> usize {
+        self.0
+            .values()
+            .map(|log| log.fetches.len() + log.ends.len())
+            .sum()
+    }
+}
