@@ -34,6 +34,14 @@ const CHINESE: [RegExp, string][] = [
 
   [/^cannot roll out (\S+): (.*)$/, '无法分批发布 $1：$2'],
   [/^it has a rollout already;.*$/, '已有进行中的分批发布，请先中止或全量发布'],
+  [/^nobody listens to it .*$/, '没有监听者，无法观察任何批次，请直接全量发布'],
+  [
+    /^all (\d+) listeners share (.+), and their long polls .*$/,
+    '全部 $1 个监听者共用 $2，无法区分它们的长轮询。若经过代理，请将其加入 trusted_proxies；或把批次设为 100%',
+  ],
+  [/^the first step would reach all (\d+) listeners\..*$/, '第一批就会发给全部 $1 个监听者，请减小批次，或设为 100%'],
+  [/^the health path (\S+) responds with 200 at none .*$/, '健康检查路径 $1 在所有被探测的监听者上都未返回 200'],
+  [/^the check URL does not respond with 200 now\..*$/, '检查 URL 当前未返回 200'],
   [/^it has a gray release;.*$/, '已有灰度版本，请先停止灰度或全量发布'],
   [/^(?:\S+: )?they must rise, .* but (\S+) follows (\S+)$/, '批次须递增，且数量在比例之前，但 $1 排在 $2 之后'],
   [/^(?:\S+: )?(\S+) is above 100%$/, '$1 超过了 100%'],

@@ -77,7 +77,7 @@ test('task 18: a reader proposes, another user approves, and the rollout stops a
   const first = clients.findIndex((client) => client.contents.get(ORDERS) === CHANGED);
   const ip = `127.0.0.${11 + first}`;
   clients.splice(first, 1)[0]?.close();
-  await expect(page.getByRole('alert')).toContainText(`A connection was closed: ${ip}`);
+  await expect(page.getByRole('alert')).toContainText(new RegExp(`(connection was closed|listener ended.*): ${ip}`));
   await expect(page.getByRole('list', { name: 'Steps' }).getByRole('listitem')).toHaveText([
     /Withdrawn/,
     /Not reached/,
@@ -95,6 +95,9 @@ test('task 18: a reader proposes, another user approves, and the rollout stops a
     .getByRole('link', { name: 'Withdrawn · step 1 of 3' })
     .first()
     .click();
+  await button(page, 'Revise').click();
+  await expect(page.getByText('port: 9090')).toBeVisible();
+  await tab(page, 'Rollout').click();
   await confirm(user, 'Dismiss');
   await expect(page.getByText('No rollout')).toBeVisible();
 });
@@ -123,12 +126,13 @@ test('a person starts, pauses, resumes, aborts and promotes rollouts @long', asy
     await expect(dialog(page).getByRole('alert')).toContainText('steps');
     await expect(button(dialog(page), 'Start rollout')).toBeDisabled();
     await dialog(page).getByRole('textbox', { name: 'Steps' }).fill('2');
-    await expect(dialog(page)).toContainText('0 with a health signal · 2 → Everybody · each step waits for a person');
+    await expect(dialog(page)).toContainText('0 with a health signal · 1 → 2 → Everybody · waits for a person');
+    await expect(rowsOf(page, 'Applications')).toHaveText([/orders.*1 → 2 → 3.*Still listens/]);
     await dialog(page).getByLabel('Go on by time').check();
     await dialog(page).getByLabel('Note').fill(hostile('note', 300));
     await user.checkAccessibility();
     await button(dialog(page), 'Start rollout').click();
-    await expect.poll(changed).toBe(2);
+    await expect.poll(changed).toBe(1);
     await confirm(user, 'Pause');
     await expect(present).toContainText('Paused');
     await confirm(user, 'Resume');

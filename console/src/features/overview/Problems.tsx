@@ -19,12 +19,13 @@ import { overviewMessages } from './messages';
 type Problem = Schema['Problem'];
 
 const SHOWN_AT_FIRST = 6;
-const WARNINGS: Problem['kind'][] = ['memoryShort', 'keptList', 'pushesFailing', 'listenersBehind'];
+const WARNINGS: Problem['kind'][] = ['memoryShort', 'keptList', 'pushesFailing', 'listenersBehind', 'rolloutPaused'];
 
 function linkOf({ kind, subject, unregistered }: Problem): LinkOptions {
   if (kind === 'awaitsImport') return { to: '/configurations' };
   if (!subject) return { to: '/cluster' };
   if (kind === 'listenersBehind') return { to: '/configuration', search: { ...subject, tab: 'listeners' } };
+  if (kind === 'rolloutPaused') return { to: '/configuration', search: { ...subject, tab: 'rollout' } };
   const tab = kind === 'pushesFailing' || unregistered ? 'subscribers' : undefined;
   return { to: '/service', search: { ...subject, tab } };
 }

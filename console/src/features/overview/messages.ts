@@ -25,6 +25,7 @@ export const overviewMessages = defineMessages({
       keptList: () => 'is empty, and a guard keeps its last list',
       pushesFailing: (count: number) => `cannot be pushed to ${plural(count, 'subscriber')}`,
       listenersBehind: (count: number) => `has not reached ${plural(count, 'listener')}`,
+      rolloutPaused: () => 'has a rollout that waits for a person',
     },
     details: {
       lost: 'has no healthy instance: the last one went without a deregistration',
@@ -95,6 +96,7 @@ export const overviewMessages = defineMessages({
       keptList: () => '已无实例，推空保护正在保留最后的列表',
       pushesFailing: (count) => `无法推送给 ${formatNumber(count)} 个订阅者`,
       listenersBehind: (count) => `尚未送达 ${formatNumber(count)} 个监听者`,
+      rolloutPaused: () => '的分批发布正在等待人工处理',
     },
     details: {
       lost: '没有健康实例：最后一个实例未注销即消失',

@@ -1,11 +1,13 @@
 // The buttons of a rollout, and their dialogs.
 import { useQuery } from '@tanstack/react-query';
-import { ArrowUpToLine, FileDiff, Pause, Play, Undo2, X } from 'lucide-react';
+import { ArrowUpToLine, FileDiff, Pause, Pencil, Play, Undo2, X } from 'lucide-react';
 import { useState } from 'react';
 import { call, send } from '@/api/client';
-import { NO_RELEASE } from '@/features/configuration/data';
+import { type Name, NO_RELEASE, NO_VERSION, useVersion } from '@/features/configuration/data';
+import { hasChanges } from '@/features/configuration/draft/use-draft';
 import { DiffView } from '@/features/configuration/editor/DiffView';
 import { usePublishedLabel } from '@/features/configuration/review/ReviewDialog';
+import { useConfigurationParams } from '@/features/configuration/url';
 import type { Workbench } from '@/features/configuration/use-workbench';
 import { useMessages } from '@/i18n/messages';
 import { visible } from '@/text/visible';
@@ -15,6 +17,7 @@ import { Dialog } from '@/ui/Dialog';
 import { SafeText } from '@/ui/SafeText';
 import { Loaded } from '@/ui/states';
 import { rolloutMessages } from './messages';
+import { typedPlan } from './plan';
 import { isActive, isGray, type Rollout } from './rollout';
 
 const ICONS = { pause: Pause, resume: Play, abort: Undo2, promote: ArrowUpToLine, dismiss: X };
@@ -39,6 +42,7 @@ export function Controls({ bench, rollout }: { bench: Workbench; rollout: Rollou
           {t.changes}
         </Button>
       )}
+      {!isPublished && !isActive(rollout) && bench.canEdit && !bench.gray && <Revise bench={bench} rollout={rollout} />}
       {controlsOf(rollout).map((control) => (
         <Button
           key={control}
@@ -77,16 +81,43 @@ export function Controls({ bench, rollout }: { bench: Workbench; rollout: Rollou
   );
 }
 
+function useContent(name: Name, rollout: Rollout) {
+  return useQuery({
+    queryKey: ['rollout/content', name, rollout.id],
+    queryFn: ({ signal }) => send(call('GET', 'rollout/content', { query: name }), signal),
+    staleTime: 'static',
+  });
+}
+
+/** Makes the content the draft. If the configuration has changed since, it is merged like any overtaken draft. */
+function Revise({ bench, rollout }: { bench: Workbench; rollout: Rollout }) {
+  const t = useMessages(rolloutMessages);
+  const [, setParams] = useConfigurationParams();
+  const { baseVersion } = rollout;
+  const current = bench.configuration ?? NO_RELEASE;
+  const content = useContent(bench.name, rollout).data?.content;
+  const former = useVersion(bench.name, baseVersion === current.version ? NO_VERSION : baseVersion);
+  const revise = () => {
+    // Without its base, a merge asks about all lines that differ.
+    const base = baseVersion === current.version ? current : (former.data ?? { version: baseVersion, content: '' });
+    bench.editing.begin(base, { audience: 'steps', plan: typedPlan(rollout.plan), note: rollout.note ?? '' });
+    bench.editing.rebase(base, content ?? '');
+    setParams({ tab: undefined }, 'push');
+  };
+  const isReady = content !== undefined && !former.isLoading && !hasChanges(bench.editing.draft);
+  return (
+    <Button icon={Pencil} disabled={!isReady} onPress={revise}>
+      {t.revise}
+    </Button>
+  );
+}
+
 /** Compares with the present content, so that a withdrawn one can be repaired. */
 function Changes({ bench: { name, configuration, format }, rollout }: { bench: Workbench; rollout: Rollout }) {
   const t = useMessages(rolloutMessages);
   const publishedLabel = usePublishedLabel();
   const { version, content } = configuration ?? NO_RELEASE;
-  const query = useQuery({
-    queryKey: ['rollout/content', name, rollout.id],
-    queryFn: ({ signal }) => send(call('GET', 'rollout/content', { query: name }), signal),
-    staleTime: 'static',
-  });
+  const query = useContent(name, rollout);
   return (
     <Loaded query={query}>
       {(found) => (

@@ -2,11 +2,13 @@
 import { HeartPulse } from 'lucide-react';
 import { hasStatus, type Schema } from '@/api/client';
 import type { Preview } from '@/api/preview';
-import { formatNumber, useMessages } from '@/i18n/messages';
+import { formatNumber, language, useMessages } from '@/i18n/messages';
+import { translated } from '@/i18n/node-texts';
 import { StateBadge } from '@/ui/Badge';
 import { Checkbox, TextField } from '@/ui/fields';
 import { SafeText } from '@/ui/SafeText';
-import { ErrorNotice, MissingNodes } from '@/ui/states';
+import { Banner, ErrorNotice, MissingNodes } from '@/ui/states';
+import { Caveats, PlannedApplications } from './Applications';
 import { rolloutMessages } from './messages';
 import { hasBadPort, hasBadWait, type Plan, type TypedPlan } from './plan';
 import './rollouts.css';
@@ -15,7 +17,7 @@ export function PlanFields({ value, onChange }: { value: TypedPlan; onChange: (p
   const t = useMessages(rolloutMessages);
   const field = (key: keyof typeof t.plan) => ({
     label: t.plan[key],
-    value: value[key],
+    value: value[key] ?? '',
     onChange: (text: string) => onChange({ ...value, [key]: text }),
   });
   return (
@@ -25,6 +27,7 @@ export function PlanFields({ value, onChange }: { value: TypedPlan; onChange: (p
       <TextField {...field('healthPath')} placeholder={t.optional} />
       <TextField {...field('healthPort')} placeholder={t.ownPort} error={hasBadPort(value) && t.badPort} />
       <TextField {...field('checkUrl')} placeholder={t.checkUrlHint} />
+      <TextField {...field('services')} placeholder={t.servicesHint} />
       <div className="row">
         <Checkbox label={t.timed} value={value.timed} onChange={(timed) => onChange({ ...value, timed })} />
         <p className="field-hint">{t.pathHint}</p>
@@ -40,6 +43,7 @@ export function PlanSummary({ plan }: { plan: Plan }) {
     ...(['wait', 'healthPath', 'healthPort', 'checkUrl'] as const).map(
       (key) => plan[key] && t.at(t.plan[key], String(plan[key])),
     ),
+    plan.services?.length && t.at(t.plan.services, plan.services.join(', ')),
     plan.timed && t.timed,
   ];
   return <SafeText>{parts.filter(Boolean).join(' · ')}</SafeText>;
@@ -48,7 +52,8 @@ export function PlanSummary({ plan }: { plan: Plan }) {
 export function PlanPreview({ preview: { data, error, retry } }: { preview: Preview<Schema['RolloutPreview']> }) {
   const t = useMessages(rolloutMessages);
   if (!data) return <ErrorNotice error={error} onRetry={hasStatus(error, 400) ? undefined : retry} />;
-  const isManual = data.withSignal === 0 && !data.plan.timed && !data.plan.checkUrl;
+  const isManual = data.applications.some((application) => application.waitsForPerson);
+  const { obstacle } = data;
   const parts = [
     t.preview(data.listeners, data.withSignal),
     [...new Set(data.steps.map(formatNumber)), t.everybody].join(' → '),
@@ -58,10 +63,17 @@ export function PlanPreview({ preview: { data, error, retry } }: { preview: Prev
     <>
       <MissingNodes missing={data.missing} />
       <p role="status">
-        <StateBadge tone={data.withSignal === 0 ? 'warning' : 'info'} icon={HeartPulse}>
+        <StateBadge tone={data.withSignal < data.listeners || obstacle ? 'warning' : 'info'} icon={HeartPulse}>
           {parts.filter(Boolean).join(' · ')}
         </StateBadge>
       </p>
+      {obstacle && (
+        <Banner tone="warning">
+          <SafeText>{translated(obstacle, language.get()) ?? obstacle}</SafeText>
+        </Banner>
+      )}
+      <PlannedApplications preview={data} />
+      <Caveats preview={data} />
     </>
   );
 }

@@ -3,6 +3,7 @@
 import { useQuery } from '@tanstack/react-query';
 import { Footprints } from 'lucide-react';
 import { call, type Schema, send } from '@/api/client';
+import { NO_VERSION } from '@/features/configuration/data';
 import { messages } from '@/features/configuration/messages';
 import type { Workbench } from '@/features/configuration/use-workbench';
 import { useMessages } from '@/i18n/messages';
@@ -13,6 +14,7 @@ import { SafeText } from '@/ui/SafeText';
 import { Banner, Empty, Loaded } from '@/ui/states';
 import { Table } from '@/ui/Table';
 import { Time } from '@/ui/Time';
+import { KeptKeys, ReachedApplications } from './Applications';
 import { Controls } from './Controls';
 import { rolloutMessages } from './messages';
 import { PlanSummary } from './PlanFields';
@@ -52,6 +54,8 @@ function LiveView({ bench, listed }: { bench: Workbench; listed: Rollout }) {
     refetchInterval: ({ state }) => (isActive(state.data ?? listed) ? 1_000 : false),
     staleTime: ({ state }) => (state.data && !isActive(state.data) ? 'static' : 0),
   });
+  const seen = query.data ?? listed;
+  const isTakenBack = seen.heldBack || seen.state === 'withdrawn' || seen.state === 'aborted';
   return (
     <Loaded query={query}>
       {(rollout) => (
@@ -79,18 +83,37 @@ function LiveView({ bench, listed }: { bench: Workbench; listed: Rollout }) {
                 · <Time value={rollout.finding.time} exact />
               </p>
             )}
-            {t.outcomes[rollout.state]}
+            {isTakenBack && rollout.baseVersion === NO_VERSION && `${t.absentAgain} `}
+            {rollout.heldBack ? t.heldBack : t.outcomes[rollout.state]}
           </Banner>
+          {isTakenBack && <KeptKeys isNew={rollout.baseVersion === NO_VERSION} added={rollout.addedKeys} />}
           <Steps rollout={rollout} />
           {rollout.hold && (
             <Banner tone="warning">
               <Cause finding={rollout.hold} />
             </Banner>
           )}
+          <Tolerated rollout={rollout} />
+          <ReachedApplications applications={rollout.applications} />
           <Addresses rollout={rollout} />
         </>
       )}
     </Loaded>
+  );
+}
+
+function Tolerated({ rollout: { tolerated, toleratedCount } }: { rollout: Status }) {
+  const t = useMessages(rolloutMessages);
+  if (toleratedCount === 0) return null;
+  return (
+    <details>
+      <summary>{t.tolerated(toleratedCount)}</summary>
+      {tolerated.map((finding) => (
+        <p key={`${finding.subject} ${finding.time}`}>
+          <Cause finding={finding} /> · <Time value={finding.time} exact />
+        </p>
+      ))}
+    </details>
   );
 }
 
@@ -100,20 +123,27 @@ function Addresses({ rollout }: { rollout: Status }) {
   const { addresses, chosen, listeners, fetched } = rollout;
   const isForAll = rollout.state === 'watching' || rollout.state === 'promoted';
   if (addresses.length === 0) return null;
+  const shown = addresses.reduce((sum, row) => sum + row.listeners, 0);
+  const isServed = isGray(rollout) && !rollout.heldBack;
   return (
     <>
       <h2>
         {isForAll ? t.chosen : t.reached(chosen, Math.max(chosen, listeners))}
-        {isGray(rollout) && ` · ${t.fetched(fetched)}`}
+        {isServed && ` · ${t.fetched(fetched)}`}
       </h2>
       <Table
         label={t.chosen}
-        rows={addresses}
-        rowKey={(row) => row.ip}
-        footer={chosen > addresses.length && common.rowCount(addresses.length, chosen)}
+        rows={addresses.map((row, index) => ({ ...row, key: `${row.ip} ${index}` }))}
+        rowKey={(row) => row.key}
+        footer={chosen > shown && common.rowCount(shown, chosen)}
         columns={[
           { header: common.address, sortBy: (row) => row.ip, cell: (row) => <AddressLink ip={row.ip} /> },
-          isActive(rollout) && {
+          addresses.some((row) => row.connection || row.listeners > 1) && {
+            header: t.unit,
+            secondary: true,
+            cell: (row) => (row.connection ? t.oneConnection : t.listeners(row.listeners)),
+          },
+          addresses.some((row) => row.application) && {
             header: t.application,
             secondary: true,
             cell: (row) => <SafeText>{row.application}</SafeText>,
@@ -126,7 +156,7 @@ function Addresses({ rollout }: { rollout: Status }) {
               state ? (
                 <StateBadge tone={ADDRESS_TONES[state]}>{t.addressStates[state]}</StateBadge>
               ) : (
-                <span className="muted">{isGray(rollout) ? common.unknown : t.notWatched}</span>
+                <span className="muted">{isServed && fetched === 0 ? common.unknown : t.notWatched}</span>
               ),
           },
         ]}

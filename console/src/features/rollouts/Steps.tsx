@@ -25,10 +25,12 @@ export function Steps({ rollout }: { rollout: Schema['RolloutStatus'] }) {
   return (
     <ol className={`rollout-steps tone-${toneOf(rollout)}`} aria-label={t.plan.steps}>
       {rollout.steps.map(({ size, added, beganAt }, index) => (
-        <li key={size} aria-current={index + 1 === rollout.step ? 'step' : undefined}>
+        <li key={index} aria-current={index + 1 === rollout.step ? 'step' : undefined}>
           <div className="row">
             <strong className="grow">
-              {/^\d+$/.test(size) ? t.listeners(Number(size)) : size === 'all' ? t.everybody : size}
+              {/^\d+$/.test(size)
+                ? t.listeners(Number(size))
+                : ({ all: t.everybody, each: t.eachApplication }[size] ?? size)}
             </strong>
             {added > 0 && <small className="muted">{t.added(added)}</small>}
           </div>

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { planOf, secondsOf, typedPlan } from './plan';
+import { planOf, portRanges, secondsOf, typedPlan } from './plan';
 
 test('a plan comes back from its fields', () => {
   const plan = { steps: ['1', '10%'], wait: '2m', healthPath: '/up', healthPort: 81, checkUrl: '', timed: true };
@@ -13,6 +13,10 @@ test('blanks and a Chinese keyboard make no difference', () => {
 
 test.each(['0', '65536', 'http', '8e1'])('the port %s gives no plan', (healthPort) => {
   expect(planOf({ ...typedPlan(undefined), healthPort })).toBeUndefined();
+});
+
+test('each port is named', () => {
+  expect(portRanges([80, 8080, 8081, 8082, 9000])).toBe('80,8080-8082,9000');
 });
 
 test('durations become seconds', () => {

@@ -11,6 +11,8 @@ export interface TypedPlan {
   healthPort: string;
   checkUrl: string;
   timed: boolean;
+  /** Drafts of earlier versions lack it. */
+  services?: string;
 }
 
 const UNIT_SECONDS: Record<string, number> = { ms: 0.001, s: 1, m: 60, h: 3_600, d: 86_400 };
@@ -18,6 +20,13 @@ const UNIT_SECONDS: Record<string, number> = { ms: 0.001, s: 1, m: 60, h: 3_600,
 /** Of a duration of the API, such as `90s`. */
 export function secondsOf(span: string): number {
   return Number.parseInt(span, 10) * (UNIT_SECONDS[span.replace(/^\d+/, '')] ?? Number.NaN);
+}
+
+/** Sorted ports, with ranges such as `8080-8087`. */
+export function portRanges(ports: number[]): string {
+  const starts = ports.filter((port, index) => ports[index - 1] !== port - 1);
+  const ends = ports.filter((port, index) => ports[index + 1] !== port + 1);
+  return starts.map((start, index) => (start === ends[index] ? start : `${start}-${ends[index]}`)).join(',');
 }
 
 export function typedPlan(plan: Plan | null | undefined): TypedPlan {
@@ -28,6 +37,7 @@ export function typedPlan(plan: Plan | null | undefined): TypedPlan {
     healthPort: String(plan?.healthPort ?? ''),
     checkUrl: plan?.checkUrl ?? '',
     timed: plan?.timed ?? false,
+    services: plan?.services?.join(', ') ?? '',
   };
 }
 
@@ -53,5 +63,6 @@ export function planOf(typed: TypedPlan): Plan | undefined {
     healthPort: port ? Number(port) : undefined,
     checkUrl: typed.checkUrl.trim(),
     timed: typed.timed,
+    services: typed.services?.trim() ? splitList(typed.services) : undefined,
   };
 }

@@ -23,7 +23,7 @@ const BADGES = {
 
 export const fetchRollouts = (namespace?: string) => fetchAll(call('GET', 'rollouts', { query: { namespace } }));
 
-/** Only chosen listeners have its content. */
+/** Its content is a gray release. */
 export const isGray = (rollout: Rollout | undefined) => rollout?.state === 'running' || rollout?.state === 'paused';
 
 export const isActive = (rollout: Rollout) => isGray(rollout) || rollout.state === 'watching';
@@ -33,7 +33,7 @@ export function useRollouts(namespace?: string) {
     queryKey: ['rollouts', namespace],
     queryFn: () => fetchRollouts(namespace),
     meta: { live: ({ kind }) => kind.startsWith('rollout') },
-    // The end of the last wait makes no event.
+    // Counts change without an event.
     refetchInterval: ({ state }) => (state.data?.some(isActive) ? 3_000 : false),
   });
 }

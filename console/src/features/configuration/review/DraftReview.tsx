@@ -126,7 +126,7 @@ function AudienceFields({ bench, draft, procedure }: Pick<Props, 'bench' | 'draf
   const [isOfGray, onChange] = [Boolean(bench.gray), bench.editing.change];
   const { must, asProposal } = procedure;
   const offersGray = !must.rollout && !asProposal;
-  const offered = { all: !must.rollout, steps: draft.baseVersion !== NO_VERSION, ips: offersGray, tag: offersGray };
+  const offered = { all: !must.rollout, steps: true, ips: offersGray, tag: offersGray };
   const choices = choicesOf(t.audiences).filter(({ value }) => offered[value]);
   return (
     <>

@@ -10,7 +10,7 @@ import { rolloutMessages } from '@/features/rollouts/messages';
 import { planOf, type TypedPlan, typedPlan } from '@/features/rollouts/plan';
 import { useMessages } from '@/i18n/messages';
 import { toast } from '@/ui/toast';
-import { fetchRelease, grayId, type Name, NO_VERSION, useRequirements } from '../data';
+import { fetchRelease, grayId, type Name, useRequirements } from '../data';
 
 const PREVIEW_PAUSE_MS = 300;
 
@@ -57,17 +57,20 @@ export function useProcedure(name: Name, change: Change, wishes: Wishes = {}) {
   const ownPlan = useState<TypedPlan>();
   const [touched, setPlan] = wishes.plan ?? ownPlan;
   const rules = wishes.isUndo && !requirements?.undone ? undefined : requirements;
-  const exists = change.baseVersion !== NO_VERSION;
   const asks = { review: Boolean(rules?.review), rollout: Boolean(rules?.rollout) };
   const follows = override === undefined && !wishes.isDirect;
   const must = { review: asks.review && follows, rollout: asks.rollout && follows };
   const asProposal = must.review || Boolean(wishes.asProposal);
-  const inSteps = must.rollout || Boolean(wishes.inSteps && exists);
+  const inSteps = must.rollout || Boolean(wishes.inSteps);
   const typed = useMemo(() => touched ?? typedPlan(rules?.rollout), [touched, rules]);
   const plan = useMemo(() => (inSteps ? planOf(typed) : undefined), [inSteps, typed]);
   const [query] = useState(name);
+  const { content, baseVersion, type } = change;
   const preview = usePreview(
-    useMemo(() => plan && call('POST', 'rollout/preview', { query, body: plan }), [plan, query]),
+    useMemo(
+      () => plan && call('POST', 'rollout/check', { query, body: { content, baseVersion, type, plan } }),
+      [plan, query, content, baseVersion, type],
+    ),
     PREVIEW_PAUSE_MS,
   );
   const isComplete = override?.trim() !== '' && (!inSteps || (plan !== undefined && !hasStatus(preview.error, 400)));
