@@ -107,6 +107,7 @@ CASES = [
     flag("RollcallBridgeFailing", 2, "rollcall_bridge_mirror_failing", 1),
     flag("RollcallBridgeFailing", 2, "rollcall_bridge_copy_failing", 1),
     flag("RollcallBridgeIncomplete", 10, "rollcall_bridge_refused_instances", 1),
+    flag("RollcallBridgeIncomplete", 10, "rollcall_bridge_held_instances", 1),
     flag("RollcallBridgeIncomplete", 10, "rollcall_bridge_stuck_configurations", 1),
     flag("RollcallWebhookFailing", 15, "rollcall_webhooks_failing", 1),
     # The leader changes meanwhile.

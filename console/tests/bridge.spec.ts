@@ -63,9 +63,9 @@ test('the bridge shows its progress by application, and ends early only by force
     await expectOnlyText(page, label);
     await user.checkAccessibility();
   }
-  await button(page, 'Remove here too').click();
+  await button(page, 'Accept the state of Nacos').click();
   await dialog(page).getByLabel('Type 30 to confirm').fill('30');
-  await button(dialog(page), 'Remove').click();
+  await button(dialog(page), 'Accept').click();
 
   await button(page, 'Finish').click();
   await expect(button(dialog(page), 'Finish')).toBeDisabled();

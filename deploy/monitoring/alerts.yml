@@ -299,11 +299,11 @@ groups:
           action: Move no application now. `rollcall bridge status` shows the reason.
 
       - alert: RollcallBridgeIncomplete
-        expr: max by (job) (rollcall_bridge_refused_instances > 0 or rollcall_bridge_stuck_configurations > 0)
+        expr: max by (job) (rollcall_bridge_refused_instances > 0 or rollcall_bridge_held_instances > 0 or rollcall_bridge_stuck_configurations > 0)
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: The bridge of {{ $labels.job }} leaves out instances or changes of configurations.
+          summary: The bridge of {{ $labels.job }} leaves out or holds back changes of instances or configurations.
           action: Run `rollcall bridge status`, which names each and says what to do.
 
   - name: rollcall-security

@@ -20,8 +20,12 @@ crate::endpoints! {
     ///
     /// Asks every Nacos node, which takes minutes for a large one. 404 when no bridge runs.
     GetBridgeStatus: GET "bridge/status" (BridgeStatusQuery, Nothing) -> Json<BridgeStatus>;
-    /// Removes the configurations whose removal at Nacos waits for an operator.
+    /// Accepts the removals and changes at Nacos that wait for an operator.
     PruneBridge: POST "bridge/prune" (NoQuery, Nothing) -> Json<BridgePruned>;
+    /// Writes the state of this cluster to Nacos, or lists what that would change.
+    ///
+    /// This repairs a Nacos that has lost data. Without a running bridge it needs `nacos`, and starts a bridge after the writes.
+    PushBridge: POST "bridge/push" (NoQuery, Json<BridgePush>) -> Json<BridgePushed>;
     /// Takes over persistent instances and the settings of services, and ends the bridge.
     ///
     /// 409 unless Nacos can be switched off.
@@ -69,9 +73,16 @@ pub struct NewBridge {
     /// Namespaces that have instances, but that Nacos does not list. At most 100.
     #[serde(default)]
     pub namespaces: Vec<String>,
-    /// Start although configurations here have another content than at Nacos, and replace them.
+    /// Start although configurations, persistent instances or settings here differ from those of Nacos, and replace them.
     #[serde(default)]
     pub overwrite: bool,
+    /// Start although Nacos requires logins and this cluster does not. Anybody can then read and write at Nacos through it.
+    #[serde(
+        default,
+        rename = "allowOpenAccess",
+        skip_serializing_if = "std::ops::Not::not"
+    )]
+    pub allow_open_access: bool,
 }
 
 impl fmt::Debug for NewBridge {
@@ -168,8 +179,10 @@ pub enum BridgeFindingKind {
     ConfigurationsDiffer,
     /// Configurations of Nacos cannot be copied.
     RefusedConfigurations,
-    /// Many configurations were removed at Nacos, and are still here.
+    /// Nacos lacks configurations or persistent instances that stay here until an operator decides.
     HeldRemovals,
+    /// Nacos has other contents or values that may be older. Those here stay until an operator decides.
+    HeldChanges,
     /// Gray releases are open at Nacos.
     GrayReleases,
     /// Warning: instances are disabled at Nacos, and will be enabled when they register here.
@@ -178,6 +191,12 @@ pub enum BridgeFindingKind {
     OnlyHere,
     /// Warning: Nacos has users that cannot log in here.
     MissingUsers,
+    /// Warning: settings of services or clusters differ.
+    SettingsDiffer,
+    /// Warning: users, passwords, roles or permissions differ.
+    AccountsDiffer,
+    /// Warning: Nacos requires logins, and members of this cluster do not.
+    OpenAccess,
 }
 
 /// A node of Nacos.
@@ -225,7 +244,7 @@ pub struct BridgeService {
     pub exported: usize,
     /// Instances that one side refuses.
     pub refused: usize,
-    /// True when both sides list the same.
+    /// True when callers on both sides get the same instances, with the same weights and metadata.
     pub equal: bool,
     /// When Nacos has last sent the list.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -238,6 +257,61 @@ pub struct BridgeService {
 pub struct BridgePruned {
     /// Number of configurations that were removed here.
     pub removed: usize,
+    /// Number of configurations that have got the content of Nacos.
+    #[serde(default)]
+    pub replaced: usize,
+    /// Number of instances that were removed here, or have got the values of Nacos.
+    #[serde(default)]
+    pub instances: usize,
+}
+
+/// How to write the state of this cluster to Nacos.
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+#[serde(deny_unknown_fields)]
+pub struct BridgePush {
+    /// The Nacos to write to, when no bridge runs.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub nacos: Option<NewBridge>,
+    /// Make the changes. Otherwise they are only listed.
+    #[serde(default)]
+    pub apply: bool,
+}
+
+/// What a push changes at Nacos.
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct BridgePushed {
+    /// The changes.
+    pub changes: Vec<BridgeChange>,
+    /// Those that Nacos has refused, each with the reason. No bridge is started then.
+    pub failed: Vec<String>,
+    /// Differences that stay, in English: users and permissions, and what only Nacos has.
+    pub not_written: Vec<String>,
+}
+
+/// One change at Nacos.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+pub struct BridgeChange {
+    /// What is done.
+    pub action: BridgeChangeAction,
+    /// With what, in English.
+    pub item: String,
+}
+
+/// What a push does with an item at Nacos.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub enum BridgeChangeAction {
+    /// Nacos lacks it.
+    Create,
+    /// Nacos has it with other values.
+    Replace,
+    /// Both sides had it, and it has been removed here since.
+    Remove,
 }
 
 /// How to end the bridge.
@@ -257,4 +331,7 @@ pub struct BridgeFinished {
     pub persistent_instances: usize,
     /// The steps that have failed, and that `force` has skipped.
     pub skipped: Vec<String>,
+    /// The settings, users and permissions that still differ from those of Nacos, in English.
+    #[serde(default)]
+    pub differences: Vec<String>,
 }

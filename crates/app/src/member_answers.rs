@@ -33,6 +33,7 @@ const QUESTIONS: &[Row] = &[
     row::<crate::mirror::members::Awaited>(),
     row::<crate::mirror::members::HasExported>(),
     row::<crate::mirror::members::MirrorReport>(),
+    row::<crate::mirror::members::Settle>(),
     // Events.
     row::<EventSearch>(),
     row::<RefusalsHere>(),

@@ -16,7 +16,7 @@ use smol_str::SmolStr;
 use tracing::error;
 
 use crate::application::Application;
-use crate::mirror::pass_through::{Write, hide, pass};
+use crate::mirror::pass_through;
 
 /// A persistent instance as the store keeps it. The store keeps it on disk, so a released form never changes. A later
 /// version adds a variant.
@@ -51,7 +51,7 @@ pub async fn register(
     let persistent = &app.executor().node().persistent;
     if app.mirror().is_running() {
         persistent.check(service, &instance, app.executor().now())?;
-        let is_mirrored = pass(app, Write::Register, service, &instance).await?;
+        let is_mirrored = pass_through::register(app, service, &instance).await?;
         if is_mirrored && persistent.row(service, &instance.ip, instance.port).is_none() {
             return Ok(());
         }
@@ -140,8 +140,7 @@ pub(crate) async fn remove(
     cause: Cause,
     by: Option<Arc<Author>>,
 ) -> Result<(), NodeError> {
-    pass(app, Write::Deregister, service, &Instance::at(ip, port)).await?;
-    hide(app, service, ip, port);
+    pass_through::deregister(app, service, ip, port).await?;
     let exec = app.executor();
     let row = exec.node().persistent.row(service, ip, port);
     if let Some(row) = &row {
@@ -225,7 +224,8 @@ pub fn read(key: &Key, value: &[u8]) -> Result<(Instance, u64), postcard::Error>
     Ok((instance, time))
 }
 
-fn key(service: &ServiceKey, ip: &str, port: u16) -> Key {
+/// The key of an instance in the store.
+pub(crate) fn key(service: &ServiceKey, ip: &str, port: u16) -> Key {
     Key {
         namespace: service.namespace().into(),
         group: service.group().into(),

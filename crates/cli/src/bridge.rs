@@ -5,8 +5,9 @@ use std::time::Duration;
 use clap::{Args, Subcommand};
 use rollcall_api_types::NoQuery;
 use rollcall_api_types::bridge::{
-    BridgeFinding, BridgeFindingKind as Kind, BridgeStatus, BridgeStatusQuery, BridgeVerdict, FinishBridge,
-    FinishBridgeQuery, GetBridgeStatus, NewBridge, PruneBridge, StartBridge,
+    BridgeChangeAction, BridgeFinding, BridgeFindingKind as Kind, BridgePruned, BridgePush, BridgePushed,
+    BridgeStatus, BridgeStatusQuery, BridgeVerdict, FinishBridge, FinishBridgeQuery, GetBridgeStatus,
+    NewBridge, PruneBridge, PushBridge, StartBridge,
 };
 use tokio::time::{Instant, sleep};
 
@@ -40,9 +41,18 @@ pub(crate) enum BridgeAction {
         #[arg(long)]
         services: bool,
     },
-    /// Confirms a mass removal of configurations at Nacos, and removes them here too
+    /// Accepts the removals and changes at Nacos that the bridge holds back
     #[command(arg = json())]
     Prune,
+    /// Shows how Nacos differs from this cluster, and with --apply writes this cluster's state to it
+    #[command(arg = json(), after_help = "It repairs the Nacos of the running bridge. After `bridge finish` it needs a URL, and starts a new bridge.")]
+    Push {
+        #[command(flatten)]
+        nacos: NacosArguments,
+        /// make the changes
+        #[arg(long)]
+        apply: bool,
+    },
     /// Takes over persistent instances, and ends the bridge
     #[command(arg = json())]
     Finish {
@@ -53,23 +63,46 @@ pub(crate) enum BridgeAction {
 }
 
 #[derive(Args)]
-pub(crate) struct Start {
+pub(crate) struct NacosArguments {
     #[arg(
-        required = true,
         value_delimiter = ',',
         help = "one Nacos node or all, such as http://10.0.0.1:8848/nacos"
     )]
     url: Vec<String>,
     /// administrator of Nacos; ROLLCALL_USER names the user here
-    #[arg(long, value_name = "name", requires = "password_file")]
+    #[arg(long, value_name = "name", requires_all = ["password_file", "url"])]
     user: Option<String>,
     /// file with the password of that administrator
     #[arg(long, value_name = "path", requires = "user")]
     password_file: Option<String>,
     /// a namespace with instances that Nacos does not list; repeatable
-    #[arg(long, value_name = "id")]
+    #[arg(long, value_name = "id", requires = "url")]
     namespace: Vec<String>,
-    /// replace configurations here that differ from those of Nacos
+    /// go on although Nacos requires logins and this cluster does not
+    #[arg(long, requires = "url")]
+    allow_open_access: bool,
+}
+
+impl NacosArguments {
+    fn read(self) -> Result<NewBridge, CommandError> {
+        let password = self.password_file.as_deref().map(read_secret).transpose();
+        Ok(NewBridge {
+            nodes: self.url,
+            user: self.user,
+            password: password.map_err(|error| CommandError::Failed(error.to_string()))?,
+            namespaces: self.namespace,
+            overwrite: false,
+            allow_open_access: self.allow_open_access,
+        })
+    }
+}
+
+#[derive(Args)]
+#[command(mut_arg("url", |url| url.required(true)))]
+pub(crate) struct Start {
+    #[command(flatten)]
+    nacos: NacosArguments,
+    /// replace configurations, persistent instances and settings here that differ from those of Nacos
     #[arg(long)]
     overwrite: bool,
     /// do not wait until both sides are equal
@@ -96,10 +129,20 @@ pub(crate) async fn run(call: &Invocation, action: BridgeAction) -> Result<Outco
         }
         BridgeAction::Prune => {
             let pruned = connection.call::<PruneBridge>(&NoQuery {}, &()).await?;
-            let removed = counted(pruned.removed, "configuration");
-            Ok(call
-                .show(&pruned, |_| Output::line(format_args!("removed {removed}")))
-                .into())
+            Ok(call.show(&pruned, accepted).into())
+        }
+        BridgeAction::Push { nacos, apply } => {
+            let nacos = (!nacos.url.is_empty()).then(|| nacos.read()).transpose()?;
+            let request = BridgePush { nacos, apply };
+            let pushed = connection.call::<PushBridge>(&NoQuery {}, &request).await?;
+            Ok(Outcome {
+                output: call.show(&pushed, |pushed| changes(pushed, &request)),
+                code: if pushed.failed.is_empty() {
+                    SUCCESS
+                } else {
+                    FAILURE
+                },
+            })
         }
         BridgeAction::Finish { force } => {
             let finished = connection
@@ -109,6 +152,9 @@ pub(crate) async fn run(call: &Invocation, action: BridgeAction) -> Result<Outco
                 .skipped
                 .iter()
                 .for_each(|step| note(format_args!("skipped: {step}")));
+            for difference in &finished.differences {
+                note(format_args!("not taken over: {difference}"));
+            }
             let taken = counted(finished.persistent_instances, "persistent instance");
             let line = format!("ended the bridge, and took over {taken}. Stop Nacos, and keep its data");
             Ok(call.show(&finished, |_| Output::line(line)).into())
@@ -122,16 +168,8 @@ async fn start(
     arguments: Start,
 ) -> Result<Outcome, CommandError> {
     let new = NewBridge {
-        nodes: arguments.url,
-        user: arguments.user,
-        password: arguments
-            .password_file
-            .as_deref()
-            .map(read_secret)
-            .transpose()
-            .map_err(|error| CommandError::Failed(error.to_string()))?,
-        namespaces: arguments.namespace,
         overwrite: arguments.overwrite,
+        ..arguments.nacos.read()?
     };
     let bridge = connection.call::<StartBridge>(&NoQuery {}, &new).await?;
     let runs = format!("the bridge to {} runs", bridge.nodes.join(", "));
@@ -162,6 +200,46 @@ async fn start(
         output: call.show(&bridge, |_| Output::plain_lines(lines)),
         code: if status.in_sync { SUCCESS } else { INCOMPLETE },
     })
+}
+
+fn accepted(pruned: &BridgePruned) -> Output {
+    let mut lines = vec![format!("removed {}", counted(pruned.removed, "configuration"))];
+    for (count, noun) in [(pruned.replaced, "configuration"), (pruned.instances, "instance")] {
+        lines
+            .extend((count > 0).then(|| format!("accepted the state of Nacos for {}", counted(count, noun))));
+    }
+    Output::plain_lines(lines.into_iter())
+}
+
+fn changes(pushed: &BridgePushed, request: &BridgePush) -> Output {
+    let mut lines = Vec::from_iter(pushed.changes.iter().map(|change| match change.action {
+        BridgeChangeAction::Create => format!("create   {}", change.item),
+        BridgeChangeAction::Replace => format!("replace  {}", change.item),
+        BridgeChangeAction::Remove => format!("remove   {}", change.item),
+    }));
+    for (title, items) in [
+        (
+            "These differences stay. Change users and permissions at Nacos yourself:",
+            &pushed.not_written,
+        ),
+        ("Nacos has refused these changes:", &pushed.failed),
+    ] {
+        lines.extend((!items.is_empty()).then(|| title.to_owned()));
+        lines.extend(items.iter().map(|item| format!("  {item}")));
+    }
+    let all = counted(pushed.changes.len(), "change");
+    let starts = request.nacos.is_some();
+    lines.push(match (request.apply, pushed.failed.len()) {
+        (false, _) if starts => {
+            format!("Nothing is written yet. Add --apply to make {all} at Nacos and start the bridge.")
+        }
+        (false, _) if pushed.changes.is_empty() => "There is nothing to write to Nacos.".into(),
+        (false, _) => format!("Nothing is written yet. Add --apply to make {all} at Nacos."),
+        (true, 0) if starts => format!("Made {all} at Nacos, and started the bridge."),
+        (true, 0) => format!("Made {all} at Nacos."),
+        (true, n_failed) => format!("{n_failed} of {all} failed. Remove the cause, and repeat the command."),
+    });
+    Output::plain_lines(lines.into_iter())
 }
 
 fn summary(status: &BridgeStatus) -> String {

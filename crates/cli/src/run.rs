@@ -139,7 +139,7 @@ async fn time_is_up(limit: Option<Span>) -> CommandError {
 async fn execute(action: Action, mut flags: GlobalFlags) -> Result<Outcome, CommandError> {
     match &action {
         Action::Verify(verify) if !verify.nodes.is_empty() => flags.node.clone_from(&verify.nodes),
-        Action::Bridge(BridgeAction::Start(_)) => flags.user = None,
+        Action::Bridge(BridgeAction::Start(_) | BridgeAction::Push { .. }) => flags.user = None,
         // There, `--user` with `--password-file` names the user of the other server.
         Action::Config(ConfigAction::Import(import)) if import.password_file.is_some() => flags.user = None,
         Action::Migrate(_) => flags.user = None,

@@ -21,15 +21,6 @@ pub struct Connector {
 }
 
 impl Connector {
-    /// For servers whose HTTP API is at the root. An address without a path stands for `/nacos`.
-    #[must_use]
-    pub fn without_context_path(mut self) -> Self {
-        for server in &mut self.servers {
-            server.path = "".into();
-        }
-        self
-    }
-
     /// Connects to the server at this position of the list, for one namespace.
     ///
     /// # Errors

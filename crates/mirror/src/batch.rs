@@ -25,7 +25,7 @@ pub(crate) struct Refusal {
 #[derive(Debug, Default)]
 pub(crate) struct Batch {
     /// What Nacos has acknowledged.
-    held: Rows,
+    pub(crate) held: Rows,
     /// What waits for its response.
     pub(crate) sent: Option<Rows>,
     /// True after a failure that may have taken effect.

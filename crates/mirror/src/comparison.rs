@@ -4,48 +4,16 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use rollcall_core::registry::{BridgedRows, MirrorWrite};
-use rollcall_core::{Instance, Millis, RowKey, ServiceKey, Stamp};
+use rollcall_core::{Instance, Millis, RowKey, Stamp};
 
-use crate::message::{ID_PREFIX, NacosList, Rows};
+use crate::message::Rows;
 use crate::report::Refused;
 
 /// Age of a native registration at which it supersedes the mirrored row. All members have it by then.
 const REPLICATION: Millis = Millis::secs(1);
-/// Time for which a superseded address is not mirrored. Nacos keeps the rows of a dead node for three minutes, so an
-/// address that it lists for longer has a live publisher there.
+/// Time for which a superseded address is not mirrored while its native row is here, or Nacos calls it unhealthy. Nacos keeps the
+/// rows of a dead node for three minutes.
 const GHOST_LIFE: Millis = Millis::secs(240);
-
-/// A list of Nacos, by where its instances come from.
-#[derive(Debug, Default)]
-pub(crate) struct SortedList {
-    /// The instances of clients of Nacos.
-    pub(crate) foreign: Rows,
-    pub(crate) exported: BTreeSet<RowKey>,
-    pub(crate) is_protected: bool,
-}
-
-impl SortedList {
-    pub(crate) fn new(service: &ServiceKey, list: NacosList) -> Self {
-        let mut sorted = SortedList {
-            is_protected: list.is_protected,
-            ..SortedList::default()
-        };
-        for mut instance in list.instances {
-            let (key, id) = (instance.row_key(), instance.instance_id.take());
-            if id.as_ref().is_some_and(|id| id.starts_with(ID_PREFIX)) {
-                sorted.exported.insert(key);
-                continue;
-            }
-            instance.instance_id = id.filter(|id| !id.is_empty() && !instance.has_usual_id(id, service));
-            let is_worse =
-                |known: &Arc<Instance>| (known.healthy, known.weight) < (instance.healthy, instance.weight);
-            if sorted.foreign.get(&key).is_none_or(is_worse) {
-                sorted.foreign.insert(key, Arc::new(instance));
-            }
-        }
-        sorted
-    }
-}
 
 /// The result of a comparison.
 #[derive(Debug, Default)]
@@ -53,8 +21,10 @@ pub(crate) struct Difference {
     /// Removals come last, so that no member shows an empty list in between.
     pub(crate) writes: Vec<MirrorWrite>,
     pub(crate) refused: Vec<Refused>,
-    /// True when a row stays that the list lacks.
-    pub(crate) keeps_unlisted: bool,
+    /// The rows that stay although the list lacks them.
+    pub(crate) unlisted: Vec<RowKey>,
+    /// The superseded rows that callers at Nacos get, and those here do not.
+    pub(crate) hidden: Vec<RowKey>,
     /// Time after which the same comparison has another result.
     pub(crate) valid_for: Option<Millis>,
 }
@@ -70,23 +40,24 @@ impl Difference {
     }
 }
 
-/// `hybrid` is the time of the hybrid clock. `is_gone` tells whether the list can be trusted to lack a row.
+/// `listed` are the instances of Nacos. `hybrid` is the time of the hybrid clock. `is_gone` tells whether the list can be trusted to lack a row.
 pub(crate) fn compare(
     here: &BridgedRows,
-    list: &SortedList,
+    listed: &Rows,
+    is_protected: bool,
     hybrid: Millis,
-    is_gone: impl Fn(&RowKey) -> bool,
+    mut is_gone: impl FnMut(&RowKey) -> bool,
     refusal: impl Fn(&Instance, bool) -> Option<String>,
 ) -> Difference {
     let mut found = Difference::default();
     let (mut removals, mut superseded) = (Vec::new(), BTreeSet::new());
     for (key, row) in &here.mirrored {
-        if !list.foreign.contains_key(key) {
+        if !listed.contains_key(key) {
             if is_gone(key) {
                 removals.push(MirrorWrite::Remove(key.clone()));
                 continue;
             }
-            found.keeps_unlisted = true;
+            found.unlisted.push(key.clone());
         }
         // A native row that is older than the mirrored one supersedes nothing: its provider has moved back to Nacos.
         let moved = here
@@ -95,8 +66,14 @@ pub(crate) fn compare(
             .and_then(|native| native.registered)
             .filter(|stamp| *stamp > row.stamp);
         if row.instance.is_none() {
-            if !found.has_aged(row.stamp, GHOST_LIFE, hybrid) {
+            // An address that is healthy at Nacos for longer than its heartbeats may fail has a live publisher there.
+            let returned = listed
+                .get(key)
+                .filter(|it| it.healthy && !here.native.contains_key(key));
+            let life = returned.map_or(GHOST_LIFE, |it| it.beat_times().timeout.min(GHOST_LIFE));
+            if !found.has_aged(row.stamp, life, hybrid) {
                 superseded.insert(key);
+                found.hidden.extend(returned.map(|_| key.clone()));
             }
         } else if let Some(moved) = moved {
             superseded.insert(key);
@@ -105,9 +82,9 @@ pub(crate) fn compare(
             }
         }
     }
-    for (key, listed) in list.foreign.iter().filter(|(key, _)| !superseded.contains(key)) {
+    for (key, listed) in listed.iter().filter(|(key, _)| !superseded.contains(key)) {
         let known = here.mirrored.get(key).and_then(|row| row.instance.as_ref());
-        let wanted = match known.filter(|_| list.is_protected) {
+        let wanted = match known.filter(|_| is_protected) {
             Some(known) => Arc::new(Instance {
                 healthy: known.healthy,
                 ..(**listed).clone()

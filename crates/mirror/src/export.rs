@@ -4,13 +4,14 @@
 use std::collections::BTreeMap;
 
 use rollcall_core::registry::BridgedRows;
-use rollcall_core::{Millis, ServiceKey};
+use rollcall_core::{Instance, Millis, RowKey, ServiceKey};
 
 use crate::batch::{Batch, registration};
 use crate::links::{Links, Purpose};
-use crate::member::Role;
+use crate::member::{Member, Role};
 use crate::message::{LinkId, Rows};
 use crate::report::Refused;
+use crate::values::are_same;
 
 /// Time for which a copy and its replacement both stay, so that all Nacos nodes have the replacement.
 const OVERLAP: Millis = Millis::secs(5);
@@ -33,13 +34,19 @@ pub(crate) struct Export {
     pub(crate) is_handing_over: bool,
 }
 
-/// What readers here get of native ephemeral instances. An old override at Nacos would enable a disabled one.
-pub(crate) fn exportable(here: &BridgedRows) -> Rows {
-    let listed = here
-        .native
-        .iter()
-        .filter_map(|(key, row)| Some((key.clone(), row.listed.clone()?)));
-    listed.filter(|(_, instance)| !instance.is_persistent).collect()
+/// What readers here get of native ephemeral instances. An old override at Nacos would enable a disabled one. So only those that
+/// were disabled at Nacos stay there, where they can be enabled again.
+pub(crate) fn exportable(service: &ServiceKey, here: &BridgedRows, member: &dyn Member) -> Rows {
+    let exported = here.native.iter().filter_map(|(key, row)| {
+        let disabled = || {
+            let view = here.adjusted.get(key)?;
+            view.listed()
+                .filter(|_| member.is_disabled_by_nacos(service, key))
+                .cloned()
+        };
+        Some((key.clone(), row.listed.clone().or_else(disabled)?))
+    });
+    exported.filter(|(_, instance)| !instance.is_persistent).collect()
 }
 
 /// The nodes for a copy, the best first. That of the other copy comes last.
@@ -52,6 +59,12 @@ fn nodes(service: &ServiceKey, slot: usize, n_nodes: usize) -> impl Iterator<Ite
 }
 
 impl Export {
+    /// Whether Nacos has acknowledged a row with the values of this instance.
+    pub(crate) fn has_delivered(&self, row: &RowKey, instance: &Instance) -> bool {
+        let mut held = self.copies.values().filter_map(|copy| copy.batch.held.get(row));
+        held.any(|held| are_same(held, instance))
+    }
+
     /// The rows that Nacos refuses.
     pub(crate) fn refused(&self) -> impl Iterator<Item = Refused> {
         let most = self

@@ -3,14 +3,18 @@
 use std::collections::BTreeSet;
 
 use rollcall_core::events::Cause;
-use rollcall_core::registry::BridgedRows;
-use rollcall_core::{Millis, RowKey, ServiceKey, Turn};
+use rollcall_core::registry::{BridgedRows, MirrorWrite};
+use rollcall_core::{Instance, Millis, RowKey, ServiceKey, Turn};
 
-use crate::comparison::{SortedList, compare};
+use crate::comparison::compare;
+use crate::export::Export;
+use crate::inspection::Inspection;
 use crate::links::{Links, Purpose};
+use crate::list::SortedList;
 use crate::member::{Member, Role};
-use crate::message::{Failure, LinkId, NacosList, Request};
+use crate::message::{Action, AdminRequest, Failure, LinkId, NacosList, Request, Rows};
 use crate::report::Refused;
+use crate::tracking::{Absence, Reconciliation, Tracking, served};
 
 /// Age of a connection from which its lists count as complete. A Nacos node that has just started lacks rows.
 const WARM_UP: Millis = Millis::secs(30);
@@ -18,6 +22,8 @@ const WARM_UP: Millis = Millis::secs(30);
 const READ_AGAIN: Millis = Millis::secs(300);
 /// Time after which something refused is tried again.
 const RETRY: Millis = Millis::secs(30);
+/// Time after which a disabled instance that has just been mirrored is compared again.
+const SECOND_LOOK: Millis = Millis(10);
 
 #[derive(Debug, Default)]
 pub(crate) struct Import {
@@ -35,8 +41,20 @@ pub(crate) struct Import {
     /// Rows of earlier lists since the last comparison. If one is missing now, it has left, also during the warm-up.
     listed_before: BTreeSet<RowKey>,
     pub(crate) refused: Vec<Refused>,
-    /// True when the mirrored rows are as the list wants them.
-    pub(crate) is_equal: bool,
+    pub(crate) inspection: Inspection,
+    pub(crate) tracking: Tracking,
+    /// The rows of which callers get something else on each side, each with the reason.
+    pub(crate) unequal: Vec<(RowKey, &'static str)>,
+    /// The rows whose values wait for an operator.
+    pub(crate) disputed: Vec<RowKey>,
+}
+
+/// The rows of a service at this member.
+pub(crate) struct Local<'a> {
+    pub(crate) service: &'a ServiceKey,
+    pub(crate) rows: &'a BridgedRows,
+    pub(crate) exportable: &'a Rows,
+    pub(crate) export: &'a Export,
 }
 
 impl Import {
@@ -54,16 +72,33 @@ impl Import {
 
     /// Drops the list, which may be outdated.
     pub(crate) fn forget_list(&mut self) {
-        (self.list, self.read_at, self.is_overtaken, self.is_equal) = (None, Millis(0), false, false);
-        self.listed_before.clear();
-        self.refused.clear();
+        *self = Import {
+            link: self.link,
+            is_owner: self.is_owner,
+            is_subscribed: self.is_subscribed,
+            is_asking: self.is_asking,
+            ..Import::default()
+        };
     }
 
     pub(crate) fn listed(&mut self, service: &ServiceKey, list: NacosList, now: Millis) {
         if !self.is_subscribed {
             return;
         }
-        if let Some((former, _)) = self.list.replace((SortedList::new(service, list), now)) {
+        let mut list = SortedList::new(service, list);
+        if let Some(disabled) = &mut self.inspection.disabled {
+            list.set_disabled(service, disabled);
+        }
+        self.inspection.outdate();
+        // Nacos also pushes when only a disabled instance has changed.
+        if !self
+            .list
+            .as_ref()
+            .is_some_and(|(former, _)| list.has_grown_from(former))
+        {
+            self.inspection.renew();
+        }
+        if let Some((former, _)) = self.list.replace((list, now)) {
             self.listed_before.extend(former.foreign.into_keys());
         }
         // The hash spreads the reads of all services over a minute.
@@ -90,6 +125,31 @@ impl Import {
                 self.read_at = now + RETRY;
             }
             Ok(_) | Err(Failure::Unavailable(_)) => {}
+        }
+    }
+
+    /// Takes the result of a request to the admin API.
+    pub(crate) fn admin_responded(
+        &mut self,
+        service: &ServiceKey,
+        request: AdminRequest,
+        result: Result<Vec<Instance>, Failure>,
+        now: Millis,
+    ) {
+        match request {
+            AdminRequest::Inspect(asked) => self.inspection.responded(asked, result, now),
+            AdminRequest::Override(instance, _) => {
+                if let Some(agreement) = self.tracking.agreements.get_mut(&instance.row_key()) {
+                    let failure = result.err();
+                    agreement.responded(
+                        failure.map(|(Failure::Refused(it) | Failure::Unavailable(it))| it),
+                        now,
+                    );
+                }
+            }
+        }
+        if let (Some((list, _)), Some(disabled)) = (&mut self.list, &mut self.inspection.disabled) {
+            list.set_disabled(service, disabled);
         }
     }
 
@@ -124,47 +184,171 @@ impl Import {
         }
     }
 
-    /// Makes the mirrored rows follow the list, and reads that when it is due. Returns when to come back.
+    /// Makes both sides follow each other, and reads the list when that is due. Returns when to come back.
     pub(crate) fn follow(
         &mut self,
-        service: &ServiceKey,
-        here: &BridgedRows,
+        local: &Local<'_>,
         member: &dyn Member,
         links: &mut Links,
         turn: &mut Turn<'_>,
     ) -> Option<Millis> {
-        let (link, now) = (self.link.filter(|_| self.is_owner)?, turn.now.mono);
+        let (service, now) = (local.service, turn.now.mono);
+        let link = self.link.filter(|_| self.is_owner)?;
         let warm_at = links.get(link)?.opened.unwrap_or(now) + WARM_UP;
+        let due = self.compare(local, warm_at, member, &mut links.actions, turn);
+        if self.inspection.ask(now) {
+            links
+                .actions
+                .push(Action::Ask(service.clone(), AdminRequest::Inspect(now)));
+        }
+        if now >= self.read_at && !self.is_asking && links.send(link, service, now, || Request::Subscribe) {
+            (self.is_subscribed, self.is_asking, self.is_overtaken) = (true, true, false);
+        }
+        let times = [Some(self.read_at), due, self.inspection.due()];
+        times.into_iter().flatten().filter(|at| *at > now).min()
+    }
+
+    fn compare(
+        &mut self,
+        local: &Local<'_>,
+        warm_at: Millis,
+        member: &dyn Member,
+        actions: &mut Vec<Action>,
+        turn: &mut Turn<'_>,
+    ) -> Option<Millis> {
+        let (service, here, now) = (local.service, local.rows, turn.now.mono);
         let nothing = SortedList::default();
         let (list, is_complete) = self
             .list
             .as_ref()
             .map_or((&nothing, false), |(list, at)| (list, *at >= warm_at));
-        let listed_before = std::mem::take(&mut self.listed_before);
-        let found = compare(
+        let mut look = Reconciliation {
+            service,
             here,
             list,
+            now,
+            actions,
+            unequal: Vec::new(),
+            due: None,
+        };
+        let is_inspected = self.inspection.disabled.is_some();
+        self.tracking
+            .reconcile_exported(&mut look, local.exportable, local.export, is_inspected);
+        let wanted = self.tracking.reconcile_mirrored(&mut look);
+        let mut removals = Removals {
+            here,
+            now,
+            is_complete,
+            listed_before: std::mem::take(&mut self.listed_before),
+            inspection: &mut self.inspection,
+            tracking: &mut self.tracking,
+        };
+        let found = compare(
+            here,
+            &wanted,
+            list.is_protected,
             member.registry().clock().wall(turn.now),
-            |row| is_complete || listed_before.contains(row),
+            |row| removals.is_gone(row),
             |instance, is_new| member.refusal(service, instance, is_new),
         );
+        // An override that has outlived its row shows only once the row is written.
+        let is_disabled = |write: &MirrorWrite| matches!(write, MirrorWrite::Put(it) if !it.enabled);
+        let second_look = found.writes.iter().any(is_disabled).then_some(now + SECOND_LOOK);
         member
             .registry()
             .write_mirrored(service, found.writes, Cause::Mirrored, turn);
-        if self.list.is_some() {
-            self.is_equal = !found.keeps_unlisted;
-            self.refused = found.refused;
-            if found.keeps_unlisted {
-                self.read_at = self.read_at.min(warm_at);
-            }
-            if !self.refused.is_empty() {
-                self.read_at = self.read_at.min(now + RETRY);
-            }
+        let due = look
+            .due
+            .into_iter()
+            .chain(second_look)
+            .chain(found.valid_for.map(|time| now + time))
+            .min();
+        if self.list.is_none() {
+            return due;
         }
-        if now >= self.read_at && !self.is_asking && links.send(link, service, now, || Request::Subscribe) {
-            (self.is_subscribed, self.is_asking, self.is_overtaken) = (true, true, false);
+        self.unequal = look.unequal;
+        self.refused = found.refused;
+        if !found.unlisted.is_empty() && !is_complete {
+            self.read_at = self.read_at.min(warm_at);
         }
-        let times = [Some(self.read_at), found.valid_for.map(|time| now + time)];
-        times.into_iter().flatten().filter(|at| *at > now).min()
+        if !self.refused.is_empty() {
+            self.read_at = self.read_at.min(now + RETRY);
+        }
+        let hidden = "it has moved to Rollcall and left again. It is mirrored if it stays healthy at Nacos for its heartbeat timeout";
+        self.unequal
+            .extend(found.hidden.into_iter().map(|row| (row, hidden)));
+        self.unequal.extend(
+            found
+                .unlisted
+                .into_iter()
+                .map(|row| (row, "Nacos does not list it")),
+        );
+        self.note_obstacles(now);
+        due
+    }
+
+    /// Sets apart the differences that do not pass by themselves.
+    fn note_obstacles(&mut self, now: Millis) {
+        self.disputed.clear();
+        self.unequal.retain(|(row, _)| {
+            let agreement = self.tracking.agreements.get(row);
+            if self.tracking.absences.get(row) == Some(&Absence::Held) {
+                return false;
+            }
+            if let Some((reason, _)) = agreement.and_then(|agreement| agreement.failure.as_ref()) {
+                let reason = format!("what an operator has set here does not reach Nacos: {reason}");
+                self.refused.push(Refused::new(row, true, &reason));
+                return false;
+            }
+            let is_disputed = agreement.is_some_and(|agreement| agreement.is_disputed(now));
+            self.disputed.extend(is_disputed.then(|| row.clone()));
+            !is_disputed
+        });
+    }
+
+    /// The number of instances that wait for an operator.
+    pub(crate) fn n_held(&self) -> usize {
+        self.disputed.len() + self.tracking.absent(Absence::Held).count()
+    }
+}
+
+/// Decides about the mirrored rows that a list lacks.
+struct Removals<'a> {
+    here: &'a BridgedRows,
+    now: Millis,
+    is_complete: bool,
+    listed_before: BTreeSet<RowKey>,
+    inspection: &'a mut Inspection,
+    tracking: &'a mut Tracking,
+}
+
+impl Removals<'_> {
+    fn is_gone(&mut self, key: &RowKey) -> bool {
+        if let Some(absence) = self.tracking.absences.get(key) {
+            return *absence == Absence::Accepted;
+        }
+        let agreement = self.tracking.agreements.get(key).filter(|it| !it.is_exported);
+        let was_listed = agreement.is_some() || self.listed_before.contains(key);
+        if !was_listed && !self.is_complete {
+            return false;
+        }
+        let Some(instance) = self.here.mirrored.get(key).and_then(|row| row.instance.as_ref()) else {
+            return true;
+        };
+        if !instance.is_persistent {
+            // Callers must lose it at once. It comes back if it is only disabled.
+            let is_served = self.here.native.contains_key(key) || served(self.here, key, instance).enabled;
+            let is_passing = agreement.is_some_and(|it| it.is_passing(self.now));
+            return (is_served && !is_passing) || self.inspection.confirms_absence(key);
+        }
+        if self.inspection.confirms_absence(key) {
+            let absence = if was_listed {
+                Absence::Uncounted
+            } else {
+                Absence::Held
+            };
+            self.tracking.absences.insert(key.clone(), absence);
+        }
+        false
     }
 }

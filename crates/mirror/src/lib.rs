@@ -3,23 +3,30 @@
 //! | file | decides |
 //! | --- | --- |
 //! | `links` | which connections are open, and when each may send |
-//! | `comparison` | how a list of Nacos changes the mirrored rows |
-//! | `import` | when a service is subscribed and read |
+//! | `list`, `comparison` | how a list of Nacos changes the mirrored rows |
+//! | `import`, `inspection` | when a service is subscribed and read, and which rows are gone |
+//! | `values`, `agreement`, `tracking` | which side's weight, metadata and `enabled` hold |
 //! | `batch` | which rows the next registration has, and which ones Nacos refuses |
 //! | `export` | at which Nacos nodes a service is registered, and when it is withdrawn |
 //! | `machine` | which services need a look |
 
+mod agreement;
 mod batch;
 mod comparison;
 mod export;
 mod import;
+mod inspection;
 mod links;
+mod list;
 mod machine;
 mod member;
 mod message;
 mod report;
+mod tracking;
+mod values;
 
 pub use machine::{Machine, TICK};
 pub use member::{Member, Role};
-pub use message::{Action, Failure, ID_PREFIX, LinkEvent, LinkId, NacosList, Request};
+pub use message::{Action, AdminRequest, Failure, ID_PREFIX, LinkEvent, LinkId, NacosList, Request, Side};
 pub use report::{Refused, ServiceReport, Totals};
+pub use values::Field;

@@ -2,15 +2,16 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use rollcall_core::{Millis, Registry, ServiceKey, Turn};
+use rollcall_core::{Instance, Millis, Registry, RowKey, ServiceKey, Turn};
 use smol_str::SmolStr;
 
 use crate::export::{Export, ExportedCopy, exportable};
-use crate::import::Import;
+use crate::import::{Import, Local};
 use crate::links::Links;
 use crate::member::Member;
-use crate::message::{Action, Failure, LinkEvent, LinkId};
-use crate::report::{Refused, ServiceReport, Totals};
+use crate::message::{Action, AdminRequest, Failure, LinkEvent, LinkId, Side};
+use crate::report::{Refused, ServiceReport, Totals, address};
+use crate::tracking::Absence;
 
 /// Time between two calls of [`Machine::tick`]. The changes within it go to Nacos as one batch.
 pub const TICK: Millis = Millis(100);
@@ -22,7 +23,7 @@ const AWAITED: Millis = Millis::secs(90);
 const MAX_AWAITED: usize = 10_000;
 /// Services in one call of [`Machine::work`].
 const SLICE: usize = 64;
-/// Refused instances in the report of a service.
+/// Refused instances in the report of a service, and as many that differ.
 const MAX_REFUSED: usize = 20;
 
 #[derive(Debug, Default)]
@@ -171,6 +172,55 @@ impl Machine {
         }
     }
 
+    /// Takes the result of an [`Action::Ask`]. Only that of an inspection has instances.
+    pub fn responded(
+        &mut self,
+        key: ServiceKey,
+        request: AdminRequest,
+        result: Result<Vec<Instance>, Failure>,
+        now: Millis,
+    ) {
+        if let Some(service) = self.services.get_mut(&key) {
+            service.import.admin_responded(&key, request, result, now);
+            self.marked.extend([key]);
+        }
+    }
+
+    /// The persistent instances that Nacos has been seen to remove. They stay until [`Machine::decide_removals`].
+    pub fn uncounted_removals(&self) -> Vec<(ServiceKey, RowKey)> {
+        let all = self.services.iter().flat_map(|(key, service)| {
+            let rows = service.import.tracking.absent(Absence::Uncounted);
+            rows.map(|row| (key.clone(), row.clone()))
+        });
+        all.collect()
+    }
+
+    /// Lets these instances go, or holds them for an operator.
+    pub fn decide_removals(&mut self, removals: Vec<(ServiceKey, RowKey)>, are_allowed: bool) {
+        for (key, row) in removals {
+            let service = self.services.get_mut(&key);
+            if let Some(absence) = service.and_then(|it| it.import.tracking.absences.get_mut(&row)) {
+                *absence = if are_allowed {
+                    Absence::Accepted
+                } else {
+                    Absence::Held
+                };
+                self.marked.extend([key]);
+            }
+        }
+    }
+
+    /// Takes the decision of an operator on all that waits for one. Returns the number of these instances.
+    pub fn settle(&mut self, winner: Side) -> usize {
+        let mut n_held = 0;
+        for (key, service) in self.services.iter_mut().filter(|(_, it)| it.import.n_held() > 0) {
+            n_held += service.import.n_held();
+            service.import.tracking.settle(winner);
+            self.marked.extend([key.clone()]);
+        }
+        n_held
+    }
+
     /// Finds the services that have changed here, and those whose time has come. So no write pays for the bridge.
     pub fn tick(&mut self, registry: &Registry, now: Millis) {
         self.heed_stall(now);
@@ -258,11 +308,18 @@ impl Machine {
         service
             .import
             .take_role(&key, role.filter(|_| is_used), links, now);
+        let exportable = exportable(&key, &here, member);
+        let local = Local {
+            service: &key,
+            rows: &here,
+            exportable: &exportable,
+            export: &service.export,
+        };
         let times = [
-            service.import.follow(&key, &here, member, links, turn),
+            service.import.follow(&local, member, links, turn),
             service
                 .export
-                .follow(&key, &exportable(&here), role, self.peers_exported, links, now),
+                .follow(&key, &exportable, role, self.peers_exported, links, now),
             awaited,
         ];
         if let Some(former) = std::mem::replace(&mut service.due, times.into_iter().flatten().min()) {
@@ -291,6 +348,8 @@ impl Machine {
             }
             if import.is_owner {
                 totals.n_refused += import.refused.len() + export.refused().count();
+                totals.n_held += import.n_held();
+                totals.error = totals.error.or_else(|| import.inspection.failure.clone());
             }
             totals.has_exported &= !export.is_missing;
             totals.has_imported &= !import.is_pending();
@@ -345,10 +404,17 @@ impl Machine {
             report.exported = list.exported.len();
             report.is_protected = list.is_protected;
             report.list_age_ms = Some(now.since(*at).0);
-            report.is_equal = import.is_equal
+            report.held = import.tracking.absent(Absence::Held).map(address).collect();
+            report.disputed = import.disputed.iter().map(address).collect();
+            let differences = import.unequal.iter().take(MAX_REFUSED);
+            report.differences = differences
+                .map(|(row, reason)| format!("{}: {reason}", address(row)))
+                .collect();
+            report.is_equal = import.unequal.is_empty()
+                && import.n_held() == 0
+                && import.inspection.disabled.is_some()
                 && report.refused.is_empty()
-                && export.pending.is_none()
-                && list.exported.iter().eq(exportable(&here).keys());
+                && export.pending.is_none();
         }
         report.refused.truncate(MAX_REFUSED);
         (!report.is_equal || report.native + report.mirrored > 0).then_some(report)

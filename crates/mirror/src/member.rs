@@ -1,6 +1,6 @@
 //! What the machine knows of the member that runs it.
 
-use rollcall_core::{Instance, Registry, ServiceKey};
+use rollcall_core::{Instance, Registry, RowKey, ServiceKey};
 
 /// The member that runs a machine.
 pub trait Member {
@@ -15,6 +15,9 @@ pub trait Member {
 
     /// Why it does not take an instance of Nacos. `is_new` is false for a change of a mirrored row.
     fn refusal(&self, service: &ServiceKey, instance: &Instance, is_new: bool) -> Option<String>;
+
+    /// Whether a row is disabled by an [`Action::Follow`](crate::Action::Follow) of any member.
+    fn is_disabled_by_nacos(&self, service: &ServiceKey, row: &RowKey) -> bool;
 }
 
 /// What a member does for a service.

@@ -6,6 +6,8 @@ use std::sync::Arc;
 use rollcall_core::{Instance, Millis, RowKey, ServiceKey};
 use smol_str::SmolStr;
 
+use crate::values::Field;
+
 /// The id of each exported instance begins with this. Such an instance is never imported.
 pub const ID_PREFIX: &str = "rollcall:";
 
@@ -34,6 +36,28 @@ pub enum Action {
     Close(LinkId),
     /// Send a request. A link has at most one open request for each service.
     Send(LinkId, ServiceKey, Request),
+    /// Send a request to the admin API of any node, and give [`Machine::responded`](crate::Machine::responded) its result.
+    Ask(ServiceKey, AdminRequest),
+    /// Set or end the override of an instance here, so that callers get these of its fields.
+    Follow(ServiceKey, Arc<Instance>, Vec<Field>),
+}
+
+/// A request to the admin API about one service.
+#[derive(Clone, Debug)]
+pub enum AdminRequest {
+    /// Reads all instances, also disabled ones. Has the time of the request.
+    Inspect(Millis),
+    /// Overrides the weight and `enabled` of an instance, and with true its metadata.
+    Override(Arc<Instance>, bool),
+}
+
+/// A side of the bridge.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, serde::Serialize, serde::Deserialize)]
+pub enum Side {
+    /// Nacos.
+    Nacos,
+    /// This cluster.
+    Rollcall,
 }
 
 /// A request about one service.

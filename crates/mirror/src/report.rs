@@ -24,7 +24,16 @@ pub struct ServiceReport {
     pub refused: Vec<Refused>,
     /// True while Nacos hides the health of the instances.
     pub is_protected: bool,
-    /// True when each side lists just the instances of both.
+    /// The addresses of persistent instances that Nacos lacks, and that stay until an operator decides.
+    #[serde(default)]
+    pub held: Vec<String>,
+    /// The addresses of instances with other values on each side, of which nobody knows the newer ones.
+    #[serde(default)]
+    pub disputed: Vec<String>,
+    /// Differences that should pass, each as an address with the reason; at most 20.
+    #[serde(default)]
+    pub differences: Vec<String>,
+    /// True when callers on both sides get the same instances, with the same weights and metadata.
     pub is_equal: bool,
     /// Age of the last list of Nacos; `None` when the present connection has brought none.
     pub list_age_ms: Option<u64>,
@@ -41,14 +50,18 @@ pub struct Refused {
     pub reason: String,
 }
 
+/// `ip:port`.
+pub(crate) fn address(row: &RowKey) -> String {
+    match row.ip.contains(':') && !row.ip.starts_with('[') {
+        true => format!("[{}]:{}", row.ip, row.port),
+        false => format!("{}:{}", row.ip, row.port),
+    }
+}
+
 impl Refused {
     pub(crate) fn new(row: &RowKey, by_nacos: bool, reason: &str) -> Self {
-        let address = match row.ip.contains(':') && !row.ip.starts_with('[') {
-            true => format!("[{}]:{}", row.ip, row.port),
-            false => format!("{}:{}", row.ip, row.port),
-        };
         Refused {
-            address,
+            address: address(row),
             by_nacos,
             reason: reason.into(),
         }
@@ -66,6 +79,8 @@ pub struct Totals {
     pub n_exported: usize,
     /// Refused instances of the same services.
     pub n_refused: usize,
+    /// Instances of the same services that wait for an operator.
+    pub n_held: usize,
     /// Services that wait for a look, a list or the response to a batch.
     pub n_pending: usize,
     /// True when Nacos has a copy of each service that this member must export.

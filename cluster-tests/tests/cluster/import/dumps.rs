@@ -200,11 +200,8 @@ async fn a_dump_grants_nothing_that_may_have_been_void_at_nacos() -> Result<()> 
         "INSERT INTO users VALUES ('ann', '{HASH}', TRUE); INSERT INTO roles VALUES ('ann', 'shop');
         INSERT INTO permissions VALUES ('shop', 'public:*:*', 'rw'), ('shop', ':*:*', 'r');"
     );
-    let printed = import_file(node, dump.as_bytes(), &[]).await?.ok()?;
-    ensure!(
-        printed.contains("warning: permission public:*:* rw of role shop does not come"),
-        "{printed}"
-    );
+    let printed = import_file(node, dump.as_bytes(), &[]).await?;
+    failed(&printed, &["permission public:*:* rw of role shop does not come"])?;
     for (verb, is_allowed) in [("read", true), ("write", false)] {
         let users = rollcall(node, &["who-can", verb, "public:G:config/a"])
             .await?
@@ -212,6 +209,45 @@ async fn a_dump_grants_nothing_that_may_have_been_void_at_nacos() -> Result<()> 
         ensure!(users.contains("ann") == is_allowed, "{verb}: {users}");
     }
     Ok(())
+}
+
+#[tokio::test]
+async fn a_dump_of_nacos_3_brings_its_permissions_and_names_what_stays_behind() -> Result<()> {
+    let cluster = start(&[]).await;
+    let node = cluster.node(0);
+    let server = r#"{"name":"weather","remoteServerConfig":{"serviceRef":{"groupName":"mcp-endpoints"}}}"#;
+    let dump = format!(
+        "INSERT INTO users VALUES ('ann', '{HASH}', TRUE); INSERT INTO roles VALUES ('ann', 'shop'), ('deleted', 'shop');
+        INSERT INTO permissions VALUES ('shop', 'public:*:*', 'rw');
+        INSERT INTO config_info (data_id, group_id, content) VALUES ('1-1.0-mcp-server.json', 'mcp-server', '{server}');
+        INSERT INTO `ai_resource` (id,name,type) VALUES (1,'greeting','prompt');"
+    );
+    let printed = import_file(node, dump.as_bytes(), &[]).await?.ok()?;
+    for warning in [
+        "MCP server weather",
+        "1 prompts or skills",
+        "there is no user deleted",
+    ] {
+        ensure!(printed.contains(warning), "{printed}");
+    }
+    let users = rollcall(node, &["who-can", "write", "public:G:config/a"])
+        .await?
+        .ok()?;
+    ensure!(users.contains("ann"), "{users}");
+    let copy = [
+        "config",
+        "clone",
+        "1-1.0-mcp-server.json",
+        "-g",
+        "mcp-server",
+        "--to-name",
+        "2-1.0-mcp-server.json",
+    ];
+    let printed = rollcall(node, &copy).await?;
+    ensure!(printed.error.contains("endpoints of its original"), "{printed:?}");
+
+    let pattern = b"INSERT INTO permissions VALUES ('shop', '(dev|test):*:*', 'r');";
+    failed(&import_file(node, pattern, &[]).await?, &["regular expression"])
 }
 
 #[tokio::test]

@@ -37,7 +37,10 @@ impl Sides {
             let password = std::fs::read_to_string(file)?;
             let login = Http::new(address).log_in(&user, password.trim()).await?.json()?;
             token = login["accessToken"].as_str().context("no token")?.into();
-            bridge = merged(bridge, json!({"user": user, "password": password.trim()}));
+            bridge = merged(
+                bridge,
+                json!({"user": user, "password": password.trim(), "allowOpenAccess": true}),
+            );
         }
         let cluster = Cluster::builder(3).flag("--metadata-limit", "4096").start().await;
         cluster.all_vote().await;

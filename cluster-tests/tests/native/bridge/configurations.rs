@@ -80,7 +80,7 @@ async fn writes_pass_through_and_a_failing_nacos_never_reads_as_empty() -> Resul
     let body =
         json!({"content": "a: 1", "baseVersion": "0", "type": "yaml", "description": "d", "tags": ["t"]});
     let first = api.put("configuration?name=a", body).await?;
-    let stored = nacos.data().configurations["a"].clone();
+    let stored = nacos.data().stored.configurations["a"].clone();
     assert_eq!(
         ["content", "type", "desc", "configTags"].map(|field| &stored[field]),
         ["a: 1", "yaml", "d", "t"]
@@ -157,7 +157,7 @@ async fn writes_pass_through_and_a_failing_nacos_never_reads_as_empty() -> Resul
 }
 
 #[tokio::test]
-async fn a_mass_removal_waits_and_what_was_only_here_stays() -> Result<()> {
+async fn removals_add_up_until_they_are_held_and_what_was_only_here_stays() -> Result<()> {
     let (nacos, cluster) = both_sides(1).await?;
     let (node, names) = (cluster.node(0), Vec::from_iter((0..21).map(|n| format!("c{n}"))));
     for name in ["own", "c0"] {
@@ -170,14 +170,15 @@ async fn a_mass_removal_waits_and_what_was_only_here_stays() -> Result<()> {
         .publication(GROUP, "own", "swapped")
         .header("casMd5", md5("other"));
     ensure!(node.http().send(stale).await?.status != 200 && nacos.data().content("own").is_none());
-    names[..10].iter().for_each(|name| nacos.data().remove(name));
-    metric_becomes(node, "rollcall_configurations", 12.0).await;
+    names[..4].iter().for_each(|name| nacos.data().remove(name));
+    metric_becomes(node, "rollcall_configurations", 18.0).await;
 
     nacos
         .data()
         .publish_with("long", "text", &json!({"desc": "d".repeat(129)}));
-    names[10..].iter().for_each(|name| nacos.data().remove(name));
-    metric_becomes(node, "rollcall_bridge_stuck_configurations", 12.0).await;
+    // These would pass by themselves.
+    names[19..].iter().for_each(|name| nacos.data().remove(name));
+    metric_becomes(node, "rollcall_bridge_stuck_configurations", 3.0).await;
     node.restart();
     node.ready().await;
     finds(node, &["refusedConfigurations", "heldRemovals", "onlyHere"]).await;
@@ -187,7 +188,7 @@ async fn a_mass_removal_waits_and_what_was_only_here_stays() -> Result<()> {
     );
     assert_eq!(
         rollcall(node, &["bridge", "prune"]).await?.ok()?,
-        "removed 11 configurations\n"
+        "removed 2 configurations\n"
     );
     assert_eq!(
         [read(node, "c20").await?.status, read(node, "own").await?.status],

@@ -1,9 +1,14 @@
 //! The bridge between real nodes and a fake Nacos.
 
+mod accidents;
 mod configurations;
+#[cfg(feature = "all")]
+mod cost;
 mod fake_nacos;
+mod operators;
 mod preflight;
 mod transitions;
+mod way_back;
 mod whole_move;
 
 use std::time::Duration;
@@ -26,15 +31,19 @@ async fn both_sides(n_nodes: usize) -> Result<(FakeNacos, Cluster)> {
     Ok((FakeNacos::start().await?, cluster))
 }
 
-/// Runs `rollcall bridge start`, with the password in a file as Notepad saves it.
 async fn try_start(node: &Node, arguments: &[&str]) -> Result<Printed> {
+    with_login(node, "start", arguments).await
+}
+
+/// Runs a command of `rollcall bridge`, with the password in a file as Notepad saves it.
+async fn with_login(node: &Node, command: &str, arguments: &[&str]) -> Result<Printed> {
     std::fs::write(node.dir().join("password"), format!("\u{feff}{PASSWORD}\r\n"))?;
     rollcall(
         node,
         &[
             &[
                 "bridge",
-                "start",
+                command,
                 "--user",
                 "nacos",
                 "--password-file",
@@ -97,6 +106,40 @@ async fn metric_becomes(node: &Node, name: &str, value: f64) {
     eventually(name, PATIENCE, || async {
         let found = node.http().metric(name).await?;
         ensure!(found == value, "{found}");
+        Ok(())
+    })
+    .await;
+}
+
+/// Sends a request about a persistent instance of `database`. `more` are further parameters, each after a `&`.
+async fn write_persistent(node: &Node, method: &str, port: u16, more: &str) -> Result<()> {
+    let path = format!("/nacos/v1/ns/instance?serviceName=database&ephemeral=false&ip=127.0.0.1&port={port}");
+    node.http().call(&format!("{method} {path}{more}")).await?.ok()
+}
+
+/// The port and the weight of each instance that callers get here.
+async fn weights_here(node: &Node, service: &str) -> Result<Vec<(u64, f64)>> {
+    let path = format!("/nacos/v1/ns/instance/list?serviceName={service}");
+    let list = node.http().get_json(&path).await?;
+    Ok(weights(list["hosts"].as_array().map_or(&[], Vec::as_slice)))
+}
+
+fn weights(rows: &[Value]) -> Vec<(u64, f64)> {
+    let enabled = rows.iter().filter(|row| row["enabled"] == true);
+    let mut all = Vec::from_iter(enabled.filter_map(|row| row["port"].as_u64().zip(row["weight"].as_f64())));
+    all.sort_by_key(|(port, _)| *port);
+    all
+}
+
+/// Waits until the callers of both sides get these ports and weights.
+async fn all_callers_get(node: &Node, nacos: &FakeNacos, service: &str, wanted: &[(u64, f64)]) {
+    eventually(&format!("{wanted:?} on both sides"), PATIENCE, || async {
+        let here = weights_here(node, service).await?;
+        let there = weights(&nacos.data().rows(service));
+        ensure!(
+            here == wanted && there == wanted,
+            "{here:?} here, {there:?} at Nacos"
+        );
         Ok(())
     })
     .await;

@@ -4,12 +4,12 @@ use std::path::PathBuf;
 
 use anyhow::{Context, Result, ensure};
 use cluster_tests::command_line::rollcall;
-use cluster_tests::{Cluster, eventually};
+use cluster_tests::{Cluster, Service, binary, eventually};
 use reqwest::Method;
 use serde_json::json;
 
-use super::fake_nacos::{FakeNacos, Fault, PASSWORD};
-use super::{GROUP, PATIENCE, becomes, both_sides, read, try_start};
+use super::fake_nacos::{Database, FakeNacos, Fault, PASSWORD, persistent_row};
+use super::{GROUP, PATIENCE, becomes, both_sides, finds, publish, read, start, try_start};
 use crate::api::{Api, with_logins};
 
 #[tokio::test]
@@ -55,6 +55,9 @@ async fn each_obstacle_has_its_error_and_changes_nothing() -> Result<()> {
     nacos.data().version = "2.1.2";
     refuses(&[&url], "2.2 or later").await?;
     nacos.data().version = "2.2.0";
+    nacos.data().has_auth = true;
+    refuses(&[&url], "--allow-open-access").await?;
+    nacos.data().has_auth = false;
     nacos.data().fault = Some(Fault::ShortLists);
     refuses(&[&url], "shorter than its total").await?;
     nacos.data().fault = Some(Fault::Balanced);
@@ -103,7 +106,7 @@ async fn only_administrators_reach_the_bridge() -> Result<()> {
     for path in ["bridge", "bridge/status"] {
         api.refused(Method::GET, path, None, 403, "forbidden").await?;
     }
-    for path in ["bridge", "bridge/prune", "bridge/finish"] {
+    for path in ["bridge", "bridge/prune", "bridge/push", "bridge/finish"] {
         api.refused(Method::POST, path, None, 403, "forbidden").await?;
     }
     Ok(())
@@ -129,5 +132,47 @@ async fn no_bridge_starts_beside_a_member_of_the_previous_release() -> Result<()
             .refused(&reason)
     })
     .await;
+    Ok(())
+}
+
+#[tokio::test]
+#[ignore = "run by scripts/test.sh upgrade"]
+async fn a_bridge_of_the_last_release_goes_on_and_gets_the_new_guards() -> Result<()> {
+    let last = std::env::var_os("CLUSTER_TESTS_LAST_PROGRAM").context("no program of that release")?;
+    let mut nacos = FakeNacos::start().await?;
+    let cluster = Cluster::builder(1).hold_back(0).launch();
+    let node = cluster.node(0);
+    node.use_program(&PathBuf::from(last));
+    node.start();
+    cluster.ready().await;
+    cluster.all_vote().await;
+    for name in ["a", "b", "c"] {
+        nacos.data().publish(name, "first");
+    }
+    nacos
+        .data()
+        .write_persistent("database", 1, Some(persistent_row(1)));
+    start(node, &nacos).await?;
+    nacos.data().has_auth = true;
+    node.use_program(binary::rollcall());
+    node.restart();
+    node.ready().await;
+
+    nacos.data().publish("a", "second");
+    becomes(node, "a", "second").await;
+    publish(node, "b", "second").await?.with_status(200)?;
+    assert_eq!(nacos.data().content("b").as_deref(), Some("second"));
+    assert_eq!(finds(node, &["openAccess"]).await["verdict"], "yes");
+    nacos.restart_with(Database::default()).await?;
+    eventually("the holds", PATIENCE, || async {
+        let status = finds(node, &["heldRemovals", "openAccess"]).await;
+        ensure!(status["findings"][0]["count"] == 4, "{status}");
+        Ok(())
+    })
+    .await;
+    cluster
+        .eventually_listed(&Service::new("database"), &["127.0.0.1:1"])
+        .await;
+    assert_eq!(read(node, "c").await?.text, "first");
     Ok(())
 }

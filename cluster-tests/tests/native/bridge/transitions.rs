@@ -5,11 +5,12 @@ use std::cell::Cell;
 use anyhow::{Result, ensure};
 use cluster_tests::command_line::rollcall;
 use cluster_tests::{Client, Cluster, Instance, Node, Service, eventually};
+use reqwest::Method;
 use serde_json::{Value, json};
 use tokio::try_join;
 
 use super::fake_nacos::{FakeNacos, Fault, PASSWORD, SLOW, persistent_row};
-use super::{GROUP, PATIENCE, both_sides, finds, publish, read, start, try_start};
+use super::{GROUP, PATIENCE, both_sides, finds, publish, read, start, try_start, write_persistent};
 use crate::api::Api;
 
 /// Does `work` while a comparison has its list of Nacos, and waits for [`SLOW`].
@@ -132,20 +133,16 @@ async fn writes_on_both_sides_during_the_finish_stay() -> Result<()> {
     Ok(())
 }
 
-async fn write_persistent(node: &Node, method: &str, port: u16) -> Result<()> {
-    let path = format!("/nacos/v1/ns/instance?serviceName=database&ephemeral=false&ip=127.0.0.1&port={port}");
-    node.http().call(&format!("{method} {path}")).await?.ok()
-}
-
 #[cfg(feature = "full")]
 #[tokio::test]
 async fn persistent_instances_are_in_backups_and_their_last_writes_outlive_the_finish() -> Result<()> {
     let (nacos, cluster) = both_sides(1).await?;
     let node = cluster.node(0);
     // As after an import. This copy gives way to its mirror.
-    write_persistent(node, "POST", 1).await?;
+    write_persistent(node, "POST", 1, "").await?;
     nacos
         .data()
+        .stored
         .persistent
         .insert("database".into(), [1, 2, 3].map(persistent_row).into());
     start(node, &nacos).await?;
@@ -161,11 +158,11 @@ async fn persistent_instances_are_in_backups_and_their_last_writes_outlive_the_f
 
     nacos.data().fault = Some(Fault::LatePushes);
     try_join!(
-        write_persistent(node, "POST", 4),
-        write_persistent(node, "DELETE", 2)
+        write_persistent(node, "POST", 4, ""),
+        write_persistent(node, "DELETE", 2, "")
     )?;
     rollcall(node, &["bridge", "finish", "--force"]).await?.ok()?;
-    write_persistent(node, "DELETE", 3).await?;
+    write_persistent(node, "DELETE", 3, "").await?;
     let rows = eventually("no mirrored instance", PATIENCE, || async {
         let rows = Api::of(node).all("instances?name=database").await?;
         ensure!(rows.iter().all(|row| row["mirrored"] != true), "{rows:?}");
@@ -183,6 +180,7 @@ async fn a_service_whose_name_nacos_refuses_is_named_and_costs_no_other_its_sett
     for name in ["a b::1", "database"] {
         nacos
             .data()
+            .stored
             .persistent
             .insert(name.into(), vec![persistent_row(1)]);
     }
@@ -208,7 +206,7 @@ async fn a_data_id_that_nacos_refuses_does_not_read_as_a_failing_nacos() -> Resu
 }
 
 #[tokio::test]
-async fn a_user_that_only_nacos_has_is_named_and_stops_nothing() -> Result<()> {
+async fn accounts_that_differ_are_named_and_stop_nothing() -> Result<()> {
     let (nacos, cluster) = (
         FakeNacos::start().await?,
         Cluster::builder(1).with_login().start().await,
@@ -223,7 +221,17 @@ async fn a_user_that_only_nacos_has_is_named_and_stops_nothing() -> Result<()> {
         json!([["late"], "yes"])
     );
     node.operator().add_user("late", &[]).await?;
-    finds(node, &[]).await;
+    node.operator().add_user("gone", &[("public:*:*", "rw")]).await?;
+    let named = finds(node, &["accountsDiffer"]).await["findings"].to_string();
+    let finished = Api::of(node)
+        .call(Method::POST, "bridge/finish", None)
+        .await?
+        .text;
+    for text in [named, finished] {
+        let has_all =
+            text.contains("user gone exists only in Rollcall") && text.contains("permission public:*:* rw");
+        ensure!(has_all && !text.contains("left-over"), "{text}");
+    }
     Ok(())
 }
 

@@ -45,6 +45,7 @@ async fn callers_on_both_sides_see_all_providers_until_nacos_can_go() -> Result<
     });
     nacos
         .data()
+        .stored
         .persistent
         .insert("database".into(), persistent.into());
     nacos.data().publish("a", "first");
@@ -109,10 +110,18 @@ async fn finish(node: &Node, nacos: &FakeNacos) -> Result<()> {
     nacos.data().gray.clear();
     nacos.data().poller = None;
     finds(node, &["disabledInstances"]).await;
+    nacos.data().stored.thresholds.insert("database".into(), 0.3);
+    nacos
+        .data()
+        .stored
+        .checks
+        .insert("database".into(), json!({"type": "NONE"}));
+    finds(node, &["disabledInstances", "settingsDiffer"]).await;
     eventually("the verdict", PATIENCE, || verdict_is(node, 0, "yes")).await;
 
     nacos
         .data()
+        .stored
         .configurations
         .get_mut("a")
         .context("no configuration")?["desc"] = "without a push".into();

@@ -6,15 +6,16 @@ import { formatNumber, useMessages } from '@/i18n/messages';
 import { ActionDialog } from '@/ui/ActionDialog';
 import { StateBadge } from '@/ui/Badge';
 import { Button } from '@/ui/Button';
-import { commonMessages } from '@/ui/messages';
 import { SafeText } from '@/ui/SafeText';
 import { Empty } from '@/ui/states';
 import { messages } from './messages';
 
+const isHeld = (kind: Schema['BridgeFindingKind']) => kind === 'heldRemovals' || kind === 'heldChanges';
+
 export function Findings({ status: { findings } }: { status: Schema['BridgeStatus'] }) {
   const t = useMessages(messages);
-  const common = useMessages(commonMessages);
   const [pruning, setPruning] = useState<number>();
+  const held = findings.reduce((sum, { kind, count }) => sum + (isHeld(kind) ? count : 0), 0);
   return (
     <>
       {findings.length === 0 && <Empty title={t.noFindings} />}
@@ -24,8 +25,8 @@ export function Findings({ status: { findings } }: { status: Schema['BridgeStatu
             <h2>{t.findings[kind][0]}</h2>
             <span className="count">{formatNumber(count)}</span>
             <span className="grow" />
-            {kind === 'heldRemovals' && (
-              <Button small onPress={() => setPruning(count)}>
+            {isHeld(kind) && (
+              <Button small onPress={() => setPruning(held)}>
                 {t.prune}
               </Button>
             )}
@@ -48,7 +49,7 @@ export function Findings({ status: { findings } }: { status: Schema['BridgeStatu
           title={t.prune}
           calls={[call('POST', 'bridge/prune')]}
           typedCount={pruning}
-          confirm={common.remove}
+          confirm={t.accept}
           done={t.pruned}
           onClose={() => setPruning(undefined)}
         >

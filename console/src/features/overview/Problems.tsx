@@ -23,6 +23,7 @@ const WARNINGS: Problem['kind'][] = ['memoryShort', 'keptList', 'pushesFailing',
 
 function linkOf({ kind, subject, unregistered }: Problem): LinkOptions {
   if (kind === 'awaitsImport') return { to: '/configurations' };
+  if (kind === 'bridgeFailing' || kind === 'bridgeIncomplete') return { to: '/bridge' };
   if (!subject) return { to: '/cluster' };
   if (kind === 'listenersBehind') return { to: '/configuration', search: { ...subject, tab: 'listeners' } };
   if (kind === 'rolloutPaused') return { to: '/configuration', search: { ...subject, tab: 'rollout' } };

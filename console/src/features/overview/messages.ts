@@ -21,6 +21,8 @@ export const overviewMessages = defineMessages({
       unconfirmedLists: () => 'lacks the data of most nodes, so its lists may have dead instances and lack new ones',
       awaitsImport: () =>
         'The import is not complete, so missing configurations get 503. See “rollcall config complete”',
+      bridgeFailing: () => 'The bridge cannot reach Nacos or log in there, so publications fail',
+      bridgeIncomplete: (count: number) => `The bridge holds back or refuses ${plural(count, 'item')}`,
       noHealthyInstance: () => 'has no healthy instance',
       keptList: () => 'is empty, and a guard keeps its last list',
       pushesFailing: (count: number) => `cannot be pushed to ${plural(count, 'subscriber')}`,
@@ -92,6 +94,8 @@ export const overviewMessages = defineMessages({
       memoryShort: () => '内存不足',
       unconfirmedLists: () => '未收到多数节点的数据，其实例列表可能包含已失效的实例，或缺少新实例',
       awaitsImport: () => '导入尚未完成，读取不存在的配置会得到 503。参见“rollcall config complete”',
+      bridgeFailing: () => '桥接无法连接或登录 Nacos，因此无法发布配置',
+      bridgeIncomplete: (count) => `桥接暂缓或拒绝了 ${formatNumber(count)} 项数据`,
       noHealthyInstance: () => '没有健康实例',
       keptList: () => '已无实例，推空保护正在保留最后的列表',
       pushesFailing: (count) => `无法推送给 ${formatNumber(count)} 个订阅者`,

@@ -114,6 +114,10 @@ pub enum ProblemKind {
     UnconfirmedLists,
     /// With `awaits_import`, the import is not declared complete. Reads of missing configurations get 503.
     AwaitsImport,
+    /// The bridge cannot reach Nacos, or Nacos refuses its login. Configurations cannot be published.
+    BridgeFailing,
+    /// The bridge holds back or refuses removals or changes, and an operator must decide. `count` is their number.
+    BridgeIncomplete,
     /// No instance of the service is healthy, visible and of a weight above 0, although it has instances or subscribers,
     /// or has lost its last instance.
     NoHealthyInstance,

@@ -1,8 +1,8 @@
 //! Handlers for the bridge. Only administrators may call them: a bridge gives all data to another server.
 
 use rollcall_api_types::bridge::{
-    Bridge, BridgeFinished, BridgePruned, BridgeState, BridgeStatus, FinishBridge, GetBridge,
-    GetBridgeStatus, PruneBridge, StartBridge,
+    Bridge, BridgeFinished, BridgePruned, BridgePushed, BridgeState, BridgeStatus, FinishBridge, GetBridge,
+    GetBridgeStatus, PruneBridge, PushBridge, StartBridge,
 };
 use rollcall_app::bridge;
 use rollcall_node::{Subject, Verb};
@@ -15,6 +15,7 @@ pub(super) fn rows() -> Vec<Row> {
         row::<StartBridge, _>(Verb::Operate, |_| Subject::Users, start),
         row::<GetBridgeStatus, _>(Verb::Read, |_| Subject::Users, status),
         row::<PruneBridge, _>(Verb::Operate, |_| Subject::Users, prune),
+        row::<PushBridge, _>(Verb::Operate, |_| Subject::Users, push),
         row::<FinishBridge, _>(Verb::Operate, |_| Subject::Users, finish),
     ]
 }
@@ -25,6 +26,9 @@ async fn describe(request: Request<GetBridge>) -> Result<BridgeState, Failure> {
 
 async fn start(request: Request<StartBridge>) -> Result<Bridge, Failure> {
     request.notes.parameter("overwrite", request.body.overwrite);
+    request
+        .notes
+        .parameter("allowOpenAccess", request.body.allow_open_access);
     let started = bridge::start(request.app.application(), request.body).await?;
     // Only checked URLs are sure to have no password.
     request.notes.parameter("nodes", started.nodes.join(","));
@@ -38,7 +42,16 @@ async fn status(request: Request<GetBridgeStatus>) -> Result<BridgeStatus, Failu
 async fn prune(request: Request<PruneBridge>) -> Result<BridgePruned, Failure> {
     let pruned = bridge::prune(request.app.application()).await?;
     request.notes.parameter("removed", pruned.removed);
+    request.notes.parameter("replaced", pruned.replaced);
+    request.notes.parameter("instances", pruned.instances);
     Ok(pruned)
+}
+
+async fn push(request: Request<PushBridge>) -> Result<BridgePushed, Failure> {
+    request.notes.parameter("apply", request.body.apply);
+    let pushed = bridge::push(request.app.application(), request.body).await?;
+    request.notes.parameter("changes", pushed.changes.len());
+    Ok(pushed)
 }
 
 async fn finish(request: Request<FinishBridge>) -> Result<BridgeFinished, Failure> {

@@ -69,8 +69,7 @@ impl Restore<'_> {
     /// The rule that the line breaks.
     pub fn check(&self, line: &str) -> Result<Known, RestoreError> {
         let (exec, node) = (self.0.executor(), self.0.executor().node());
-        let metadata_limit = node.records.write_rules().metadata_limit;
-        let known = Item::from_line(line.as_bytes())?.known(node.limits(), metadata_limit)?;
+        let known = Item::from_line(line.as_bytes())?.known(node.limits())?;
         match &known {
             Known::Access(item) => rules::row(&item.clone().into_row(exec.now().wall), node.limits())?,
             Known::Instance(service, instance) => {

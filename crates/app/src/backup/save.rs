@@ -82,6 +82,7 @@ pub struct Backup {
     /// The persistent instances that a bridge mirrors from Nacos, by service and address, until they are written.
     mirrored: BTreeMap<(ServiceKey, SmolStr, u16), Arc<Instance>>,
     saved_users: SavedUsers,
+    has_configurations: bool,
     /// Number of machine tokens that are left out, in a backup without hashes.
     n_machine_tokens: Option<u64>,
     step: Step,
@@ -129,10 +130,20 @@ impl Backup {
             contents: store.contents().await.map_err(BackupError::Store)?,
             rows: VecDeque::new(),
             saved_users,
+            has_configurations: true,
             n_machine_tokens: (saved_users == SavedUsers::WithoutHashes)
                 .then(|| app.users().directory().machines().count() as u64),
             step: Step::Head,
         })
+    }
+
+    /// Leaves out the contents of configurations and proposals, for a caller that compares the rest.
+    #[must_use]
+    pub fn without_configurations(self) -> Self {
+        Backup {
+            has_configurations: false,
+            ..self
+        }
     }
 
     /// The next lines; `None` after the last one.
@@ -221,6 +232,7 @@ impl Backup {
             Change::Instance(change) => change,
             // A restored cluster must not write to the Nacos of another.
             Change::Bridge(_) => return Ok(None),
+            Change::Configuration(_) | Change::Proposal(_) if !self.has_configurations => return Ok(None),
             Change::Configuration(change) => return self.configuration(change).await,
             Change::Rollout(_) | Change::Notice(..) | Change::ClosedProposal(_) => return Ok(None),
             Change::Proposal(change) => return self.proposal(change).await,

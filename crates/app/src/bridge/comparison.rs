@@ -1,23 +1,23 @@
-//! Compares the configurations of both sides, and holds back mass removals.
+//! Compares the configurations of both sides.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
+use rollcall_consensus::parts::bridge_marks::Hold;
 use rollcall_consensus::parts::configurations::Release;
 use rollcall_core::ConfigurationKey;
 use rollcall_core::model::service_key::DEFAULT_NAMESPACE;
 use rollcall_domain::configs::draft;
 use rollcall_domain::configs::table::Table;
 use rollcall_domain::import::broken_rule;
+use rollcall_migration::for_each;
 use rollcall_outbound::nacos::ConfigName;
 
 use crate::bridge::error::BridgeError;
 use crate::bridge::link::Link;
-use crate::bridge::nacos::{Listing, for_each};
-
-/// Removals wait for an operator when they are more than this number, and more than this percentage of a namespace.
-const MASS_REMOVAL: (usize, usize) = (10, 10);
+use crate::bridge::marks::{self, Marks};
+use crate::bridge::nacos::Listing;
 
 #[derive(Default)]
 pub(super) struct Comparison {
@@ -27,14 +27,20 @@ pub(super) struct Comparison {
     pub(super) equal: Vec<ConfigurationKey>,
     /// Those that are missing here, or may have another content.
     pub(super) changed: Vec<ConfigurationKey>,
+    /// Those of them that [`Comparison::confirm`] has found to differ, each with its time at Nacos.
+    pub(super) modified: BTreeMap<ConfigurationKey, u64>,
+    /// Those whose content is not copied, because Nacos may have been set back.
+    pub(super) withheld: Vec<ConfigurationKey>,
     /// Those that cannot be copied, each with the reason.
     pub(super) refused: Vec<String>,
-    /// Removed at Nacos.
+    /// Nacos lacks them, and that is not judged yet.
     pub(super) removed: Vec<ConfigurationKey>,
-    /// Removed at Nacos, with too many others.
+    /// Nacos lacks them, and they wait for an operator.
     pub(super) held: Vec<ConfigurationKey>,
     /// Not at Nacos, and unchanged since before the bridge.
     pub(super) only_here: Vec<ConfigurationKey>,
+    /// The marks from before the list.
+    pub(super) marks: Marks,
 }
 
 /// The formal releases of one namespace, or of all.
@@ -53,17 +59,22 @@ pub(super) fn formal_releases(
 impl Comparison {
     /// Compares with the list of Nacos. A write in this moment may show as a difference.
     pub(super) async fn of(link: &Link) -> Result<Self, BridgeError> {
-        let here = formal_releases(link.app.configurations().table(), None);
-        Ok(Comparison::between(link, here, &link.nacos.configurations().await?).await)
+        let mut here = formal_releases(link.app.configurations().table(), None);
+        if let (end, None) = link.app.bridging().present() {
+            // Nacos has never had what was written after the end.
+            here.retain(|_, release| release.version <= end);
+        }
+        let marks = marks::all(&link.app).await?;
+        Ok(Comparison::between(link, here, marks, &Listing::read(&link.nacos).await?).await)
     }
 
     /// Compares with a list. Those of `unlisted` that it lacks count as removed, so read them first.
     pub(super) async fn between(
         link: &Link,
         mut unlisted: BTreeMap<ConfigurationKey, Arc<Release>>,
+        marks: Marks,
         listing: &Listing,
     ) -> Self {
-        let sizes = link.app.configurations().table().n_by_namespace();
         let mut found = Comparison::default();
         for (name, md5) in &listing.md5s {
             tokio::task::consume_budget().await;
@@ -89,39 +100,40 @@ impl Comparison {
                 found.refused.push(format!("{name}: it is under the id `public`, which Nacos 2 keeps apart from its default namespace"));
             }
         }
-        let mut gone = Vec::new();
         for (key, release) in unlisted {
-            match link.was_only_here(&key, &release) {
-                true => found.only_here.push(key),
-                false => gone.push(key),
+            match marks.get(&key) {
+                Some(mark) if mark.hold == Some(Hold::Removal) => found.held.push(key),
+                None if link.was_only_here(&key, &release) => found.only_here.push(key),
+                _ => found.removed.push(key),
             }
         }
-        for keys in gone.chunk_by(|a, b| a.namespace() == b.namespace()) {
-            let size = sizes.get(keys[0].namespace()).copied().unwrap_or(0);
-            let is_mass = keys.len() > MASS_REMOVAL.0 && keys.len() * 100 > size * MASS_REMOVAL.1;
-            if is_mass {
-                &mut found.held
-            } else {
-                &mut found.removed
-            }
-            .extend_from_slice(keys);
-        }
-        found
+        Comparison { marks, ..found }
     }
 
-    /// Reads each changed configuration, and keeps in `changed` those that do differ and can be copied.
+    /// Reads each changed configuration, and keeps in `changed` those that do differ and may be copied.
     pub(super) async fn confirm(&mut self, link: &Link) -> Result<(), BridgeError> {
         let suspects = std::mem::take(&mut self.changed);
         let read = for_each(&suspects, |key| async move {
             let before = link.here(key).map(|release| release.md5);
             let there = unless_unfit(key, link.there(key).await)?;
             let here = [before, link.here(key).map(|release| release.md5)];
-            Ok::<_, BridgeError>(there.map(|there| here.contains(&there.map(|it| it.md5))))
+            Ok::<_, BridgeError>(there.map(|mut there| {
+                // Thousands of contents must not be in memory at once.
+                there.iter_mut().for_each(|it| it.publication.text = Vec::new());
+                (here.contains(&there.as_ref().map(|it| it.publication.md5)), there)
+            }))
         });
-        for (key, is_equal) in read.await? {
-            match is_equal {
-                Ok(true) => self.equal.push(key.clone()),
-                Ok(false) => self.changed.push(key.clone()),
+        for (key, result) in read.await? {
+            match result {
+                Ok((true, _)) => self.equal.push(key.clone()),
+                Ok((false, there)) => {
+                    self.modified
+                        .extend(there.as_ref().and_then(|it| Some((key.clone(), it.modified?))));
+                    match there.is_some_and(|it| it.is_withheld(self.marks.get(key))) {
+                        true => self.withheld.push(key.clone()),
+                        false => self.changed.push(key.clone()),
+                    }
+                }
                 Err(reason) => self.refused.push(reason),
             }
         }

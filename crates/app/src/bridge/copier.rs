@@ -6,25 +6,35 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use rollcall_core::ConfigurationKey;
+use rollcall_migration::for_each;
 use rollcall_platform::supervision::SUPERVISOR;
-use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::task::AbortOnDropHandle;
 use tracing::{info, warn};
 
 use crate::bridge::comparison::{Comparison, unless_unfit};
 use crate::bridge::error::BridgeError;
-use crate::bridge::link::{IfMissing, Link};
-use crate::bridge::listener;
-use crate::bridge::nacos::for_each;
+use crate::bridge::link::{Accept, Link};
 use crate::bridge::state::Backlog;
+use crate::bridge::{holds, listener};
 use crate::leadership::{Reads, while_leader};
+use crate::mirror::removals::{Gathering, QUIET};
 
 /// Shortest and longest pause between two lists. Within them it is [`REST`] times as long as the last round.
 const PAUSE: (Duration, Duration) = (Duration::from_secs(4), Duration::from_secs(30));
 const REST: u32 = 50;
-/// Least time from a removal at Nacos to the list, so that a mass removal shows as one.
-const GATHER: Duration = Duration::from_secs(1);
+/// Least pause before a list that somebody has asked for.
+const SHORTEST_PAUSE: Duration = Duration::from_millis(500);
+
+/// What a round has left.
+pub(super) struct Round {
+    /// The configurations that were due and could not be copied, each with the reason.
+    pub(super) unfit: Vec<String>,
+    /// The number of configurations that need an operator.
+    n_stuck: usize,
+    /// True when removals wait for further ones.
+    is_waiting: bool,
+}
 
 /// Copies whenever this node leads.
 pub(super) async fn run(link: Arc<Link>) -> Infallible {
@@ -35,48 +45,65 @@ pub(super) async fn run(link: Arc<Link>) -> Infallible {
 }
 
 async fn lead(link: &Arc<Link>) -> Infallible {
-    let (removal, mut listeners) = (Arc::new(Notify::new()), BTreeMap::new());
+    let mut listeners = BTreeMap::new();
+    let mut gathering = Gathering::new();
     loop {
         let began = Instant::now();
-        note(link, round(link).await);
+        let result = round(link, Some(&mut gathering)).await;
+        let is_waiting = result.as_ref().is_ok_and(|round| round.is_waiting);
+        note(link, result.map(|round| round.n_stuck));
         let namespaces = link.app.configurations().table().n_by_namespace();
         listeners.retain(|namespace, _| namespaces.contains_key(namespace));
         for namespace in namespaces.into_keys() {
             listeners.entry(namespace.clone()).or_insert_with(|| {
-                let listening = Box::pin(listener::run(link.clone(), namespace, removal.clone()));
+                let listening = Box::pin(listener::run(link.clone(), namespace));
                 AbortOnDropHandle::new(tokio::spawn(SUPERVISOR.job("listening at Nacos", listening)))
             });
         }
         let took = began.elapsed();
-        if timeout((took * REST).clamp(PAUSE.0, PAUSE.1), removal.notified())
+        let pause = if is_waiting {
+            QUIET
+        } else {
+            (took * REST).clamp(PAUSE.0, PAUSE.1)
+        };
+        if timeout(pause, link.app.bridging().wake_copier.notified())
             .await
             .is_ok()
         {
-            sleep(took.clamp(GATHER, PAUSE.1)).await;
+            sleep(took.clamp(SHORTEST_PAUSE, PAUSE.1)).await;
         }
     }
 }
 
-/// Copies what differs. Returns the number of configurations that need an operator.
-async fn round(link: &Link) -> Result<usize, BridgeError> {
-    let found = Comparison::of(link).await?;
-    let unfit = copy_all(link, &found.changed, IfMissing::Keep).await?;
-    copy_all(link, &found.removed, IfMissing::Remove).await?;
+/// Copies what differs, unless it must be held.
+pub(super) async fn round(
+    link: &Link,
+    gathering: Option<&mut Gathering<ConfigurationKey>>,
+) -> Result<Round, BridgeError> {
+    let mut found = Comparison::of(link).await?;
+    let is_waiting = Box::pin(holds::screen(link, &mut found, gathering)).await?;
+    let mut unfit = copy_all(link, &found.changed, Accept::Changes).await?;
+    unfit.extend(copy_all(link, &found.removed, Accept::Removals).await?);
     let configurations = link.app.configurations();
     if !configurations.table().is_complete() {
         configurations.declare_complete().await?;
     }
-    Ok(unfit.len() + found.refused.len() + found.held.len())
+    Box::pin(holds::mark_equal(link, &found)).await?;
+    Ok(Round {
+        n_stuck: unfit.len() + found.refused.len() + found.held.len() + found.withheld.len(),
+        unfit,
+        is_waiting,
+    })
 }
 
 /// Returns the configurations that cannot be copied, each with the reason.
 pub(super) async fn copy_all(
     link: &Link,
     keys: &[ConfigurationKey],
-    if_missing: IfMissing,
+    accept: Accept,
 ) -> Result<Vec<String>, BridgeError> {
     let copied = for_each(keys, |key| async move {
-        match link.copy(key, if_missing).await {
+        match link.copy(key, accept).await {
             // A write from after the end is the newer one.
             Err(BridgeError::Ended) => Ok(Ok(false)),
             copied => unless_unfit(key, copied),

@@ -1,7 +1,9 @@
 //! Why a step of the bridge fails.
 
 use rollcall_api_types::ApiError;
+use rollcall_consensus::StoreError;
 use rollcall_domain::configs::refusal::Refusal;
+use rollcall_migration::ReadError;
 use rollcall_node::NodeError;
 use rollcall_outbound::nacos::NacosError;
 
@@ -24,6 +26,21 @@ pub(super) enum BridgeError {
     Contended,
     #[error("the bridge has just ended; try again")]
     Ended,
+}
+
+impl From<ReadError> for BridgeError {
+    fn from(error: ReadError) -> Self {
+        match error {
+            ReadError::Item(reason) => BridgeError::Unfit(reason),
+            ReadError::Server(error) => error.into(),
+        }
+    }
+}
+
+impl From<StoreError> for BridgeError {
+    fn from(error: StoreError) -> Self {
+        BridgeError::Store(error.into())
+    }
 }
 
 impl From<BridgeError> for Refusal {

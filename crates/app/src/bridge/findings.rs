@@ -38,6 +38,7 @@ impl Findings {
             Kind::ConfigurationsDiffer,
             Kind::RefusedConfigurations,
             Kind::HeldRemovals,
+            Kind::HeldChanges,
         ];
         self.verdict() != BridgeVerdict::Unknown && !self.has(&differences)
     }
@@ -61,7 +62,12 @@ impl Findings {
 fn blocks(kind: Kind) -> bool {
     !matches!(
         kind,
-        Kind::DisabledInstances | Kind::OnlyHere | Kind::MissingUsers
+        Kind::DisabledInstances
+            | Kind::OnlyHere
+            | Kind::MissingUsers
+            | Kind::SettingsDiffer
+            | Kind::AccountsDiffer
+            | Kind::OpenAccess
     )
 }
 
@@ -101,8 +107,24 @@ fn words(kind: Kind) -> [&'static str; 2] {
             "Correct or remove them at Nacos, or raise the limit here",
         ],
         Kind::HeldRemovals => [
-            "Many configurations were removed at Nacos, and are kept here",
-            "Remove them here too with `rollcall bridge prune`, or bring them back at Nacos",
+            "Nacos lacks configurations or persistent instances, and Rollcall keeps them",
+            "If Nacos has lost data, repair it with `rollcall bridge push`. If they were removed on purpose, run `rollcall bridge prune`",
+        ],
+        Kind::HeldChanges => [
+            "Nacos has other contents or values that may be older, and Rollcall keeps its own",
+            "Write those of Rollcall to Nacos with `rollcall bridge push`, or accept those of Nacos with `rollcall bridge prune`",
+        ],
+        Kind::SettingsDiffer => [
+            "Settings of services or clusters differ",
+            "`rollcall bridge finish` takes those of Nacos, unless you have changed them in Rollcall since the start",
+        ],
+        Kind::AccountsDiffer => [
+            "Users, passwords or permissions differ",
+            "The bridge copies none of them. Change them on both sides, or repeat `rollcall migrate import URL --for-bridge`",
+        ],
+        Kind::OpenAccess => [
+            "Nacos requires logins, but anybody can read and write its data through these Rollcall nodes",
+            "Set auth = \"on\" on each of them",
         ],
         Kind::GrayReleases => [
             "Gray releases are open at Nacos, and clients here do not get them",

@@ -1,4 +1,4 @@
-//! What needs an operator's word: the end of the bridge, and mass removals.
+//! What needs an operator's word: the end of the bridge, and what it holds back.
 
 use std::time::Duration;
 
@@ -6,19 +6,21 @@ use rollcall_api_types::ApiError;
 use rollcall_api_types::bridge::{
     BridgeFindingKind as Kind, BridgeFinished, BridgePruned, BridgeStatus, BridgeVerdict,
 };
-use rollcall_core::registry::{NamespaceSettings, Record, RecordKey};
-use rollcall_core::{ConfigurationKey, ServiceKey};
-use rollcall_outbound::nacos::{AdminClient, ServiceName};
+use rollcall_consensus::parts::bridge::Command;
+use rollcall_core::registry::RecordKey;
+use rollcall_migration::{Difference, Presence, Subject, Value};
+use rollcall_mirror::Side;
 use tokio::time::{Instant, sleep};
 
 use crate::application::Application;
 use crate::bridge::comparison::Comparison;
-use crate::bridge::copier::copy_all;
+use crate::bridge::copier::{copy_all, round};
 use crate::bridge::error::BridgeError;
-use crate::bridge::link::{IfMissing, Link};
-use crate::bridge::nacos::for_each;
+use crate::bridge::link::{Accept, Link};
+use crate::bridge::sides::{Sides, follows_nacos};
 use crate::bridge::status::status;
-use crate::bridge::{convert, state};
+use crate::bridge::{marks, state};
+use crate::mirror::{members, removals};
 use crate::sender::Sender;
 use crate::{mirror, persistent_instances};
 
@@ -26,24 +28,36 @@ use crate::{mirror, persistent_instances};
 const SETTLING: (Duration, Duration) = (Duration::from_secs(10), Duration::from_secs(1));
 
 /// The running bridge, with the version of its row.
-async fn open(app: &Application) -> Result<(u64, Link), ApiError> {
+pub(super) async fn open(app: &Application) -> Result<(u64, Link), ApiError> {
     app.store().catch_up().await.map_err(ApiError::unavailable)?;
     let (version, bridge) = app.bridging().running()?;
     Ok((version, Link::new(app, bridge)?))
 }
 
-/// Removes the configurations whose removal is held back.
+/// Accepts the removals and changes at Nacos that are held back.
 ///
 /// # Errors
 /// 404 when no bridge runs; 503 when Nacos or the store fails.
 pub async fn prune(app: &Application) -> Result<BridgePruned, ApiError> {
     let (_, link) = open(app).await?;
-    let held = Comparison::of(&link).await?.held;
-    copy_all(&link, &held, IfMissing::Remove).await?;
-    *app.bridging().status.lock().await = None;
+    let mut found = Comparison::of(&link).await?;
+    found.confirm(&link).await?;
+    copy_all(&link, &found.held, Accept::Anything).await?;
+    let unfit = copy_all(&link, &found.withheld, Accept::Anything).await?;
     Ok(BridgePruned {
-        removed: held.iter().filter(|key| link.here(key).is_none()).count(),
+        removed: found.held.iter().filter(|key| link.here(key).is_none()).count(),
+        replaced: found.withheld.len() - unfit.len(),
+        instances: decided(app, Side::Nacos).await?,
     })
+}
+
+/// Applies an operator's decision to the instances that wait for one, and returns their number.
+pub(super) async fn decided(app: &Application, winner: Side) -> Result<usize, BridgeError> {
+    removals::forget(app).await?;
+    let n_instances = members::settle(app, winner).await;
+    app.bridging().wake_copier.notify_one();
+    *app.bridging().status.lock().await = None;
+    Ok(n_instances)
 }
 
 /// Takes over what only Nacos has, and ends the bridge. Can be repeated after a failure.
@@ -76,14 +90,15 @@ pub async fn finish(app: &Application, sender: &Sender, is_forced: bool) -> Resu
         }
     };
     // The settings come first, so that no instance gets the wrong health check.
-    let n_disabled = step("Settings of services", Box::pin(take_settings(&link)).await)?;
+    let mut differences = Vec::new();
+    let n_disabled = step(
+        "Settings of services",
+        Box::pin(take_settings(&link, &mut differences)).await,
+    )?;
     let copied = Box::pin(take_configurations(&link)).await;
     let answers = matches!(copied, Ok(()) | Err(BridgeError::Unfit(_)));
     step("Last copy of configurations", copied.map(|()| 0))?;
-    let n_mirrored = step(
-        "Persistent instances",
-        mirror::adopt_persistent(app).await.map_err(Into::into),
-    )?;
+    let n_mirrored = step("Persistent instances", Box::pin(take_instances(app)).await)?;
     state::set(app.store(), version, None, None).await?;
     if answers && let Err(error) = Box::pin(take_changes(&link)).await {
         skipped.push(format!(
@@ -93,6 +108,7 @@ pub async fn finish(app: &Application, sender: &Sender, is_forced: bool) -> Resu
     Ok(BridgeFinished {
         persistent_instances: n_disabled + n_mirrored,
         skipped,
+        differences,
     })
 }
 
@@ -112,93 +128,67 @@ async fn settled_status(app: &Application, sender: &Sender) -> Result<BridgeStat
 
 /// Reads each configuration, because neither a list nor a push shows a change of attributes alone.
 async fn take_configurations(link: &Link) -> Result<(), BridgeError> {
-    let equal = copy_each(link, &Comparison::of(link).await?.equal, IfMissing::Keep).await;
-    equal.and(take_changes(link).await)
+    let unfit = copy_all(link, &Comparison::of(link).await?.equal, Accept::Changes).await;
+    unfit.and_then(all_fit).and(take_changes(link).await)
 }
 
 /// Copies what a list shows to differ. Nacos cannot be paused, so this also runs once the bridge has ended.
 async fn take_changes(link: &Link) -> Result<(), BridgeError> {
-    let found = Comparison::of(link).await?;
-    let changed = copy_each(link, &found.changed, IfMissing::Keep).await;
-    changed.and(copy_each(link, &found.removed, IfMissing::Remove).await)
+    all_fit(round(link, None).await?.unfit)
 }
 
-/// Copies all that can be copied, and fails with the reason of one that cannot.
-async fn copy_each(link: &Link, keys: &[ConfigurationKey], if_missing: IfMissing) -> Result<(), BridgeError> {
-    let mut unfit = copy_all(link, keys, if_missing).await?;
+/// Fails with the reason of one of the things that could not be taken over.
+fn all_fit(mut unfit: Vec<String>) -> Result<(), BridgeError> {
     unfit
         .pop()
         .map_or(Ok(()), |reason| Err(BridgeError::Unfit(reason)))
 }
 
-/// Takes over namespaces and services. Returns the number of disabled persistent instances.
-async fn take_settings(link: &Link) -> Result<usize, BridgeError> {
-    for namespace in link.nacos.read(AdminClient::namespaces).await? {
-        if !link.app.namespaces().is_created(namespace.normal_id()) {
-            let settings = NamespaceSettings {
-                name: namespace.name.into(),
-                description: namespace.description.unwrap_or_default().into(),
-            };
-            set_if_absent(
-                &link.app,
-                &RecordKey::Namespace(namespace.id.into()),
-                Record::Namespace(settings.into()),
-            )?;
-        }
+/// Stores the mirrored persistent instances, and returns their number.
+async fn take_instances(app: &Application) -> Result<usize, BridgeError> {
+    let n_adopted = mirror::adopt_persistent(app).await?;
+    for rows in app.executor().node().persistent.rows().chunks(marks::BATCH) {
+        let keys = rows
+            .iter()
+            .map(|(service, row)| persistent_instances::key(service, &row.ip, row.port));
+        marks::execute(app, Command::MarkInstances(keys.collect())).await?;
     }
-    let names = link.services().await?;
-    let taken = for_each(&names, |name| async move {
-        match take_service(link, name).await {
-            Err(BridgeError::Node(error)) => Ok(Err(BridgeError::Unfit(format!("{name}: {error}")))),
-            other => other.map(Ok),
-        }
-    });
-    taken.await?.into_iter().map(|(_, n_disabled)| n_disabled).sum()
+    Ok(n_adopted)
 }
 
-/// Takes over the settings of a service, and its disabled persistent instances, which no push has. Returns their number.
-async fn take_service(link: &Link, name: &ServiceName) -> Result<usize, BridgeError> {
-    let service = link
-        .nacos
-        .read(|node| node.service(name))
-        .await?
-        .unwrap_or_default();
-    let mut instances = link
-        .nacos
-        .read(|node| node.instances_in(name, &service.clusters))
-        .await?;
-    let (app, key) = (
-        &link.app,
-        ServiceKey::new(&name.namespace, &name.group, &name.name),
-    );
-    for (key, record) in convert::records(
-        &key,
-        &service,
-        instances.iter().all(|instance| instance.ephemeral),
-    ) {
-        set_if_absent(app, &key, record)?;
+/// Takes over namespaces and settings, and names those that stay different, with the accounts. Returns the number of disabled
+/// persistent instances that the mirror lacked, as that of a member of 0.2.0 does.
+async fn take_settings(link: &Link, differences: &mut Vec<String>) -> Result<usize, BridgeError> {
+    let app = &link.app;
+    let mut sides = Sides::read(link).await?;
+    let accounts = sides.add_accounts(link).await;
+    let mut unfit = sides.there.refused.clone();
+    let mut n_disabled = 0;
+    for difference in sides.differences() {
+        let Difference {
+            subject,
+            presence,
+            there,
+            ..
+        } = difference;
+        let taken = match (subject, there) {
+            (Subject::Setting(key), Some(Value::Setting(record))) if follows_nacos(link, key, presence) => {
+                app.executor()
+                    .with_node(|node, turn| node.records.set(key, Some(record.clone()), turn))
+            }
+            (Subject::Instance(service, ..), Some(Value::Instance(it)))
+                if presence == Presence::Missing && !it.enabled =>
+            {
+                n_disabled += 1;
+                persistent_instances::store(app, service, it.clone(), None).await
+            }
+            (Subject::Instance(..) | Subject::Setting(RecordKey::Namespace(_)), _) => Ok(()),
+            _ => {
+                differences.push(difference.to_string());
+                Ok(())
+            }
+        };
+        unfit.extend(taken.err().map(|error| format!("{subject}: {error}")));
     }
-    instances.retain(|it| {
-        !it.ephemeral
-            && !it.enabled
-            && app
-                .executor()
-                .node()
-                .persistent
-                .row(&key, &it.ip, it.port)
-                .is_none()
-    });
-    for found in &instances {
-        persistent_instances::store(app, &key, convert::instance(found), None).await?;
-    }
-    Ok(instances.len())
-}
-
-/// What an operator has set here stays.
-fn set_if_absent(app: &Application, key: &RecordKey, record: Record) -> Result<(), BridgeError> {
-    if app.executor().node().registry().record(key).is_none() {
-        app.executor()
-            .with_node(|node, turn| node.records.set(key, Some(record), turn))?;
-    }
-    Ok(())
+    accounts.and(all_fit(unfit)).map(|()| n_disabled)
 }

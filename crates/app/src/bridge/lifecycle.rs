@@ -103,8 +103,7 @@ async fn serve(app: &Application, bridge: Arc<Bridge>, sources: &mpsc::Sender<mi
     };
     info!(nodes = ?bridge.source.nodes, "the bridge to Nacos runs");
     let source = mirror::Source {
-        admins: link.nacos.nodes.clone(),
-        connector: link.nacos.connector.clone(),
+        nacos: link.nacos.clone(),
         namespaces: bridge.source.namespaces.clone(),
     };
     sources.send(source).await.ok();

@@ -1,28 +1,27 @@
 //! Both sides of a bridge, and the copy of one configuration from Nacos to the store.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use rollcall_client::machine::{Request, Response, Topic, Value};
 use rollcall_consensus::parts::bridge::{Bridge, Command, Outcome as BridgeOutcome};
+use rollcall_consensus::parts::bridge_marks::Mark;
 use rollcall_consensus::parts::configurations::{
     Action, Attributes, Condition, Edit, Outcome, Publication, Release, Which,
 };
 use rollcall_core::ConfigurationKey;
-use rollcall_domain::configs::draft::{Draft, store_key};
-use rollcall_domain::configs::refusal::Refusal;
+use rollcall_domain::configs::draft::store_key;
 use rollcall_domain::configs::writer::Writer;
 use rollcall_domain::import::broken_rule;
+use rollcall_migration::{Inventory, Nacos};
 use rollcall_node::rights::Scope;
-use rollcall_outbound::nacos::ServiceName;
 use smol_str::SmolStr;
 
 use crate::application::Application;
-use crate::bridge::convert;
 use crate::bridge::error::BridgeError;
-use crate::bridge::nacos::{Nacos, client_name};
+use crate::bridge::{marks, nacos};
+use crate::configs::import::draft_of;
+use crate::naming::followed_values::AUTHOR;
 
-/// The author of copies in the history.
-const AUTHOR: &str = "nacos-bridge";
 /// Times that a copy begins anew because the configuration has changed here.
 const ATTEMPTS: usize = 8;
 
@@ -32,11 +31,30 @@ pub(super) struct Link {
     pub(super) nacos: Arc<Nacos>,
 }
 
-/// What becomes of a configuration that Nacos does not have.
+/// How far a copy trusts Nacos.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum IfMissing {
-    Keep,
-    Remove,
+pub(super) enum Accept {
+    /// New and changed contents, unless Nacos was set back.
+    Changes,
+    /// Also a removal.
+    Removals,
+    /// Whatever Nacos has, as an operator has decided.
+    Anything,
+}
+
+/// A formal release of Nacos.
+pub(super) struct Found {
+    pub(super) publication: Publication,
+    /// The time of its last change by the clock of Nacos, if that says it.
+    pub(super) modified: Option<u64>,
+}
+
+impl Found {
+    /// Read the mark before the release, or a newer mark makes it look old.
+    pub(super) fn is_withheld(&self, mark: Option<&Mark>) -> bool {
+        let known = mark.zip(self.modified);
+        known.is_some_and(|(mark, modified)| marks::withholds(mark, self.publication.md5, modified))
+    }
 }
 
 /// The attributes under their names in a publication for Nacos.
@@ -54,7 +72,7 @@ pub(super) fn named(attributes: &Attributes) -> [(&'static str, Option<&str>); 8
     .map(|(name, value)| (name, value.as_deref()))
 }
 
-fn is_equal(here: &Release, there: &Publication) -> bool {
+pub(super) fn is_equal(here: &Release, there: &Publication) -> bool {
     let values = |attributes| named(attributes).map(|(_, value)| value.unwrap_or_default());
     here.md5 == there.md5 && values(&here.attributes) == values(&there.attributes)
 }
@@ -64,7 +82,7 @@ impl Link {
     pub(super) fn new(app: &Application, bridge: Bridge) -> Result<Self, BridgeError> {
         Ok(Link {
             app: app.clone(),
-            nacos: Arc::new(Nacos::new(&bridge.source)?),
+            nacos: Arc::new(nacos::open(&bridge.source)?),
             bridge: Arc::new(bridge),
         })
     }
@@ -86,17 +104,12 @@ impl Link {
             .is_ok()
     }
 
-    /// The services of Nacos in all bridged namespaces.
-    pub(super) async fn services(&self) -> Result<Vec<ServiceName>, BridgeError> {
-        let mut more = self.bridge.source.namespaces.clone();
-        more.extend(
-            self.app
-                .namespaces()
-                .list(&Scope::Everything)
-                .iter()
-                .map(|(it, _)| it.id.to_string()),
-        );
-        self.nacos.services(more).await
+    /// The namespaces of Nacos, and its services in all bridged namespaces.
+    pub(super) async fn inventory(&self) -> Result<Inventory, BridgeError> {
+        let mut more = BTreeSet::from_iter(self.bridge.source.namespaces.iter().cloned());
+        let here = self.app.namespaces().list(&Scope::Everything);
+        more.extend(here.iter().map(|(it, _)| it.id.to_string()));
+        Ok(self.nacos.inventory(more, &|| {}).await?)
     }
 
     /// The formal release here.
@@ -105,69 +118,42 @@ impl Link {
     }
 
     /// The formal release at Nacos, checked by the rules of this cluster.
-    pub(super) async fn there(&self, key: &ConfigurationKey) -> Result<Option<Publication>, BridgeError> {
-        let Some(mut found) = self.nacos.configuration(key).await? else {
+    pub(super) async fn there(&self, key: &ConfigurationKey) -> Result<Option<Found>, BridgeError> {
+        let name = nacos::admin_name(&self.nacos, key).await?;
+        let Some(stored) = self.nacos.configuration(&name).await? else {
             return Ok(None);
         };
-        if found.is_decrypted(key.data_id()) {
-            let (connection, _pushes) = self.nacos.connect(key.namespace()).await?;
-            match connection
-                .send(&Request::Query(Topic::Config(client_name(key))))
-                .await?
-            {
-                Response::Value(Value::Content(Some(stored)))
-                    if found.stores(stored.content()) == Some(true) =>
-                {
-                    found.content = Some(stored.content().into());
-                    found.encrypted_data_key = stored
-                        .encrypted_data_key()
-                        .map(Into::into)
-                        .or(found.encrypted_data_key);
-                }
-                _ => {
-                    return Err(BridgeError::Unfit(
-                        "Nacos does not send its encrypted form".into(),
-                    ));
-                }
-            }
-        }
-        let draft = Draft {
-            namespace: key.namespace().into(),
-            group: key.group().into(),
-            data_id: key.data_id().into(),
-            attributes: convert::attributes(&found),
-            text: found.content.unwrap_or_default(),
-            addresses: None,
-            tag: None,
-            condition: Condition::None,
-            author: Writer::default(),
-        };
+        let draft = draft_of(stored.item, Condition::None, Writer::default());
         let checked = draft.check(
             self.app.configurations().table(),
             self.app.executor().node().limits(),
         );
-        checked
-            .map(Some)
-            .map_err(|refusal| BridgeError::Unfit(broken_rule(&refusal)))
+        Ok(Some(Found {
+            publication: checked.map_err(|refusal| BridgeError::Unfit(broken_rule(&refusal)))?,
+            modified: stored.modified,
+        }))
     }
 
-    /// Makes a configuration here what it is at Nacos. Returns whether Nacos has it.
-    pub(super) async fn copy(
-        &self,
-        key: &ConfigurationKey,
-        if_missing: IfMissing,
-    ) -> Result<bool, BridgeError> {
+    /// Makes a configuration here what it is at Nacos. Returns whether both sides have it then, with the same content.
+    pub(super) async fn copy(&self, key: &ConfigurationKey, accept: Accept) -> Result<bool, BridgeError> {
         let (app, writer) = (&self.app, Writer::exempt(Some(SmolStr::new_static(AUTHOR))));
         for _ in 0..ATTEMPTS {
             let before = self.here(key);
+            let mark = marks::of(app, key).await?.filter(|_| accept != Accept::Anything);
             let there = Box::pin(self.there(key)).await?;
             let exists = there.is_some();
+            let has_content = |there: &Found| {
+                before
+                    .as_ref()
+                    .is_some_and(|here| here.md5 == there.publication.md5)
+            };
             let action = match (there, &before) {
-                (Some(there), Some(here)) if is_equal(here, &there) => return Ok(true),
-                (Some(there), _) => Action::Publish(Box::new(there)),
-                (None, Some(_)) if if_missing == IfMissing::Remove => {
-                    Action::Remove(store_key(key), Which::Formal)
+                (Some(there), Some(here)) if is_equal(here, &there.publication) => return Ok(true),
+                (Some(there), _) if !has_content(&there) && there.is_withheld(mark.as_ref()) => {
+                    return Ok(false);
                 }
+                (Some(there), _) => Action::Publish(Box::new(there.publication)),
+                (None, Some(_)) if accept != Accept::Changes => Action::Remove(store_key(key), Which::Formal),
                 (None, _) => return Ok(false),
             };
             let edit = Edit::plain(action, app.configurations().origin(&writer, app.executor()));
@@ -188,7 +174,7 @@ impl Link {
     ) -> Result<Outcome, BridgeError> {
         edit.base = vec![(Which::Formal, before.map_or(0, |release| release.version))];
         let written = self.app.store().execute(Command::Copy(Box::new(edit))).await;
-        match written.map_err(Refusal::from)? {
+        match written? {
             BridgeOutcome::Copied(outcome) => Ok(outcome),
             _ => Err(BridgeError::Ended),
         }

@@ -10,6 +10,7 @@ use rollcall_client::ConfigName;
 use rollcall_client::direct::{Connection, Pushes};
 use rollcall_client::machine::{Push, Request, Response, Topic};
 use rollcall_core::ConfigurationKey;
+use rollcall_migration::for_each;
 use smol_str::SmolStr;
 use tokio::sync::Notify;
 use tokio::time::sleep;
@@ -17,8 +18,8 @@ use tracing::debug;
 
 use crate::bridge::comparison::{formal_releases, unless_unfit};
 use crate::bridge::error::BridgeError;
-use crate::bridge::link::{IfMissing, Link};
-use crate::bridge::nacos::{client_name, for_each};
+use crate::bridge::link::{Accept, Link};
+use crate::bridge::nacos::client_name;
 
 /// Time between two health checks, each with a look for further configurations. Also the pause after a failure.
 const RENEWAL: Duration = Duration::from_secs(2);
@@ -35,8 +36,8 @@ struct Listener<'a> {
     has_due: Notify,
 }
 
-/// Runs until it is dropped. Leaves removals to the caller, whom it tells by `removal`.
-pub(super) async fn run(link: Arc<Link>, namespace: SmolStr, removal: Arc<Notify>) {
+/// Runs until it is dropped. Leaves to the copier what it must judge: removals, and changes that Nacos has not pushed.
+pub(super) async fn run(link: Arc<Link>, namespace: SmolStr) {
     let listener = Listener {
         link: &link,
         namespace: &namespace,
@@ -44,7 +45,7 @@ pub(super) async fn run(link: Arc<Link>, namespace: SmolStr, removal: Arc<Notify
         has_due: Notify::new(),
     };
     loop {
-        let Err(error) = listener.listen(&removal).await;
+        let Err(error) = listener.listen().await;
         link.app.bridging().counts.failures.add();
         debug!(%namespace, %error, "listening at Nacos has failed");
         sleep(RENEWAL).await;
@@ -52,12 +53,12 @@ pub(super) async fn run(link: Arc<Link>, namespace: SmolStr, removal: Arc<Notify
 }
 
 impl Listener<'_> {
-    async fn listen(&self, removal: &Notify) -> Result<Infallible, BridgeError> {
+    async fn listen(&self) -> Result<Infallible, BridgeError> {
         let (connection, pushes) = self.link.nacos.connect(self.namespace).await?;
         tokio::select! {
             failed = self.receive(pushes) => failed,
             failed = self.renew(&connection) => failed,
-            failed = self.copy(removal) => failed,
+            failed = self.copy() => failed,
         }
     }
 
@@ -90,10 +91,14 @@ impl Listener<'_> {
                     news.push((client_name(key), release.md5_text()));
                 }
             }
-            told = present;
+            let is_first = std::mem::replace(&mut told, present).is_empty();
             for batch in news.chunks(BATCH) {
                 if let Response::Changed(names) = connection.send(&Request::Listen(batch.to_vec())).await? {
-                    names.iter().for_each(|name| self.note(name));
+                    // Nacos may have come back with another database.
+                    match is_first && !names.is_empty() {
+                        true => self.link.app.bridging().wake_copier.notify_one(),
+                        false => names.iter().for_each(|name| self.note(name)),
+                    }
                 }
             }
             sleep(RENEWAL).await;
@@ -101,17 +106,17 @@ impl Listener<'_> {
         }
     }
 
-    async fn copy(&self, removal: &Notify) -> Result<Infallible, BridgeError> {
+    async fn copy(&self) -> Result<Infallible, BridgeError> {
         loop {
             self.has_due.notified().await;
             let due = Vec::from_iter(std::mem::take(&mut *self.due.lock()));
             sleep(DELAY).await;
             let copying = for_each(&due, |key| async move {
-                unless_unfit(key, self.link.copy(key, IfMissing::Keep).await)
+                unless_unfit(key, self.link.copy(key, Accept::Changes).await)
             });
             for (key, exists) in copying.await? {
                 if exists == Ok(false) && self.link.here(key).is_some() {
-                    removal.notify_one();
+                    self.link.app.bridging().wake_copier.notify_one();
                 }
             }
         }

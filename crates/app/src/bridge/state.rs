@@ -7,12 +7,13 @@ use rollcall_api_types::bridge::{self as api, BridgeStatus};
 use rollcall_api_types::{ApiError, Time};
 use rollcall_consensus::Store;
 use rollcall_consensus::parts::bridge::{Bridge, Command, Outcome, Source, State};
+use rollcall_migration::Nacos;
 use rollcall_platform::metrics::{Sources, counters};
-use tokio::sync::watch;
+use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
 
 use crate::bridge::error::BridgeError;
-use crate::bridge::nacos::Nacos;
+use crate::bridge::nacos;
 
 counters! {
     pub(super) struct Counts {
@@ -41,6 +42,8 @@ pub(crate) struct Bridging {
     pub(super) shared: Mutex<Option<(Source, Arc<Nacos>)>>,
     pub(super) counts: Counts,
     pub(super) backlog: Mutex<Backlog>,
+    /// Asks for the next round of copies, if this member leads.
+    pub(super) wake_copier: Notify,
     /// The last status, with the time of its completion. Locked while one is made.
     pub(super) status: tokio::sync::Mutex<Option<(Instant, BridgeStatus)>>,
 }
@@ -60,7 +63,7 @@ impl Bridging {
             );
             out.gauge(
                 "rollcall_bridge_stuck_configurations",
-                "Configurations of Nacos that are refused here, or whose removal waits for an operator; 0 except at the leader",
+                "Configurations of Nacos that are refused here, or whose removal or change waits for an operator; 0 except at the leader",
                 backlog.n_stuck,
             );
         });
@@ -73,7 +76,7 @@ impl Bridging {
         match &*shared {
             Some((known, nacos)) if known == source => Ok(nacos.clone()),
             _ => Ok(shared
-                .insert((source.clone(), Arc::new(Nacos::new(source)?)))
+                .insert((source.clone(), Arc::new(nacos::open(source)?)))
                 .1
                 .clone()),
         }

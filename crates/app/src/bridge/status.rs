@@ -68,6 +68,10 @@ async fn make(link: &Link, sender: &Sender) -> BridgeStatus {
             Kind::NacosSilent,
             report.error.map(|error| format!("from {member}: {error}")),
         );
+        survey.findings.add(
+            Kind::OpenAccess,
+            (survey.has_auth && report.is_open).then_some(&member),
+        );
         if !report.is_complete {
             survey
                 .findings
@@ -105,7 +109,20 @@ fn add_service(
         ServiceKey::new(&report.namespace, &report.group, &report.name),
     );
     survey.provided.remove(&key);
-    if !report.is_equal && report.refused.is_empty() {
+    let named = [
+        (Kind::HeldRemovals, &report.held),
+        (Kind::HeldChanges, &report.disputed),
+        (Kind::ListsDiffer, &report.differences),
+    ];
+    for (kind, items) in named
+        .into_iter()
+        .filter(|(kind, _)| *kind != Kind::ListsDiffer || report.refused.is_empty())
+    {
+        survey
+            .findings
+            .add(kind, items.iter().map(|item| format!("{key} {item}")));
+    }
+    if !report.is_equal && report.refused.is_empty() && named.iter().all(|(_, items)| items.is_empty()) {
         survey.findings.add(Kind::ListsDiffer, [&key]);
     }
     for refused in &report.refused {

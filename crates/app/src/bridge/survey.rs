@@ -3,13 +3,12 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use futures_util::future::join_all;
+use futures_util::future::{join_all, try_join, try_join_all};
 use rollcall_api_types::bridge::{BridgeFindingKind as Kind, BridgeNode};
-use rollcall_consensus::parts::users::Provider;
 use rollcall_core::ServiceKey;
-use rollcall_domain::users::external::prefix;
-use rollcall_node::config::Login;
-use rollcall_outbound::nacos::{AdminClient, Connection, NacosError};
+use rollcall_core::registry::RecordKey;
+use rollcall_migration::{Difference, Presence, Subject, for_each, for_each_of};
+use rollcall_outbound::nacos::{AdminClient, ConfigName, Connection, NacosError, ServerInfo};
 use tokio::time::timeout;
 
 use crate::bridge::applications::Clients;
@@ -17,11 +16,14 @@ use crate::bridge::comparison::Comparison;
 use crate::bridge::error::BridgeError;
 use crate::bridge::findings::Findings;
 use crate::bridge::link::Link;
-use crate::bridge::nacos::{APP_NAME, for_each};
+use crate::bridge::nacos::APP_NAME;
+use crate::bridge::sides::{Sides, follows_nacos};
 use crate::mirror::ID_PREFIX;
 
 /// Time after which a node counts as silent.
 const SILENCE: Duration = Duration::from_secs(10);
+/// Requests for listeners that are at a node at a time. Each sleeps there for 200 ms, in one of its 200 threads.
+const SAMPLES_AT_A_TIME: usize = 96;
 
 #[derive(Default)]
 pub(super) struct Survey {
@@ -29,17 +31,19 @@ pub(super) struct Survey {
     pub(super) nodes: Vec<BridgeNode>,
     pub(super) clients: Clients,
     pub(super) n_configurations: Option<usize>,
+    /// True when Nacos requires logins.
+    pub(super) has_auth: bool,
     /// The services with enabled instances that are registered at Nacos.
     pub(super) provided: BTreeSet<ServiceKey>,
     /// The addresses of all gRPC connections, also those of the bridge.
     connected: BTreeSet<String>,
 }
 
-/// The version, the number of members, and the connections.
-async fn ask(node: &AdminClient) -> Result<(String, usize, Vec<Connection>), String> {
+/// The kind of server, the number of members, and the connections.
+async fn ask(node: &AdminClient) -> Result<(ServerInfo, usize, Vec<Connection>), String> {
     let asking = async {
         Ok::<_, NacosError>((
-            node.server().await?.version,
+            node.server().await?,
             node.members().await?.len(),
             node.connections().await?,
         ))
@@ -53,12 +57,11 @@ async fn ask(node: &AdminClient) -> Result<(String, usize, Vec<Connection>), Str
 impl Survey {
     pub(super) async fn of(link: &Link) -> Self {
         let mut survey = Survey::default();
-        let answering = survey.ask_nodes(&link.nacos.nodes).await;
+        let answering = survey.ask_nodes(link.nacos.nodes()).await;
         if !answering.is_empty() {
             let results = [
                 Box::pin(survey.read_services(link, &answering)).await,
-                Box::pin(survey.read_configurations(link)).await,
-                Box::pin(survey.read_users(link)).await,
+                Box::pin(survey.read_configurations(link, &answering)).await,
             ];
             survey
                 .findings
@@ -80,7 +83,8 @@ impl Survey {
         let (answers, mut answering) = (join_all(nodes.iter().map(ask)).await, Vec::new());
         for (node, answer) in nodes.iter().zip(answers) {
             let (version, error) = match answer {
-                Ok((version, n_members, connections)) => {
+                Ok((server, n_members, connections)) => {
+                    self.has_auth |= server.has_auth;
                     if n_members > nodes.len() {
                         self.findings
                             .add(Kind::UnknownNodes, [format!("{} lists {n_members}", node.url())]);
@@ -90,7 +94,7 @@ impl Survey {
                         self.connected.insert(connection.ip);
                     }
                     answering.push(node);
-                    (Some(version), None)
+                    (Some(server.version), None)
                 }
                 Err(error) => (None, Some(error)),
             };
@@ -105,41 +109,33 @@ impl Survey {
     }
 
     async fn read_services(&mut self, link: &Link, answering: &[&AdminClient]) -> Result<(), BridgeError> {
-        let mut only_here = BTreeSet::new();
-        for (service, row) in link.app.executor().node().persistent.rows() {
-            only_here.insert((service, row.ip, row.port));
-        }
-        let names = link.services().await?;
-        for (name, instances) in
-            for_each(&names, |name| link.nacos.read(move |node| node.instances(name))).await?
-        {
-            let service = ServiceKey::new(&name.namespace, &name.group, &name.name);
-            for instance in instances {
-                if instance.id.is_some_and(|id| id.starts_with(ID_PREFIX)) {
-                    continue;
-                }
-                let item = format!("{service} {}:{}", instance.ip, instance.port);
+        let mut sides = Sides::read(link).await?;
+        let accounts = sides.add_accounts(link).await;
+        sides
+            .differences()
+            .into_iter()
+            .for_each(|difference| self.add_difference(link, difference));
+        let services = &sides.inventory.services;
+        for service in services {
+            let key = service.name.key();
+            let instances = service.instances.iter();
+            for instance in instances.filter(|it| !it.id.as_ref().is_some_and(|id| id.starts_with(ID_PREFIX)))
+            {
+                let item = format!("{key} {}:{}", instance.ip, instance.port);
                 if instance.ephemeral {
-                    self.clients.add_provider(&instance.ip, &name.name);
+                    self.clients.add_provider(&instance.ip, key.name());
                     self.findings.add(Kind::Instances, [&item]);
                 }
                 if instance.enabled {
-                    self.provided.insert(service.clone());
+                    self.provided.insert(key.clone());
                 } else {
                     self.findings.add(Kind::DisabledInstances, [item]);
                 }
-                only_here.remove(&(service.clone(), instance.ip.into(), instance.port));
             }
         }
-        self.findings.add(
-            Kind::OnlyHere,
-            only_here
-                .iter()
-                .map(|(service, ip, port)| format!("{service} {ip}:{port}")),
-        );
         // Clients of 1.x have no connection.
         for node in answering {
-            for (_, subscribers) in for_each(&names, |name| node.subscribers(name)).await? {
+            for (_, subscribers) in for_each(services, |service| node.subscribers(&service.name)).await? {
                 for subscriber in subscribers {
                     if !self.connected.contains(&subscriber.ip) {
                         self.add_client(&subscriber.ip, &subscriber.app, &subscriber.agent);
@@ -147,61 +143,84 @@ impl Survey {
                 }
             }
         }
-        Ok(())
+        accounts
     }
 
-    /// The bridge copies no user, so one that is newer than the import would be left behind.
-    async fn read_users(&mut self, link: &Link) -> Result<(), BridgeError> {
-        let needs_users = link.app.executor().node().rights().login() == Login::On;
-        if needs_users && link.bridge.source.login.is_some() {
-            let (there, here) = (
-                link.nacos.read(AdminClient::users).await?,
-                link.app.users().directory(),
-            );
-            let names = there.iter().map(|user| &user.username);
-            // The first login creates a user of LDAP.
-            let missing =
-                names.filter(|name| here.user(name).is_none() && !name.starts_with(prefix(Provider::Ldap)));
-            self.findings.add(Kind::MissingUsers, missing);
+    fn add_difference(&mut self, link: &Link, difference: Difference<'_>) {
+        let persistent = &link.app.executor().node().persistent;
+        match (difference.subject, difference.presence) {
+            (Subject::Setting(RecordKey::Namespace(_)), _) => {}
+            (Subject::Setting(key), presence) => {
+                let winner = if follows_nacos(link, key, presence) {
+                    "Nacos"
+                } else {
+                    "Rollcall"
+                };
+                self.findings.add(
+                    Kind::SettingsDiffer,
+                    [format!("{difference}. That of {winner} will be kept")],
+                );
+            }
+            // The owners compare mirrored instances.
+            (Subject::Instance(service, ip, port), _) if persistent.row(service, ip, *port).is_none() => {}
+            (Subject::Instance(service, ip, port), Presence::OnlyHere) => {
+                self.findings
+                    .add(Kind::OnlyHere, [format!("{service} {ip}:{port}")]);
+            }
+            (Subject::Instance(..), _) => self.findings.add(Kind::ListsDiffer, [difference]),
+            (Subject::User(name), Presence::Missing) => self.findings.add(Kind::MissingUsers, [name]),
+            _ => self.findings.add(Kind::AccountsDiffer, [difference]),
         }
-        Ok(())
     }
 
-    async fn read_configurations(&mut self, link: &Link) -> Result<(), BridgeError> {
+    async fn read_configurations(
+        &mut self,
+        link: &Link,
+        answering: &[&AdminClient],
+    ) -> Result<(), BridgeError> {
         let mut found = Comparison::of(link).await?;
         found.confirm(link).await?;
-        self.n_configurations = Some(found.equal.len() + found.changed.len() + found.refused.len());
+        let n_copied = found.equal.len() + found.changed.len();
+        self.n_configurations = Some(n_copied + found.withheld.len() + found.refused.len());
         self.findings.add(
             Kind::ConfigurationsDiffer,
             found.changed.iter().chain(&found.removed),
         );
         self.findings.add(Kind::RefusedConfigurations, found.refused);
         self.findings.add(Kind::HeldRemovals, found.held);
+        self.findings.add(Kind::HeldChanges, found.withheld);
         self.findings.add(Kind::OnlyHere, found.only_here);
-        for (name, releases) in for_each(&found.names, |name| {
+        // Listeners take long to find, so they wait until they can change the verdict.
+        let sampled = if self.findings.has(&[Kind::Clients, Kind::Instances]) {
+            &[]
+        } else {
+            answering
+        };
+        let mut samples = Vec::new();
+        for node in sampled {
+            samples.push(listeners(node, &found.names));
+        }
+        let releases = for_each(&found.names, |name| {
             link.nacos.read(move |node| node.gray_releases(name))
-        })
-        .await?
-        {
+        });
+        let (releases, listeners) = try_join(releases, try_join_all(samples)).await?;
+        for (name, releases) in releases {
             self.findings.add(
                 Kind::GrayReleases,
                 releases.iter().map(|release| format!("{name}: {release}")),
             );
         }
-        // Nacos samples its long polls for 200 ms in each of these calls, so they wait until they can change the verdict.
-        if !self.findings.has(&[Kind::Clients, Kind::Instances]) {
-            for (_, listeners) in for_each(&found.names, |name| {
-                link.nacos.read(move |node| node.listeners(name))
-            })
-            .await?
-            {
-                for ip in listeners {
-                    if !self.connected.contains(&ip) {
-                        self.add_client(&ip, "unknown", "long polling");
-                    }
-                }
+        for ip in listeners.into_iter().flatten() {
+            if !self.connected.contains(&ip) {
+                self.add_client(&ip, "unknown", "long polling");
             }
         }
         Ok(())
     }
+}
+
+/// The addresses that listen to any of these configurations at a node.
+async fn listeners(node: &AdminClient, names: &[ConfigName]) -> Result<BTreeSet<String>, NacosError> {
+    let all = for_each_of(SAMPLES_AT_A_TIME, names, |name| node.listeners(name)).await?;
+    Ok(all.into_iter().flat_map(|(_, addresses)| addresses).collect())
 }

@@ -9,15 +9,18 @@ use quick_cache::sync::Cache;
 use rollcall_client::machine::Request;
 use rollcall_client::{Error, Publication};
 use rollcall_consensus::parts::bridge::Bridge;
-use rollcall_consensus::parts::configurations::{Action, Condition, Edit, Outcome, Release, Which};
+use rollcall_consensus::parts::configurations::{
+    Action, Attributes, Condition, Edit, Outcome, Release, Which,
+};
 use rollcall_core::ConfigurationKey;
+use rollcall_migration::AT_A_TIME;
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, timeout};
 
 use crate::application::Application;
 use crate::bridge::error::BridgeError;
-use crate::bridge::link::{IfMissing, Link, named};
-use crate::bridge::nacos::{AT_A_TIME, client_name};
+use crate::bridge::link::{Accept, Link, named};
+use crate::bridge::nacos::client_name;
 use crate::configs::Refusal;
 use crate::configs::upstream::Upstream;
 
@@ -79,7 +82,7 @@ impl WriteThrough {
     async fn look_up(&self, key: &ConfigurationKey) -> Result<(), BridgeError> {
         let _permit = self.look_ups.acquire().await;
         let is_known = self.misses.get(key).is_some_and(|at| at.elapsed() < MISSES.0);
-        if !is_known && !self.link()?.copy(key, IfMissing::Keep).await? {
+        if !is_known && !self.link()?.copy(key, Accept::Changes).await? {
             self.misses.insert(key.clone(), Instant::now());
         }
         Ok(())
@@ -97,7 +100,7 @@ impl WriteThrough {
         let is_removal = matches!(edit.action, Action::Remove(..));
         if is_removal && base.is_some() {
             // Nacos has no conditional removal, so compare just before.
-            link.copy(key, IfMissing::Keep).await?;
+            link.copy(key, Accept::Changes).await?;
         }
         let before = link.here(key);
         if base.is_some_and(|base| base != before.as_ref().map_or(0, |release| release.version)) {
@@ -105,9 +108,8 @@ impl WriteThrough {
         }
         // Any condition holds at Nacos for a configuration that it lacks.
         if let Some(before) = before.as_deref()
-            && link.was_only_here(key, before)
             && breaks_condition(&edit, before)
-            && !link.copy(key, IfMissing::Keep).await?
+            && !link.copy(key, Accept::Changes).await?
         {
             return Ok(Outcome::Refused);
         }
@@ -121,7 +123,7 @@ impl WriteThrough {
             // The caller will read again, and must get the content that has won.
             Err(Error::Conflict) => {
                 return self
-                    .catch_up(key, IfMissing::Keep)
+                    .catch_up(key, Accept::Changes)
                     .await
                     .map(|()| Outcome::Refused);
             }
@@ -131,7 +133,7 @@ impl WriteThrough {
         link.app.bridging().counts.writes.add();
         match link.apply(edit, before.as_deref()).await? {
             // Another write or a copy came between, and only Nacos knows their order.
-            Outcome::Refused => self.catch_up(key, IfMissing::Remove).await?,
+            Outcome::Refused => self.catch_up(key, Accept::Removals).await?,
             outcome => return Ok(outcome),
         }
         Ok(match is_removal {
@@ -143,8 +145,8 @@ impl WriteThrough {
     }
 
     /// Copies after Nacos has decided a write. If other copies keep winning, they are newer than that write too.
-    async fn catch_up(&self, key: &ConfigurationKey, if_missing: IfMissing) -> Result<(), BridgeError> {
-        match self.link()?.copy(key, if_missing).await {
+    async fn catch_up(&self, key: &ConfigurationKey, accept: Accept) -> Result<(), BridgeError> {
+        match self.link()?.copy(key, accept).await {
             Ok(_) | Err(BridgeError::Contended) => Ok(()),
             Err(error) => Err(error),
         }
@@ -167,13 +169,11 @@ fn request(key: &ConfigurationKey, edit: &mut Edit, base: Option<Option<&Release
     let Action::Publish(publication) = &mut edit.action else {
         return Request::Remove(client_name(key));
     };
-    let mut sent = Publication::new(&String::from_utf8_lossy(&publication.text));
-    let author = ("src_user", edit.origin.author.user.as_deref());
-    for (name, value) in named(&publication.attributes).into_iter().chain([author]) {
-        sent = value
-            .into_iter()
-            .fold(sent, |sent, value| sent.with_attribute(name, value));
-    }
+    let sent = publication_of(
+        &publication.text,
+        &publication.attributes,
+        edit.origin.author.user.as_deref(),
+    );
     let sent = match (
         std::mem::replace(&mut publication.condition, Condition::None),
         base,
@@ -184,4 +184,15 @@ fn request(key: &ConfigurationKey, edit: &mut Edit, base: Option<Option<&Release
         (Condition::None, None) | (Condition::UniqueApp, _) => sent,
     };
     Request::Publish(client_name(key), sent)
+}
+
+/// A publication with all attributes, since Nacos resets those that it lacks.
+pub(super) fn publication_of(text: &[u8], attributes: &Attributes, author: Option<&str>) -> Publication {
+    let given = named(attributes).into_iter().chain([("src_user", author)]);
+    let bare = Publication::new(&String::from_utf8_lossy(text));
+    given.fold(bare, |sent, (name, value)| {
+        value
+            .into_iter()
+            .fold(sent, |sent, value| sent.with_attribute(name, value))
+    })
 }

@@ -7,7 +7,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use rollcall_core::{Instance, Millis, Registry, ServiceKey};
+use rollcall_core::events::Author;
+use rollcall_core::{Instance, Millis, Registry, RowKey, ServiceKey};
 use rollcall_mirror::{Action, Failure, LinkEvent, LinkId, Machine, Member, Request, Role, TICK};
 use rollcall_node::Node;
 use rollcall_node::mirroring::{OwnershipView, Stage};
@@ -17,9 +18,11 @@ use tokio_util::task::AbortOnDropHandle;
 use tracing::warn;
 
 use crate::application::Application;
+use crate::mirror::admin_requests::{AdminRequests, Response};
 use crate::mirror::link::Link;
 use crate::mirror::state::{Running, Source};
-use crate::mirror::{members, names, stored_copies};
+use crate::mirror::{members, names, removals, stored_copies};
+use crate::naming::followed_values;
 
 /// Events that wait for the machine. Then the links stop reading.
 const MAX_EVENTS: usize = 64;
@@ -34,9 +37,8 @@ pub(crate) async fn run(app: Application, mut sources: mpsc::Receiver<Source>) -
     };
     let seed = fastrand::u16(..);
     let running = Arc::new(Running {
-        machine: Mutex::new(Machine::new(source.admins.len(), seed.into())),
+        machine: Mutex::new(Machine::new(source.nacos.nodes().len(), seed.into())),
         source: Mutex::new(Arc::new(source)),
-        admin: usize::from(seed).into(),
         names: Mutex::default(),
         last_answer: Mutex::default(),
     });
@@ -46,6 +48,7 @@ pub(crate) async fn run(app: Application, mut sources: mpsc::Receiver<Source>) -
         running: &running,
         events,
         links: HashMap::new(),
+        admin_requests: AdminRequests::new(),
         next_warning: Millis(0),
     };
     *app.mirror().running.lock() = Arc::downgrade(&running);
@@ -55,13 +58,14 @@ pub(crate) async fn run(app: Application, mut sources: mpsc::Receiver<Source>) -
         never = Box::pin(names::poll(&app, &running)) => never,
         never = Box::pin(members::confirm_views(&app, &running)) => never,
         never = Box::pin(members::tell_awaited(&app)) => never,
+        never = Box::pin(removals::judge_instances(&app, &running)) => never,
         never = Box::pin(stored_copies::release(&app)) => never,
     }
 }
 
 async fn follow(running: &Running, mut sources: mpsc::Receiver<Source>) -> Infallible {
     while let Some(source) = sources.recv().await {
-        running.machine.lock().reconnect(source.admins.len());
+        running.machine.lock().reconnect(source.nacos.nodes().len());
         *running.source.lock() = Arc::new(source);
     }
     pending().await
@@ -94,6 +98,10 @@ impl Member for ThisMember<'_> {
                 .to_string(),
         )
     }
+
+    fn is_disabled_by_nacos(&self, service: &ServiceKey, row: &RowKey) -> bool {
+        followed_values::is_disabled(self.node, service, row)
+    }
 }
 
 struct LinkTask {
@@ -106,6 +114,7 @@ struct Driver<'a> {
     running: &'a Running,
     events: mpsc::Sender<(LinkId, LinkEvent)>,
     links: HashMap<LinkId, LinkTask>,
+    admin_requests: AdminRequests,
     next_warning: Millis,
 }
 
@@ -119,6 +128,10 @@ impl Driver<'_> {
                 biased;
                 _ = ticks.tick() => true,
                 _ = received.recv_many(&mut events, MAX_EVENTS) => false,
+                Some(Ok(response)) = self.admin_requests.open.join_next() => {
+                    self.take_response(response);
+                    false
+                }
                 () = std::future::ready(()), if has_work => false,
             };
             for (link, event) in events.drain(..) {
@@ -150,6 +163,17 @@ impl Driver<'_> {
             LinkEvent::Connected | LinkEvent::Reset | LinkEvent::Response(_, Ok(None)) => {}
         }
         self.running.machine.lock().take(link, event, now);
+    }
+
+    fn take_response(&self, (service, request, result): Response) {
+        if result.is_err() {
+            self.app.mirror().n_failures.add();
+        }
+        let now = self.app.executor().now().mono;
+        self.running
+            .machine
+            .lock()
+            .responded(service, request, result, now);
     }
 
     /// Returns true when there is more to do at once.
@@ -189,10 +213,11 @@ impl Driver<'_> {
                 let source = self.running.source();
                 let link = Link {
                     id,
-                    connector: source.connector.clone(),
+                    nacos: source.nacos.clone(),
                     node,
                     url: source
-                        .admins
+                        .nacos
+                        .nodes()
                         .get(node)
                         .map(|admin| admin.url().into())
                         .unwrap_or_default(),
@@ -208,6 +233,23 @@ impl Driver<'_> {
                         _task: AbortOnDropHandle::new(task),
                     },
                 );
+            }
+            Action::Ask(service, request) => {
+                self.admin_requests
+                    .send(self.running.source().nacos.clone(), service, request);
+            }
+            Action::Follow(service, instance, fields) => {
+                let by = Author {
+                    user: Some(followed_values::AUTHOR.into()),
+                    ..Author::default()
+                };
+                let followed = self.app.executor().with_node_as(Some(by.into()), |node, turn| {
+                    followed_values::follow(node, &service, &instance, &fields, turn)
+                });
+                // The status names the instance, whose values still differ.
+                if followed.is_err() {
+                    self.app.mirror().n_failures.add();
+                }
             }
             Action::Close(id) => drop(self.links.remove(&id)),
             Action::Send(id, service, request) => {

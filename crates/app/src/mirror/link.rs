@@ -6,10 +6,11 @@ use std::time::Duration;
 
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
-use rollcall_client::direct::{self, Connection, Connector};
+use rollcall_client::direct::{self, Connection};
 use rollcall_client::machine::{self as wire, Listing, Push, Response, Topic};
 use rollcall_client::{Error, ServiceName};
 use rollcall_core::{Instance, Metadata, ServiceKey};
+use rollcall_migration::Nacos;
 use rollcall_mirror::{Failure, LinkEvent, LinkId, NacosList, Request};
 use smol_str::SmolStr;
 use tokio::sync::mpsc;
@@ -23,7 +24,7 @@ type Requests = mpsc::UnboundedReceiver<(ServiceKey, Request)>;
 
 pub(super) struct Link {
     pub(super) id: LinkId,
-    pub(super) connector: Arc<Connector>,
+    pub(super) nacos: Arc<Nacos>,
     pub(super) node: usize,
     pub(super) url: String,
     pub(super) namespace: SmolStr,
@@ -44,7 +45,7 @@ impl Link {
     }
 
     async fn serve(&self, mut requests: Requests) -> Result<Infallible, Error> {
-        let (connection, mut pushes) = self.connector.connect(self.node, &self.namespace).await?;
+        let (connection, mut pushes) = self.nacos.connect_to(self.node, &self.namespace).await?;
         self.tell(LinkEvent::Connected).await;
         let mut checks = std::pin::pin!(check_health(&connection));
         let mut open = FuturesUnordered::new();
@@ -130,6 +131,7 @@ fn exported(instance: &Instance) -> rollcall_client::Instance {
     let bare = rollcall_client::Instance::new(&instance.ip, instance.port)
         .with_cluster(&instance.cluster)
         .with_weight(instance.weight)
+        .with_enabled(instance.enabled)
         .with_healthy(instance.healthy);
     let whole = instance
         .metadata

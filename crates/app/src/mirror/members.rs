@@ -5,7 +5,8 @@ use std::convert::Infallible;
 use std::time::Duration;
 
 use rollcall_core::{Millis, ServiceKey};
-use rollcall_mirror::ServiceReport;
+use rollcall_mirror::{ServiceReport, Side};
+use rollcall_node::config::Login;
 use rollcall_node::rights::Scope;
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
@@ -39,6 +40,9 @@ pub struct Report {
     pub error: Option<String>,
     /// Time since Nacos has last sent a list or names.
     pub last_answer_ms: Option<u64>,
+    /// True when it serves clients without a login. Members of 0.2.0 do not tell it.
+    #[serde(default)]
+    pub is_open: bool,
     /// The services that it owns, without those that are empty on both sides.
     pub services: Vec<ServiceReport>,
 }
@@ -72,6 +76,7 @@ impl Question for MirrorReport {
             is_complete: has_names && totals.has_exported && totals.has_imported,
             error: totals.error,
             last_answer_ms: running.last_answer.lock().map(|at| now.since(at).0),
+            is_open: app.executor().node().rights().login() != Login::On,
             services: Vec::new(),
         };
         let owned = running.machine.lock().owned();
@@ -124,7 +129,29 @@ impl Question for Awaited {
     }
 }
 
-fn this_member() -> Sender {
+/// Tells a member the decision of an operator on the instances that wait for one.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Settle(Side);
+
+impl Question for Settle {
+    const NAME: &'static str = "mirrorSettle";
+    /// The number of these instances.
+    type Answer = usize;
+
+    async fn answer(self, app: &Application, _: Scope) -> usize {
+        app.mirror()
+            .running()
+            .map_or(0, |running| running.machine.lock().settle(self.0))
+    }
+}
+
+/// Lets one side win wherever instances wait for an operator. Returns their number. A silent member keeps its own.
+pub(crate) async fn settle(app: &Application, winner: Side) -> usize {
+    let answers = ask_all(app, &this_member(), Settle(winner)).await.answers;
+    answers.into_iter().map(|(_, n_settled)| n_settled).sum()
+}
+
+pub(crate) fn this_member() -> Sender {
     Sender {
         scope: Scope::Everything,
         ..Sender::default()

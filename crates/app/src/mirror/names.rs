@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use rollcall_core::ServiceKey;
 use rollcall_core::model::service_key::{DEFAULT_NAMESPACE, GROUP_SEPARATOR};
+use rollcall_migration::Nacos;
 use rollcall_outbound::nacos::{AdminClient, ErrorKind, NacosError};
 
 use crate::application::Application;
@@ -29,14 +30,10 @@ pub(super) async fn poll(app: &Application, running: &Running) -> Infallible {
         known: BTreeMap::new(),
     };
     loop {
-        let mut result = Ok(());
-        for admin in running.admins_in_turn() {
-            result = names.read(&admin).await;
-            if result.is_ok() {
-                *running.last_answer.lock() = Some(app.executor().now().mono);
-                break;
-            }
-            app.mirror().n_failures.add();
+        let result = names.read(&running.source().nacos).await;
+        match result {
+            Ok(()) => *running.last_answer.lock() = Some(app.executor().now().mono),
+            Err(_) => app.mirror().n_failures.add(),
         }
         *running.names.lock() = Some(result.map_err(|error| error.to_string()));
         tokio::time::sleep(POLL).await;
@@ -44,9 +41,9 @@ pub(super) async fn poll(app: &Application, running: &Running) -> Infallible {
 }
 
 impl Names<'_> {
-    async fn read(&mut self, admin: &AdminClient) -> Result<(), NacosError> {
-        let Some(mut all) = admin.service_names().await? else {
-            return self.read_each(admin).await;
+    async fn read(&mut self, nacos: &Nacos) -> Result<(), NacosError> {
+        let Some(mut all) = nacos.read(AdminClient::service_names).await? else {
+            return self.read_each(nacos).await;
         };
         for namespace in self.known.keys() {
             all.entry(namespace.clone()).or_default();
@@ -57,8 +54,8 @@ impl Names<'_> {
     }
 
     /// A namespace that fails does not hold up the others.
-    async fn read_each(&mut self, admin: &AdminClient) -> Result<(), NacosError> {
-        let mut namespaces: BTreeSet<_> = admin.naming_namespaces().await?;
+    async fn read_each(&mut self, nacos: &Nacos) -> Result<(), NacosError> {
+        let mut namespaces: BTreeSet<_> = nacos.read(AdminClient::naming_namespaces).await?;
         let here = self.app.executor().node().registry().catalog().namespaces();
         namespaces.extend(here.into_iter().map(String::from));
         namespaces.extend(
@@ -73,7 +70,8 @@ impl Names<'_> {
         namespaces.remove("");
         let mut result = Ok(());
         for namespace in namespaces {
-            match admin.services(&namespace).await {
+            let listed = nacos.list(|node| node.services(&namespace)).await;
+            match listed {
                 Ok(listed) => {
                     let names = listed
                         .iter()

@@ -1,13 +1,11 @@
 //! What the parts of the mirror share, and its metrics.
 
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Weak};
 
 use parking_lot::Mutex;
-use rollcall_client::direct::Connector;
 use rollcall_core::{Count, Metrics, Millis};
+use rollcall_migration::Nacos;
 use rollcall_mirror::{Machine, Totals};
-use rollcall_outbound::nacos::AdminClient;
 use rollcall_platform::metrics::Sources;
 
 /// The mirror of this member, with or without a bridge.
@@ -21,10 +19,8 @@ pub(crate) struct Mirror {
 
 /// The way to the Nacos that is mirrored.
 pub(crate) struct Source {
-    /// One for each node, in the same order on all members.
-    pub(crate) admins: Vec<AdminClient>,
-    /// For the same nodes.
-    pub(crate) connector: Arc<Connector>,
+    /// Its nodes are in the same order on all members.
+    pub(crate) nacos: Arc<Nacos>,
     /// Namespaces beside those that either side lists.
     pub(crate) namespaces: Vec<String>,
 }
@@ -33,8 +29,6 @@ pub(crate) struct Source {
 pub(super) struct Running {
     pub(super) machine: Mutex<Machine>,
     pub(super) source: Mutex<Arc<Source>>,
-    /// Position of the Nacos node in use, modulo their number.
-    pub(super) admin: AtomicUsize,
     /// The result of the last poll for names; `None` before the first.
     pub(super) names: Mutex<Option<Result<(), String>>>,
     /// When Nacos has last sent a list or names.
@@ -44,16 +38,6 @@ pub(super) struct Running {
 impl Running {
     pub(super) fn source(&self) -> Arc<Source> {
         self.source.lock().clone()
-    }
-
-    /// The Nacos nodes, from the one in use on. Taking one makes it the one in use.
-    pub(super) fn admins_in_turn(&self) -> impl Iterator<Item = AdminClient> {
-        let source = self.source();
-        let (first, n) = (self.admin.load(Ordering::Relaxed), source.admins.len());
-        (first..first + n).filter_map(move |at| {
-            self.admin.store(at % n, Ordering::Relaxed);
-            source.admins.get(at % n).cloned()
-        })
     }
 
     /// The totals of the machine, with the failure of the poll for names.
@@ -80,8 +64,12 @@ impl Mirror {
         self.running.lock().upgrade()
     }
 
+    pub(crate) fn totals(&self) -> Totals {
+        self.running().map(|running| running.totals()).unwrap_or_default()
+    }
+
     fn metrics(&self, out: &mut Metrics) {
-        let totals = self.running().map(|running| running.totals()).unwrap_or_default();
+        let totals = self.totals();
         out.flag(
             "rollcall_bridge_mirror_failing",
             "1 while this node cannot read a list from Nacos or register instances there",
@@ -106,6 +94,11 @@ impl Mirror {
             "rollcall_bridge_refused_instances",
             "Instances that one side refuses in the services that this node owns",
             totals.n_refused,
+        );
+        out.gauge(
+            "rollcall_bridge_held_instances",
+            "Instances whose removal or change at Nacos waits for an operator, in the services that this node owns",
+            totals.n_held,
         );
         out.gauge(
             "rollcall_bridge_pending_services",

@@ -7,6 +7,7 @@
 //! | `overrides`, `instances`, `services` | lists and details, from the data of this node |
 //! | `registrations` | writes of clients over HTTP |
 //! | `override_changes`, `instance_changes`, `service_changes`, `record_changes` | writes of operators |
+//! | `followed_values` | overrides that repeat what an operator has set at Nacos |
 //! | `member_pages`, `subscribers`, `clients`, `graph`, `search`, `series`, `overview` | questions to all members |
 //! | `shared_results`, `overview_scans`, `similar_names` | one scan for many callers; what a mistyped name may mean |
 //! | `lost_services`, `dismissal` | the services whose last instance went without a deregistration; the end of that problem |
@@ -17,6 +18,7 @@ pub mod clients;
 pub mod dismissal;
 pub mod error;
 pub(crate) mod filters;
+pub(crate) mod followed_values;
 pub mod graph;
 pub mod instance_changes;
 pub mod instances;

@@ -18,6 +18,7 @@ use rollcall_node::{MemberState, Node};
 use serde::{Deserialize, Serialize};
 
 use crate::application::Application;
+use crate::bridge::health::{BridgeHealth, health};
 use crate::cluster::nodes;
 use crate::member_questions::{Question, ask_all};
 use crate::naming::clients::{ClientFilter, Clients};
@@ -86,6 +87,7 @@ pub async fn get(app: &Application, sender: &Sender, query: &OverviewQuery) -> R
             since: part.unconfirmed_since,
             ..problem(ProblemKind::UnconfirmedLists)
         }));
+        problems.extend(of_bridge(parts.answers.iter().map(|(_, part)| part.bridge)));
     }
     // Each reader of configurations meets this one.
     let awaits_import = app.configurations().check_imported().is_err();
@@ -115,6 +117,20 @@ pub async fn get(app: &Application, sender: &Sender, query: &OverviewQuery) -> R
         series: (n_minutes > 0).then(|| series::merge(minutes, n_minutes, now.steady)),
         missing: parts.missing,
     })
+}
+
+/// The problems of a bridge, from its health at each member.
+fn of_bridge(all: impl Iterator<Item = BridgeHealth> + Clone) -> impl Iterator<Item = Problem> {
+    let is_failing = all.clone().any(|health| health.is_failing);
+    let n_stuck = all.map(|health| health.n_stuck).sum();
+    let incomplete = (n_stuck > 0).then(|| Problem {
+        count: Some(n_stuck),
+        ..problem(ProblemKind::BridgeIncomplete)
+    });
+    is_failing
+        .then(|| problem(ProblemKind::BridgeFailing))
+        .into_iter()
+        .chain(incomplete)
 }
 
 /// About how many things the scans read.
@@ -293,6 +309,8 @@ pub(crate) struct OverviewPart {
     /// Members of 0.2.0 do not tell it.
     #[serde(default)]
     unconfirmed_since: Option<Time>,
+    #[serde(default)]
+    bridge: BridgeHealth,
 }
 
 impl Question for OverviewHere {
@@ -322,6 +340,7 @@ impl Question for OverviewHere {
             minutes: app.series().newest(self.n_minutes),
             has_unconfirmed_lists: unconfirmed_since.is_some(),
             unconfirmed_since,
+            bridge: health(app),
         }
     }
 }

@@ -6,12 +6,13 @@ use std::sync::Arc;
 use rollcall_core::registry::{
     ClusterSettings, Guarded, HiddenRows, Kind, Record, RecordKey, ServiceSettings,
 };
-use rollcall_core::{Millis, ServiceKey};
+use rollcall_core::{Millis, RowKey, ServiceKey};
 use rollcall_runtime::executor::Executor;
 use rollcall_runtime::health_checks::has_checks;
 use smol_str::SmolStr;
 
 use crate::application::Application;
+use crate::mirror::pass_through;
 use crate::naming::error::RecordError;
 use crate::naming::notes::{Intent, Note};
 use crate::naming::target::Target;
@@ -117,18 +118,29 @@ pub fn set_cluster(
 }
 
 /// Sets the health of a persistent instance whose cluster has no health check. Does nothing for an unknown address.
-pub fn set_health(
-    exec: &Executor,
+pub async fn set_health(
+    app: &Application,
     sender: &Sender,
     (service, cluster): (&ServiceKey, &str),
     (ip, port): (&str, u16),
     is_healthy: bool,
 ) -> Result<(), RecordError> {
+    let exec = app.executor();
     let node = exec.node();
     let is_persistent = node.registry().kind_of(service) == Some(Kind::Persistent);
-    // Nacos decides about the health of a mirrored instance.
     let is_mirrored = node.persistent.row(service, ip, port).is_none()
         && node.lists.instance(service, ip, port, cluster).is_ok();
+    if is_persistent && is_mirrored {
+        // Only Nacos knows whether it checks the health.
+        let row = RowKey {
+            ip: ip.into(),
+            port,
+            cluster: cluster.into(),
+        };
+        if Box::pin(pass_through::set_health(app, service, &row, is_healthy)).await? {
+            return Ok(());
+        }
+    }
     if !is_persistent || is_mirrored || has_checks(node.records.cluster_settings(service, cluster).as_deref())
     {
         return Err(RecordError::HealthIsChecked(service.clone(), cluster.into()));

@@ -114,6 +114,18 @@ fn sentence(problem: &Problem) -> String {
             "the cluster awaits an import, so reads of missing configurations get 503".into(),
             "config import` and `rollcall config complete".into(),
         ),
+        ProblemKind::BridgeFailing => (
+            "the bridge cannot reach Nacos or log in there, so the sides drift apart and publications fail"
+                .into(),
+            "bridge status".into(),
+        ),
+        ProblemKind::BridgeIncomplete => (
+            format!(
+                "the bridge holds back or refuses {}",
+                counted(problem.count.unwrap_or_default(), "item")
+            ),
+            "bridge status".into(),
+        ),
         ProblemKind::NodeAway => (format!("{node} does not serve"), "members".into()),
         ProblemKind::MemoryShort => (format!("{node} is short of memory"), "members".into()),
         ProblemKind::NoHealthyInstance if problem.unregistered => {

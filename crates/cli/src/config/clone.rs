@@ -3,6 +3,7 @@
 use rollcall_api_types::configurations::{
     CloneBody, CloneConfigurations, ClonedName, ImportQuery, TransferOutcome, TransferPolicy, TransferredItem,
 };
+use rollcall_domain::import::Item;
 
 use super::arguments::Copies;
 use super::lookup;
@@ -38,6 +39,15 @@ pub(super) async fn run(call: &Invocation, arguments: Copies) -> Result<Outcome,
     let report = call.connection.call::<CloneConfigurations>(&query, &body).await?;
     if report.dry_run && !call.json {
         note("this is a dry run; nothing is written");
+    }
+    if report
+        .items
+        .iter()
+        .any(|item| item.group == Item::MCP_SERVERS && !is_left_out(item))
+    {
+        note(
+            "a copied MCP server hands out the endpoints of its original, until you release its version with others",
+        );
     }
     let table = Table::new("GROUP NAME RESULT REASON", report.items.iter().map(row));
     Ok(Outcome {

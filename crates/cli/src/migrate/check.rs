@@ -5,15 +5,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use rollcall_core::Limit;
 use rollcall_core::model::configuration_key::namespace_of;
 use rollcall_domain::import::dump::Record;
+use rollcall_migration::{ListedService, ReadError, StoredConfiguration};
 use rollcall_outbound::nacos::{AdminClient, ConfigName, NacosError};
 use rollcall_platform::printable::Printable;
 use serde::Serialize;
 
 use super::findings::{Findings, Kind};
-use super::inventory::{Inventory, ListedService, for_all};
-use super::services::has_settings;
+use super::inventory::{Inventory, for_all};
 use crate::config::import::ImportError;
-use crate::config::take_over::{Former, Unavailable};
+use crate::config::take_over::Former;
 use crate::exit_code::{FAILURE, INCOMPLETE, SUCCESS};
 use crate::invocation::{Invocation, Outcome};
 use crate::output::Output;
@@ -45,7 +45,7 @@ type Clients = BTreeMap<(String, String), BTreeSet<String>>;
 /// Runs the command.
 pub(super) async fn run(call: &Invocation, former: &Former) -> Result<Outcome, ImportError> {
     let nacos = &former.admin;
-    let inventory = Inventory::read(nacos).await?;
+    let inventory = Inventory::read(former).await?;
     let (mut findings, listing) = (Findings::left_behind(&inventory), &inventory.configurations);
     findings.add_refused(&inventory);
     findings.extend(
@@ -68,7 +68,7 @@ pub(super) async fn run(call: &Invocation, former: &Former) -> Result<Outcome, I
         } else {
             nacos.at(&member.address)?
         };
-        if let Err(error) = add_clients(&node, &inventory.services, &mut clients).await {
+        if let Err(error) = add_clients(&node, &inventory.naming.services, &mut clients).await {
             findings.add(Kind::Unread, format_args!("the clients of a node: {error}"));
         }
     }
@@ -100,15 +100,17 @@ async fn check_configuration(
     former: &Former,
     name: &ConfigName,
 ) -> Result<Option<(Kind, String)>, ImportError> {
-    let (kind, reason) = match former.read(name).await {
-        Ok(Some((item, _))) if item.content.len() > Limit::Message.row().default => (
+    let (kind, reason) = match former.nacos.configuration(name).await {
+        Ok(Some(StoredConfiguration { item, .. })) if item.content.len() > Limit::Message.row().default => (
             Kind::AboveLimit,
             format!("message_limit above {}", item.content.len()),
         ),
-        Ok(Some((item, _))) if item.content.trim().is_empty() => (Kind::BrokenRule, "it is empty".into()),
+        Ok(Some(StoredConfiguration { item, .. })) if item.content.trim().is_empty() => {
+            (Kind::BrokenRule, "it is empty".into())
+        }
         Ok(_) => return Ok(None),
-        Err(Unavailable::Item(reason)) => (Kind::BrokenRule, reason),
-        Err(Unavailable::Server(error)) => return Err(error),
+        Err(ReadError::Item(reason)) => (Kind::BrokenRule, reason),
+        Err(ReadError::Server(error)) => return Err(error.into()),
     };
     Ok(Some((kind, format!("configuration {name}: {reason}"))))
 }
@@ -162,20 +164,29 @@ fn provided_services(services: &[ListedService]) -> BTreeMap<&str, BTreeSet<&str
 }
 
 fn counts(inventory: &Inventory) -> BTreeMap<&'static str, usize> {
-    let (services, configurations) = (&inventory.services, &inventory.configurations.names);
+    let (services, configurations) = (&inventory.naming.services, &inventory.configurations.names);
     let instances = || services.iter().flat_map(|service| &service.instances);
-    let accounts = |is_meant: fn(&&Record) -> bool| inventory.accounts.iter().filter(is_meant).count();
-    let mut namespaces: BTreeSet<_> = inventory.namespaces.iter().map(|it| it.normal_id()).collect();
+    let accounts =
+        |is_meant: fn(&&Record) -> bool| inventory.accounts.records.iter().filter(is_meant).count();
+    let mut namespaces: BTreeSet<_> = inventory
+        .naming
+        .namespaces
+        .iter()
+        .map(|it| it.normal_id())
+        .collect();
     namespaces.extend(configurations.iter().map(|it| namespace_of(&it.namespace)));
     namespaces.extend(services.iter().map(|it| it.name.namespace.as_str()));
     BTreeMap::from([
         ("namespaces", namespaces.len()),
         ("configurations", configurations.len()),
         ("gray releases", inventory.gray_releases.len()),
-        ("services", services.len() + inventory.refused_services.len()),
+        (
+            "services",
+            services.len() + inventory.naming.refused_services.len(),
+        ),
         (
             "services with settings",
-            services.iter().filter(|it| has_settings(&it.settings)).count(),
+            services.iter().filter(|it| it.has_settings()).count(),
         ),
         (
             "ephemeral instances",
@@ -190,7 +201,8 @@ fn counts(inventory: &Inventory) -> BTreeMap<&'static str, usize> {
         ("roles of users", accounts(|it| matches!(it, Record::Role { .. }))),
         (
             "permissions",
-            accounts(|it| matches!(it, Record::Permission { .. })) + inventory.void_permissions.len(),
+            accounts(|it| matches!(it, Record::Permission { .. }))
+                + inventory.accounts.void_permissions.len(),
         ),
     ])
 }

@@ -3,28 +3,11 @@
 use std::collections::BTreeMap;
 use std::fmt::{self, Display};
 
+use rollcall_core::registry::RecordKey;
+use rollcall_migration::{Difference, Presence, Subject};
 use rollcall_platform::printable::Printable;
 
 use crate::output::table::{Table, cell};
-
-/// How an item of Nacos is here.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Presence {
-    Equal,
-    Missing,
-    Different,
-}
-
-impl Presence {
-    /// For an item that is nothing but its name.
-    pub(super) fn of(is_here: bool) -> Self {
-        if is_here {
-            Presence::Equal
-        } else {
-            Presence::Missing
-        }
-    }
-}
 
 #[derive(Default)]
 pub(super) struct Comparison {
@@ -35,17 +18,43 @@ pub(super) struct Comparison {
 }
 
 impl Comparison {
-    pub(super) fn add(&mut self, kind: &'static str, item: impl Display, presence: Presence) {
+    pub(super) fn add(&mut self, difference: Difference<'_>) {
+        let Difference {
+            subject, presence, ..
+        } = difference;
+        let kind = match (subject, presence) {
+            (Subject::Setting(RecordKey::Namespace(_)), Presence::OnlyHere)
+            | (Subject::Password(_), Presence::Equal) => return,
+            (Subject::Role(user, role), Presence::OnlyHere) => {
+                return self.note("only here", format_args!("user {user} in role {role}"));
+            }
+            (Subject::Permission(it), Presence::OnlyHere) => {
+                return self.note(
+                    "only here",
+                    format_args!("permission {} {} in role {}", it.resource, it.action, it.role),
+                );
+            }
+            (_, Presence::OnlyHere) => return self.note("only here", subject),
+            // Two hashes of the same password differ too, so this is no failure.
+            (Subject::Password(_), _) => return self.note("not known to be equal", subject),
+            (Subject::Setting(RecordKey::Namespace(_)), _) => "namespaces",
+            (Subject::Setting(RecordKey::Cluster(..)), _) => "settings of clusters",
+            (Subject::Setting(_), _) => "settings of services",
+            (Subject::Instance(..), _) => "persistent instances",
+            (Subject::User(_), _) => "users",
+            (Subject::Role(..), _) => "roles of users",
+            (Subject::Permission(_), _) => "permissions",
+        };
         let [n_there, n_equal] = self.counts.entry(kind).or_default();
         *n_there += 1;
         match presence {
             Presence::Equal => *n_equal += 1,
-            Presence::Missing => self.note("missing here", item),
-            Presence::Different => self.note("differs here", item),
+            Presence::Different => self.note("differs here", subject),
+            _ => self.note("missing here", subject),
         }
     }
 
-    pub(super) fn note(&mut self, label: &str, item: impl Display) {
+    fn note(&mut self, label: &str, item: impl Display) {
         self.lines += &format!("{label}: {}\n", Printable(item));
     }
 

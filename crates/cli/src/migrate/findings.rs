@@ -3,16 +3,18 @@
 use std::collections::BTreeMap;
 use std::fmt::{self, Display};
 
-use rollcall_core::{Limit, Metadata, limits};
+use rollcall_core::{Limit, limits};
 use rollcall_domain::import::dump::Record;
 use rollcall_domain::users::rules;
-use rollcall_node::rights::Permission;
+use rollcall_migration::{ListedService, convert};
 use rollcall_platform::printable::Printable;
 use serde::{Serialize, Serializer};
 use serde_json::json;
 
-use super::inventory::{Inventory, ListedService};
-use crate::config::import::accounts::{LDAP_PREFIX, broken_role_rule, is_default_password};
+use super::inventory::Inventory;
+use crate::config::import::accounts::{
+    LDAP_PREFIX, broken_permission_rule, broken_role_rule, is_default_password,
+};
 
 /// The switches that have an effect here too, with their defaults in JSON.
 const SWITCHES: [(&str, &str); 8] = [
@@ -84,7 +86,7 @@ impl Findings {
     pub(super) fn left_behind(inventory: &Inventory) -> Self {
         let mut found = Findings::default();
         found.extend(Kind::GrayRelease, &inventory.gray_releases);
-        for service in &inventory.services {
+        for service in &inventory.naming.services {
             let disabled = service.instances.iter().filter(|it| it.ephemeral && !it.enabled);
             found.extend(Kind::DisabledInstance, disabled.map(|it| service.label(it)));
             found.extend(
@@ -115,12 +117,12 @@ impl Findings {
             Kind::ExternalLogin,
             system.map(|system| format!("plug-in {system}")),
         );
-        let void = inventory.void_permissions.iter();
+        let void = inventory.accounts.void_permissions.iter();
         found.extend(
             Kind::VoidPermission,
             void.map(|it| format!("{} {} {}", it.role, it.resource, it.action)),
         );
-        for record in &inventory.accounts {
+        for record in &inventory.accounts.records {
             match record {
                 Record::User { name, .. } if name.starts_with(LDAP_PREFIX) => {
                     found.add(Kind::ExternalLogin, name)
@@ -136,26 +138,24 @@ impl Findings {
 
     /// Adds the namespaces, services and accounts that a node with the default settings would refuse.
     pub(super) fn add_refused(&mut self, inventory: &Inventory) {
-        for id in inventory.namespaces.iter().map(|it| it.normal_id()) {
+        for id in inventory.naming.namespaces.iter().map(|it| it.normal_id()) {
             self.add_broken(format_args!("namespace {id}"), limits::check_namespace(id).err());
         }
-        self.extend(Kind::BrokenRule, &inventory.refused_services);
+        self.extend(Kind::BrokenRule, &inventory.naming.refused_services);
         inventory
+            .naming
             .services
             .iter()
             .for_each(|service| self.check_service(service));
         inventory
             .accounts
+            .records
             .iter()
             .for_each(|record| self.check_account(record));
     }
 
     fn check_service(&mut self, service: &ListedService) {
-        let name = &service.name;
-        let checked = limits::check_namespace(&name.namespace)
-            .and(limits::check_group(&name.group))
-            .and(limits::check_service_name(&name.name));
-        self.add_broken(format_args!("service {name}"), checked.err());
+        self.add_broken(format_args!("service {}", service.name), service.broken_rule());
         for instance in &service.instances {
             let label = format!("instance {}", service.label(instance));
             self.add_broken(
@@ -164,11 +164,7 @@ impl Findings {
                     .and(limits::check_ip(&instance.ip))
                     .err(),
             );
-            let pairs = instance
-                .metadata
-                .iter()
-                .map(|(key, value)| (key.into(), value.into()));
-            let length = limits::metadata_length(&Metadata::from_pairs(pairs));
+            let length = limits::metadata_length(&convert::instance(instance).metadata);
             if length > Limit::Metadata.row().default {
                 self.add(
                     Kind::AboveLimit,
@@ -198,7 +194,7 @@ impl Findings {
                 action,
             } => self.add_broken(
                 format_args!("permission {resource} {action} of role {role}"),
-                Permission::read(resource, action).err(),
+                broken_permission_rule(resource, action),
             ),
             Record::Namespace { .. } => {}
         }

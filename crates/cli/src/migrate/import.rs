@@ -2,15 +2,15 @@
 
 use std::collections::BTreeSet;
 
-use rollcall_domain::import::dump::Record;
+use rollcall_core::registry::RecordKey;
 use rollcall_domain::import::protocol::{Options, Policy};
+use rollcall_migration::{Difference, Holdings, Presence, Subject};
 
-use super::comparison::{Comparison, Presence};
+use super::comparison::Comparison;
 use super::findings::Findings;
-use super::inventory::{Inventory, ListedService, for_all};
-use super::services::{ServiceImport, has_settings};
+use super::holdings;
+use super::inventory::{Inventory, for_all};
 use crate::config::import::pipeline::Pipeline;
-use crate::config::import::present_accounts::PresentAccounts;
 use crate::config::import::{ImportError, accounts, namespaces};
 use crate::config::server::Server;
 use crate::config::take_over::{self, Former};
@@ -22,6 +22,7 @@ struct Import<'a> {
     here: &'a Server,
     former: &'a Former,
     inventory: Inventory,
+    there: Holdings,
     options: Options,
     /// Configurations and persistent instances are left out.
     for_bridge: bool,
@@ -38,11 +39,15 @@ pub(super) async fn run(
         true => Pipeline::without_configurations(here, options),
         false => Pipeline::start(here, options).await?,
     };
-    let inventory = Inventory::read(&former.admin).await?;
+    pipeline.brings_instances = true;
+    let inventory = Inventory::read(former).await?;
+    let mut there = Holdings::of_nacos(&inventory.naming);
+    there.add_accounts(&inventory.accounts.records);
     let import = Import {
         here,
         former,
         inventory,
+        there,
         options,
         for_bridge,
     };
@@ -75,14 +80,36 @@ pub(super) async fn run(
 }
 
 impl Import<'_> {
-    /// The services of which there is something to bring.
-    fn services(&self) -> std::vec::IntoIter<&ListedService> {
-        let has_data = |it: &&ListedService| has_settings(&it.settings) || it.persistent().next().is_some();
-        Vec::from_iter(self.inventory.services.iter().filter(has_data)).into_iter()
+    /// How the sides relate in all that this import brings.
+    fn compare_with<'a>(&'a self, here: &'a Holdings) -> Vec<Difference<'a>> {
+        let mut all = self.there.compare(here);
+        all.retain(|it| !self.for_bridge || !matches!(it.subject, Subject::Instance(..)));
+        all
+    }
+
+    /// Writes what is missing, and on request what differs. Returns a line for each item that the node refuses.
+    async fn write_services(&self) -> Result<Vec<String>, ImportError> {
+        let here = holdings::read(self.here).await?;
+        let mut due = self.compare_with(&here);
+        due.retain(|it| match (it.subject, it.presence) {
+            (Subject::Setting(RecordKey::Namespace(_)), _) => false,
+            (_, Presence::Different) => self.options.policy == Policy::Overwrite,
+            (_, presence) => presence == Presence::Missing,
+        });
+        // Settings come first, so that no instance gets the wrong health check.
+        let (settings, rest): (Vec<_>, _) = due
+            .into_iter()
+            .partition(|it| matches!(it.subject, Subject::Setting(_)));
+        let mut refused = Vec::new();
+        for (what, due) in [("Settings imported", settings), ("Instances imported", rest)] {
+            let write = async |difference| holdings::write(self.here, difference).await;
+            refused.extend(for_all(what, due.into_iter(), write).await?.into_iter().flatten());
+        }
+        Ok(refused)
     }
 
     async fn write(&self, pipeline: &mut Pipeline<'_>) -> Result<(), ImportError> {
-        namespaces::create(pipeline, &self.inventory.namespaces).await?;
+        namespaces::create(pipeline, &self.inventory.naming.namespaces).await?;
         if !self.for_bridge {
             let listing = &self.inventory.configurations;
             take_over::configurations(pipeline, self.former, listing).await?;
@@ -90,49 +117,36 @@ impl Import<'_> {
                 .declare_complete(listing.refused_search.is_none() && pipeline.report.n_failed == 0)
                 .await;
         }
-        let write = async |service| {
-            let import = ServiceImport::compare(self.here, service, !self.for_bridge).await?;
-            import.write(self.options.policy == Policy::Overwrite).await
-        };
-        for line in for_all("Services imported", self.services(), write)
-            .await?
-            .concat()
-        {
-            pipeline.report.fail(line);
-        }
-        for line in &self.inventory.refused_services {
-            pipeline.report.fail(line);
+        let refused = self.write_services().await?;
+        let unfit = self
+            .there
+            .refused
+            .iter()
+            .chain(&self.inventory.naming.refused_services);
+        refused
+            .iter()
+            .chain(unfit)
+            .for_each(|line| pipeline.report.fail(line));
+        for binding in &self.inventory.accounts.orphaned_roles {
+            pipeline
+                .report
+                .warn(accounts::orphaned_roles(&binding.username, &binding.role));
         }
         // Last, because a new password may end the login of this command.
-        accounts::import(pipeline, &self.inventory.accounts).await
+        accounts::import(pipeline, &self.inventory.accounts.records).await
     }
 
     async fn compare(&self) -> Result<Comparison, ImportError> {
         let mut comparison = Comparison::default();
-        let present = self.here.namespaces().await?;
-        let present: BTreeSet<_> = present.iter().map(|it| it.normal_id()).collect();
-        for id in self.inventory.namespaces.iter().map(|it| it.normal_id()) {
-            comparison.add(
-                "namespaces",
-                format_args!("namespace {id}"),
-                Presence::of(present.contains(id)),
-            );
-        }
+        // Both sides have the default namespace.
+        comparison.counts.insert("namespaces", [1, 1]);
         if !self.for_bridge {
             self.compare_configurations(&mut comparison).await?;
         }
-        let compare = async |service| ServiceImport::compare(self.here, service, !self.for_bridge).await;
-        for service in for_all("Services compared", self.services(), compare).await? {
-            service
-                .items
-                .iter()
-                .for_each(|it| comparison.add(it.kind, &it.label, it.presence));
-            service
-                .only_here
-                .iter()
-                .for_each(|it| comparison.note("only here", it));
-        }
-        self.compare_accounts(&PresentAccounts::read(self.here).await?, &mut comparison);
+        let here = holdings::read(self.here).await?;
+        self.compare_with(&here)
+            .into_iter()
+            .for_each(|difference| comparison.add(difference));
         Ok(comparison)
     }
 
@@ -147,7 +161,7 @@ impl Import<'_> {
         .await?;
         let listing = &self.inventory.configurations;
         take_over::configurations(&mut pipeline, self.former, listing).await?;
-        take_over::list_only_here(&mut pipeline, &self.inventory.namespaces, &listing.names).await?;
+        take_over::list_only_here(&mut pipeline, &self.inventory.naming.namespaces, &listing.names).await?;
         // `public` and the namespace without a name are one here.
         let names: BTreeSet<_> = listing.names.iter().map(ToString::to_string).collect();
         let report = &mut pipeline.report;
@@ -157,34 +171,5 @@ impl Import<'_> {
         );
         comparison.lines += &report.take_details();
         Ok(())
-    }
-
-    fn compare_accounts(&self, present: &PresentAccounts, comparison: &mut Comparison) {
-        for record in &self.inventory.accounts {
-            let (kind, label, is_here) = match record {
-                Record::User { name, .. } => {
-                    ("users", format!("user {name}"), present.users.contains_key(name))
-                }
-                Record::Role { user, role } => (
-                    "roles of users",
-                    format!("role {role} of user {user}"),
-                    present.has_role(user, role),
-                ),
-                Record::Permission {
-                    role,
-                    resource,
-                    action,
-                } => (
-                    "permissions",
-                    format!("permission {resource} {action} of role {role}"),
-                    present.has_permission([role, resource, action]),
-                ),
-                Record::Namespace { .. } => continue,
-            };
-            comparison.add(kind, label, Presence::of(is_here));
-        }
-        for (role, what) in present.only_here(&self.inventory.accounts).concat() {
-            comparison.note("only here", format_args!("{what} in role {role}"));
-        }
     }
 }

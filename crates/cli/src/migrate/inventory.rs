@@ -1,56 +1,27 @@
 //! All that a Nacos server has, but for the contents of configurations. It is read whole before anything is written.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use futures_util::{StreamExt, TryStreamExt, stream};
-use rollcall_consensus::parts::users::Secret;
+use parking_lot::Mutex;
 use rollcall_domain::configs::draft;
-use rollcall_domain::import::dump::Record;
-use rollcall_domain::import::permissions::may_be_void;
-use rollcall_outbound::nacos::{
-    AdminClient, ConfigName, Instance, NacosError, Namespace, Permission, ServerInfo, Service, ServiceName,
-};
+use rollcall_migration::{AT_A_TIME, Accounts, Inventory as Naming};
+use rollcall_outbound::nacos::{AdminClient, ConfigName, NacosError, ServerInfo};
 use serde_json::Value;
 
 use crate::config::import::ImportError;
-use crate::config::take_over::AT_A_TIME;
+use crate::config::take_over::Former;
 use crate::config::take_over::listing::{self, Listing};
 use crate::progress::Progress;
 
 pub(super) struct Inventory {
     pub server: ServerInfo,
-    pub namespaces: Vec<Namespace>,
+    pub naming: Naming,
     pub configurations: Listing,
     /// Each with the name of its configuration.
     pub gray_releases: Vec<String>,
-    pub services: Vec<ListedService>,
-    /// Services that Nacos lists, but does not show because of their names. Each with the rule that it breaks.
-    pub refused_services: Vec<String>,
-    /// Users, roles and permissions.
-    pub accounts: Vec<Record>,
-    /// Permissions that allow nothing at this server, and would allow something here. They are not among the accounts.
-    pub void_permissions: Vec<Permission>,
+    pub accounts: Accounts,
     pub switches: BTreeMap<String, Value>,
-}
-
-pub(super) struct ListedService {
-    pub name: ServiceName,
-    pub settings: Service,
-    pub instances: Vec<Instance>,
-}
-
-impl ListedService {
-    pub(super) fn label(&self, instance: &Instance) -> String {
-        format!(
-            "{} {}",
-            self.name,
-            rollcall_settings::address::join(&instance.ip, instance.port)
-        )
-    }
-
-    pub(super) fn persistent(&self) -> impl Iterator<Item = &Instance> {
-        self.instances.iter().filter(|instance| !instance.ephemeral)
-    }
 }
 
 /// Does the same for each item, several at a time, and shows the progress. Stops at the first error.
@@ -65,13 +36,14 @@ pub(super) async fn for_all<I, T, E>(
 }
 
 impl Inventory {
-    pub(super) async fn read(nacos: &AdminClient) -> Result<Self, ImportError> {
+    pub(super) async fn read(former: &Former) -> Result<Self, ImportError> {
+        let nacos = &former.admin;
         let server = nacos.server().await?;
         if server.is_rollcall {
             return Err(ImportError::NotNacos(nacos.url().into()));
         }
         server.require_supported()?;
-        let (accounts, void_permissions) = accounts(nacos, &server).await?;
+        let accounts = former.nacos.accounts(&server.version).await?;
         let namespaces = nacos.namespaces().await?;
         let configurations = listing::all(nacos, &namespaces).await?;
         let releases = async |name| gray_releases(nacos, name).await;
@@ -82,17 +54,19 @@ impl Inventory {
         )
         .await?
         .concat();
-        let (services, refused_services) = services(nacos, &configurations.names).await?;
+        let progress = Mutex::new(Progress::new("Services read", None));
+        let in_use = configurations.names.iter().map(|name| name.namespace.clone());
+        let naming = former
+            .nacos
+            .inventory(in_use.collect(), &|| progress.lock().add(1))
+            .await?;
         Ok(Inventory {
-            services,
-            refused_services,
+            naming,
             switches: nacos.switches().await?,
             server,
-            namespaces,
             configurations,
             gray_releases,
             accounts,
-            void_permissions,
         })
     }
 }
@@ -107,64 +81,4 @@ async fn gray_releases(nacos: &AdminClient, name: &ConfigName) -> Result<Vec<Str
         .iter()
         .map(|release| format!("{name}: {release}"))
         .collect())
-}
-
-async fn accounts(
-    nacos: &AdminClient,
-    server: &ServerInfo,
-) -> Result<(Vec<Record>, Vec<Permission>), NacosError> {
-    let users = nacos.users().await?.into_iter().map(|user| Record::User {
-        name: user.username,
-        hash: user.hash.map(Secret),
-        is_enabled: true,
-    });
-    let roles = nacos.roles().await?.into_iter().map(|it| Record::Role {
-        user: it.username,
-        role: it.role,
-    });
-    let is_void = |it: &Permission| may_be_void(&it.resource, Some(&server.version));
-    let (void, permissions): (Vec<_>, _) = nacos.permissions().await?.into_iter().partition(is_void);
-    let permissions = permissions.into_iter().map(|it| Record::Permission {
-        role: it.role,
-        resource: it.resource,
-        action: it.action,
-    });
-    Ok((users.chain(roles).chain(permissions).collect(), void))
-}
-
-/// The services that Nacos shows, and those that it refuses.
-async fn services(
-    nacos: &AdminClient,
-    configurations: &BTreeSet<ConfigName>,
-) -> Result<(Vec<ListedService>, Vec<String>), NacosError> {
-    let (mut namespaces, mut names) = (nacos.naming_namespaces().await?, Vec::new());
-    namespaces.extend(configurations.iter().map(|name| name.namespace.clone()));
-    namespaces.remove("");
-    for namespace in &namespaces {
-        match nacos.services(namespace).await {
-            // An id from before the rules of Nacos 2.3, which no client can use any more.
-            Err(error)
-                if error.is_refusal() && rollcall_core::limits::check_namespace(namespace).is_err() => {}
-            listed => names.extend(listed?),
-        }
-    }
-    let (mut shown, mut refused) = (Vec::new(), Vec::new());
-    for name in names {
-        if let Some(rule) = nacos.refused_name(&name).await? {
-            refused.push(format!("service {name}: {rule}"));
-        } else {
-            shown.push(name);
-        }
-    }
-    let services = for_all("Services read", shown.into_iter(), async |name| {
-        let settings = nacos.service(&name).await?.unwrap_or_default();
-        let instances = nacos.instances_in(&name, &settings.clusters).await?;
-        Ok::<_, NacosError>(ListedService {
-            name,
-            settings,
-            instances,
-        })
-    })
-    .await?;
-    Ok((services, refused))
 }

@@ -5,15 +5,15 @@
 //! | `inventory.rs` | reads what Nacos has |
 //! | `findings.rs` | what cannot come along, and what to do about it |
 //! | `check.rs`, `import.rs` | the two subcommands |
-//! | `services.rs` | writes and compares settings of services, and persistent instances |
+//! | `holdings.rs` | reads and writes the settings and persistent instances of this cluster |
 //! | `comparison.rs` | the table with which an import ends |
 
 mod check;
 mod comparison;
 mod findings;
+mod holdings;
 mod import;
 mod inventory;
-mod services;
 
 use clap::{Args, Subcommand};
 

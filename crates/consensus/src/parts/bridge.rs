@@ -4,7 +4,9 @@ use std::ops::ControlFlow;
 
 use serde::{Deserialize, Serialize};
 
+use crate::parts::bridge_marks::{self, Mark, Removals};
 use crate::parts::configurations::{self, Edit, Key, Release, first_number};
+use crate::parts::instances;
 use crate::parts::table_numbers::{BRIDGE, CONFIGURATION_HISTORY_OF, CONFIGURATIONS};
 use crate::parts::users::Secret;
 use crate::tables::Tables;
@@ -56,6 +58,12 @@ pub enum Command {
     },
     /// Applies what Nacos has, whatever the rules say. After the end, the configuration must be unchanged since then.
     Copy(Box<Edit>),
+    /// Replaces the marks of configurations.
+    Mark(Vec<(Key, Mark)>),
+    /// Notes that both sides have these persistent instances.
+    MarkInstances(Vec<instances::Key>),
+    /// Counts removals at Nacos. The outcome is [`Outcome::Refused`] when there have been too many.
+    Count(Removals),
 }
 
 /// What a command has done.
@@ -63,7 +71,7 @@ pub enum Command {
 pub enum Outcome {
     /// The state is set.
     Done,
-    /// The state has another version.
+    /// The state has another version, or there have been too many removals.
     Refused,
     /// The state is not set, because a release is newer than the comparison.
     Outdated,
@@ -122,6 +130,9 @@ impl Command {
                 if compared.is_some_and(|compared| has_release_after(tables, compared)) {
                     return Outcome::Outdated;
                 }
+                if !is_running {
+                    bridge_marks::clear(tables);
+                }
                 let state = State {
                     version: tables.version(),
                     bridge: bridge.map(|bridge| *bridge),
@@ -133,6 +144,18 @@ impl Command {
                 Outcome::Ended
             }
             Command::Copy(edit) => Outcome::Copied(configurations::edit(tables, *edit)),
+            Command::Mark(marks) => {
+                bridge_marks::mark(tables, &marks);
+                Outcome::Done
+            }
+            Command::MarkInstances(keys) => {
+                bridge_marks::mark_instances(tables, &keys);
+                Outcome::Done
+            }
+            Command::Count(removals) => match removals.count(tables) {
+                true => Outcome::Done,
+                false => Outcome::Refused,
+            },
         }
     }
 }
@@ -260,6 +283,62 @@ mod tests {
                 copy(removal("a", Which::Formal)),
                 Of(Outcome::Copied(Edited::Removed)),
             ),
+        ]);
+    }
+
+    #[test]
+    fn marks_outlive_the_end_but_not_the_next_start_and_their_bytes_never_change() {
+        let mark = Mark {
+            version: 2,
+            md5: [7; 16],
+            modified: 3,
+            hold: Some(bridge_marks::Hold::Content(4)),
+        };
+        let marking = Command::Mark(vec![(key("d"), mark)]);
+        let bytes = [b"\x02\x01\x01n\x01g\x01d\x02".as_slice(), &[7; 16], &[3, 1, 1, 4]].concat();
+        assert_eq!(postcard::to_stdvec(&marking).unwrap(), bytes);
+        let mut rows = MemoryRows::new();
+        let steps = [
+            (set(0, Some(Bridge::default()), None), None),
+            (marking, Some(mark)),
+            (set(1, Some(Bridge::default()), None), Some(mark)),
+            (set(3, None, None), Some(mark)),
+            (set(4, Some(Bridge::default()), None), None),
+        ];
+        for (version, (command, expected)) in (1..).zip(steps) {
+            assert_eq!(command.apply(&mut Tables::new(&mut rows, version)), Outcome::Done);
+            assert_eq!(
+                bridge_marks::of_configuration(&rows, &key("d")).unwrap(),
+                expected
+            );
+            assert_eq!(bridge_marks::all(&rows).unwrap().len(), expected.iter().len());
+        }
+    }
+
+    #[test]
+    fn removals_add_up_by_kind_until_they_are_old() {
+        use bridge_marks::Removed::{Configurations, Instances};
+        let step = |kind, n_new, time: u64, outcome| {
+            let removals = Removals {
+                kind,
+                n_new,
+                time,
+                since: time.saturating_sub(10),
+                allowed: 3,
+            };
+            (
+                parts::Command::Bridge(Command::Count(removals)),
+                parts::Outcome::Bridge(outcome),
+            )
+        };
+        expect(vec![
+            step(Configurations, 2, 1, Outcome::Done),
+            step(Instances, 3, 1, Outcome::Done),
+            step(Configurations, 1, 5, Outcome::Done),
+            step(Configurations, 1, 9, Outcome::Refused),
+            step(Configurations, 1, 12, Outcome::Done),
+            step(Instances, 4, 99, Outcome::Refused),
+            step(Instances, 1, 100, Outcome::Refused),
         ]);
     }
 

@@ -5,6 +5,7 @@
 //! so new variants and fields go to the end, and a new command has a new [level](Command::level).
 
 pub mod bridge;
+pub mod bridge_marks;
 pub mod configurations;
 pub mod instances;
 pub mod notices;
@@ -200,6 +201,7 @@ impl Command {
             },
             Command::Bridge(command) => match command {
                 bridge::Command::Set { .. } | bridge::Command::Copy(_) => 5,
+                bridge::Command::Mark(_) | bridge::Command::MarkInstances(_) | bridge::Command::Count(_) => 6,
             },
             Command::ClosedProposals(
                 proposals::ClosedCommand::Keep(..) | proposals::ClosedCommand::Forget(_),

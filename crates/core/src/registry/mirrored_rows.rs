@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::clock::Stamp;
-use crate::events::Cause;
+use crate::events::{Cause, InstanceView};
 use crate::model::instance::{Instance, RowKey};
 use crate::model::service_key::ServiceKey;
 use crate::registry::operation::VersionedValue;
@@ -19,6 +19,8 @@ pub struct BridgedRows {
     pub native: BTreeMap<RowKey, NativeRow>,
     /// The rows from Nacos, also those that a native row hides.
     pub mirrored: BTreeMap<RowKey, MirroredRow>,
+    /// The rows of either kind that have an override or a quarantine, with these.
+    pub adjusted: BTreeMap<RowKey, InstanceView>,
 }
 
 /// A row that was registered at this cluster.
@@ -48,18 +50,26 @@ impl Registry {
             return BridgedRows::default();
         };
         let rows = service.rows.lock();
-        let native = rows.iter().filter_map(|row| {
-            let shown = row.shown().filter(|p| p.publisher != Publisher::Mirror)?;
-            let key = shown.instance.row_key();
-            let view = rows.instance_view(row.hash, &key)?;
-            let listed = view.listed().filter(|instance| instance.enabled).cloned();
-            let registered = shown.is_alive().then_some(shown.stamp);
-            Some((key, NativeRow { listed, registered }))
-        });
-        BridgedRows {
-            native: native.collect(),
+        let mut found = BridgedRows {
             mirrored: rows.mirrored.clone(),
+            ..BridgedRows::default()
+        };
+        for row in rows.iter() {
+            let Some(shown) = row.shown() else { continue };
+            let key = shown.instance.row_key();
+            let Some(view) = rows.instance_view(row.hash, &key) else {
+                continue;
+            };
+            if shown.publisher != Publisher::Mirror {
+                let listed = view.listed().filter(|instance| instance.enabled).cloned();
+                let registered = shown.is_alive().then_some(shown.stamp);
+                found.native.insert(key.clone(), NativeRow { listed, registered });
+            }
+            if view.is_quarantined || rows.overrides.contains_key(&key) {
+                found.adjusted.insert(key, view);
+            }
         }
+        found
     }
 
     /// Changes mirrored rows. Readers at this member get one new list. Other members apply the writes in their order.

@@ -4,7 +4,7 @@
 
 use crate::limit_table::{AboveLimit, Limit, Limits};
 use crate::model::instance::{Instance, KEY_BEAT_INTERVAL, KEY_BEAT_TIMEOUT, KEY_DELETE_TIMEOUT, is_number};
-use crate::model::limits::{Violation, metadata_length, metadata_too_long};
+use crate::model::limits::{self, Violation, metadata_length, metadata_too_long};
 use crate::model::metadata::Metadata;
 use crate::registry::record::{Record, RecordKey};
 
@@ -73,9 +73,14 @@ impl WriteRules<'_> {
     pub fn check_record(&self, key: &RecordKey, record: &Record) -> Result<(), Refusal> {
         self.limits
             .check(Limit::RecordBytes, key.size() + record.size())?;
-        match record {
-            Record::Service(settings) => self.check_metadata(&settings.metadata),
-            Record::Cluster(settings) => self.check_metadata(&settings.metadata),
+        match (key, record) {
+            (RecordKey::Namespace(id), Record::Namespace(settings)) => {
+                limits::check_namespace(id)?;
+                limits::check_namespace_name(&settings.name)?;
+                Ok(limits::check_namespace_desc(&settings.description)?)
+            }
+            (_, Record::Service(settings)) => self.check_metadata(&settings.metadata),
+            (_, Record::Cluster(settings)) => self.check_metadata(&settings.metadata),
             _ => Ok(()),
         }
     }

@@ -1,8 +1,8 @@
 //! One item of a backup, as a line of JSON.
 
 use rollcall_core::registry::{
-    ClusterSettings, GUARD_MAX, Guarded, HiddenRows, NamespaceSettings, Override, Quarantine, Record,
-    RecordKey, RowOp, ServiceSettings, VersionedValue,
+    ClusterSettings, GUARD_MAX, Guarded, HiddenRows, Override, Quarantine, Record, RecordKey, RowOp,
+    ServiceSettings, VersionedValue,
 };
 use rollcall_core::{Instance, Limit, Limits, Metadata, Millis, RowKey, ServiceKey, Violation, limits};
 use rollcall_node::error::NodeError;
@@ -13,6 +13,7 @@ use crate::backup::configuration_item::{ConfigurationItem, RolloutItem};
 use crate::backup::review_items::{ProposalItem, RuleItem};
 use crate::backup::webhook_item::WebhookItem;
 use crate::configs::draft::Draft;
+use crate::import::namespaces;
 use crate::users::item::UserItem;
 
 /// What a line says: an object with one field, which is named like the variant.
@@ -171,21 +172,12 @@ impl Item {
         })
     }
 
-    /// The item in the form of the registry. Checks names, addresses and lengths by the rules for requests of clients.
+    /// The item in the form of the registry. Checks names and addresses. A node may hold what no client could send it now: a
+    /// bridge takes over what an old Nacos has allowed, and limits may have been lowered. That passes, or is repaired.
     ///
     /// # Errors
     /// The first broken rule.
-    pub fn known(self, limits: &Limits, metadata_limit: usize) -> Result<Known, NodeError> {
-        let metadata = match &self {
-            Item::Instance(item) => Some(&item.metadata),
-            Item::Service(item) => Some(&item.metadata),
-            Item::Cluster(item) => Some(&item.metadata),
-            Item::Override(item) => Some(&item.metadata),
-            _ => None,
-        };
-        if let Some(metadata) = metadata {
-            limits::check_metadata(metadata, metadata_limit)?;
-        }
+    pub fn known(self, limits: &Limits) -> Result<Known, NodeError> {
         let (key, record) = match self {
             Item::Instance(item) => return Ok(item.known()?),
             Item::Configuration(item) => return Ok(Known::Configuration(Box::new((*item).into()))),
@@ -285,12 +277,7 @@ pub struct NamespaceItem {
 
 impl NamespaceItem {
     fn record(self) -> Result<(RecordKey, Record), Violation> {
-        limits::check_namespace_name(&self.name)?;
-        limits::check_namespace_desc(&self.description)?;
-        let settings = NamespaceSettings {
-            name: self.name,
-            description: self.description,
-        };
+        let settings = namespaces::repaired(&self.id, &self.name, &self.description);
         let key = RecordKey::Namespace(namespace(self.id)?);
         Ok((key, Record::Namespace(settings.into())))
     }
@@ -317,7 +304,7 @@ impl ServiceItem {
             selector: self.selector,
             is_ephemeral: self.ephemeral,
         };
-        let key = RecordKey::Service(self.service.key()?);
+        let key = RecordKey::Service(self.service.key_of_settings()?);
         Ok((key, Record::Service(settings.into())))
     }
 }
@@ -344,7 +331,7 @@ impl ClusterItem {
             uses_instance_port: self.use_instance_port,
             metadata: self.metadata,
         };
-        let key = RecordKey::Cluster(self.service.key()?, cluster(self.cluster)?);
+        let key = RecordKey::Cluster(self.service.key_of_settings()?, cluster(self.cluster)?);
         Ok((key, Record::Cluster(settings.into())))
     }
 }
@@ -430,6 +417,13 @@ impl ServiceName {
         limits::check_service_name(filled("serviceName", &self.name)?)?;
         Ok(ServiceKey::new(&self.namespace, &self.group, &self.name))
     }
+
+    /// The end of a bridge of 0.2.0 has stored settings for any name that Nacos had.
+    fn key_of_settings(&self) -> Result<ServiceKey, Violation> {
+        let name = stored_name("serviceName", &self.name)?;
+        limits::check_namespace(&self.namespace)?;
+        Ok(ServiceKey::new(&self.namespace, &self.group, name))
+    }
 }
 
 fn filled<'a>(param: &'static str, text: &'a str) -> Result<&'a str, Violation> {
@@ -444,8 +438,15 @@ fn namespace(id: SmolStr) -> Result<SmolStr, Violation> {
     Ok(id)
 }
 
+fn stored_name<'a>(param: &'static str, text: &'a str) -> Result<&'a str, Violation> {
+    match text.contains(char::is_control) {
+        true => Err(Violation::IllegalCharacter { param }),
+        false => filled(param, text),
+    }
+}
+
 fn cluster(name: SmolStr) -> Result<SmolStr, Violation> {
-    limits::check_cluster(filled("cluster", &name)?)?;
+    stored_name("cluster", &name)?;
     Ok(name)
 }
 
@@ -490,10 +491,35 @@ mod tests {
             Ok(item) => item,
             Err(error) => return error.to_string(),
         };
-        match item.known(&Limits::default(), 1024) {
+        match item.known(&Limits::default()) {
             Ok(known) => panic!("{known:?}"),
             Err(error) => error.to_string(),
         }
+    }
+
+    #[test]
+    fn what_a_bridge_has_stored_is_restored() {
+        let known = |item: Item| item.known(&Limits::default()).unwrap();
+        let settings = |name| Record::Namespace(namespaces::repaired("rd", name, "").into());
+        let line = br#"{"namespace":{"id":"rd","name":"R&D","description":""}}"#;
+        assert_eq!(
+            known(Item::from_line(line).unwrap()),
+            Known::Record(RecordKey::Namespace("rd".into()), settings("R_D"))
+        );
+        let service = ServiceKey::new("public", "G", "db");
+        let instance = Instance {
+            cluster: "zone.a".into(),
+            metadata: Metadata::from_pairs([("k".into(), "v".repeat(2_000).into())]),
+            is_persistent: true,
+            ..Instance::at("10.0.0.1", 1)
+        };
+        assert_eq!(
+            known(Item::of_instance(&service, instance.clone())),
+            Known::Instance(service, instance)
+        );
+        let line = r#"{"service":{"service":{"namespace":"public","group":"G","name":"订单"},
+            "protectThreshold":0.5,"metadata":{},"selector":"","ephemeral":true}}"#;
+        known(Item::from_line(line.as_bytes()).unwrap());
     }
 
     #[test]

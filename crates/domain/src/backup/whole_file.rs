@@ -319,7 +319,7 @@ mod tests {
         let mut out = writer.head("2026-11-30T00:48:49.580+00:00".into(), "rollcall");
         for line in &lines[1..11] {
             let item: Item = serde_json::from_slice(line).unwrap();
-            item.clone().known(&Limits::default(), 1024).unwrap();
+            item.clone().known(&Limits::default()).unwrap();
             writer.item(&mut out, &item);
         }
         out.extend(writer.end());

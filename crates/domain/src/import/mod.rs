@@ -4,11 +4,12 @@
 //! |---|---|
 //! | `archive/` | reads a zip file, and knows the names in it |
 //! | `dump/` | reads an SQL dump of the database of Nacos |
-//! | `permissions.rs` | which permissions must not come |
+//! | `namespaces.rs`, `permissions.rs` | repairs names of namespaces; the names of users, and which permissions must not come |
 //! | `protocol.rs` | what the command sends to a node, and what comes back |
 
 pub mod archive;
 pub mod dump;
+pub mod namespaces;
 pub mod permissions;
 pub mod protocol;
 
@@ -37,6 +38,21 @@ pub struct Item {
     /// Type, description and so on.
     #[serde(default, with = "WireAttributes")]
     pub attributes: Attributes,
+}
+
+impl Item {
+    /// The group of the configurations that are versions of MCP servers.
+    pub const MCP_SERVERS: &str = "mcp-server";
+    /// The group of the service that has the fixed addresses of an MCP server.
+    const MCP_ENDPOINTS: &str = "mcp-endpoints";
+
+    /// The name of the MCP server, if this is a version of one with a fixed address. That address is a persistent instance.
+    pub fn mcp_server_with_address(&self) -> Option<String> {
+        let content = Some(&self.content).filter(|_| self.group == Self::MCP_SERVERS)?;
+        let server: serde_json::Value = serde_json::from_str(content).ok()?;
+        let has_address = server["remoteServerConfig"]["serviceRef"]["groupName"] == Self::MCP_ENDPOINTS;
+        has_address.then(|| server["name"].as_str().unwrap_or(&self.data_id).to_owned())
+    }
 }
 
 /// The attributes under the names that the HTTP API has for them.

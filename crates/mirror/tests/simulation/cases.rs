@@ -56,6 +56,8 @@ fn with_leftover() -> (World, u64) {
 #[test]
 fn a_leftover_stays_hidden_under_a_new_owner_until_nacos_has_dropped_it() {
     let (mut world, id) = with_leftover();
+    // Its heartbeats have stopped.
+    world.nacos.publish(id, &service(0), &[with(1, 1.0, false)]);
     for member in 0..3 {
         world.kill(member);
         world.start(member);
@@ -70,12 +72,28 @@ fn a_leftover_stays_hidden_under_a_new_owner_until_nacos_has_dropped_it() {
 }
 
 #[test]
-fn an_address_that_outlives_every_leftover_is_mirrored_again() {
+fn a_provider_that_returns_to_nacos_is_named_and_mirrored_within_its_heartbeat_timeout() {
     let (mut world, _) = with_leftover();
-    world.run(230_000);
-    assert_eq!(here(&world), []);
     world.run(10_000);
+    let report = world.reports().remove(0);
+    assert_eq!((here(&world), report.is_equal), (vec![], false));
+    assert!(
+        report.differences[0].starts_with("10.0.0.1:1: it has moved"),
+        "{report:?}"
+    );
+    world.run(5_000);
     assert_eq!(here(&world), [instance(1)]);
+    assert!(world.reports()[0].is_equal);
+}
+
+#[test]
+fn a_copy_of_a_second_cluster_is_named() {
+    let foreign = Instance {
+        instance_id: Some("rollcall:other".into()),
+        ..instance(1)
+    };
+    let (world, _) = mirroring(&[foreign]);
+    assert!(world.reports()[0].differences[0].contains("a second cluster"));
 }
 
 #[test]

@@ -2,8 +2,10 @@
 
 #![allow(clippy::unwrap_used)]
 
+mod accidents;
 mod cases;
 mod nacos;
+mod operators;
 mod random_runs;
 mod world;
 

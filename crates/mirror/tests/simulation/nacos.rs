@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rollcall_core::{Instance, ServiceKey};
-use rollcall_mirror::{Failure, NacosList, Request};
+use rollcall_mirror::{AdminRequest, Failure, NacosList, Request};
 
 /// Delays in milliseconds: of a push, of replication, and until a node that has started has the rows of the others.
 const PUSH: u64 = 600;
@@ -34,8 +34,17 @@ pub(crate) struct Connection {
 /// The node, and the new rows of a connection.
 type Delivery = (usize, ConnectionId, ServiceKey, Vec<Instance>);
 
+/// What Nacos keeps on disk, by service and port.
+#[derive(Clone, Default)]
+pub(crate) struct Disk {
+    pub(crate) persistent: BTreeMap<(ServiceKey, u16), Instance>,
+    /// Weight and `enabled`, which beat those of each registration at the address.
+    pub(crate) overrides: BTreeMap<(ServiceKey, u16), (f64, bool)>,
+}
+
 #[derive(Default)]
 pub(crate) struct Nacos {
+    pub(crate) disk: Disk,
     pub(crate) now: u64,
     pub(crate) nodes: Vec<Node>,
     pub(crate) connections: BTreeMap<ConnectionId, Connection>,
@@ -106,16 +115,57 @@ impl Nacos {
 
     pub(crate) fn names(&self) -> BTreeSet<ServiceKey> {
         let up = self.nodes.iter().filter(|node| !node.is_down);
-        up.flat_map(|node| node.rows.keys().cloned()).collect()
+        let persistent = self.disk.persistent.keys().map(|(service, _)| service);
+        up.flat_map(|node| node.rows.keys())
+            .chain(persistent)
+            .cloned()
+            .collect()
+    }
+
+    /// Changes what a service has on disk, as an operator does.
+    pub(crate) fn operate(&mut self, service: &ServiceKey, change: impl FnOnce(&mut Disk)) {
+        change(&mut self.disk);
+        for node in &mut self.nodes {
+            node.pushes.entry(service.clone()).or_insert(self.now + PUSH);
+        }
+    }
+
+    pub(crate) fn set_override(&mut self, service: &ServiceKey, port: u16, weight: f64, enabled: bool) {
+        self.operate(service, |disk| {
+            _ = disk.overrides.insert((service.clone(), port), (weight, enabled))
+        });
+    }
+
+    /// Restarts all nodes with another disk.
+    pub(crate) fn restart_with(&mut self, disk: Disk) {
+        self.disk = disk;
+        self.connections.clear();
+        self.deliveries.clear();
+        self.nodes.fill_with(Node::default);
+    }
+
+    pub(crate) fn serve_admin(
+        &mut self,
+        service: &ServiceKey,
+        request: &AdminRequest,
+    ) -> Result<Vec<Instance>, Failure> {
+        let up = self.nodes.iter().position(|node| !node.is_down);
+        let node = up
+            .filter(|_| !self.refuses_login)
+            .ok_or(Failure::Unavailable("no answer".into()))?;
+        if let AdminRequest::Override(instance, _) = request {
+            self.set_override(service, instance.port, instance.weight, instance.enabled);
+        }
+        Ok(self.admin_list(node, service))
     }
 
     /// Merges only instances that are equal in every way.
-    pub(crate) fn list(&self, at: usize, service: &ServiceKey) -> NacosList {
+    pub(crate) fn admin_list(&self, at: usize, service: &ServiceKey) -> Vec<Instance> {
         let (node, mut instances) = (&self.nodes[at], Vec::<Instance>::new());
         for (id, rows) in node.rows.get(service).into_iter().flatten() {
             let is_known =
                 self.now >= node.loaded_at || self.connections.get(id).is_some_and(|it| it.node == at);
-            for row in rows.iter().filter(|row| is_known && row.enabled) {
+            for row in rows.iter().filter(|_| is_known) {
                 if !instances
                     .iter()
                     .any(|known| known.port == row.port && known == row)
@@ -124,6 +174,25 @@ impl Nacos {
                 }
             }
         }
+        let ports = (service.clone(), 0)..=(service.clone(), u16::MAX);
+        instances.extend(
+            self.disk
+                .persistent
+                .range(ports.clone())
+                .map(|(_, it)| it.clone()),
+        );
+        for ((_, port), values) in self.disk.overrides.range(ports) {
+            for instance in instances.iter_mut().filter(|it| it.port == *port) {
+                (instance.weight, instance.enabled) = *values;
+            }
+        }
+        instances.dedup();
+        instances
+    }
+
+    pub(crate) fn list(&self, at: usize, service: &ServiceKey) -> NacosList {
+        let mut instances = self.admin_list(at, service);
+        instances.retain(|it| it.enabled);
         let share = instances.iter().filter(|it| it.healthy).count() as f64 / instances.len() as f64;
         let is_protected = self.threshold.is_some_and(|threshold| share <= threshold);
         instances.iter_mut().for_each(|it| it.healthy |= is_protected);

@@ -1,14 +1,14 @@
 //! Members with real registries and machines, beside a simulated Nacos. Distro has a simulation of its own, so here each
 //! write reaches all registries one step later.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use parking_lot::Mutex;
 use rollcall_core::events::Provenance;
-use rollcall_core::registry::{Digests, Journal, RowOp, Source};
-use rollcall_core::{Instance, MemberId, Millis, Now, Registry, ServiceKey, Turn};
+use rollcall_core::registry::{Digests, Journal, Override, RowOp, Source};
+use rollcall_core::{Instance, MemberId, Millis, Now, Registry, RowKey, ServiceKey, Turn};
 use rollcall_mirror::{
-    Action, LinkEvent, LinkId, Machine, Member, NacosList, Request, Role, ServiceReport, TICK,
+    Action, Field, LinkEvent, LinkId, Machine, Member, NacosList, Request, Role, ServiceReport, Side, TICK,
 };
 
 use crate::nacos::{ConnectionId, Nacos, Node};
@@ -48,6 +48,7 @@ struct Seat<'a> {
     me: usize,
     registry: &'a Registry,
     serving: &'a [bool],
+    disabled_by_nacos: &'a BTreeSet<(ServiceKey, u16)>,
     planted: Option<Planted>,
 }
 
@@ -76,6 +77,10 @@ impl Member for Seat<'_> {
     fn refusal(&self, _: &ServiceKey, instance: &Instance, _: bool) -> Option<String> {
         (instance.cluster == "huge").then(|| "above a limit".into())
     }
+
+    fn is_disabled_by_nacos(&self, service: &ServiceKey, row: &RowKey) -> bool {
+        self.disabled_by_nacos.contains(&(service.clone(), row.port))
+    }
 }
 
 pub(crate) struct World {
@@ -85,6 +90,27 @@ pub(crate) struct World {
     pub(crate) serving: Vec<bool>,
     pub(crate) planted: Option<Planted>,
     pub(crate) rng: fastrand::Rng,
+    /// Whether the store finds removals of persistent instances few enough.
+    pub(crate) allows_removals: bool,
+    disabled_by_nacos: BTreeSet<(ServiceKey, u16)>,
+}
+
+/// Changes the override of a row, which begins with the values that callers get.
+fn set_override(
+    registry: &Registry,
+    service: &ServiceKey,
+    row: &RowKey,
+    change: impl FnOnce(&mut Override),
+    turn: &mut Turn<'_>,
+) {
+    let shown = registry.service(service).unwrap().details(row).unwrap().effective;
+    let mut value = Override {
+        weight: shown.weight,
+        enabled: shown.enabled,
+        metadata: Default::default(),
+    };
+    change(&mut value);
+    registry.restore_override(service, row, value, turn);
 }
 
 impl World {
@@ -105,6 +131,8 @@ impl World {
             serving: vec![true; n_members],
             planted: None,
             rng: fastrand::Rng::with_seed(seed),
+            allows_removals: true,
+            disabled_by_nacos: BTreeSet::new(),
         }
     }
 
@@ -128,6 +156,29 @@ impl World {
         let row = instance.row_key();
         self.write(|registry, turn| registry.deregister_beat_row(service, (&row).into(), None, turn))
             .unwrap();
+    }
+
+    /// What an operator does at Rollcall.
+    pub(crate) fn set_override(&mut self, service: &ServiceKey, port: u16, weight: f64, enabled: bool) {
+        self.disabled_by_nacos.remove(&(service.clone(), port));
+        let change = |value: &mut Override| (value.weight, value.enabled) = (weight, enabled);
+        self.write(|registry, turn| {
+            set_override(registry, service, &crate::instance(port).row_key(), change, turn)
+        });
+    }
+
+    pub(crate) fn settle(&mut self, winner: Side) -> usize {
+        let machines = self.members.iter_mut().filter_map(|it| it.machine.as_mut());
+        machines.map(|machine| machine.settle(winner)).sum()
+    }
+
+    /// Port and weight of the instances that callers get at Rollcall, and at Nacos.
+    pub(crate) fn served(&self, service: &ServiceKey) -> [Vec<(u16, f64)>; 2] {
+        [self.listed(0, service), self.nacos.list(0, service).instances].map(|list| {
+            let mut all = Vec::from_iter(list.iter().filter(|it| it.enabled).map(|it| (it.port, it.weight)));
+            all.sort_by_key(|(port, _)| *port);
+            all
+        })
     }
 
     /// Registers at a Nacos node that is up.
@@ -229,10 +280,14 @@ impl World {
                 machine.set_names("public", self.nacos.names());
             }
             machine.tick(registry, now.mono);
+            if now.mono.0 % 1_000 == 0 {
+                machine.decide_removals(machine.uncounted_removals(), self.allows_removals);
+            }
             let seat = Seat {
                 me,
                 registry,
                 serving: &self.serving,
+                disabled_by_nacos: &self.disabled_by_nacos,
                 planted: self.planted,
             };
             let mut wanted = machine.work(&seat, turn);
@@ -242,7 +297,20 @@ impl World {
             for action in wanted {
                 let delay = match &action {
                     Action::Connect { delay, .. } => delay.0,
-                    Action::Send(..) => self.rng.u64(..200),
+                    Action::Send(..) | Action::Ask(..) => self.rng.u64(..200),
+                    Action::Follow(service, there, fields) => {
+                        let change = |value: &mut Override| {
+                            if fields.contains(&Field::Weight) {
+                                value.weight = there.weight;
+                            }
+                            if fields.contains(&Field::Enabled) {
+                                value.enabled = there.enabled;
+                                self.disabled_by_nacos.insert((service.clone(), there.port));
+                            }
+                        };
+                        set_override(registry, service, &there.row_key(), change, turn);
+                        continue;
+                    }
                     Action::Close(id) => {
                         actions.retain(|(_, it)| !matches!(it, Action::Connect { link, .. } if link == id));
                         0
@@ -259,6 +327,7 @@ impl World {
         let ended = member
             .links
             .extract_if(.., |_, id| !nacos.connections.contains_key(id));
+        let time = Millis(nacos.now);
         let (mut events, now) = (ended.map(|(link, _)| lost(link)).collect::<Vec<_>>(), nacos.now);
         for (_, action) in member.actions.extract_if(.., |(at, _)| *at <= now) {
             match action {
@@ -269,6 +338,15 @@ impl World {
                         (link, LinkEvent::Connected)
                     }))
                 }
+                Action::Ask(service, request) => {
+                    let result = nacos.serve_admin(&service, &request);
+                    member
+                        .machine
+                        .as_mut()
+                        .unwrap()
+                        .responded(service, request, result, time);
+                }
+                Action::Follow(..) => {}
                 Action::Close(link) => member
                     .links
                     .remove(&link)

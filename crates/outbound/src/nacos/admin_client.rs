@@ -7,13 +7,13 @@ use std::time::Duration;
 use futures_util::future::BoxFuture;
 use reqwest::{Method, RequestBuilder, StatusCode, Url};
 use rollcall_settings::tls::CommandTls;
-use serde::Deserialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
 use tokio::sync::{Mutex, OnceCell};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::error::{ErrorKind, NacosError};
 use super::response;
+use super::session::{Session, Token};
 use crate::http_client::HttpClient;
 
 /// The context path that Nacos has unless somebody has changed it.
@@ -53,6 +53,8 @@ impl fmt::Debug for Login {
 pub struct AdminClient {
     pub(super) http: HttpClient,
     node: Arc<Node>,
+    /// Shared with the clients for the other nodes.
+    session: Arc<parking_lot::Mutex<Session>>,
     patience: Duration,
 }
 
@@ -63,20 +65,12 @@ struct Node {
     login: Option<Login>,
     api: OnceCell<Api>,
     /// Locked during a login, so that concurrent calls share one.
-    token: Mutex<Option<(Token, Instant)>>,
+    logging_in: Mutex<()>,
 }
 
 struct Api {
     base: String,
     is_v3: bool,
-}
-
-#[derive(Deserialize)]
-#[serde(rename_all = "camelCase")]
-struct Token {
-    access_token: String,
-    /// In seconds.
-    token_ttl: Option<u64>,
 }
 
 impl fmt::Debug for AdminClient {
@@ -109,7 +103,7 @@ impl Node {
             address,
             login,
             api: OnceCell::new(),
-            token: Mutex::default(),
+            logging_in: Mutex::default(),
         })
     }
 }
@@ -128,6 +122,7 @@ impl AdminClient {
         Ok(AdminClient {
             http,
             node,
+            session: Arc::default(),
             patience: Duration::ZERO,
         })
     }
@@ -143,9 +138,26 @@ impl AdminClient {
     /// The address cannot be used.
     pub fn at(&self, address: &str) -> Result<Self, NacosError> {
         let path = self.url().splitn(4, '/').nth(3).unwrap_or_default();
-        let url = format!("{}://{address}/{path}", self.address().scheme());
-        let node = Arc::new(Node::new(&url, self.node.login.clone())?);
+        self.beside(&format!("{}://{address}/{path}", self.address().scheme()))
+    }
+
+    /// A client for the node at `url` of the same Nacos. Both share their login.
+    ///
+    /// # Errors
+    /// The address cannot be used.
+    pub fn beside(&self, url: &str) -> Result<Self, NacosError> {
+        let node = Arc::new(Node::new(url, self.node.login.clone())?);
         Ok(AdminClient { node, ..self.clone() })
+    }
+
+    /// Whether it logs in.
+    pub fn has_login(&self) -> bool {
+        self.node.login.is_some()
+    }
+
+    /// The token of the last login, which each call renews when it is due.
+    pub fn latest_token(&self) -> Option<String> {
+        self.session.lock().latest_token()
     }
 
     /// The address with the context path, which is certain after the first successful call.
@@ -270,22 +282,18 @@ impl AdminClient {
         Err(ErrorKind::Denied(path.to_owned()))
     }
 
-    /// Logs in if there is no token, it is the `denied` one, or half of its time is over.
+    /// Logs in if that is due.
     async fn valid_token(&self, base: &str, denied: Option<String>) -> Result<Option<String>, ErrorKind> {
         let Some(login) = &self.node.login else {
             return Ok(None);
         };
-        let mut held = self.node.token.lock().await;
-        let is_valid = held.as_ref().is_some_and(|(token, since)| {
-            denied.as_ref() != Some(&token.access_token)
-                && token
-                    .token_ttl
-                    .is_none_or(|ttl| since.elapsed().as_secs() < ttl / 2)
-        });
-        if !is_valid {
-            *held = Some((Box::pin(self.log_in(base, login)).await?, Instant::now()));
+        let _alone = self.node.logging_in.lock().await;
+        let present = self.session.lock().present(denied.as_deref());
+        if let Some(present) = present {
+            return present.map(Some);
         }
-        Ok(held.as_ref().map(|(token, _)| token.access_token.clone()))
+        let result = Box::pin(self.log_in(base, login)).await;
+        self.session.lock().logged_in(result).map(Some)
     }
 
     async fn log_in(&self, base: &str, login: &Login) -> Result<Token, ErrorKind> {

@@ -24,6 +24,9 @@ const LIST: Paths = ["/v1/cs/configs", "/v3/admin/cs/config/list"];
 const PAGE_SIZES: [usize; 2] = [200, 500];
 /// The newest entries of a history that are searched for gray releases. Nacos gives no more at a time.
 const HISTORY_SIZE: usize = 500;
+/// The newest entries of a history that are searched for a removal, which ends gray releases too.
+const REMOVAL_HISTORY_SIZE: usize = 20;
+const HISTORY: Paths = ["/v1/cs/history", "/v3/admin/cs/history/list"];
 /// The name of the gray release by addresses.
 const BETA: &str = "beta";
 
@@ -103,6 +106,8 @@ pub struct Configuration {
     pub schema: Option<String>,
     /// The author.
     pub create_user: Option<String>,
+    /// The time of the last change, in milliseconds since 1970 by the clock and the time zone of the database.
+    pub modify_time: Option<i64>,
 }
 
 fn md5_of(content: &str) -> String {
@@ -251,9 +256,8 @@ impl AdminClient {
             };
             let mut is_open = BTreeMap::from_iter(has_beta.map(|is_open| (BETA.to_owned(), is_open)));
             let query = self.query(name, ("search", "accurate")).await?;
-            let paths = ["/v1/cs/history", "/v3/admin/cs/history/list"];
             for mut entry in self
-                .page::<HistoryEntry>(paths, &query, 1, HISTORY_SIZE)
+                .page::<HistoryEntry>(HISTORY, &query, 1, HISTORY_SIZE)
                 .await?
                 .items
             {
@@ -276,7 +280,23 @@ impl AdminClient {
         })
     }
 
-    /// The addresses of the clients that listen to a configuration, at all nodes that this one reaches.
+    /// Whether the last thing that the history knows of a configuration is its removal. A database that has lost the
+    /// configuration has no such entry.
+    #[inline(never)]
+    pub fn has_recorded_removal<'a>(
+        &'a self,
+        name: &'a ConfigName,
+    ) -> BoxFuture<'a, Result<bool, NacosError>> {
+        Box::pin(async move {
+            let query = self.query(name, ("search", "accurate")).await?;
+            let page: Page<HistoryEntry> = self.page(HISTORY, &query, 1, REMOVAL_HISTORY_SIZE).await?;
+            let mut entries = page.items.iter();
+            let last = entries.find(|entry| entry.publish_type.as_deref() != Some("gray"));
+            Ok(last.is_some_and(|entry| entry.op_type.trim() == "D"))
+        })
+    }
+
+    /// The addresses of the clients that listen to a configuration at this node. Nacos samples them for 200 ms.
     #[inline(never)]
     pub fn listeners<'a>(&'a self, name: &'a ConfigName) -> BoxFuture<'a, Result<Vec<String>, NacosError>> {
         Box::pin(async move {
@@ -285,13 +305,14 @@ impl AdminClient {
                 #[serde(rename = "listenersStatus", alias = "lisentersGroupkeyStatus")]
                 by_address: BTreeMap<String, IgnoredAny>,
             }
-            let query = self.query(name, ("aggregation", "true")).await?;
-            let all: Listeners = self
-                .get(
-                    ["/v1/cs/configs/listener", "/v3/admin/cs/config/listener"],
-                    &query,
-                )
-                .await?;
+            const OF_ALL_NODES: Paths = ["/v1/cs/configs/listener", "/v3/admin/cs/config/listener"];
+            let query = self.query(name, ("aggregation", "false")).await?;
+            // Nacos 2 serves the usual path with two threads for each processor, so it comes second.
+            let of_this_node = ["/v1/cs/communication/configWatchers", OF_ALL_NODES[1]];
+            let all: Listeners = match self.get(of_this_node, &query).await {
+                Err(error) if error.is_refusal() => self.get(OF_ALL_NODES, &query).await?,
+                found => found?,
+            };
             Ok(all.by_address.into_keys().collect())
         })
     }

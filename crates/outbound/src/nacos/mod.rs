@@ -4,9 +4,10 @@
 //!
 //! | files | contents |
 //! |---|---|
-//! | `admin_client.rs` | context path, API version, login and its renewal |
+//! | `admin_client.rs`, `session.rs` | context path, API version, login and its renewal |
 //! | `response.rs`, `pages.rs`, `error.rs` | bounded bodies and their envelopes; whole lists; failures |
-//! | `server.rs`, `naming.rs`, `configurations.rs`, `accounts.rs` | the calls and their types |
+//! | `server.rs`, `naming.rs`, `configurations.rs`, `accounts.rs` | the calls that read, and their types |
+//! | `writes.rs` | the calls that change something |
 
 mod accounts;
 mod admin_client;
@@ -16,12 +17,14 @@ mod naming;
 mod pages;
 mod response;
 mod server;
+mod session;
+mod writes;
 
 pub use accounts::{Permission, RoleBinding, User};
 pub use admin_client::{AdminClient, Login};
 pub use configurations::{ALL_NAMESPACES, ConfigName, Configuration};
 pub use error::{ErrorKind, NacosError};
-pub use naming::{Cluster, Instance, Service, ServiceDetail, ServiceName, Subscriber};
+pub use naming::{Cluster, Instance, Service, ServiceName, Subscriber};
 pub use pages::{Listing, Page};
 pub use response::error_reason;
 pub use server::{Connection, Member, Namespace, ServerInfo};

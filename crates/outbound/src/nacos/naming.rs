@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use futures_util::future::BoxFuture;
-use reqwest::Method;
+use rollcall_core::ServiceKey;
 use rollcall_core::limits::{Violation, check_service_name};
 use serde::{Deserialize, Deserializer};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::admin_client::AdminClient;
 use super::error::NacosError;
@@ -31,6 +31,11 @@ pub struct ServiceName {
 }
 
 impl ServiceName {
+    /// Its key in this cluster.
+    pub fn key(&self) -> ServiceKey {
+        ServiceKey::new(&self.namespace, &self.group, &self.name)
+    }
+
     /// The parameters of v2 and v3 that name the service.
     pub fn parameters(&self) -> [(&'static str, &str); 3] {
         [
@@ -38,6 +43,16 @@ impl ServiceName {
             ("groupName", &self.group),
             ("serviceName", &self.name),
         ]
+    }
+}
+
+impl From<&ServiceKey> for ServiceName {
+    fn from(key: &ServiceKey) -> Self {
+        ServiceName {
+            namespace: key.namespace().into(),
+            group: key.group().into(),
+            name: key.name().into(),
+        }
     }
 }
 
@@ -114,22 +129,6 @@ pub struct Instance {
     pub metadata: BTreeMap<String, String>,
 }
 
-impl Instance {
-    /// The parameters that register it as a persistent instance, beside those of the service.
-    pub fn persistent_parameters(&self) -> [(&'static str, String); 8] {
-        [
-            ("ip", self.ip.clone()),
-            ("port", self.port.to_string()),
-            ("clusterName", self.cluster.clone()),
-            ("ephemeral", false.to_string()),
-            ("weight", self.weight.to_string()),
-            ("healthy", self.healthy.to_string()),
-            ("enabled", self.enabled.to_string()),
-            ("metadata", json!(self.metadata).to_string()),
-        ]
-    }
-}
-
 /// A client that subscribes to a service.
 #[derive(Clone, Debug, Deserialize)]
 pub struct Subscriber {
@@ -145,7 +144,7 @@ pub struct Subscriber {
 
 /// The response with the settings of a service, in any version.
 #[derive(Deserialize)]
-pub struct ServiceDetail(DetailForm);
+struct ServiceDetail(DetailForm);
 
 impl From<ServiceDetail> for Service {
     fn from(detail: ServiceDetail) -> Self {
@@ -280,19 +279,7 @@ impl AdminClient {
         })
     }
 
-    /// All instances of a service, also disabled ones.
-    #[inline(never)]
-    pub fn instances<'a>(
-        &'a self,
-        name: &'a ServiceName,
-    ) -> BoxFuture<'a, Result<Vec<Instance>, NacosError>> {
-        Box::pin(async move {
-            let service = self.service(name).await?.unwrap_or_default();
-            self.instances_in(name, &service.clusters).await
-        })
-    }
-
-    /// As [`AdminClient::instances`], when the clusters are known. Nacos lists one cluster at a time.
+    /// All instances in these clusters of a service, also disabled ones. Nacos lists one cluster at a time.
     #[inline(never)]
     pub fn instances_in<'a>(
         &'a self,
@@ -315,46 +302,6 @@ impl AdminClient {
             }
             Ok(all)
         })
-    }
-
-    /// Registers or replaces a persistent instance.
-    #[inline(never)]
-    pub fn register_persistent<'a>(
-        &'a self,
-        name: &'a ServiceName,
-        instance: &'a Instance,
-    ) -> BoxFuture<'a, Result<(), NacosError>> {
-        Box::pin(async move { self.write_persistent(Method::POST, name, instance).await })
-    }
-
-    /// Removes the persistent instance with this address and cluster.
-    #[inline(never)]
-    pub fn deregister_persistent<'a>(
-        &'a self,
-        name: &'a ServiceName,
-        instance: &'a Instance,
-    ) -> BoxFuture<'a, Result<(), NacosError>> {
-        Box::pin(async move {
-            let bare = Instance {
-                metadata: BTreeMap::new(),
-                ..instance.clone()
-            };
-            self.write_persistent(Method::DELETE, name, &bare).await
-        })
-    }
-
-    async fn write_persistent(
-        &self,
-        method: Method,
-        name: &ServiceName,
-        instance: &Instance,
-    ) -> Result<(), NacosError> {
-        let (name, fields) = (self.spelled(name).await?, instance.persistent_parameters());
-        let mut form = name.parameters().to_vec();
-        form.extend(fields.iter().map(|(key, value)| (*key, value.as_str())));
-        self.call::<String>(method, ["/v1/ns/instance", "/v3/admin/ns/instance"], &form)
-            .await
-            .map(drop)
     }
 
     /// The ids of the clients, at any node, that publish an address.
@@ -409,7 +356,7 @@ impl AdminClient {
     }
 
     /// v1 wants the group within the name.
-    async fn spelled(&self, service: &ServiceName) -> Result<ServiceName, NacosError> {
+    pub(super) async fn spelled(&self, service: &ServiceName) -> Result<ServiceName, NacosError> {
         let grouped = format!("{}@@{}", service.group, service.name);
         let name = self.pick([grouped, service.name.clone()]).await?;
         Ok(ServiceName {

@@ -49,6 +49,26 @@ pub(crate) enum Fault {
     Stalled,
     /// Changes of persistent instances are not pushed.
     LatePushes,
+    /// The main port of the first node takes requests, and answers none.
+    Hung,
+}
+
+/// What Nacos keeps on disk. The default is an empty database.
+#[derive(Clone, Default)]
+pub(crate) struct Database {
+    pub(crate) persistent: BTreeMap<String, Vec<Value>>,
+    /// As the admin API shows them, by data id.
+    pub(crate) configurations: BTreeMap<String, Value>,
+    /// The data ids whose last entry in the history is a removal.
+    pub(super) removed: BTreeSet<String>,
+    /// The fields that operators have set, by service and port.
+    pub(super) overrides: BTreeMap<(String, u16), Value>,
+    /// Protection thresholds, by service.
+    pub(crate) thresholds: BTreeMap<String, f64>,
+    /// Health checks of the default cluster, by service.
+    pub(crate) checks: BTreeMap<String, Value>,
+    /// The names of namespaces, by id. They stay empty.
+    pub(crate) namespaces: BTreeMap<String, String>,
 }
 
 pub(crate) struct Session {
@@ -75,9 +95,12 @@ pub(crate) struct Data {
     /// Requests that [`Fault::Stalled`] has held up.
     pub(crate) n_stalled: usize,
     pub(crate) sessions: BTreeMap<Peer, Session>,
-    pub(crate) persistent: BTreeMap<String, Vec<Value>>,
-    /// As the admin API shows them, by data id.
-    pub(crate) configurations: BTreeMap<String, Value>,
+    pub(crate) stored: Database,
+    /// Whether it says that it requires logins.
+    pub(crate) has_auth: bool,
+    /// True when the password and the tokens of the administrator are no longer valid.
+    pub(crate) refuses_login: bool,
+    pub(crate) n_logins: usize,
     pub(crate) gray: BTreeSet<String>,
     /// The address of a 1.x client that polls for all configurations.
     pub(crate) poller: Option<&'static str>,
@@ -91,16 +114,21 @@ impl Data {
         self.sessions
             .values()
             .flat_map(|it| it.batches.keys())
-            .chain(self.persistent.keys())
+            .chain(self.stored.persistent.keys())
+            .chain(self.stored.thresholds.keys())
             .collect()
     }
 
-    pub(super) fn rows(&self, service: &str) -> Vec<Value> {
+    pub(crate) fn rows(&self, service: &str) -> Vec<Value> {
         let batches = self.sessions.values().filter_map(|it| it.batches.get(service));
         let mut rows: Vec<_> = batches
-            .chain(self.persistent.get(service))
+            .chain(self.stored.persistent.get(service))
             .flatten()
-            .cloned()
+            .map(|row| {
+                let port = row["port"].as_u64().unwrap_or_default() as u16;
+                let set = self.stored.overrides.get(&(service.into(), port));
+                merged(row.clone(), set.cloned().unwrap_or(json!({})))
+            })
             .collect();
         rows.sort_by_key(Value::to_string);
         rows.dedup();
@@ -127,13 +155,24 @@ impl Data {
     }
 
     /// Removes the persistent instance with this port, and adds `new`.
-    pub(super) fn write_persistent(&mut self, service: &str, port: u16, new: Option<Value>) {
-        let rows = self.persistent.entry(service.into()).or_default();
+    pub(crate) fn write_persistent(&mut self, service: &str, port: u16, new: Option<Value>) {
+        let rows = self.stored.persistent.entry(service.into()).or_default();
         rows.retain(|row| row["port"] != port);
         rows.extend(new);
         if self.fault != Some(Fault::LatePushes) {
             self.push_list(service);
         }
+    }
+
+    /// Overrides fields of the instance with this port, as the console does.
+    pub(crate) fn set(&mut self, service: &str, port: u16, fields: Value) {
+        let set = self
+            .stored
+            .overrides
+            .entry((service.into(), port))
+            .or_insert(json!({}));
+        *set = merged(set.take(), fields);
+        self.push_list(service);
     }
 
     pub(super) fn disconnect(&mut self, is_meant: impl Fn(&Peer) -> bool) {
@@ -147,7 +186,7 @@ impl Data {
     }
 
     pub(crate) fn content(&self, data_id: &str) -> Option<String> {
-        Some(text(&self.configurations.get(data_id)?["content"]).to_owned())
+        Some(text(&self.stored.configurations.get(data_id)?["content"]).to_owned())
     }
 
     pub(crate) fn publish(&mut self, data_id: &str, content: &str) {
@@ -156,15 +195,20 @@ impl Data {
 
     pub(crate) fn publish_with(&mut self, data_id: &str, content: &str, more: &Value) {
         self.remove(data_id);
+        self.stored.removed.remove(data_id);
+        self.counter += 1;
         let stored = json!({
+            "modifyTime": self.counter,
             "tenant": "", "group": GROUP, "dataId": data_id, "content": content, "md5": md5(content),
             "type": more["type"].as_str().unwrap_or("text"), "desc": more["desc"], "configTags": more["config_tags"],
         });
-        self.configurations.insert(data_id.into(), stored);
+        self.stored.configurations.insert(data_id.into(), stored);
     }
 
     pub(crate) fn remove(&mut self, data_id: &str) {
-        self.cache.extend(self.configurations.remove_entry(data_id));
+        self.stored.removed.insert(data_id.into());
+        self.cache
+            .extend(self.stored.configurations.remove_entry(data_id));
         for session in self.sessions.values().filter(|it| it.listened.contains(data_id)) {
             session.push(
                 "ConfigChangeNotifyRequest",

@@ -5,6 +5,7 @@
 //! - Clients read configurations from a cache that lags, here by one write.
 //! - Any `casMd5` creates a missing configuration, and a conflict is known only by its text.
 //! - A publication without type and description resets both. Lists have contents and no MD5.
+//! - The history has each removal, and each change of a content has a later time. What an operator sets outlives the instance.
 
 mod admin_api;
 mod data;
@@ -16,6 +17,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Result;
+use cluster_tests::eventually;
 use cluster_tests::ports::Block;
 use http::{Request, Response};
 use http_body_util::{BodyExt, Full};
@@ -31,7 +33,15 @@ use tokio::task::JoinSet;
 use tokio::time::sleep;
 use tonic::body::Body;
 
-pub(super) use self::data::{Data, Fault, PASSWORD, Peer, SLOW, md5, persistent_row};
+use super::PATIENCE;
+
+pub(super) use self::data::{Data, Database, Fault, PASSWORD, Peer, SLOW, md5, persistent_row};
+
+/// How long Nacos samples the listeners of a configuration, by path.
+const SAMPLING_TIMES: [(&str, Duration); 2] = [
+    ("/configWatchers", Duration::from_millis(200)),
+    ("/listener", Duration::from_millis(800)),
+];
 
 pub(super) struct FakeNacos {
     data: Arc<Mutex<Data>>,
@@ -62,7 +72,10 @@ impl FakeNacos {
     pub(super) async fn start_node(&mut self, node: usize) -> Result<()> {
         let place = self.addresses.place(node);
         for address in [place.http(), place.grpc()] {
-            self.nodes[node].spawn(accept(TcpListener::bind(address).await?, node, self.data.clone()));
+            // A child process that another test is starting has a copy of the former socket for a moment.
+            let bind = || async move { Ok(TcpListener::bind(address).await?) };
+            let listener = eventually("the port", PATIENCE, bind).await;
+            self.nodes[node].spawn(accept(listener, node, self.data.clone()));
         }
         Ok(())
     }
@@ -70,6 +83,15 @@ impl FakeNacos {
     pub(super) async fn kill(&mut self, node: usize) {
         self.nodes[node].shutdown().await;
         self.data().disconnect(|peer| peer.node == node);
+    }
+
+    /// Stops all nodes, and starts them with another database.
+    pub(super) async fn restart_with(&mut self, stored: Database) -> Result<()> {
+        self.kill(0).await;
+        self.kill(1).await;
+        self.data().stored = stored;
+        self.start_node(0).await?;
+        self.start_node(1).await
     }
 
     pub(super) fn url(&self, node: usize) -> String {
@@ -133,6 +155,14 @@ async fn respond(
         data.lock().n_stalled += 1;
         while is_stalled() {
             sleep(Duration::from_millis(5)).await;
+        }
+    }
+    while peer.node == 0 && data.lock().fault == Some(Fault::Hung) {
+        sleep(Duration::from_millis(50)).await;
+    }
+    for (path, time) in SAMPLING_TIMES {
+        if head.uri.path().ends_with(path) {
+            sleep(time).await;
         }
     }
     let (status, text) = match admin_api::respond(&mut data.lock(), peer.node, &head, &parameters) {

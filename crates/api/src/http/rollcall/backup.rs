@@ -18,7 +18,7 @@ use crate::status_codes::HttpFailure;
 
 handlers! {
     SAVE: waits save -> Lines, "Returns persistent data and settings of operators as the lines of a backup",
-        optional "withUsers withHashes";
+        optional "withUsers withHashes withConfigurations";
     RESTORE: waits restore -> Done, "Takes back lines of a backup", required "lines", optional "checkOnly";
 }
 
@@ -36,7 +36,12 @@ async fn save(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
         params.choice("withUsers", true)?,
         params.choice("withHashes", false)?,
     );
-    Ok(Reply::Lines(lines(app, with_users, with_hashes).await?))
+    let with_configurations = params.choice("withConfigurations", true)?;
+    let backup = begin(app, with_users, with_hashes).await?;
+    Ok(Reply::Lines(body(match with_configurations {
+        true => backup,
+        false => backup.without_configurations(),
+    })))
 }
 
 /// Begins a backup whose lines are made while the caller reads.
@@ -44,16 +49,23 @@ async fn save(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 /// # Errors
 /// As [`save`].
 pub(crate) async fn lines(app: &HttpApp, with_users: bool, with_hashes: bool) -> Result<Body, HttpFailure> {
+    Ok(body(begin(app, with_users, with_hashes).await?))
+}
+
+async fn begin(app: &HttpApp, with_users: bool, with_hashes: bool) -> Result<Backup, HttpFailure> {
     let wanted = match (with_users, with_hashes) {
         (false, _) => SavedUsers::None,
         (true, false) => SavedUsers::WithoutHashes,
         (true, true) => SavedUsers::WithHashes,
     };
     let begun = Backup::begin(app.application(), &app.settings().cluster_name, wanted).await;
-    let backup = begun.map_err(|error| match error {
+    begun.map_err(|error| match error {
         BackupError::Refused(error) => error.into(),
         error => unavailable(error.to_string()),
-    })?;
+    })
+}
+
+fn body(backup: Backup) -> Body {
     let parts = stream::try_unfold(backup, |mut backup| async move {
         match backup.next_part().await {
             Ok(part) => Ok(part.map(|part| (part, backup))),
@@ -63,7 +75,7 @@ pub(crate) async fn lines(app: &HttpApp, with_users: bool, with_hashes: bool) ->
             }
         }
     });
-    Ok(Body::from_stream(parts))
+    Body::from_stream(parts)
 }
 
 /// POST: takes items of a backup back, in `lines`. Replaces what has the same name, and keeps the rest. With

@@ -6,6 +6,7 @@ use reqwest::Method;
 use rollcall_consensus::parts::users::{ADMINISTRATOR, Secret};
 use rollcall_core::Limit;
 use rollcall_domain::import::dump::Record;
+use rollcall_domain::import::permissions::regular_expression_rule;
 use rollcall_domain::import::protocol::Policy;
 use rollcall_domain::users::rules::{self, RANKS};
 use rollcall_node::rights::Permission;
@@ -110,6 +111,19 @@ pub(crate) async fn import(pipeline: &mut Pipeline<'_>, records: &[Record]) -> R
     Ok(())
 }
 
+/// The warning for roles that Nacos has kept of a deleted user.
+pub(crate) fn orphaned_roles(user: &str, roles: &str) -> String {
+    format!("there is no user {user}, so these roles of that name are left out: {roles}")
+}
+
+/// Why a permission cannot come.
+pub(crate) fn broken_permission_rule(resource: &str, action: &str) -> Option<String> {
+    let broken = Permission::read(resource, action)
+        .err()
+        .map(|error| error.to_string());
+    broken.or_else(|| regular_expression_rule(resource).map(Into::into))
+}
+
 /// Why a role with this name cannot come.
 pub(crate) fn broken_role_rule(role: &str) -> Option<String> {
     if role != ADMINISTRATOR && RANKS.iter().any(|(name, _)| *name == role) {
@@ -150,7 +164,9 @@ impl Accounts<'_, '_> {
         // The same name may be another person here, so a user who exists gets nothing unless the operator says so.
         match (present, self.pipeline.options.policy) {
             (None, _) if !user.has_row => {
-                return Ok(self.fail(name, "the source has roles for it, and no row in `users`"));
+                let roles = missing.join(", ");
+                self.pipeline.report.warn(orphaned_roles(name, &roles));
+                return Ok(false);
             }
             (None, _) | (Some(_), Policy::Overwrite) => {}
             (Some(_), Policy::Abort) if !missing.is_empty() => {
@@ -233,11 +249,7 @@ impl Accounts<'_, '_> {
     async fn permission(&mut self, [role, resource, action]: [&str; 3]) -> Result<bool, ImportError> {
         let what = format!("permission {resource} {action} of role {role}");
         let form = [("role", role), ("resource", resource), ("action", action)];
-        match broken_role_rule(role).or_else(|| {
-            Permission::read(resource, action)
-                .err()
-                .map(|error| error.to_string())
-        }) {
+        match broken_role_rule(role).or_else(|| broken_permission_rule(resource, action)) {
             None => self.write(&what, Method::POST, "/rollcall/rights", &form).await,
             Some(rule) => {
                 self.pipeline.report.fail(format_args!("{what}: {rule}"));

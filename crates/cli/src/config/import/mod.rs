@@ -49,6 +49,8 @@ pub(crate) enum ImportError {
         "the node is older than this command, or is no Rollcall. Run the program of that node, or upgrade it"
     )]
     OldNode,
+    #[error("the node has not sent all its settings, users and instances: {0}")]
+    Holdings(#[from] rollcall_domain::backup::whole_file::Fault),
     /// This cluster refuses a request.
     #[error("{}", Printable(.0))]
     Node(#[from] Refusal),

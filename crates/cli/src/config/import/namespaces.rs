@@ -3,10 +3,12 @@
 use std::collections::HashMap;
 
 use reqwest::Method;
-use rollcall_core::limits::{self, MAX_NAMESPACE_DESC, MAX_NAMESPACE_NAME};
+use rollcall_core::limits::{self, MAX_NAMESPACE_NAME};
 use rollcall_core::model::configuration_key::namespace_of;
 use rollcall_core::model::service_key::DEFAULT_NAMESPACE;
+use rollcall_core::registry::NamespaceSettings;
 use rollcall_domain::import::broken_rule;
+use rollcall_migration::convert;
 use rollcall_outbound::nacos::Namespace;
 use serde_json::Value;
 
@@ -36,17 +38,13 @@ pub(crate) async fn create(pipeline: &mut Pipeline<'_>, wanted: &[Namespace]) ->
             continue;
         }
         let given = Some(namespace.name.trim()).filter(|name| !name.is_empty());
-        let name = repaired_name(given.unwrap_or(id));
+        let NamespaceSettings { name, description } = convert::namespace(namespace);
         if let Some(given) = given.filter(|given| *given != name) {
             pipeline.report.warn(format_args!(
                 "namespace {id} is shown as {name} here, not as {given}: a name has at most {MAX_NAMESPACE_NAME} characters, \
                  and none of @#$%^&*"
             ));
         }
-        let description = clipped(
-            namespace.description.as_deref().unwrap_or_default(),
-            MAX_NAMESPACE_DESC,
-        );
         if pipeline.options.check {
             continue;
         }
@@ -70,21 +68,4 @@ pub(crate) async fn create(pipeline: &mut Pipeline<'_>, wanted: &[Namespace]) ->
         }
     }
     Ok(())
-}
-
-/// Nacos before 2.3 takes any name for people. Replaces each character that breaks today's rule.
-fn repaired_name(name: &str) -> String {
-    let is_legal =
-        |c: char| !c.is_control() && limits::check_namespace_name(c.encode_utf8(&mut [0; 4])).is_ok();
-    clipped(&name.replace(|c| !is_legal(c), "_"), MAX_NAMESPACE_NAME)
-}
-
-/// The start of a text with at most `max` UTF-16 units.
-fn clipped(text: &str, max: usize) -> String {
-    let mut n_units = 0;
-    let fits = |c: &char| {
-        n_units += c.len_utf16();
-        n_units <= max
-    };
-    text.chars().take_while(fits).collect()
 }

@@ -24,6 +24,8 @@ pub(crate) struct Pipeline<'a> {
     /// Largest content that the node takes, in bytes.
     pub(super) message_limit: usize,
     awaits_import: bool,
+    /// True when persistent instances come too.
+    pub(crate) brings_instances: bool,
     /// The items that are not sent yet, with their names in the report.
     pending: Vec<(String, Item)>,
     pending_bytes: usize,
@@ -55,6 +57,7 @@ impl<'a> Pipeline<'a> {
             report: Report::new(options),
             message_limit: 0,
             awaits_import: false,
+            brings_instances: false,
             pending: Vec::new(),
             pending_bytes: 0,
             seen: HashMap::new(),
@@ -111,6 +114,12 @@ impl<'a> Pipeline<'a> {
                 "{name} comes without a key. If its content is encrypted, no client can decrypt it: zip files of Nacos lose \
                  the key, so import with --from or from a dump. Otherwise it is stored in clear text until a client with \
                  the plug-in publishes it"
+            ));
+        }
+        if let Some(server) = item.mcp_server_with_address().filter(|_| !self.brings_instances) {
+            self.report.warn(format_args!(
+                "the MCP server {server} in {name} has no endpoint yet: its address is a persistent instance, which does not come \
+                 with configurations. Use `rollcall migrate import`, or release the version again with its address"
             ));
         }
         // JSON makes a text up to six times as long, and a node takes a body of three times its limit.

@@ -50,7 +50,7 @@ impl PresentAccounts {
         })
     }
 
-    pub(crate) fn has_role(&self, user: &str, role: &str) -> bool {
+    fn has_role(&self, user: &str, role: &str) -> bool {
         self.users.get(user).is_some_and(|user| user.roles.contains(role))
     }
 
@@ -59,7 +59,7 @@ impl PresentAccounts {
     }
 
     /// The holders and permissions that a role has here and not in the source, each with that role.
-    pub(crate) fn only_here(&self, source: &[Record]) -> [Vec<(&str, String)>; 2] {
+    fn only_here(&self, source: &[Record]) -> [Vec<(&str, String)>; 2] {
         let (mut bindings, mut permissions) = (BTreeSet::new(), BTreeSet::new());
         for record in source {
             match record {

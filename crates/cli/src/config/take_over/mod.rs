@@ -5,9 +5,7 @@
 //! |---|---|
 //! | `former.rs` | finds the former server, logs in, and reads one configuration |
 //! | `listing.rs` | finds the names of all its configurations |
-//! | `encrypted.rs` | reads an encrypted content as clients do |
 
-mod encrypted;
 mod former;
 pub(crate) mod listing;
 
@@ -18,17 +16,16 @@ use rollcall_core::limits;
 use rollcall_core::model::configuration_key::namespace_of;
 use rollcall_core::model::service_key::DEFAULT_NAMESPACE;
 use rollcall_domain::import::protocol::Origin;
+use rollcall_migration::{AT_A_TIME, ReadError, StoredConfiguration};
 use rollcall_outbound::nacos::{ConfigName, Configuration, Namespace};
 use rollcall_settings::tls::CommandTls;
 
-pub(crate) use self::former::{Former, Source, Unavailable};
+pub(crate) use self::former::{Former, Source};
 use self::listing::Listing;
 use super::import::pipeline::Pipeline;
 use super::import::{ImportError, namespaces};
 use super::server::Server;
 
-/// Number of requests that the former server gets at a time.
-pub(crate) const AT_A_TIME: usize = 16;
 /// The import stops when the server has failed for this many configurations in a row.
 const FAILURES: usize = 16;
 
@@ -81,19 +78,20 @@ pub(crate) async fn configurations(
         .iter()
         .for_each(|line| pipeline.report.fail(line));
     pipeline.expect(listing.names.len() as u64);
-    let read = async |name| (name, former.read(name).await);
+    let read = async |name| (name, former.nacos.configuration(name).await);
     let mut all = stream::iter(&listing.names).map(read).buffered(AT_A_TIME);
     let (mut n_failures, mut has_imported_ones) = (0, false);
     while let Some((name, read)) = all.next().await {
         match read {
-            Ok(Some((item, author))) => {
+            Ok(Some(StoredConfiguration { item, author, .. })) => {
                 n_failures = 0;
                 has_imported_ones |= Origin::Server.has_made(author.as_deref());
                 pipeline.add(name.to_string(), item).await?;
             }
             Ok(None) => {} // It was removed there in this moment.
-            Err(Unavailable::Item(reason)) => pipeline.fail(format_args!("{name}: {reason}")),
-            Err(Unavailable::Server(error)) => {
+            Err(ReadError::Item(reason)) => pipeline.fail(format_args!("{name}: {reason}")),
+            Err(ReadError::Server(error)) => {
+                let error = ImportError::from(error);
                 pipeline.fail(format_args!("{name}: {error}"));
                 n_failures += 1;
                 if n_failures == FAILURES {

@@ -38,7 +38,7 @@ use self::rows::{Change, Fields, Row, Rows};
 use self::splitter::MAX_BYTES;
 use self::tables::Table;
 use super::Item;
-use super::permissions::may_be_void;
+use super::permissions::{may_be_void, stored_user_name};
 use crate::configs::draft::kind_of;
 
 /// Why a row or a statement cannot be read.
@@ -75,6 +75,15 @@ pub enum Cause {
          for MySQL, or with `SET standard_conforming_strings = on;` for PostgreSQL"
     )]
     UnclearBackslash,
+    #[error(
+        "permission {resource} {action} of role {role} does not come: it allows nothing in Nacos 2.3 to 2.5, but would here, and \
+         the dump does not show its version. If it is meant, as in Nacos 3, use `rollcall rights add`"
+    )]
+    VoidPermission {
+        role: String,
+        resource: String,
+        action: String,
+    },
 }
 
 /// Something in a dump that cannot be imported.
@@ -107,15 +116,8 @@ pub enum Warning {
     WrongMd5(String),
     #[error("{0} rows do not come along, because other statements of the dump replace or delete them")]
     ReplacedRows(usize),
-    #[error(
-        "permission {resource} {action} of role {role} does not come: it allows nothing in Nacos 2.3 to 2.5, but would here. If \
-         it is meant, as in a dump of Nacos 3, use `rollcall rights add`"
-    )]
-    VoidPermission {
-        role: String,
-        resource: String,
-        action: String,
-    },
+    #[error("the dump has {0} prompts or skills in the table ai_resource, which do not come along")]
+    AiResources(u64),
 }
 
 /// A row of a small table.
@@ -180,10 +182,14 @@ enum Finding {
     /// With its names, if the content does not have the MD5 of the row.
     Configuration(Option<String>),
     GrayRelease,
+    AiResource,
     Tag(u128, String),
     Record(Record),
     Problem(Cause),
 }
+
+/// A finding with its row, its database and its line.
+type Found = (RowNumber, Option<String>, u64, Finding);
 
 impl Survey {
     /// Reads a dump, which `open` gives from its start, up to three times. Bytes that are no SQL at all give an empty survey,
@@ -247,50 +253,12 @@ impl Survey {
         }
         let created = rows.created.keys().filter(|(_, table)| !table.has_common_name());
         of_nacos.extend(created.map(|(database, _)| database.clone()));
-        let mut n_gray = 0;
-        for (_, database, line, finding) in found
-            .into_iter()
-            .filter(|(number, ..)| !live.gone.contains(number))
-        {
-            // A dump of several databases may have the table `users` of an application.
-            let is_foreign = of_nacos.iter().any(Option::is_some) && !of_nacos.contains(&database);
-            match (
-                database.filter(|_| is_foreign).map(Warning::OtherDatabase),
-                finding,
-            ) {
-                (Some(warning), _) if survey.warnings.last() == Some(&warning) => {}
-                (Some(warning), _) => survey.warnings.push(warning),
-                (None, Finding::Configuration(with_wrong_md5)) => {
-                    survey.n_configurations += 1;
-                    survey.warnings.extend(with_wrong_md5.map(Warning::WrongMd5));
-                }
-                (None, Finding::GrayRelease) => n_gray += 1,
-                (None, Finding::Tag(key, tag)) => {
-                    let tags = survey.tags.entry(key).or_default();
-                    tags.extend([if tags.is_empty() { "" } else { "," }, &tag]);
-                }
-                (
-                    None,
-                    Finding::Record(Record::Permission {
-                        role,
-                        resource,
-                        action,
-                    }),
-                ) if may_be_void(&resource, None) => {
-                    survey.warnings.push(Warning::VoidPermission {
-                        role,
-                        resource,
-                        action,
-                    });
-                }
-                (None, Finding::Record(record)) => survey.records.push(record),
-                (None, Finding::Problem(cause)) => survey.problems.push(Problem {
-                    line,
-                    name: None,
-                    cause,
-                }),
-            }
-        }
+        let is_nacos_3 = rows.created.keys().any(|(_, table)| *table == Table::AiResources)
+            || found
+                .iter()
+                .any(|(.., finding)| matches!(finding, Finding::AiResource));
+        found.retain(|(number, ..)| !live.gone.contains(number));
+        survey.keep(found, &of_nacos, is_nacos_3.then_some("3"));
         let is_reported = survey
             .problems
             .iter()
@@ -308,9 +276,6 @@ impl Survey {
             .extend(rows.conventions().awaits_last_line.then_some(Warning::NoLastLine));
         survey
             .warnings
-            .extend((n_gray > 0).then_some(Warning::GrayReleases(n_gray)));
-        survey
-            .warnings
             .extend((!live.gone.is_empty()).then_some(Warning::ReplacedRows(live.gone.len())));
         let conventions = rows.conventions();
         survey.gone = live.gone;
@@ -321,6 +286,62 @@ impl Survey {
             ..survey.trial
         };
         Ok(survey)
+    }
+
+    /// Takes what the rows have shown. `of_nacos` are the databases with a table that only Nacos has.
+    fn keep(&mut self, found: Vec<Found>, of_nacos: &HashSet<Option<String>>, version: Option<&str>) {
+        let mut n_gray = 0;
+        let mut n_ai_resources = 0;
+        for (_, database, line, finding) in found {
+            // A dump of several databases may have the table `users` of an application.
+            let is_foreign = of_nacos.iter().any(Option::is_some) && !of_nacos.contains(&database);
+            match (
+                database.filter(|_| is_foreign).map(Warning::OtherDatabase),
+                finding,
+            ) {
+                (Some(warning), _) if self.warnings.last() == Some(&warning) => {}
+                (Some(warning), _) => self.warnings.push(warning),
+                (None, Finding::Configuration(with_wrong_md5)) => {
+                    self.n_configurations += 1;
+                    self.warnings.extend(with_wrong_md5.map(Warning::WrongMd5));
+                }
+                (None, Finding::GrayRelease) => n_gray += 1,
+                (None, Finding::AiResource) => n_ai_resources += 1,
+                (None, Finding::Tag(key, tag)) => {
+                    let tags = self.tags.entry(key).or_default();
+                    tags.extend([if tags.is_empty() { "" } else { "," }, &tag]);
+                }
+                (
+                    None,
+                    Finding::Record(Record::Permission {
+                        role,
+                        resource,
+                        action,
+                    }),
+                ) if may_be_void(&resource, version) => {
+                    let cause = Cause::VoidPermission {
+                        role,
+                        resource,
+                        action,
+                    };
+                    self.problems.push(Problem {
+                        line,
+                        name: None,
+                        cause,
+                    });
+                }
+                (None, Finding::Record(record)) => self.records.push(record),
+                (None, Finding::Problem(cause)) => self.problems.push(Problem {
+                    line,
+                    name: None,
+                    cause,
+                }),
+            }
+        }
+        self.warnings
+            .extend((n_gray > 0).then_some(Warning::GrayReleases(n_gray)));
+        self.warnings
+            .extend((n_ai_resources > 0).then_some(Warning::AiResources(n_ai_resources)));
     }
 
     fn see(&mut self, number: RowNumber, row: Row, live: &mut LiveRows) -> Finding {
@@ -341,6 +362,7 @@ impl Survey {
             }
             (Some(Table::Configurations), _) => Finding::Configuration(None),
             (Some(Table::GrayReleases), _) => Finding::GrayRelease,
+            (Some(Table::AiResources), _) => Finding::AiResource,
             (_, Err(cause)) => Finding::Problem(cause),
             _ if is_unclear => Finding::Problem(Cause::UnclearBackslash),
             (_, Ok(fields)) => small_row(table, fields).unwrap_or_else(Finding::Problem),
@@ -418,14 +440,14 @@ fn small_row(table: Option<Table>, mut fields: Fields) -> Result<Finding, Cause>
             description: fields.optional("tenant_desc")?.unwrap_or_default(),
         },
         Some(Table::Users) => Record::User {
-            name: fields.required("username")?,
+            name: stored_user_name(fields.required("username")?),
             hash: fields.optional("password")?.map(Secret),
             is_enabled: fields.optional("enabled")?.is_none_or(|value| {
                 !["0", "\0", "f", "false", "n", "no", "off"].contains(&value.to_lowercase().as_str())
             }),
         },
         Some(Table::Roles) => Record::Role {
-            user: fields.required("username")?,
+            user: stored_user_name(fields.required("username")?),
             role: fields.required("role")?,
         },
         Some(Table::Permissions) => Record::Permission {
@@ -439,7 +461,9 @@ fn small_row(table: Option<Table>, mut fields: Fields) -> Result<Finding, Cause>
                 fields.required("tag_name")?,
             ));
         }
-        Some(Table::Configurations | Table::GrayReleases) | None => return Err(Cause::NoStatement),
+        Some(Table::Configurations | Table::GrayReleases | Table::AiResources) | None => {
+            return Err(Cause::NoStatement);
+        }
     }))
 }
 

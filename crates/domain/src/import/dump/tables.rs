@@ -10,6 +10,8 @@ pub(super) enum Table {
     Users,
     Roles,
     Permissions,
+    /// Prompts and skills. Only Nacos 3 has this table.
+    AiResources,
 }
 
 impl Table {
@@ -23,6 +25,7 @@ impl Table {
             "users" => Table::Users,
             "roles" => Table::Roles,
             "permissions" => Table::Permissions,
+            "ai_resource" => Table::AiResources,
             _ => return None,
         })
     }
@@ -41,6 +44,7 @@ impl Table {
             Table::Users => &["username"],
             Table::Roles => &["username", "role"],
             Table::Permissions => &["role", "resource", "action"],
+            Table::AiResources => &["namespace_id", "name", "type"],
         }
     }
 
@@ -58,7 +62,7 @@ impl Table {
             Table::Users => "username password enabled",
             Table::Roles => "username role",
             Table::Permissions => "role resource action",
-            Table::GrayReleases => "",
+            Table::GrayReleases | Table::AiResources => "",
         };
         let mut columns: Vec<_> = columns.split(' ').map(str::to_owned).collect();
         // Nacos before 2.1 has no encryption.

@@ -12,7 +12,7 @@ use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
 
 handlers! {
-    SET: now set -> Done, "Sets the health of a persistent instance whose cluster has no health check",
+    SET: waits set -> Done, "Sets the health of a persistent instance whose cluster has no health check",
         required "serviceName ip port healthy", optional "namespaceId groupName clusterName cluster v1:valid";
     CHECKERS: now checkers -> Data, "Lists the kinds of health checks";
 }
@@ -22,7 +22,7 @@ handlers! {
 ///
 /// # Errors
 /// 400 for a missing or illegal parameter, and for an instance whose health is checked.
-fn set(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+async fn set(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let lacks_value = match params.api() {
         Api::V1 => params.first(&["healthy", "valid"]).is_none(),
         Api::V2 | Api::V3 => params.get("healthy").is_none(),
@@ -35,12 +35,13 @@ fn set(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let cluster = target.cluster.as_deref().unwrap_or(DEFAULT_CLUSTER);
     let address = (target.ip.as_str(), target.port);
     record_changes::set_health(
-        app.exec(),
+        app.application(),
         params.sender(),
         (&service, cluster),
         address,
         is_healthy,
-    )?;
+    )
+    .await?;
     Ok(Reply::done(params.api()))
 }
 

@@ -3,12 +3,15 @@
 use std::collections::BTreeMap;
 
 use rollcall_consensus::parts::configurations::Attributes;
-use rollcall_core::registry::{ClusterSettings, Record, RecordKey, ServiceSettings};
-use rollcall_core::{Instance, Metadata, ServiceKey};
+use rollcall_core::registry::{ClusterSettings, NamespaceSettings, Record, RecordKey, ServiceSettings};
+use rollcall_core::{Instance, Metadata};
+use rollcall_domain::import::namespaces;
 use rollcall_outbound::nacos;
 use smol_str::{SmolStr, ToSmolStr};
 
-pub(super) fn attributes(found: &nacos::Configuration) -> Attributes {
+use crate::inventory::ListedService;
+
+pub(crate) fn attributes(found: &nacos::Configuration) -> Attributes {
     let text = |text: &Option<String>| text.as_deref().map(SmolStr::new);
     Attributes {
         kind: text(&found.r#type),
@@ -27,7 +30,14 @@ fn metadata(pairs: &BTreeMap<String, String>) -> Metadata {
     Metadata::from_pairs(pairs.iter().map(|(key, value)| (key.into(), value.into())))
 }
 
-pub(super) fn instance(found: &nacos::Instance) -> Instance {
+/// The settings of a namespace, fitted to the rules here.
+pub fn namespace(found: &nacos::Namespace) -> NamespaceSettings {
+    let description = found.description.as_deref().unwrap_or_default();
+    namespaces::repaired(found.normal_id(), found.name.trim(), description)
+}
+
+/// An instance, without its id.
+pub fn instance(found: &nacos::Instance) -> Instance {
     Instance {
         cluster: found.cluster.as_str().into(),
         weight: found.weight,
@@ -39,34 +49,23 @@ pub(super) fn instance(found: &nacos::Instance) -> Instance {
     }
 }
 
-/// The settings of a service and its clusters that are not the defaults. A record keeps an empty service listed.
-pub(super) fn records(
-    key: &ServiceKey,
-    service: &nacos::Service,
-    is_ephemeral: bool,
-) -> Vec<(RecordKey, Record)> {
-    let mut records = Vec::new();
-    if service.protect_threshold > 0.0 || !service.metadata.is_empty() || service.selector.is_some() {
-        let settings = ServiceSettings {
-            // By its digits, so that 0.3 stays 0.3.
-            protect_threshold: service.protect_threshold.to_string().parse().unwrap_or_default(),
-            metadata: metadata(&service.metadata),
-            selector: service
-                .selector
-                .as_ref()
-                .map(ToSmolStr::to_smolstr)
-                .unwrap_or_default(),
-            is_ephemeral,
-        };
-        records.push((RecordKey::Service(key.clone()), Record::Service(settings.into())));
-    }
-    for cluster in &service.clusters {
-        if cluster.health_checker["type"] == "TCP"
-            && cluster.uses_instance_port
-            && cluster.metadata.is_empty()
-        {
-            continue;
-        }
+/// The settings of a service and its clusters, also those that are the defaults.
+pub(crate) fn records(service: &ListedService) -> Vec<(RecordKey, Record)> {
+    let key = service.name.key();
+    let found = &service.settings;
+    let settings = ServiceSettings {
+        // By its digits, so that 0.3 stays 0.3.
+        protect_threshold: found.protect_threshold.to_string().parse().unwrap_or_default(),
+        metadata: metadata(&found.metadata),
+        selector: found
+            .selector
+            .as_ref()
+            .map(ToSmolStr::to_smolstr)
+            .unwrap_or_default(),
+        is_ephemeral: service.instances.iter().all(|instance| instance.ephemeral),
+    };
+    let mut records = vec![(RecordKey::Service(key.clone()), Record::Service(settings.into()))];
+    for cluster in &found.clusters {
         let mut checker = cluster.health_checker.clone();
         // The check of MySQL needs no login here, and everybody who reads the service would see it.
         if let Some(fields) = checker.as_object_mut() {

@@ -1,0 +1,182 @@
+//! What the owner of a service remembers of its instances while one subscription lasts: on which values both sides have agreed,
+//! and what has become of persistent instances that Nacos lacks. Nacos can lose data only across a restart, which ends the
+//! subscription. So a change that this memory has not seen happen is never trusted with a persistent instance.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use rollcall_core::registry::BridgedRows;
+use rollcall_core::{Instance, Millis, RowKey, ServiceKey};
+
+use crate::agreement::Agreement;
+use crate::export::Export;
+use crate::list::SortedList;
+use crate::message::{Action, AdminRequest, Rows, Side};
+use crate::values::{are_same, differing, with};
+
+/// The state of a persistent instance that Nacos lacks.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Absence {
+    /// Nacos has been seen to remove it. That is not counted yet.
+    Uncounted,
+    /// It stays until Nacos has it again, or an operator decides.
+    Held,
+    /// It goes.
+    Accepted,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Tracking {
+    pub(crate) agreements: BTreeMap<RowKey, Agreement>,
+    pub(crate) absences: BTreeMap<RowKey, Absence>,
+}
+
+/// One look at the values of all instances of a service.
+pub(crate) struct Reconciliation<'a> {
+    pub(crate) service: &'a ServiceKey,
+    pub(crate) here: &'a BridgedRows,
+    pub(crate) list: &'a SortedList,
+    pub(crate) now: Millis,
+    pub(crate) actions: &'a mut Vec<Action>,
+    /// The rows of which callers get something else on each side, each with the reason.
+    pub(crate) unequal: Vec<(RowKey, &'static str)>,
+    pub(crate) due: Option<Millis>,
+}
+
+/// An instance as callers here get it.
+pub(crate) fn served(here: &BridgedRows, key: &RowKey, registered: &Arc<Instance>) -> Arc<Instance> {
+    match here.adjusted.get(key) {
+        None => registered.clone(),
+        Some(view) => Arc::new(Instance {
+            enabled: view.instance.enabled && !view.is_quarantined,
+            ..(*view.instance).clone()
+        }),
+    }
+}
+
+impl Reconciliation<'_> {
+    /// Returns `base` with the fields that follow Nacos.
+    fn reconcile(
+        &mut self,
+        agreement: &mut Agreement,
+        key: &RowKey,
+        [base, here, there]: [&Arc<Instance>; 3],
+    ) -> Arc<Instance> {
+        let adjusted = self.here.adjusted.get(key);
+        let is_quarantined = adjusted.is_some_and(|view| view.is_quarantined);
+        let moves = agreement.reconcile(here, there, is_quarantined, self.now);
+        self.due = self
+            .due
+            .into_iter()
+            .chain(moves.due.filter(|at| *at > self.now))
+            .min();
+        let result = with(base, there, &moves.followed);
+        let is_base_enough = adjusted.is_none() && !agreement.is_exported;
+        if !is_base_enough && !moves.followed.is_empty() {
+            let follow = Action::Follow(self.service.clone(), there.clone(), moves.followed);
+            self.actions.push(follow);
+        }
+        if let Some((instance, with_metadata)) = moves.passed {
+            let request = AdminRequest::Override(instance, with_metadata);
+            self.actions.push(Action::Ask(self.service.clone(), request));
+        }
+        if !are_same(if is_base_enough { &result } else { here }, there) {
+            self.unequal
+                .push((key.clone(), "its weight, metadata or `enabled` differ"));
+        }
+        result
+    }
+}
+
+impl Tracking {
+    /// Compares the native instances with their copies at Nacos. `is_inspected`: the list has the disabled ones.
+    pub(crate) fn reconcile_exported(
+        &mut self,
+        look: &mut Reconciliation<'_>,
+        exportable: &Rows,
+        export: &Export,
+        is_inspected: bool,
+    ) {
+        let (here, list) = (look.here, look.list);
+        self.agreements
+            .retain(|key, agreement| match agreement.is_exported {
+                true => here.native.contains_key(key),
+                false => here.mirrored.contains_key(key) && !here.native.contains_key(key),
+            });
+        for key in here.native.keys().filter(|key| !exportable.contains_key(key)) {
+            self.agreements.insert(key.clone(), Agreement::unlisted());
+        }
+        for (key, instance) in exportable {
+            let copies = list.exported.get(key).map_or(&[][..], Vec::as_slice);
+            let Some(there) = copies
+                .iter()
+                .find(|copy| are_same(copy, instance))
+                .or(copies.first())
+            else {
+                if is_inspected {
+                    self.agreements
+                        .entry(key.clone())
+                        .or_insert_with(Agreement::unlisted);
+                }
+                look.unequal.push((key.clone(), "Nacos does not list it"));
+                continue;
+            };
+            let agreement = self.agreements.entry(key.clone());
+            let agreement = agreement.or_insert_with(|| Agreement::of_exported(instance, there));
+            agreement.note_delivery(instance, export.has_delivered(key, instance), look.now);
+            look.reconcile(agreement, key, [instance, instance, there]);
+        }
+        let reason = "Nacos lists it as exported, and this cluster does not export it. A dead Nacos node keeps such a copy for \
+                      3 minutes. If it stays, a second cluster has a bridge to this Nacos";
+        let left_over = list.exported.keys().filter(|key| !exportable.contains_key(key));
+        look.unequal.extend(left_over.map(|key| (key.clone(), reason)));
+    }
+
+    /// Compares the instances of Nacos with their mirrored rows. Returns them with the values that these rows should have.
+    pub(crate) fn reconcile_mirrored(&mut self, look: &mut Reconciliation<'_>) -> Rows {
+        let (here, list) = (look.here, look.list);
+        let mut wanted = list.foreign.clone();
+        for (key, listed) in wanted
+            .iter_mut()
+            .filter(|(key, _)| !here.native.contains_key(key))
+        {
+            let known = here.mirrored.get(key).and_then(|row| row.instance.as_ref());
+            let has_returned = self.absences.remove(key).is_some();
+            let Some(base) = known.filter(|_| !has_returned) else {
+                self.agreements.insert(key.clone(), Agreement::of_new(listed));
+                continue;
+            };
+            let served = served(here, key, base);
+            let agreement = self.agreements.entry(key.clone());
+            let agreement = agreement.or_insert_with(|| Agreement::of_mirrored(base, &served, listed));
+            let values = look.reconcile(agreement, key, [base, &served, listed]);
+            *listed = with(listed, &values, &differing(listed, &values));
+        }
+        let is_absent = |key: &RowKey| {
+            !list.foreign.contains_key(key)
+                && here.mirrored.get(key).is_some_and(|row| row.instance.is_some())
+        };
+        self.absences.retain(|key, _| is_absent(key));
+        wanted
+    }
+
+    /// The rows in this state.
+    pub(crate) fn absent(&self, state: Absence) -> impl Iterator<Item = &RowKey> {
+        self.absences
+            .iter()
+            .filter(move |(_, it)| **it == state)
+            .map(|(key, _)| key)
+    }
+
+    /// Lets an operator decide all that is held or disputed. Only a registration gives Nacos an instance that it lacks.
+    pub(crate) fn settle(&mut self, winner: Side) {
+        self.agreements
+            .values_mut()
+            .for_each(|agreement| agreement.settle(winner));
+        if winner == Side::Nacos {
+            self.absences
+                .values_mut()
+                .for_each(|state| *state = Absence::Accepted);
+        }
+    }
+}
