@@ -70,6 +70,8 @@ async fn a_provider_that_returns_to_nacos_is_listed_again() -> Result<()> {
         Ok(())
     })
     .await;
+    // After a second the native instance has replaced the mirrored one.
+    tokio::time::sleep(std::time::Duration::from_secs(3)).await;
     moved.deregister(&orders, &instance).await?;
     all_callers_get(node, &nacos, "orders", &[(1, 1.0)]).await;
     Ok(())

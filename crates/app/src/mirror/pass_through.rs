@@ -99,6 +99,18 @@ pub(crate) async fn set_health(
 ) -> Result<bool, NodeError> {
     match pass(app, &|node| node.set_health(service, row, is_healthy)).await {
         Err(NodeError::NotStored(reason)) if reason.contains("health check is still working") => Ok(false),
+        // Nacos 2.5.1 fails so whenever it would allow the change. A registration has the same effect.
+        Err(NodeError::NotStored(reason)) if reason.contains("can't register ephemeral instance") => {
+            let mut rows = app.executor().node().registry().bridged_rows(service).mirrored;
+            let Some(known) = rows.remove(row).and_then(|row| row.instance) else {
+                return Ok(true);
+            };
+            let instance = Instance {
+                healthy: is_healthy,
+                ..Instance::clone(&known)
+            };
+            pass(app, &|node| node.register_persistent(service, &instance)).await
+        }
         result => result,
     }
 }
