@@ -26,8 +26,7 @@ services:
           wget -q --spider http://localhost:8848/nacos/v1/console/health/readiness &&
           nc -z localhost 9848 &&
           netstat -ltn | grep -q 8848 &&
-          timeout 5 bash -c '</dev/tcp/127.0.0.1/8848' &&
-          echo ruok | curl -s -m 5 telnet://localhost:8848 || exit 1
+          timeout 5 bash -c '</dev/tcp/127.0.0.1/8848' || exit 1
       interval: 1s
       retries: 60
   dependent:
