@@ -44,8 +44,8 @@ pub(crate) enum BridgeAction {
     /// Accepts the removals and changes at Nacos that the bridge holds back
     #[command(arg = json())]
     Prune,
-    /// Shows how Nacos differs from this cluster, and with --apply writes this cluster's state to it
-    #[command(arg = json(), after_help = "It repairs the Nacos of the running bridge. After `bridge finish` it needs a URL, and starts a new bridge.")]
+    /// Shows how Nacos differs, and with --apply writes this cluster's state to it
+    #[command(arg = json(), after_help = "It repairs the Nacos of the running bridge.\nAfter `bridge finish` it needs a URL, and starts a new bridge.")]
     Push {
         #[command(flatten)]
         nacos: NacosArguments,
@@ -102,7 +102,7 @@ impl NacosArguments {
 pub(crate) struct Start {
     #[command(flatten)]
     nacos: NacosArguments,
-    /// replace configurations, persistent instances and settings here that differ from those of Nacos
+    /// replace data and settings here that differ from those of Nacos
     #[arg(long)]
     overwrite: bool,
     /// do not wait until both sides are equal

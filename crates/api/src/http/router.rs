@@ -182,6 +182,9 @@ mod tests {
         "/v2/core/loader/smartReloadCluster",
     ];
 
+    /// Paths that create the first administrator. Once there is one, they only say so.
+    const CREATE_OR_ASK: [&str; 3] = ["/v1/auth/admin", "/v1/auth/users/admin", "/v3/auth/user/admin"];
+
     #[test]
     fn each_verb_fits_its_method() {
         for route in PATHS.iter().chain(OWN_PATHS) {
@@ -189,6 +192,9 @@ mod tests {
                 let fits = |verb: &Verb| match *method {
                     "GET" if MORE_THAN_READ.contains(&route.path) => {
                         matches!(verb, Verb::Connect | Verb::Operate)
+                    }
+                    "POST" if CREATE_OR_ASK.contains(&route.path) => {
+                        matches!(verb, Verb::Operate | Verb::Read)
                     }
                     "GET" => *verb == Verb::Read,
                     "DELETE" => matches!(verb, Verb::Remove | Verb::Operate),

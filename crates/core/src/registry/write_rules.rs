@@ -192,15 +192,30 @@ mod tests {
             metadata_limit: 1024,
         };
         let check = |length: usize| {
+            let record = Record::Switch("x".repeat(length).into());
+            rules.check_record(&RecordKey::Switch("s".into()), &record)
+        };
+        assert_eq!(check(60_000), Ok(()));
+        assert!(check(66_000).is_err());
+    }
+
+    #[test]
+    fn a_namespace_is_stored_only_as_a_backup_can_restore_it() {
+        let rules = WriteRules {
+            limits: &Limits::default(),
+            metadata_limit: 1024,
+        };
+        let check = |name: &str, length: usize| {
             let settings = NamespaceSettings {
-                name: "n".into(),
+                name: name.into(),
                 description: "x".repeat(length).into(),
             };
             let record = Record::Namespace(Arc::new(settings));
             rules.check_record(&RecordKey::Namespace("n".into()), &record)
         };
-        assert_eq!(check(60_000), Ok(()));
-        assert!(check(66_000).is_err());
+        assert_eq!(check("n", 256), Ok(()));
+        assert!(check("n", 257).is_err());
+        assert!(check("R&D", 0).is_err());
     }
 
     #[test]

@@ -94,6 +94,7 @@ pub(super) static PARAMS: &[(&str, &str, Kind, &str)] = &[
     ("limit", "Largest number of entries. Default: 100", Kind::Whole, "100"),
     ("withStore", "Also return digests of configurations and users", Kind::Truth, "true"),
     ("withUsers", "Include users and permissions. Default: true", Kind::Truth, "true"),
+    ("withConfigurations", "Include configurations. Default: true", Kind::Truth, "true"),
     ("withHashes", "Include the hashes of passwords, and machine tokens. Default: false", Kind::Truth, "false"),
     ("password", "Password", Kind::Text, "secret"),
     ("port", "Port of the instance. In the list of v2: port for pushes over UDP", Kind::Whole, "8080"),
