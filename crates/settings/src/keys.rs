@@ -580,6 +580,7 @@ mod tests {
             "as bind",
             "as in Nacos",
             "loopback and private ones",
+            "the id of the entry",
         ];
         for key in KEYS
             .iter()

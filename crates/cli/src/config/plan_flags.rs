@@ -21,7 +21,7 @@ pub(crate) struct PlanFlags {
     /// a URL that must respond with 200 all the time
     #[arg(long, value_name = "url")]
     check_url: Option<String>,
-    /// also watch this service: [NAMESPACE_ID##][GROUP@@]NAME
+    /// also watch this service, such as `NAMESPACE_ID##GROUP@@NAME`
     #[arg(long, value_name = "service")]
     service: Vec<String>,
     /// let a step without a health signal end by its time
