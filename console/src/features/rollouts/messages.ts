@@ -37,7 +37,7 @@ export const rolloutMessages = defineMessages({
     noService: 'no service',
     more: (count: number) => `${formatNumber(count)} more`,
     mixed:
-      'Listeners with several services at a shared address send no application name, so they count as one application.',
+      'Listeners with several services at a shared address send no application name, so only the configurations that they listen to tell them apart.',
     outnumbered: 'A shared address has more listeners than health signals, so a chosen listener there may have none.',
     unwatched: (names: string) => `No listener has an instance of ${names}, so that is not watched.`,
     isNew: 'The configuration is new.',
@@ -160,7 +160,7 @@ export const rolloutMessages = defineMessages({
     failsAt: (ports) => `端口 ${ports} 未通过`,
     noService: '没有服务',
     more: (count) => `另有 ${formatNumber(count)} 个`,
-    mixed: '同一地址上有多个服务，而监听者未发送应用名，因此按一个应用处理。',
+    mixed: '同一地址上有多个服务，而监听者未发送应用名，因此只能按所监听的配置区分。',
     outnumbered: '同一地址上的监听者多于健康信号，选中的监听者可能没有健康信号。',
     unwatched: (names) => `没有监听者注册了 ${names} 的实例，因此不会观察该服务。`,
     isNew: '这是新配置。',

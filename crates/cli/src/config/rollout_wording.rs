@@ -131,7 +131,7 @@ fn caveats(preview: &RolloutPreview) -> Vec<String> {
         (n_more > 0).then(|| format!("{} not shown", counted(n_more, "more application"))),
         (n_mixed > 0).then(|| {
             format!(
-                "{} with several services at a shared address send no application name, so they count as one application",
+                "{} with several services at a shared address send no application name, so only the configurations that they listen to tell them apart",
                 counted(n_mixed, "listener")
             )
         }),
