@@ -270,7 +270,8 @@ impl Cluster {
     pub fn builder(n_nodes: usize) -> ClusterBuilder {
         ClusterBuilder {
             n_nodes,
-            host: None,
+            // Only Linux has all of 127.0.0.0/8 on loopback.
+            host: (!cfg!(target_os = "linux")).then(|| "127.0.0.1".to_owned()),
             bind: None,
             namespaces: Vec::new(),
             flags: Vec::new(),

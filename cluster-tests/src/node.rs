@@ -263,6 +263,15 @@ impl Node {
         }
     }
 
+    #[cfg(not(target_os = "linux"))]
+    fn is_frozen(&self) -> bool {
+        let mut ps = std::process::Command::new("ps");
+        ps.args(["-o", "state=", "-p"])
+            .args(self.pid().map(|pid| pid.to_string()));
+        binary::while_nothing_starts(|| ps.output()).is_ok_and(|shown| shown.stdout.starts_with(b"T"))
+    }
+
+    #[cfg(target_os = "linux")]
     fn is_frozen(&self) -> bool {
         let tasks = self.pid().map(|pid| format!("/proc/{pid}/task"));
         let Some(Ok(tasks)) = tasks.map(std::fs::read_dir) else {

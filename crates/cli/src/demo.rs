@@ -5,13 +5,13 @@ use rollcall_api_types::configurations::{ConfigurationQuery, GetConfiguration};
 use rollcall_api_types::rollouts::{GetRollout, RolloutBody, RolloutPlan, StartRollout};
 use rollcall_api_types::{DEFAULT_NAMESPACE, Name, Span};
 use rollcall_demo::{GROUP, ROLLOUTS, STAGING, Shop};
+use rollcall_os::signals::Signals;
 
 use crate::common_flags::InNamespace;
 use crate::error::CommandError;
 use crate::invocation::{Invocation, Outcome};
 use crate::library;
 use crate::output::{Output, note};
-use crate::signals::Signals;
 
 /// Time for which each step of a rollout is watched.
 const WAIT: Span = Span(5_000);

@@ -7,7 +7,7 @@
 //! | `invocation.rs`, `error.rs` | what a command works with and returns; why it fails |
 //! | `typed_name.rs` | the forms in which commands take the name of a service or a configuration |
 //! | `connection/`, `password.rs` | the way to nodes: addresses, failover, credentials, the native API |
-//! | `library.rs`, `signals.rs` | `rollcall-client` and signals, for commands that go on running |
+//! | `library.rs` | `rollcall-client`, for commands that go on running |
 //! | `output/`, `progress.rs` | what commands print |
 //! | `naming/`, `journal/`, `cluster/`, `config/`, `users/` | the commands of one area each |
 //! | all others | one subcommand each |
@@ -39,7 +39,6 @@ mod register;
 mod restore;
 mod run;
 mod settings;
-mod signals;
 mod store;
 mod typed_name;
 mod users;
@@ -50,4 +49,3 @@ pub use exit_code::BAD_SETTINGS;
 pub use output::colour::is_wanted as wants_colour;
 pub use output::complain;
 pub use run::run;
-pub use signals::Signals;

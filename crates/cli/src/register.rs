@@ -2,17 +2,16 @@
 
 use std::ffi::OsString;
 use std::io::{self, IsTerminal};
-use std::os::unix::process::ExitStatusExt;
 use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 
 use clap::{Args, ValueHint};
 use rollcall_api_types::Span;
 use rollcall_client::{Client, Instance, Registration, ServiceName};
-use rustix::process::{Pid, Signal, kill_process, kill_process_group};
+use rollcall_os::child_process::{self, ending_signal};
+use rollcall_os::signals::{Signal, Signals};
 use tokio::net::TcpStream;
 use tokio::process::Child;
-use tokio::signal::unix::SignalKind;
 use tokio::time::{sleep, timeout};
 
 use crate::common_flags::InGroup;
@@ -22,7 +21,6 @@ use crate::invocation::{Invocation, Outcome};
 use crate::library;
 use crate::naming::selection::Address;
 use crate::output::{Output, note};
-use crate::signals::Signals;
 
 /// Longest wait for the confirmation of the deregistration. The program must get its signal, even if no node answers.
 const DEREGISTRATION_LIMIT: Duration = Duration::from_secs(3);
@@ -85,7 +83,7 @@ pub(crate) async fn run(call: &Invocation, arguments: &Register) -> Result<Outco
     let mut signals = Signals::listen().map_err(CommandError::Signals)?;
     let registration = tokio::select! {
         registered = client.register(service, first) => registered?,
-        kind = signals.received() => return Ok(exit(signalled(kind.as_raw_value()))),
+        kind = signals.received() => return Ok(exit(signalled(kind.number()))),
     };
     let what = format!("{} at {}", name.name, instance.address());
     if arguments.persistent {
@@ -100,19 +98,17 @@ pub(crate) async fn run(call: &Invocation, arguments: &Register) -> Result<Outco
             signals.received().await;
             return Ok(Outcome::silent());
         };
-        let passed = [
-            SignalKind::quit(),
-            SignalKind::user_defined1(),
-            SignalKind::user_defined2(),
-        ];
-        let signals = signals.and(passed).map_err(CommandError::Signals)?;
+        let passed = [Signal::Quit, Signal::User1, Signal::User2];
+        let signals = signals.and(&passed).map_err(CommandError::Signals)?;
         let failed = |error| CommandError::Program(program.to_string_lossy().into_owned(), error);
         let child = spawn(program, words).map_err(failed)?;
         let status = supervise(arguments, child, signals, &mut registered, &instance)
             .await
             .map_err(failed)?;
         let code = status.code().and_then(|code| u8::try_from(code).ok());
-        Ok(exit(code.or(status.signal().map(signalled)).unwrap_or(FAILURE)))
+        Ok(exit(
+            code.or(ending_signal(status).map(signalled)).unwrap_or(FAILURE),
+        ))
     };
     let outcome = tokio::select! {
         outcome = Box::pin(running) => outcome,
@@ -163,7 +159,7 @@ fn spawn(program: &OsString, arguments: &[OsString]) -> io::Result<Child> {
         // The terminal would stop a reader outside its foreground group.
         command.stdin(Stdio::null());
     }
-    command.args(arguments).process_group(0).spawn()
+    child_process::spawn_in_own_group(command.args(arguments))
 }
 
 /// Passes signals on until the program has ended. A signal that asks it to end waits for the deregistration and the grace.
@@ -174,28 +170,15 @@ async fn supervise(
     registered: &mut Option<Registration>,
     instance: &Instance,
 ) -> io::Result<ExitStatus> {
-    let pid = child.id().and_then(|id| Pid::from_raw(i32::try_from(id).ok()?));
-    let pass_on = |kind: SignalKind| {
-        let (Some(pid), Some(signal)) = (pid, Signal::from_named_raw(kind.as_raw_value())) else {
-            return;
-        };
-        // A terminal sends the signals of its keys to the whole group. The program may have ended just now.
-        let _ = match signal {
-            Signal::INT | Signal::QUIT => kill_process_group(pid, signal),
-            _ => kill_process(pid, signal),
-        };
+    let process_id = child.id();
+    let pass_on = |kind| {
+        if let Some(process_id) = process_id {
+            let _ = child_process::send(process_id, kind); // The program may have ended just now.
+        }
     };
     let mut next_end = async || loop {
         match signals.received().await {
-            kind if [
-                SignalKind::terminate(),
-                SignalKind::interrupt(),
-                SignalKind::quit(),
-            ]
-            .contains(&kind) =>
-            {
-                break kind;
-            }
+            kind @ (Signal::Terminate | Signal::Interrupt | Signal::Quit) => break kind,
             kind => pass_on(kind),
         }
     };

@@ -3,11 +3,11 @@
 //! A node that runs alone founds a group of its own, for example right after its installation. Two groups never join. So
 //! when such a node starts as a member of a cluster, the node gives up its group, unless somebody has written to the group.
 
-use std::fs::{self, DirBuilder};
+use std::fs;
 use std::io;
-use std::os::unix::fs::DirBuilderExt;
 use std::path::Path;
 
+use rollcall_os::files::make_private_directory;
 use tokio::task::spawn_blocking;
 use tracing::{info, warn};
 
@@ -45,8 +45,7 @@ pub(crate) async fn open(settings: &Settings, new_id: NodeId, trouble: &Trouble)
 
 fn open_files(settings: &Settings, new_id: NodeId, trouble: &Trouble) -> Result<Files, OpenError> {
     let dir = &settings.dir;
-    let made = DirBuilder::new().recursive(true).mode(0o700).create(dir);
-    made.map_err(|error| OpenError::io(dir, error))?;
+    make_private_directory(dir).map_err(|error| OpenError::io(dir, error))?;
     // The state comes first, because its lock keeps other processes away.
     let state = RaftState::open(dir, settings.log_growth / 8, trouble.clone())?;
     let log = RaftLog::open(&dir.join("log"), state.feed().watch_applied(), trouble.clone())?;

@@ -11,10 +11,10 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use openraft::BasicNode;
+use rollcall_os::blocking_work::run_blocking;
 use tokio::time::sleep;
 use tracing::{error, info, warn};
 
-use crate::blocking_work::run_blocking;
 use crate::group::Group;
 use crate::identity::GroupId;
 use crate::messages::{Answer, Hello, Question};

@@ -5,10 +5,11 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use parking_lot::Mutex;
+use rollcall_os::blocking_work::run_blocking;
+use rollcall_os::files::sync_directory_of;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use crate::blocking_work::run_blocking;
 use crate::damage::OpenError;
 use crate::frames;
 use crate::raft_types::NodeId;
@@ -99,8 +100,5 @@ pub(crate) fn write_framed(path: &Path, value: &impl Serialize) -> io::Result<()
     file.write_all(&frames::frame(&body, 0))?;
     file.sync_all()?;
     std::fs::rename(&unfinished, path)?;
-    match path.parent() {
-        Some(dir) => std::fs::File::open(dir)?.sync_all(),
-        None => Ok(()),
-    }
+    sync_directory_of(path)
 }

@@ -15,7 +15,6 @@
 mod answers;
 mod any_bytes;
 mod as_bytes;
-mod blocking_work;
 mod catching_up;
 mod changes;
 mod command_levels;

@@ -8,7 +8,7 @@
 //! | `query`, `response` | the wire format |
 //! | `rate_limit`, `metrics` | bytes for each network; counters |
 //! | `responder` | makes the response to one query, without I/O |
-//! | `udp_socket`, `udp`, `tcp`, `port` | the listeners |
+//! | `udp`, `tcp`, `port` | the listeners |
 //!
 //! Each file uses only files that come before it in this table.
 
@@ -25,7 +25,6 @@ mod response;
 mod targets;
 mod tcp;
 mod udp;
-mod udp_socket;
 mod upgrade;
 mod urn;
 

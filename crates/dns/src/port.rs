@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 use rollcall_net::sockets;
+use rollcall_os::udp_socket::UdpSocket;
 use rollcall_platform::supervision::SUPERVISOR;
 use rollcall_runtime::executor::Executor;
 use rollcall_settings::dns::DnsSettings;
@@ -15,7 +16,6 @@ use tokio_util::task::TaskTracker;
 use crate::responder::Responder;
 use crate::tcp::TcpServer;
 use crate::udp;
-use crate::udp_socket::UdpSocket;
 use crate::upgrade::Upgrade;
 
 /// Largest number of free TCP ports that are tried, until one is free for UDP too.

@@ -8,7 +8,8 @@ use std::time::Duration;
 
 use rollcall_core::Limit;
 use rollcall_net::listen::newcomers::{Place, Places};
-use rollcall_net::sockets::{Accepted, Listener, n_open_files};
+use rollcall_net::sockets::{Accepted, Listener};
+use rollcall_os::sockets::n_open_files;
 use rollcall_platform::clock::Clock;
 use socket2::SockRef;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};

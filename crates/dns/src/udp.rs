@@ -2,11 +2,11 @@
 //!
 //! So a flood takes at most one processor, and delays no task of the node. The only queue is that of the kernel.
 
-use std::io::ErrorKind;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;
 
 use rollcall_core::Millis;
+use rollcall_os::udp_socket::UdpSocket;
 use rollcall_platform::clock::Clock;
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, warn};
@@ -14,7 +14,6 @@ use tracing::{debug, warn};
 use crate::metrics::{Dropped, Transport};
 use crate::query::MAX_QUERY;
 use crate::responder::{Responder, Scratch};
-use crate::udp_socket::UdpSocket;
 
 /// Pause after a failure of the socket.
 const FAILURE_PAUSE: Duration = Duration::from_millis(100);
@@ -37,8 +36,8 @@ pub(crate) fn serve(socket: &UdpSocket, responder: &Responder, clock: &Clock, st
             return;
         }
         let (n_bytes, route) = match received {
-            Ok(received) => received,
-            Err(error) if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::Interrupted) => continue,
+            Ok(Some(received)) => received,
+            Ok(None) => continue,
             Err(error) => {
                 warn!(%error, "cannot receive a DNS query");
                 std::thread::sleep(FAILURE_PAUSE);

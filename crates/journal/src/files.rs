@@ -3,13 +3,12 @@
 //! Nothing is fsynced, because that would slow the replicated store on the same disk. Checksums, and the position in
 //! `state`, show what a power loss has taken.
 
-use std::fs::{self, File, OpenOptions};
+use std::fs::{self, File};
 use std::io::{self, Read, Write};
-use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use rollcall_platform::files::private_files::make_directory;
+use rollcall_os::files::{PositionalIo, make_private_directory, private_options};
 use serde::{Deserialize, Serialize};
 use tracing::warn;
 use xxhash_rust::xxh3::xxh3_64;
@@ -54,14 +53,13 @@ impl Files {
 
     fn create(&self, path: &Path) -> io::Result<File> {
         let open = || {
-            OpenOptions::new()
+            private_options()
                 .write(true)
                 .create(true)
                 .truncate(false)
-                .mode(0o600)
                 .open(path)
         };
-        open().or_else(|_| make_directory(&self.0).and_then(|()| open()))
+        open().or_else(|_| make_private_directory(&self.0).and_then(|()| open()))
     }
 
     pub(crate) fn write(&self, (number, offset): Position, bytes: &[u8]) -> io::Result<()> {

@@ -6,6 +6,7 @@ use std::net::SocketAddr;
 use std::pin::Pin;
 use std::time::Duration;
 
+use rollcall_os::sockets::{allow_restart, raise_n_open_files, set_user_timeout};
 use socket2::{SockRef, TcpKeepalive};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream, lookup_host};
@@ -76,7 +77,7 @@ pub fn bind(address: SocketAddr) -> io::Result<TcpListener> {
     } else {
         tokio::net::TcpSocket::new_v6()?
     };
-    socket.set_reuseaddr(true)?; // A restart must not wait for connections of the former process to time out.
+    allow_restart(&socket)?;
     socket.bind(address)?;
     socket.listen(BACKLOG)
 }
@@ -114,8 +115,7 @@ impl Dialer for Tcp {
         Box::pin(async move {
             let stream = TcpStream::connect(address).await?;
             let _ = stream.set_nodelay(true); // Without this, the connection is only slower.
-            #[cfg(target_os = "linux")]
-            let _ = SockRef::from(&stream).set_tcp_user_timeout(Some(MEMBER_SILENCE));
+            let _ = set_user_timeout(&stream, MEMBER_SILENCE);
             keep_alive(&stream, MEMBER_KEEPALIVE);
             Ok(Box::new(stream) as Dialed)
         })
@@ -127,16 +127,11 @@ fn keep_alive(stream: &TcpStream, (idle, interval): (Duration, Duration)) {
     let _ = SockRef::from(stream).set_tcp_keepalive(&keepalive);
 }
 
-/// Number of files that the process may open.
-pub fn n_open_files() -> usize {
-    let limits = rlimit::getrlimit(rlimit::Resource::NOFILE);
-    limits.map_or(usize::MAX, |(now, _)| usize::try_from(now).unwrap_or(usize::MAX))
-}
-
 /// Raises the limit of open files. The usual limit of 1,024 is too low, because each client has a connection.
 pub fn raise_file_limit() {
-    match rlimit::increase_nofile_limit(u64::MAX) {
-        Ok(limit) => info!(limit, "limit of open files"),
+    match raise_n_open_files() {
+        Ok(Some(limit)) => info!(limit, "limit of open files"),
+        Ok(None) => {}
         Err(error) => warn!(%error, "cannot raise the limit of open files"),
     }
 }

@@ -1,14 +1,11 @@
 //! What every part of the program needs from the machine: clocks, files, the log, metrics and supervised tasks.
 
 pub mod address_queues;
-pub mod blocking_work;
 pub mod clock;
 pub mod destinations;
 pub mod files;
 pub mod ip_network;
 pub mod log;
-pub mod machine_load;
-pub mod memory_use;
 pub mod metrics;
 pub mod opaque_arc;
 pub mod printable;

@@ -4,10 +4,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use rollcall_core::metrics::Value;
+use rollcall_os::blocking_work::on_another_thread;
 use smol_str::SmolStr;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
-
-use crate::blocking_work::on_another_thread;
 
 /// A fixed number of places. Callers get them in the order in which they ask.
 #[derive(Debug)]

@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use rollcall_core::{Micros, Millis};
 use rollcall_node::memory::Memory;
-use rollcall_platform::memory_use;
+use rollcall_os::memory_use;
 use rollcall_platform::supervision::SUPERVISOR;
 use tokio::runtime::Handle;
 use tokio_util::sync::CancellationToken;

@@ -12,15 +12,16 @@ use rollcall_app::follow_store;
 use rollcall_app::member_answers;
 use rollcall_app::naming::upkeep;
 use rollcall_app::webhooks;
-use rollcall_cli::Signals;
 use rollcall_consensus::Store;
 use rollcall_core::Millis;
 use rollcall_core::registry::RowOp;
 use rollcall_net::listen::newcomers::Newcomers;
 use rollcall_net::listen::{self, Port, sockets_per_address};
-use rollcall_net::sockets::{Listener, n_open_files, raise_file_limit};
+use rollcall_net::sockets::{Listener, raise_file_limit};
 use rollcall_net::tls::Tls;
 use rollcall_node::Node;
+use rollcall_os::signals::Signals;
+use rollcall_os::sockets::n_open_files;
 use rollcall_outbound::webhook_client::WebhookClient;
 use rollcall_peer::{AddressTaken, DiscoveryCounts, MemberList, PeerConfig, Peers, ReplicatedStore};
 use rollcall_platform::clock::Clock;
@@ -116,7 +117,7 @@ pub async fn run(mut config: Config, log: Log) -> Result<(), StartError> {
         // Tasks end when the store fails, so the store has the cause.
         biased;
         signal = signals.received() => {
-            info!(signal = shutdown::signal_name(signal), "ending");
+            info!(signal = signal.name(), "ending");
             None
         }
         taken = taken(&app) => Some(taken.into()),

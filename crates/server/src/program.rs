@@ -3,7 +3,9 @@
 use std::process::ExitCode;
 
 use rollcall_cli::{BAD_SETTINGS, complain};
+use rollcall_os::memory_use::{self, MemoryLimit};
 use rollcall_settings::Config;
+use tracing::warn;
 
 use crate::log::{self, Log};
 use crate::process;
@@ -35,6 +37,9 @@ fn serve(config: Config) -> ExitCode {
 
 fn run(config: Config, log: Log) -> anyhow::Result<()> {
     config.memory_limit.try_bytes()?;
+    if config.memory_limit != MemoryLimit::Bytes(0) && memory_use::resident().is_none() {
+        warn!("memory_limit has no effect: without the /proc of Linux, the node cannot measure its memory");
+    }
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(config.worker_threads)
         .thread_name("rollcall")

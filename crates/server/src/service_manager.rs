@@ -7,9 +7,9 @@ use std::time::Duration;
 use std::{io, thread};
 
 use rollcall_core::Millis;
+use rollcall_os::service_manager::{self, Notice};
 use rollcall_platform::supervision::SUPERVISOR;
 use rollcall_runtime::executor::Executor;
-use sd_notify::NotifyState;
 use tokio_util::sync::CancellationToken;
 use tracing::warn;
 
@@ -34,10 +34,10 @@ struct Reports {
 
 /// Reports until `stop`. Does nothing when no service manager wants reports.
 pub fn report(exec: Executor, stop: CancellationToken) {
-    if std::env::var_os("NOTIFY_SOCKET").is_none() {
+    if !service_manager::wants_reports() {
         return;
     }
-    let watchdog = sd_notify::watchdog_enabled().map(|time| Millis(time.as_millis() as u64));
+    let watchdog = service_manager::watchdog().map(|time| Millis(time.as_millis() as u64));
     let mut reports = Reports::new(watchdog);
     // A separate thread, because sending waits when the service manager is busy.
     let reporting = move || {
@@ -69,21 +69,21 @@ impl Reports {
     fn send(&mut self, phase: Phase, now: Millis, last_tick: Millis) -> io::Result<()> {
         match self.due(phase, now, last_tick) {
             due if due.is_empty() => Ok(()),
-            due => sd_notify::notify(&due),
+            due => service_manager::notify(&due),
         }
     }
 
     /// What the service manager must hear now.
-    fn due(&mut self, phase: Phase, now: Millis, last_tick: Millis) -> Vec<NotifyState<'static>> {
+    fn due(&mut self, phase: Phase, now: Millis, last_tick: Millis) -> Vec<Notice> {
         let mut due = Vec::new();
         if self.phase != Some(phase) {
             self.phase = Some(phase);
             due.extend(match phase {
-                Phase::Loading => vec![NotifyState::Status("loading the data of the other members")],
-                Phase::Serving => vec![NotifyState::Ready, NotifyState::Status("serving")],
+                Phase::Loading => vec![Notice::Status("loading the data of the other members")],
+                Phase::Serving => vec![Notice::Ready, Notice::Status("serving")],
                 Phase::Leaving => vec![
-                    NotifyState::Stopping,
-                    NotifyState::Status("sending the clients to other members"),
+                    Notice::Stopping,
+                    Notice::Status("sending the clients to other members"),
                 ],
             });
         }
@@ -92,7 +92,7 @@ impl Reports {
             let is_time = self.lived.is_none_or(|at| now.since(at) >= Millis(watchdog / 4));
             if is_ticked && is_time {
                 self.lived = Some(now);
-                due.push(NotifyState::Watchdog);
+                due.push(Notice::Watchdog);
             }
         }
         due

@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use rollcall_node::action::Actions;
 use rollcall_runtime::executor::Executor;
-use tokio::signal::unix::SignalKind;
 use tracing::info;
 
 /// Number of steps in which clients are asked to move.
@@ -14,15 +13,6 @@ const FAREWELL: Duration = Duration::from_millis(200);
 
 /// Time for the members to answer that message. Clients are asked to move to members that have answered.
 const ANSWERS: Duration = Duration::from_millis(100);
-
-/// The name of a signal that asks the process to end.
-pub fn signal_name(kind: SignalKind) -> &'static str {
-    match kind {
-        _ if kind == SignalKind::terminate() => "SIGTERM",
-        _ if kind == SignalKind::interrupt() => "SIGINT",
-        _ => "SIGHUP",
-    }
-}
 
 /// Tells the members that this node leaves, and asks its clients to move, spread over `time`. Returns early when no
 /// client is left.

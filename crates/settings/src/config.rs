@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use jiff::tz::TimeZone;
 use rollcall_node::config::NodeConfig;
+use rollcall_os::memory_use::MemoryLimit;
 use rollcall_platform::ip_network::Network;
-use rollcall_platform::memory_use::MemoryLimit;
 use smol_str::SmolStr;
 
 use crate::dns::DnsSettings;

@@ -8,8 +8,8 @@ use std::path::PathBuf;
 use jiff::tz::TimeZone;
 use rollcall_core::{Limit, Millis, limits};
 use rollcall_node::config::NodeConfig;
+use rollcall_os::memory_use::MemoryLimit;
 use rollcall_platform::destinations::Destinations;
-use rollcall_platform::memory_use::MemoryLimit;
 use smol_str::SmolStr;
 
 use crate::address::{address, join};

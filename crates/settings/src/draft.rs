@@ -11,8 +11,8 @@ use rollcall_core::{Limit, Millis};
 use rollcall_domain::configs::syntax::Modes;
 use rollcall_domain::users::jwt::TokenKey;
 use rollcall_node::Login;
+use rollcall_os::memory_use::MemoryLimit;
 use rollcall_platform::ip_network::Network;
-use rollcall_platform::memory_use::MemoryLimit;
 use smol_str::SmolStr;
 use url::Url;
 

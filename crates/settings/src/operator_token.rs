@@ -1,11 +1,11 @@
 //! The file with the token of operators.
 
-use std::fs::{self, OpenOptions};
+use std::fs;
 use std::io::{self, Write};
-use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 
 use rollcall_node::{OperatorAccess, OperatorToken};
+use rollcall_os::files::private_options;
 use rollcall_platform::files::saved_file::{self, TextError, UnreadableFile};
 use tracing::{info, warn};
 
@@ -125,12 +125,10 @@ fn create(path: &Path) -> Result<String, TokenError> {
 }
 
 fn write_private(path: &Path, token: &str) -> io::Result<()> {
-    let mut options = OpenOptions::new();
-    let mut file = options
+    let mut file = private_options()
         .write(true)
         .create(true)
         .truncate(true)
-        .mode(0o600)
         .open(path)?;
     writeln!(file, "{token}")?;
     file.sync_all()

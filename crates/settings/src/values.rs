@@ -4,7 +4,7 @@ use std::net::{IpAddr, Ipv4Addr};
 use std::time::Duration;
 
 use rollcall_core::Millis;
-use rollcall_platform::memory_use::MemoryLimit;
+use rollcall_os::memory_use::MemoryLimit;
 
 use crate::error::ValueError;
 

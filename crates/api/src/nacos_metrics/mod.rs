@@ -6,7 +6,7 @@ mod configurations;
 use rollcall_core::registry::Census;
 use rollcall_core::{Micros, Now};
 use rollcall_node::{Family, Metrics, RecentCosts, Sample, Value};
-use rollcall_platform::machine_load::MachineLoad;
+use rollcall_os::machine_load::MachineLoad;
 use rollcall_runtime::executor::Executor;
 
 /// All metrics of the process: those of the node, of the other parts, and with the names of Nacos. The caller makes the

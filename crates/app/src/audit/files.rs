@@ -1,13 +1,12 @@
 //! The files of the audit log. `changes.jsonl` is the newest file of its kind, `changes.1.jsonl` the one before, and so on.
 
 use std::collections::VecDeque;
-use std::fs::{self, File, OpenOptions};
+use std::fs::{self, File};
 use std::io::{self, BufRead, BufReader, Write};
-use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
 use rollcall_domain::audit_entry::Entry;
-use rollcall_platform::files::private_files;
+use rollcall_os::files::{PositionalIo, make_private_directory, private_options};
 use rollcall_settings::features::AuditPlace;
 
 /// Number of files of each kind.
@@ -62,12 +61,11 @@ impl Files {
 }
 
 fn open(dir: &Path, kind: Kind) -> io::Result<(File, u64)> {
-    private_files::make_directory(dir)?;
-    let mut file = OpenOptions::new()
+    make_private_directory(dir)?;
+    let mut file = private_options()
         .read(true)
         .append(true)
         .create(true)
-        .mode(0o600)
         .open(path(dir, kind, 0))?;
     let (length, mut last) = (file.metadata()?.len(), *b"\n");
     file.read_at(&mut last, length.saturating_sub(1))?;

@@ -1,9 +1,8 @@
 //! `rollcall config put`, `edit`, `rollback` and `remove`.
 
 use std::fs;
-use std::io::{self, Read, Write as _};
+use std::io::{self, Read};
 use std::path::Path;
-use std::process::Command as Program;
 
 use rollcall_api_types::configurations::{
     PublishBody, PublishConfiguration, RemoveConfiguration, RemoveQuery, RestoreBody, RestoreConfiguration,
@@ -13,6 +12,7 @@ use rollcall_domain::configs::draft::{ENCRYPTED_PREFIX, kind_of};
 use rollcall_domain::configs::refusal::Refusal;
 use rollcall_domain::configs::syntax;
 use rollcall_domain::import::{broken_rule, content_of};
+use rollcall_os::child_process::{DEFAULT_EDITOR, run_on_file};
 use rollcall_platform::files::saved_file::STANDARD_INPUT;
 use rollcall_platform::printable::Printable;
 
@@ -190,9 +190,10 @@ pub(super) async fn edit(
         .unwrap_or_default()
         .to_string_lossy();
     let draft = tempfile::Builder::new().suffix(&format!(".{end}")).tempfile();
-    let mut draft = draft.map_err(CommandError::NoDraft)?;
-    let path = draft.path().to_owned();
-    let edited = draft.write_all(text.as_bytes()).and_then(|()| open_editor(&path));
+    // On Windows, an editor cannot save a file that is open here.
+    let draft = draft.map_err(CommandError::NoDraft)?.into_temp_path();
+    let path = draft.to_path_buf();
+    let edited = fs::write(&path, &text).and_then(|()| open_editor(&path));
     let edited = edited.and_then(|()| fs::read_to_string(&path));
     let edited = edited.map_err(|error| CommandError::Editor(path, error))?;
     if edited == text {
@@ -211,7 +212,7 @@ pub(super) async fn edit(
             // Nobody wants to write the text again.
             let kept = draft
                 .keep()
-                .map_or_else(|error| error.to_string(), |(_, path)| path.display().to_string());
+                .map_or_else(|error| error.to_string(), |path| path.display().to_string());
             Err(CommandError::DraftKept {
                 reason: Box::new(reason),
                 draft: kept,
@@ -227,12 +228,8 @@ fn open_editor(path: &Path) -> io::Result<()> {
         .find_map(|name| std::env::var(name).ok());
     let editor = editor
         .filter(|editor| !editor.trim().is_empty())
-        .unwrap_or_else(|| "vi".into());
-    let mut program = Program::new("sh");
-    let status = program
-        .args(["-c", &format!("{editor} \"$0\"")])
-        .arg(path)
-        .status()?;
+        .unwrap_or_else(|| DEFAULT_EDITOR.into());
+    let status = run_on_file(&editor, path)?;
     match status.success() {
         true => Ok(()),
         false => Err(io::Error::other(format!("{editor} ended with {status}"))),

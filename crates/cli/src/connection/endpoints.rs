@@ -75,7 +75,7 @@ pub(super) fn with_pairs(
 
 /// The name for the history of a configuration, where no login gives one.
 pub(crate) fn author() -> Option<String> {
-    std::env::var("USER").ok()
+    std::env::var(rollcall_os::environment::USER_VARIABLE).ok()
 }
 
 /// The value in a response.

@@ -1,11 +1,11 @@
 //! What `rollcall login` keeps: one private file for each cluster. It has tokens, but never a password.
 
-use std::fs::DirBuilder;
 use std::io::{self, Write};
-use std::os::unix::fs::DirBuilderExt;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use rollcall_api_types::Time;
+use rollcall_os::environment::HOME_VARIABLE;
+use rollcall_os::files::{directory_of, make_private_directory};
 use rollcall_platform::files::new_file::NewFile;
 use rollcall_platform::files::saved_file::{self, UnreadableFile};
 use serde::{Deserialize, Serialize};
@@ -44,7 +44,7 @@ pub(crate) struct Login {
 pub(crate) enum ProfileError {
     #[error("{0:?} is no name of a profile, want 1 to 64 ASCII letters, digits, - and _")]
     Name(String),
-    #[error("there is no place for profiles, set HOME or XDG_CONFIG_HOME")]
+    #[error("there is no place for profiles, set {} or XDG_CONFIG_HOME", HOME_VARIABLE)]
     NoHome,
     #[error("there is no profile {0}. Create it with `rollcall login --profile {0} --node URL`")]
     Missing(String),
@@ -76,7 +76,7 @@ impl ProfileFile {
                 .map(PathBuf::from)
                 .filter(|dir| dir.is_absolute())
         };
-        let home = dir("XDG_CONFIG_HOME").or_else(|| Some(dir("HOME")?.join(".config")));
+        let home = dir("XDG_CONFIG_HOME").or_else(|| Some(dir(HOME_VARIABLE)?.join(".config")));
         Ok(ProfileFile {
             name: name.into(),
             path: home
@@ -103,8 +103,7 @@ impl ProfileFile {
     /// Replaces the file as a whole. Only this user can read it.
     pub(crate) fn write(&self, profile: &Profile) -> Result<(), ProfileError> {
         let write = || {
-            let dir = self.path.parent().unwrap_or(Path::new("."));
-            DirBuilder::new().recursive(true).mode(0o700).create(dir)?;
+            make_private_directory(directory_of(&self.path))?;
             let mut file = NewFile::create(&self.path)?;
             file.write_all(toml::to_string(profile).map_err(io::Error::other)?.as_bytes())?;
             file.finish()

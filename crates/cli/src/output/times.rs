@@ -13,9 +13,7 @@ static ZONE: LazyLock<TimeZone> = LazyLock::new(|| {
         Ok(name) => TimeZone::get(name.trim_start_matches(':'))
             .or_else(|_| TimeZone::posix(&name))
             .ok(),
-        Err(_) => std::fs::read("/etc/localtime")
-            .ok()
-            .and_then(|file| TimeZone::tzif("local", &file).ok()),
+        Err(_) => rollcall_os::environment::time_zone(),
     };
     zone.unwrap_or(TimeZone::UTC)
 });

@@ -3,10 +3,11 @@
 //!
 //! Nobody waits for the disk, because the group finds out the same again. So a power cut may lose the note, or tear it.
 
-use std::fs::{File, OpenOptions};
+use std::fs::File;
 use std::io;
-use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::Path;
+
+use rollcall_os::files::{PositionalIo, private_options};
 
 use crate::frames;
 use crate::raft_types::Position;
@@ -21,13 +22,8 @@ pub(super) struct Committed(File);
 impl Committed {
     /// Opens the file in the directory of the log, or makes it.
     pub(super) fn open(dir: &Path) -> io::Result<Committed> {
-        let mut options = OpenOptions::new();
-        let options = options
-            .read(true)
-            .write(true)
-            .create(true)
-            .truncate(false)
-            .mode(0o600);
+        let mut options = private_options();
+        let options = options.read(true).write(true).create(true).truncate(false);
         options.open(dir.join("committed")).map(Committed)
     }
 

@@ -3,10 +3,10 @@
 
 use std::fs::{File, OpenOptions};
 use std::io::{self, Read};
-use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use rollcall_os::files::{PositionalIo, private_options, sync_directory_of};
 use tracing::warn;
 
 use super::record::ReplayError;
@@ -92,17 +92,18 @@ impl Files {
         // The name shows up only with the first frame, so a crash leaves no empty file.
         let unfinished = self.dir.join("unfinished");
         let _ = std::fs::remove_file(&unfinished);
-        let mut options = OpenOptions::new();
-        let file = options.read(true).write(true).create_new(true).mode(0o600);
+        let mut options = private_options();
+        let file = options.read(true).write(true).create_new(true);
         let file = file.open(&unfinished)?;
         let frame = frames::frame(head, 0);
         file.write_all_at(&frame, 0)?;
         file.sync_all()?;
-        std::fs::rename(&unfinished, path(&self.dir, number))?;
-        File::open(&self.dir)?.sync_all()?;
+        let path = path(&self.dir, number);
+        std::fs::rename(&unfinished, &path)?;
+        sync_directory_of(&path)?;
         self.files.push(LogFile {
             number,
-            path: path(&self.dir, number).into(),
+            path: path.into(),
             file: Arc::new(file),
             length: frame.len() as u64,
         });

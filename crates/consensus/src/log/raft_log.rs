@@ -15,6 +15,7 @@ use std::time::Duration;
 use openraft::storage::{LogFlushed, RaftLogStorage};
 use openraft::{EntryPayload, LogIdOptionExt, LogState, OptionalSend, RaftLogReader};
 use parking_lot::{Mutex, RwLock};
+use rollcall_os::blocking_work::run_blocking;
 use tokio::sync::watch;
 use tracing::error;
 
@@ -23,7 +24,6 @@ use super::files::{Files, Place};
 use super::index::Index;
 use super::record::Record;
 use super::{open, write};
-use crate::blocking_work::run_blocking;
 use crate::damage::OpenError;
 use crate::error::Failure;
 use crate::raft_types::{Entry, NodeId, Position, StorageError, Types, Vote, fatal, size_of};

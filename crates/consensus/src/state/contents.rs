@@ -2,9 +2,10 @@
 
 use std::sync::Arc;
 
+use rollcall_os::blocking_work::run_blocking;
+
 use super::database::Database;
 use super::feed::{View, chunk, view};
-use crate::blocking_work::run_blocking;
 use crate::error::ReadError;
 use crate::parts::Change;
 use crate::tables::{ReadRows, RowsError};

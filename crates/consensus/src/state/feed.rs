@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use rollcall_os::blocking_work::run_blocking;
 use tokio::sync::watch;
 use tokio::task::JoinError;
 use tracing::warn;
@@ -16,7 +17,6 @@ use tracing::warn;
 use super::database::Database;
 use super::disk_rows::{self, Moment};
 use super::redb_file::{WriteError, sort};
-use crate::blocking_work::run_blocking;
 use crate::parts::Change;
 use crate::tables::{ReadRows, RowsError};
 

@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 use std::fs::File;
 use std::io;
 use std::ops::Range;
-use std::os::unix::fs::FileExt;
 use std::path::Path;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
 use redb::StorageBackend;
+use rollcall_os::files::PositionalIo;
 
 const PAGE: usize = 4096;
 

@@ -12,6 +12,7 @@ use std::time::Duration;
 
 use openraft::storage::RaftStateMachine;
 use openraft::{OptionalSend, RaftSnapshotBuilder, Snapshot};
+use rollcall_os::blocking_work::run_blocking;
 use tracing::{error, info, warn};
 
 use super::contents::Contents;
@@ -21,7 +22,6 @@ use super::feed::{Feed, Reader};
 use super::redb_file::WriteError;
 use super::snapshot_file;
 use super::snapshots::Snapshots;
-use crate::blocking_work::run_blocking;
 use crate::damage::OpenError;
 use crate::error::Failure;
 use crate::raft_types::{

@@ -4,8 +4,8 @@
 //! work until the file is opened again. After a failed sync the system takes data for stored that the disk does not have, so
 //! the whole file is written again first. Until the file is open again, readers use an [`Overlay`].
 
-use std::fs::OpenOptions;
-use std::os::unix::fs::FileExt;
+use std::fs::{File, OpenOptions};
+use std::io::Write;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -13,6 +13,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use parking_lot::{Mutex, RwLock};
 use redb::{CommitError, Durability, StorageError, TableError, TransactionError, WriteTransaction};
+use rollcall_os::files::{PositionalIo, sync_directory_of};
 
 use super::overlay::Overlay;
 use crate::damage::OpenError;
@@ -245,10 +246,7 @@ fn create_whole(path: &Path, cache: usize) -> Result<redb::Database, redb::Datab
     let database = builder(cache).create(&unfinished)?;
     let rename = || {
         std::fs::rename(&unfinished, path)?;
-        match path.parent() {
-            Some(dir) => std::fs::File::open(dir)?.sync_all(),
-            None => Ok(()),
-        }
+        sync_directory_of(path)
     };
     rename().map_err(|error| redb::DatabaseError::Storage(StorageError::Io(error)))?;
     Ok(database)
@@ -271,8 +269,10 @@ fn write_again(path: &Path) -> std::io::Result<()> {
 /// Checks that the disk takes a mebibyte beside this file.
 fn check_room(path: &Path) -> std::io::Result<()> {
     let path = path.with_extension("room");
-    let written =
-        std::fs::write(&path, vec![1; 1 << 20]).and_then(|()| std::fs::File::open(&path)?.sync_data());
+    let written = File::create(&path).and_then(|mut file| {
+        file.write_all(&vec![1; 1 << 20])?;
+        file.sync_data()
+    });
     let _ = std::fs::remove_file(&path);
     written
 }

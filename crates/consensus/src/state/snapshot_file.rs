@@ -8,12 +8,12 @@
 //!
 //! Files are written and read in small pieces, never as a whole.
 
-use std::fs::{File, OpenOptions};
+use std::fs::File;
 use std::io::{self, BufReader, BufWriter, Read, Seek, SeekFrom, Write};
 use std::ops::ControlFlow;
-use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 
+use rollcall_os::files::private_options;
 use xxhash_rust::xxh3::Xxh3;
 
 use super::disk_rows::{self, Moment};
@@ -71,13 +71,11 @@ impl<T: Read> Summed<T> {
 
 /// Creates a file that only this user can read.
 pub(super) fn create(path: &Path) -> io::Result<File> {
-    let mut options = OpenOptions::new();
-    options
+    private_options()
         .read(true)
         .write(true)
         .create(true)
         .truncate(true)
-        .mode(0o600)
         .open(path)
 }
 

@@ -13,6 +13,7 @@ use std::sync::Arc;
 
 use openraft::LogIdOptionExt;
 use parking_lot::Mutex;
+use rollcall_os::files::sync_directory_of;
 use tracing::{info, warn};
 
 use super::database::Database;
@@ -126,7 +127,7 @@ impl Snapshots {
         // Also after an error the former snapshot is of no use, because the log may not continue it.
         *current = position;
         fs::rename(path, self.path())?;
-        File::open(&self.dir)?.sync_all()
+        sync_directory_of(&self.path())
     }
 
     /// Writes a snapshot of the state.

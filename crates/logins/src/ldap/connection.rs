@@ -14,7 +14,7 @@ use rollcall_outbound::connect::first_responding;
 use rollcall_outbound::trusted_authorities::TrustedAuthorities;
 use rustls::pki_types::ServerName;
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt, BufReader};
-use tokio::net::{UnixStream, lookup_host};
+use tokio::net::lookup_host;
 use tokio::task::JoinSet;
 use tokio_rustls::TlsConnector;
 use url::Url;
@@ -81,9 +81,9 @@ impl Connection {
     }
 
     async fn over(server: impl AsyncRead + AsyncWrite + Send + 'static) -> io::Result<Connection> {
-        let (near, far) = UnixStream::pair()?;
-        let settings = LdapConnSettings::new().set_std_stream(StdStream::Unix(far.into_std()?));
-        let (driver, ldap) = LdapConnAsync::with_settings(settings, "ldapi:///").await?;
+        let (near, far) = rollcall_os::sockets::pair()?;
+        let settings = LdapConnSettings::new().set_std_stream(StdStream::Tcp(far));
+        let (driver, ldap) = LdapConnAsync::with_settings(settings, "ldap://localhost").await?;
         let mut transport = JoinSet::new();
         transport.spawn(async move {
             // The driver still takes what has arrived before the end.
@@ -144,7 +144,7 @@ async fn explained<T>(
 
 async fn relay(
     server: impl AsyncRead + AsyncWrite,
-    mut library: UnixStream,
+    mut library: TcpStream,
 ) -> Result<Infallible, ProviderError> {
     let (from_server, mut to_server) = tokio::io::split(server);
     let (mut from_library, mut to_library) = library.split();

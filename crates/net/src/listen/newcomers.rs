@@ -12,12 +12,11 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use rollcall_core::Count;
+use rollcall_os::sockets::n_open_files;
 use rollcall_platform::address_queues::network_of;
 use rollcall_platform::metrics::Sources;
 use tokio::sync::Notify;
 use tokio::time::{Instant, timeout, timeout_at};
-
-use crate::sockets::n_open_files;
 
 /// Number of places for silent connections, for each place of the others.
 pub(super) const SILENT_FACTOR: usize = 8;

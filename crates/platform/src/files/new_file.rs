@@ -1,9 +1,9 @@
 //! Writes a file that gets its name only when it is whole. Until then, an older file with this name stays as it was.
 
-use std::fs::File;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
+use rollcall_os::files::{directory_of, sync_directory_of};
 use tempfile::NamedTempFile;
 
 /// A file that is not whole yet. Only this user may read it.
@@ -20,7 +20,7 @@ impl NewFile {
     /// The directory cannot be written.
     pub fn create(path: impl AsRef<Path>) -> io::Result<Self> {
         let path = path.as_ref().to_owned();
-        let unfinished = NamedTempFile::new_in(dir(&path))?;
+        let unfinished = NamedTempFile::new_in(directory_of(&path))?;
         Ok(NewFile { unfinished, path })
     }
 
@@ -31,7 +31,7 @@ impl NewFile {
     pub fn finish(self) -> io::Result<()> {
         self.unfinished.as_file().sync_all()?;
         self.unfinished.persist(&self.path).map_err(|error| error.error)?;
-        File::open(dir(&self.path))?.sync_all()
+        sync_directory_of(&self.path)
     }
 }
 
@@ -43,11 +43,6 @@ impl Write for NewFile {
     fn flush(&mut self) -> io::Result<()> {
         self.unfinished.flush()
     }
-}
-
-fn dir(path: &Path) -> &Path {
-    let dir = path.parent().filter(|dir| !dir.as_os_str().is_empty());
-    dir.unwrap_or(Path::new("."))
 }
 
 #[cfg(test)]

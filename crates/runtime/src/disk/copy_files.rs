@@ -13,12 +13,12 @@
 use std::collections::HashMap;
 use std::fs::File;
 use std::io::{self, BufWriter, Write};
-use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 
 use rollcall_core::ServiceKey;
 use rollcall_distro::disk_format::CopyPart;
 use rollcall_distro::{CopyBegun, CopyTime};
+use rollcall_os::files::{private_options, sync_directory_of};
 
 use crate::disk::copy_format::{
     BUFFER, COPY, CopyError, FIRST_COPY, HEAD, MAX_REPLACED, Reader, Unit, ensure_end, head, open,
@@ -117,7 +117,7 @@ impl CopyFiles {
             .map_err(io::IntoInnerError::into_error)?
             .sync_data()?;
         if is_new {
-            sync_dir(&path)?;
+            sync_directory_of(&path)?;
         }
         Ok(written)
     }
@@ -176,23 +176,17 @@ pub(super) fn write_file(
     let file = out.into_inner().map_err(io::IntoInnerError::into_error)?;
     file.sync_all()?;
     std::fs::rename(&unfinished, path)?;
-    sync_dir(path)?;
+    sync_directory_of(path)?;
     Ok(size)
 }
 
 /// Creates a file that only the user of the node can read, or empties an existing one.
 fn create(path: &Path) -> io::Result<File> {
-    let mut options = File::options();
-    options
+    private_options()
         .write(true)
         .create(true)
         .truncate(true)
-        .mode(0o600)
         .open(path)
-}
-
-fn sync_dir(path: &Path) -> io::Result<()> {
-    path.parent().map_or(Ok(()), |dir| File::open(dir)?.sync_all())
 }
 
 #[cfg(test)]

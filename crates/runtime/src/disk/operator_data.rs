@@ -23,6 +23,7 @@ use redb::{Database, ReadableDatabase, ReadableTable, StorageBackend, TableDefin
 use rollcall_core::registry::RowOp;
 use rollcall_core::{Count, Millis};
 use rollcall_distro::disk_format::{decode_kept, encode_kept, is_outdated};
+use rollcall_os::files::{make_private_directory, sync_directory_of};
 use rollcall_platform::files::private_files;
 use rollcall_platform::metrics::Sources;
 use rollcall_platform::supervision::SUPERVISOR;
@@ -104,7 +105,7 @@ impl OperatorDataFile {
     /// [`OperatorDataError`]. Then nothing on disk has changed.
     pub fn open(path: PathBuf) -> Result<(OperatorDataFile, Vec<RowOp>), OperatorDataError> {
         let dir = path.parent().unwrap_or(Path::new(""));
-        private_files::make_directory(dir).map_err(|error| OperatorDataError::Directory {
+        make_private_directory(dir).map_err(|error| OperatorDataError::Directory {
             path: dir.to_owned(),
             error,
         })?;
@@ -276,9 +277,7 @@ fn create(unfinished: &Path, path: &Path) -> Result<Database, redb::Error> {
     let database = Database::create(unfinished)?;
     private_files::protect(unfinished);
     std::fs::rename(unfinished, path)?;
-    if let Some(dir) = path.parent() {
-        std::fs::File::open(dir)?.sync_all()?;
-    }
+    sync_directory_of(path)?;
     Ok(database)
 }
 

@@ -4,10 +4,10 @@
 //! machine, in the spelling of the list.
 
 use std::net::{IpAddr, ToSocketAddrs, UdpSocket};
-use std::path::Path;
 use std::time::Duration;
 
 use crate::error::{ConfigError, ValueError};
+use rollcall_os::environment;
 use smol_str::SmolStr;
 
 use crate::address::{address, join, split};
@@ -56,9 +56,8 @@ pub(crate) struct Machine {
 impl Machine {
     /// This machine.
     pub(crate) fn this() -> Self {
-        let host_name = std::fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
         Machine {
-            host_name: host_name.trim().to_owned(),
+            host_name: environment::host_name(),
             look_up: |host| {
                 let found = (host, 0).to_socket_addrs();
                 found.map_or_else(
@@ -68,7 +67,7 @@ impl Machine {
             },
             // Only addresses of this machine can be bound.
             has: |ip| UdpSocket::bind((ip, 0)).is_ok(),
-            time_zone_file: Some("/etc/localtime").filter(|file| Path::new(file).symlink_metadata().is_ok()),
+            time_zone_file: environment::time_zone_file(),
             tries: TRIES,
         }
     }

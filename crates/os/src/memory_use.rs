@@ -170,6 +170,7 @@ mod tests {
     }
 
     #[test]
+    #[cfg(target_os = "linux")]
     fn this_process_uses_less_memory_than_there_is() {
         let (used, all) = (resident().unwrap(), there_is(&read).unwrap().unwrap());
         assert!(used > 1 << 20 && used < all, "{used} of {all}");

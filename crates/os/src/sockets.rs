@@ -1,0 +1,94 @@
+//! Options of TCP sockets, a pair of connected sockets, and the limit of open files.
+
+use std::io;
+use std::time::Duration;
+
+use tokio::net::{TcpSocket, TcpStream};
+
+/// Lets a socket take a port while connections of a former process time out there. Windows allows that anyway, and with
+/// `SO_REUSEADDR` it would let two nodes listen on one port.
+pub fn allow_restart(socket: &TcpSocket) -> io::Result<()> {
+    socket.set_reuseaddr(cfg!(unix))
+}
+
+/// Closes the connection when the other end acknowledges no data for this time. Only Linux can.
+pub fn set_user_timeout(stream: &TcpStream, timeout: Duration) -> io::Result<()> {
+    cfg_select! {
+        target_os = "linux" => { socket2::SockRef::from(stream).set_tcp_user_timeout(Some(timeout)) }
+        _ => {
+            let _ = (stream, timeout);
+            Err(io::ErrorKind::Unsupported.into())
+        }
+    }
+}
+
+/// Two connected stream sockets, for a library that takes only a TCP stream. Use them only to read and write: on Unix
+/// they are Unix sockets, which no other process can reach. On Windows they are connected over loopback.
+pub fn pair() -> io::Result<(TcpStream, std::net::TcpStream)> {
+    let (near, far) = blocking_pair()?;
+    near.set_nonblocking(true)?;
+    Ok((TcpStream::from_std(near)?, far))
+}
+
+#[cfg(unix)]
+fn blocking_pair() -> io::Result<(std::net::TcpStream, std::net::TcpStream)> {
+    use std::os::fd::OwnedFd;
+    let (near, far) = std::os::unix::net::UnixStream::pair()?;
+    Ok((OwnedFd::from(near).into(), OwnedFd::from(far).into()))
+}
+
+#[cfg(windows)]
+fn blocking_pair() -> io::Result<(std::net::TcpStream, std::net::TcpStream)> {
+    let listener = std::net::TcpListener::bind((std::net::Ipv4Addr::LOCALHOST, 0))?;
+    let near = std::net::TcpStream::connect(listener.local_addr()?)?;
+    let (far, caller) = listener.accept()?;
+    if caller != near.local_addr()? {
+        return Err(io::Error::other(
+            "another process has connected to a private port",
+        ));
+    }
+    near.set_nodelay(true)?;
+    far.set_nodelay(true)?;
+    Ok((near, far))
+}
+
+/// Number of files and sockets that the process may open; `usize::MAX` without a limit.
+pub fn n_open_files() -> usize {
+    cfg_select! {
+        unix => {
+            let limits = rlimit::getrlimit(rlimit::Resource::NOFILE);
+            limits.map_or(usize::MAX, |(now, _)| usize::try_from(now).unwrap_or(usize::MAX))
+        }
+        windows => { usize::MAX }
+    }
+}
+
+/// Raises that number as far as the process may, and returns it. Windows has no such limit.
+pub fn raise_n_open_files() -> io::Result<Option<u64>> {
+    cfg_select! {
+        unix => { rlimit::increase_nofile_limit(u64::MAX).map(Some) }
+        windows => { Ok(None) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::{Read, Write};
+
+    use tokio::io::{AsyncReadExt, AsyncWriteExt};
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_pair_carries_bytes_both_ways_and_ends() {
+        let (mut near, mut far) = pair().unwrap();
+        near.write_all(b"ping").await.unwrap();
+        let mut bytes = [0; 4];
+        far.read_exact(&mut bytes).unwrap();
+        far.write_all(&bytes).unwrap();
+        drop(far);
+        let mut echo = Vec::new();
+        near.read_to_end(&mut echo).await.unwrap();
+        assert_eq!(echo, b"ping");
+    }
+}
