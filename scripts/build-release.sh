@@ -1,26 +1,39 @@
 #!/usr/bin/env bash
 # Builds the program of a release, and prints its path. It has its own C library (musl), so it runs on every Linux
-# with this kind of processor. Needs rustup and Python, and one to two hours of CPU time.
+# with its kind of processor. Needs rustup and Python, and one to two hours of CPU time.
 #
-# The build has profile-guided optimisation: a first program counts its branches under the loads of bench/compare/train.py,
-# and the second one is compiled with these counts. The loads use ports of loopback from 23848 on.
+#   scripts/build-release.sh                     builds for this machine
+#   scripts/build-release.sh --processor NAME    builds for x86_64 or aarch64; see scripts/cross.sh for what that needs
+#
+# A build for this machine has profile-guided optimisation: a first program counts its branches under the loads of
+# bench/compare/train.py, and the second one is compiled with these counts. The loads use ports of loopback from 23848 on.
 #
 # REGLOAD_BIN names a load generator that needs no build.
 # shellcheck source=scripts/lib.sh
 source "$(dirname "$0")/lib.sh"
 
-case ${1:-} in
+processor=$(uname -m)
+case "$*" in
   '') ;;
+  '--processor x86_64' | '--processor aarch64') processor=$2 ;;
+  --processor*) die "--processor needs x86_64 or aarch64" ;;
   -h | --help) print_help && exit ;;
   *) die "unknown argument $1, see --help" ;;
 esac
 
-system=$(uname -m)-unknown-linux-musl
+system=$processor-unknown-linux-musl
 program=$target/$system/dist/rollcall
 llvm=$(rustc --print target-libdir)/../bin
 work=$cache/pgo
-tools=$(venv release scripts/requirements/release.txt)/bin
 
+if [ "$processor" != "$(uname -m)" ]; then
+  program=$(scripts/cross.sh build "$system" dist)
+  "$llvm/rust-objcopy" --strip-debug "$program" "$program.stripped"
+  printf '%s\n' "$program.stripped"
+  exit
+fi
+
+tools=$(venv release scripts/requirements/release.txt)/bin
 needs cc gcc libc6-dev
 needs make make
 [ -d "$(rustc --print sysroot)/lib/rustlib/$system" ] || rustup target add "$system" >&2 ||

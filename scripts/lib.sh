@@ -133,6 +133,13 @@ debian_system() {
   printf '%s\n' "$dir"
 }
 
+# arm64_emulator: prints the path of a statically linked qemu for ARM64. Unlike an installation, this registers nothing with the kernel.
+arm64_emulator() {
+  local dir
+  dir=$(unpacked_programs qemu-static qemu-user-static) || exit
+  printf '%s\n' "${dir%/bin}/root/usr/bin/qemu-aarch64-static"
+}
+
 # chromium_program: installs Chromium for the tests of the console, and prints its path. It is the build without tabs and
 # toolbars, which needs less CPU time. CHROMIUM names another one.
 chromium_program() {

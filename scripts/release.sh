@@ -3,17 +3,18 @@
 # chart, and their checksums.
 #
 #   scripts/release.sh                      runs build-release.sh, and writes all files to dist/
-#   scripts/release.sh --program PROGRAM    packs this program instead
+#   scripts/release.sh --processor NAME     builds for x86_64 or aarch64. The files of both can share a directory
+#   scripts/release.sh --program PROGRAM    packs this program instead, for its processor
 #   scripts/release.sh --version VERSION    gives the files another version than that of the workspace
 #   scripts/release.sh --into DIR           writes the files to this directory
 #
 # Needs what the tests need, dpkg-deb, buildah and mmdebstrap. It needs no Docker engine, and pulls no image.
 source "$(dirname "$0")/lib.sh"
 
-program="" into=dist version=$(sed -n '/^\[workspace.package\]/,/^$/s/^version = "\(.*\)"$/\1/p' Cargo.toml)
+program="" processor="" into=dist version=$(sed -n '/^\[workspace.package\]/,/^$/s/^version = "\(.*\)"$/\1/p' Cargo.toml)
 while [ $# -gt 0 ]; do
   case $1 in
-    --program | --version | --into)
+    --program | --processor | --version | --into)
       [ $# -gt 1 ] || die "$1 needs a value"
       printf -v "${1#--}" %s "$2"
       shift 2
@@ -34,8 +35,7 @@ documents() {
 }
 
 debian_package() {
-  local root=$work/debian architecture
-  architecture=$(dpkg --print-architecture)
+  local root=$work/debian
   install -D -m 755 "$program" "$root/usr/bin/rollcall"
   install -D -m 644 deploy/debian/rollcall.service -t "$root/usr/lib/systemd/system"
   install -D -m 644 deploy/debian/sysusers.conf "$root/usr/lib/sysusers.d/rollcall.conf"
@@ -62,8 +62,7 @@ END
 }
 
 archive() {
-  local name
-  name=rollcall-$version-linux-$(uname -m)
+  local name=rollcall-$version-linux-$processor
   install -D -m 755 "$program" "$work/$name/rollcall"
   install -m 644 README*.md deploy/debian/rollcall.{toml,service} "$work/$name"
   documents "$work/$name/docs"
@@ -75,14 +74,14 @@ archive() {
 image() {
   local buildah=(buildah --root "$work/images" --runroot "$work/run" --storage-driver vfs)
   local tag=docker.io/library/rollcall:$version # What Docker means by the short name. buildah would put `localhost/` in front.
-  mmdebstrap --quiet --mode=chrootless --variant=extract --architectures="$(dpkg --print-architecture)" \
+  mmdebstrap --quiet --mode=chrootless --variant=extract --architectures="$architecture" \
     --include=base-files,bash,busybox,curl,netcat-openbsd bookworm "$work/tools"
   deploy/image/collect-files.sh "$program" /usr/share/ca-certificates/mozilla "$work/tools" "$work/system/image"
-  "${buildah[@]}" build --quiet --pull-never --format docker --isolation chroot --timestamp "$SOURCE_DATE_EPOCH" \
+  "${buildah[@]}" build --quiet --pull-never --format docker --arch "$architecture" --isolation chroot --timestamp "$SOURCE_DATE_EPOCH" \
     --identity-label=false --label "org.opencontainers.image.version=$version" --build-context "system=$work/system" \
     --build-arg SOURCE_COMMIT= --file "$PWD/Dockerfile" --tag "$tag" "$work/system" >/dev/null
   "${buildah[@]}" push --quiet "$tag" "docker-archive:$work/image.tar:$tag"
-  gzip -n <"$work/image.tar" >"$into/rollcall-image-$version-linux-$(uname -m).tar.gz"
+  gzip -n <"$work/image.tar" >"$into/rollcall-image-$version-linux-$processor.tar.gz"
 }
 
 chart() {
@@ -107,9 +106,20 @@ SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct)}
 export SOURCE_DATE_EPOCH
 mkdir -p "$into"
 if [ -z "$program" ]; then
-  program=$(scripts/build-release.sh)
+  program=$(scripts/build-release.sh ${processor:+--processor "$processor"})
 fi
-scripts/third-party >"$work/third-party.txt"
+[ -f "$program" ] || die "$program is no file"
+# The field e_machine of the ELF header. Debian and images have their own names for the processors.
+case $(od -An -tx1 -j18 -N2 "$program") in
+  ' 3e 00') found=x86_64 architecture=amd64 ;;
+  ' b7 00') found=aarch64 architecture=arm64 ;;
+  *) die "$program is no program for Linux on x86_64 or aarch64" ;;
+esac
+[ "${processor:=$found}" = "$found" ] || die "$program is for $found, not for $processor"
+if [ "$processor" != "$(uname -m)" ] && head -c 4096 "$program" | grep -a '/ld-linux' >/dev/null; then
+  die "$program is for another processor, and so must be linked statically: build it with scripts/cross.sh"
+fi
+scripts/third-party "$processor-unknown-linux-musl" >"$work/third-party.txt"
 debian_package
 archive
 image

@@ -4,9 +4,9 @@
 #   scripts/test.sh            the default run: `cargo test --workspace`, and the official Python client. Needs no root
 #   scripts/test.sh TIER...    these tiers instead. Each passes by itself
 #
-#   without root:  unit lint full interop console ecosystem upgrade rnacos migration, and `sim K/N` for the K-th of N parts
+#   without root:  unit lint full interop console ecosystem upgrade rnacos migration platforms, and `sim K/N` for the K-th of N parts
 #   optimised:     build performance hostile soak console-scale
-#   as root:       smoke deploy chaos kubernetes image release
+#   as root:       smoke deploy chaos kubernetes image release arm64
 #
 # `--TIER` runs a tier after the default run, `--all` all of them, and `--only TIER` is the same as TIER.
 # A tier installs what it needs. Without root, one that needs it is skipped; with CI=true it fails.
@@ -14,7 +14,7 @@
 source "$(dirname "$0")/lib.sh"
 
 all=(default lint full interop console ecosystem upgrade rnacos sim performance hostile soak console-scale deploy chaos
-  kubernetes image release)
+  kubernetes image release platforms arm64)
 others=(unit compile build smoke migration renew-instructions)
 
 # tier_named NAME: prints the tier with this name, or the one that has the tests of a layer of 0.2.0

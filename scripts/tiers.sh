@@ -154,6 +154,13 @@ tier_migration() {
   ignored_tests --test long -- ecosystem::migration:: mirror:: "${skipped[@]}"
 }
 
+# The library cluster-tests sends signals, so Windows does not have it.
+tier_platforms() {
+  scripts/cross.sh check aarch64-apple-darwin cluster-tests
+  scripts/cross.sh check x86_64-pc-windows-msvc
+  echo "platforms: 2 passed, 0 failed"
+}
+
 # The simulation of whole nodes reads its range of seeds from SIM_PART. The shorter ones are dealt out to the parts.
 tier_sim() {
   local part=${SIM_PART:-1/1} number=0
@@ -293,6 +300,23 @@ tier_release() {
   # Installs the last commit from outside, and lets it serve.
   (cd / && cargo install --locked --git "$url" --root "$on_disk/installed" rollcall-server)
   unshare --net python3 cluster-tests/deploy/installed.py "$on_disk/installed/bin/rollcall" "$(git rev-parse --short=7 HEAD)"
+}
+
+# The files of a release for ARM64, with an unoptimised program, under qemu.
+tier_arm64() {
+  local program qemu
+  needs_root
+  needs ip iproute2
+  qemu=$(arm64_emulator)
+  program=$(scripts/cross.sh build aarch64-unknown-linux-musl)
+  DPKG_DEB_COMPRESSOR_TYPE=none scripts/release.sh --program "$program" --into "$on_disk"
+  [ "$(dpkg-deb --field "$on_disk"/rollcall_*_arm64.deb Architecture)" = arm64 ] || die "the package is not for arm64"
+  tar -C "$on_disk" -xzf "$on_disk"/rollcall-[0-9]*-linux-aarch64.tar.gz --strip-components 1
+  unshare --net python3 cluster-tests/deploy/archive.py "$on_disk/rollcall" "$qemu"
+  unshare --net python3 cluster-tests/deploy/emulated_image.py "$on_disk"/rollcall-image-*-linux-aarch64.tar.gz "$qemu"
+  printf '#!/usr/bin/env bash\nexec %q %q "$@"\n' "$qemu" "$on_disk/rollcall" >"$on_disk/emulated"
+  chmod +x "$on_disk/emulated"
+  ROLLCALL_BIN=$on_disk/emulated all_tests --test clients -- --exact the_python_sdk_finds_its_way_over_grpc
 }
 
 "tier_$1"

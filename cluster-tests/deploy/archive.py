@@ -1,6 +1,6 @@
 """Tests of the released program: it needs no file of the system, and finds members by DNS. Needs a network of its own.
 
-    scripts/test.sh release
+    archive.py PROGRAM [QEMU]
 """
 
 import pathlib
@@ -51,9 +51,10 @@ def knows_all(host):
     return bool(re.search(r"^rollcall_ready 1", text, re.M) and re.search(r"^rollcall_peer_link_up\b.* 1", text, re.M))
 
 
-def runs_in_an_empty_directory(program, root):
+def runs_in_an_empty_directory(program, emulators, root):
     """Starts two members that see no file but the program and the address of the name server."""
     shutil.copy(program, root / "rollcall")
+    launcher = [f"/{pathlib.Path(shutil.copy(emulator, root)).name}" for emulator in emulators]
     (root / "etc").mkdir()
     (root / "etc/resolv.conf").write_text("nameserver 127.0.0.1\n")
     members = ",".join(MEMBERS)
@@ -62,7 +63,7 @@ def runs_in_an_empty_directory(program, root):
         for name, host in MEMBERS.items():
             settings = ["--bind", host, "--advertise", name, "--members", members, "--data-dir", f"/{name}"]
             with open(root / f"{name}.log", "w") as log:
-                command = [shutil.which("chroot"), str(root), "/rollcall", *settings]
+                command = [shutil.which("chroot"), str(root), *launcher, "/rollcall", *settings]
                 nodes.append(subprocess.Popen(command, env={}, stdout=log, stderr=log))
         end = time.monotonic() + PATIENCE
         while not all(map(knows_all, MEMBERS.values())):
@@ -70,6 +71,8 @@ def runs_in_an_empty_directory(program, root):
                 logs = "\n".join(log.read_text()[-2000:] for log in root.glob("*.log"))
                 raise AssertionError(f"a node has ended, or the members have not met within {PATIENCE} s\n{logs}")
             time.sleep(0.1)
+        for log in root.glob("*.log"):
+            assert "memory_limit has no effect" in log.read_text(), "a node without /proc has not warned"
     finally:
         for node in nodes:
             node.terminate()
@@ -82,7 +85,7 @@ def main():
     threading.Thread(target=serve_names, daemon=True).start()
     with tempfile.TemporaryDirectory(prefix="rollcall-archive.") as root:
         try:
-            runs_in_an_empty_directory(sys.argv[1], pathlib.Path(root))
+            runs_in_an_empty_directory(sys.argv[1], sys.argv[2:], pathlib.Path(root))
         except AssertionError as error:
             print(f"FAILED the released program runs in an empty directory: {error}\ndeploy: 0 passed, 1 failed")
             sys.exit(1)

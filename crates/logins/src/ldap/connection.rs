@@ -14,7 +14,7 @@ use rollcall_outbound::connect::first_responding;
 use rollcall_outbound::trusted_authorities::TrustedAuthorities;
 use rustls::pki_types::ServerName;
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt, BufReader};
-use tokio::net::lookup_host;
+use tokio::net::{TcpStream, lookup_host};
 use tokio::task::JoinSet;
 use tokio_rustls::TlsConnector;
 use url::Url;

@@ -1,0 +1,66 @@
+#!/usr/bin/env bash
+# Compiles for another system or processor. TARGET is a target of Rust.
+#
+#   scripts/cross.sh check TARGET [PACKAGE...]    runs clippy on the program and these packages. Compiles no C, and links nothing
+#   scripts/cross.sh build TARGET [PROFILE]       builds the program for a Linux with musl, and prints its path. The default
+#                                                 profile is unoptimised
+#
+# Unless rustup has installed the target, this needs micromamba: it compiles the standard library from the sources of conda-forge.
+# shellcheck source=scripts/lib.sh
+source "$(dirname "$0")/lib.sh"
+
+# sysroot TARGET LEVEL: prints a directory with the standard library for this target. If it must be compiled, LEVEL is its
+# optimisation. conda-forge has the compiled library only for some targets and versions.
+sysroot() {
+  local version dir library sources
+  dir=$(rustc --print sysroot)
+  if [ ! -d "$dir/lib/rustlib/$1" ]; then
+    version=$(rustc -V | cut -d ' ' -f 2)
+    dir=$cache/sysroot-$version-O$2
+    library=$dir/lib/rustlib/$1/lib
+    if [ ! -d "$library" ]; then
+      say "compiling the standard library for $1"
+      sources=$(conda_programs "rust-src-$version" --no-deps "rust-src=$version") || exit
+      # Only this build uses unstable features. Link-time optimisation needs the bitcode.
+      RUSTC_BOOTSTRAP=1 RUSTFLAGS='-Zforce-unstable-if-unmarked -Cembed-bitcode=yes' CARGO_PROFILE_RELEASE_OPT_LEVEL=$2 \
+        cargo rustc --release --locked --target "$1" --crate-type rlib --features backtrace,panic-unwind --target-dir "$dir/$1" \
+        --manifest-path "${sources%/bin}/lib/rustlib/src/rust/library/std/Cargo.toml" >&2 ||
+        die "the standard library for $1 cannot be built"
+      mkdir -p "${library%/*}"
+      mv "$dir/$1/$1/release/deps" "$library"
+      rm -r "${dir:?}/$1"
+    fi
+  fi
+  printf '%s\n' "$dir"
+}
+
+check() {
+  local root ring package packages=()
+  root=$(sysroot "$1" 0)
+  for package in rollcall-server "${@:2}"; do packages+=(--package "$package"); done
+  # The C of ring would need the headers of the target. This entry takes the place of its build script.
+  ring=$(cargo pkgid --locked ring)
+  ring=${ring##*@}
+  CARGO_ENCODED_RUSTFLAGS=--sysroot=$root cargo clippy --locked --profile cross --target "$1" "${packages[@]}" \
+    --config "target.$1.ring_core_${ring//./_}_.rustc-link-lib=[]" -- -D warnings
+}
+
+# Zig compiles the C, links, and brings the C library.
+build() {
+  local root tools profile=${2:-cross}
+  root=$(sysroot "$1" 3)
+  tools=$(venv release scripts/requirements/release.txt)/bin
+  PATH=$tools:$PATH CARGO_ENCODED_RUSTFLAGS=--sysroot=$root$'\x1f'-Clink-self-contained=no \
+    cargo-zigbuild rustc --profile "$profile" --locked -p rollcall-server --bin rollcall --target "$1" -- -Cstrip=none >&2
+  printf '%s\n' "$target/$1/$profile/rollcall"
+}
+
+case ${1:-} in
+  check | build)
+    [ $# -gt 1 ] || die "$1 needs a target, see --help"
+    needs_c_toolchain
+    "$@"
+    ;;
+  -h | --help) print_help ;;
+  *) die "want check or build, see --help" ;;
+esac
