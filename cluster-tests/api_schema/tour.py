@@ -74,6 +74,7 @@ def configurations(call):
     call("ImportConfigurations", b"a: 1")
     call("CheckConfiguration", {"content": "a: [", "type": "yaml"})
     call("PreviewTakeOver", {"content": "a: 1", "source": "a: 2", "type": "yaml", "keys": ["a"]})
+    call("SetBaselines", {"items": [{"group": "G", "name": "a", "baseline": {"before": None, "after": "0" * 32}}]})
     call("CompareConfigurations", otherNamespace="dev")
     call("ListConfigurations", content="a:")
 

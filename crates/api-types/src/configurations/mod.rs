@@ -1,5 +1,6 @@
 //! Configurations, their versions and their listeners.
 
+mod baselines;
 mod compare;
 mod configuration;
 mod list;
@@ -7,6 +8,7 @@ mod listeners;
 mod transfer;
 mod writes;
 
+pub use self::baselines::{Baseline, BaselinesBody, BaselinesQuery, MAX_BASELINES, NamedBaseline};
 pub use self::compare::{
     CompareQuery, ComparedBy, ComparedSide, Comparison, ComparisonResult, Difference, TakeOverBody,
     TakeOverResult,
@@ -77,4 +79,8 @@ crate::endpoints! {
     ImportConfigurations: POST "configurations/import" (ImportQuery, Zip) -> Json<TransferReport>;
     /// Copies configurations into a namespace.
     CloneConfigurations: POST "configurations/clone" (ImportQuery, Json<CloneBody>) -> Json<TransferReport>;
+    /// Lists what `rollcall config apply` remembers of the configurations of a namespace, in descending order of group and name.
+    ListBaselines: GET "configurations/baselines" (BaselinesQuery, Nothing) -> Json<Page<NamedBaseline>>;
+    /// Sets baselines, all or none. Needs the right to write their configurations, and changes none of these.
+    SetBaselines: PUT "configurations/baselines" (InNamespace, Json<BaselinesBody>) -> Nothing;
 }

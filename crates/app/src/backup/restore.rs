@@ -6,11 +6,13 @@ use rollcall_consensus::StoreError;
 use rollcall_consensus::parts::users::{Command, Row};
 use rollcall_core::registry::{Record, RecordKey};
 use rollcall_domain::backup::item::{Item, Known};
+use rollcall_domain::configs::draft::{self, store_key, table_key};
 use rollcall_domain::users::rules::{self, UserError};
 use rollcall_node::NodeError;
 
 use crate::application::Application;
 use crate::configs::Refusal;
+use crate::configs::baselines::check_fingerprints;
 use crate::configs::request_error::RequestError;
 use crate::persistent_instances;
 use crate::review;
@@ -54,7 +56,9 @@ impl From<RequestError> for RestoreError {
             RequestError::Api(error) => error.into(),
             RequestError::Configuration(refusal) => refusal.into(),
             RequestError::Node(error) => error.into(),
-            RequestError::Unreadable(_) => ApiError::new(ErrorCode::Forbidden, error).into(),
+            RequestError::Unreadable(_) | RequestError::Unwritable(_) => {
+                ApiError::new(ErrorCode::Forbidden, error).into()
+            }
         }
     }
 }
@@ -87,6 +91,11 @@ impl Restore<'_> {
                 draft
                     .clone()
                     .check(self.0.configurations().table(), node.limits())?;
+            }
+            Known::Baseline(key, baseline) => {
+                self.0.store().check().map_err(RestoreError::NoStore)?;
+                draft::key(&key.namespace, &key.group, &key.data_id)?;
+                check_fingerprints(baseline)?;
             }
             Known::Rollout(item) => restorable_rollout(self.0, item).map(drop)?,
             Known::Rule(item) => restorable_rule(item).map(drop)?,
@@ -143,6 +152,13 @@ impl Restore<'_> {
                 administration::restore(self.0.webhooks(), &item, exec.now().wall).await?
             }
             Known::Configuration(draft) => self.0.configurations().restore(*draft, exec).await?,
+            Known::Baseline(key, baseline) => {
+                let baselines = [(store_key(&table_key(&key)), baseline)].into();
+                self.0
+                    .configurations()
+                    .write_baselines(baselines, exec.node().limits())
+                    .await?
+            }
             Known::Rollout(item) => restore_rollout(self.0, &item).await?,
             Known::Rule(item) => review::rules::put(self.0, restorable_rule(&item)?).await?,
             Known::Proposal(item) => restore_proposal(self.0, *item).await?,

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
+use rollcall_consensus::parts::baselines;
 use rollcall_consensus::parts::configurations;
 use rollcall_consensus::parts::proposals;
 use rollcall_consensus::parts::rollouts;
@@ -11,6 +12,7 @@ use rollcall_consensus::parts::webhooks;
 use rollcall_consensus::{Change, Contents, Role};
 use rollcall_core::registry::{Kind, N_BUCKETS, Record, RecordKey, RowOp};
 use rollcall_core::{Instance, ServiceKey};
+use rollcall_domain::backup::baseline_item::BaselineItem;
 use rollcall_domain::backup::configuration_item::ConfigurationItem;
 use rollcall_domain::backup::item::Item;
 use rollcall_domain::backup::whole_file::Writer;
@@ -26,6 +28,9 @@ use crate::review::backup::{saved_proposal, saved_rule};
 use crate::rollouts::backup::saved_rollout;
 use crate::webhooks::administration;
 use crate::{mirror, persistent_instances};
+
+/// Number of baselines that are read at a time.
+const BASELINES_PER_PART: usize = 500;
 
 /// Why a backup does not begin, or breaks off.
 #[derive(Debug, thiserror::Error)]
@@ -94,6 +99,8 @@ enum Step {
     /// Operator data from this bucket on.
     OperatorData(usize),
     Store,
+    /// Baselines below this key.
+    Baselines(Option<configurations::Key>),
     Mirrored,
     Done,
 }
@@ -189,7 +196,7 @@ impl Backup {
                 Step::Store if self.rows.is_empty() => {
                     self.rows = self.contents.next().await.map_err(BackupError::Store)?.into();
                     if self.rows.is_empty() {
-                        self.step = Step::Mirrored;
+                        self.step = Step::Baselines(None);
                     }
                 }
                 Step::Store => {
@@ -205,6 +212,10 @@ impl Backup {
                             self.writer.item(&mut out, &item);
                         }
                     }
+                }
+                Step::Baselines(ref below) => {
+                    let below = below.clone();
+                    self.step = self.baselines(below, &mut out).await?;
                 }
                 Step::Mirrored if self.mirrored.is_empty() => {
                     out = self.writer.end();
@@ -224,6 +235,27 @@ impl Backup {
             }
         }
         Ok(Some(out))
+    }
+
+    /// Adds the next baselines. Returns what follows them.
+    async fn baselines(
+        &mut self,
+        below: Option<configurations::Key>,
+        out: &mut Vec<u8>,
+    ) -> Result<Step, BackupError> {
+        let found = self
+            .contents
+            .read(move |rows| baselines::page(rows, None, below.as_ref(), BASELINES_PER_PART, &|_| true))
+            .await
+            .map_err(BackupError::Store)?;
+        let next = found
+            .last()
+            .map_or(Step::Mirrored, |(key, _)| Step::Baselines(Some(key.clone())));
+        for (key, baseline) in found {
+            self.writer
+                .item(out, &Item::Baseline(BaselineItem::new(key, baseline)));
+        }
+        Ok(next)
     }
 
     /// A row of the store as an item, with the health that this node knows.

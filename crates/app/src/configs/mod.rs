@@ -18,6 +18,7 @@
 //! | `api_values.rs`, [`request_error`] | native API: its types from those of the store; its errors |
 
 pub(crate) mod api_values;
+pub(crate) mod baselines;
 pub mod batch;
 mod change_counts;
 pub mod clone;

@@ -23,6 +23,9 @@ pub enum RequestError {
     /// The caller may not read this further resource of the request.
     #[error("this call needs the permission r on {0}")]
     Unreadable(String),
+    /// The caller may not write this one.
+    #[error("this call needs the permission w on {0}")]
+    Unwritable(String),
 }
 
 /// Checks a resource that a request reads beside the one that admission control has checked.

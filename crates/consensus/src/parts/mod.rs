@@ -4,6 +4,7 @@
 //! values stand in the command. Commands, outcomes and rows are on disks and on the way between nodes of two versions,
 //! so new variants and fields go to the end, and a new command has a new [level](Command::level).
 
+pub mod baselines;
 pub mod bridge;
 pub mod bridge_marks;
 pub mod configurations;
@@ -42,6 +43,8 @@ pub enum Command {
     Bridge(bridge::Command),
     /// Closes a proposal and keeps it, or removes closed ones.
     ClosedProposals(proposals::ClosedCommand),
+    /// Changes what `config apply` remembers.
+    Baselines(baselines::Command),
 }
 
 /// What a command has done. Conditions that do not hold are outcomes, too.
@@ -61,6 +64,8 @@ pub enum Outcome {
     Proposals(proposals::Outcome),
     /// Of the bridge.
     Bridge(bridge::Outcome),
+    /// Of baselines.
+    Baselines(baselines::Outcome),
 }
 
 /// A row that has changed, for readers of the store.
@@ -122,6 +127,7 @@ part_commands! {
     rollouts => Rollouts,
     proposals => Proposals,
     bridge => Bridge,
+    baselines => Baselines,
 }
 
 impl From<proposals::ClosedCommand> for Command {
@@ -206,6 +212,7 @@ impl Command {
             Command::ClosedProposals(
                 proposals::ClosedCommand::Keep(..) | proposals::ClosedCommand::Forget(_),
             ) => 6,
+            Command::Baselines(baselines::Command::Set { .. }) => 6,
         }
     }
 
@@ -241,6 +248,7 @@ impl Command {
                 proposals::Command::Approve(..) => true,
                 proposals::Command::Open { .. } | proposals::Command::Dismiss(..) => false,
             },
+            Command::Baselines(_) => false,
             Command::Instances(_) | Command::Users(_) | Command::Webhooks(_) | Command::Bridge(_) => false,
         }
     }
@@ -257,6 +265,7 @@ impl Command {
             Command::Proposals(command) => Outcome::Proposals(command.apply(tables, None)),
             Command::ClosedProposals(command) => Outcome::Proposals(command.apply(tables)),
             Command::Bridge(command) => Outcome::Bridge(command.apply(tables)),
+            Command::Baselines(command) => Outcome::Baselines(command.apply(tables)),
             Command::Users(command) => Outcome::Users(command.apply(tables)),
             Command::Webhooks(command) => Outcome::Webhooks(command.apply(tables)),
             Command::Rollouts(command) => Outcome::Rollouts(command.apply(tables)),

@@ -17,6 +17,7 @@ pub(crate) const ROLLOUTS: Table = Table(12);
 pub(crate) const NOTICES: Table = Table(14);
 pub(crate) const CLOSED_PROPOSALS: Table = Table(15);
 pub(crate) const BRIDGE_MARKS: Table = Table(18);
+pub(crate) const BASELINES: Table = Table(20);
 
 /// The tables whose rows readers learn when they begin, in order. The others are read only when somebody asks for a row.
 pub(crate) const TOLD: [Table; 8] = [

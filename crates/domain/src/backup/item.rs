@@ -1,5 +1,7 @@
 //! One item of a backup, as a line of JSON.
 
+use rollcall_consensus::parts::baselines::Baseline;
+use rollcall_consensus::parts::configurations::Key;
 use rollcall_core::registry::{
     ClusterSettings, GUARD_MAX, Guarded, HiddenRows, Override, Quarantine, Record, RecordKey, RowOp,
     ServiceSettings, VersionedValue,
@@ -9,6 +11,7 @@ use rollcall_node::error::NodeError;
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
+use crate::backup::baseline_item::BaselineItem;
 use crate::backup::configuration_item::{ConfigurationItem, RolloutItem};
 use crate::backup::review_items::{ProposalItem, RuleItem};
 use crate::backup::webhook_item::WebhookItem;
@@ -50,6 +53,8 @@ pub enum Item {
     Proposal(Box<ProposalItem>),
     /// A rollout with its gray release.
     Rollout(Box<RolloutItem>),
+    /// What `config apply` remembers of a configuration.
+    Baseline(BaselineItem),
 }
 
 /// An item in the form of the registry.
@@ -73,6 +78,8 @@ pub enum Known {
     Proposal(Box<ProposalItem>),
     /// A rollout with its gray release.
     Rollout(Box<RolloutItem>),
+    /// What `config apply` remembers of a configuration.
+    Baseline(Key, Baseline),
 }
 
 impl Item {
@@ -187,6 +194,10 @@ impl Item {
             Item::Rollout(item) => return Ok(Known::Rollout(item)),
             Item::Rule(item) => return Ok(Known::Rule(item)),
             Item::Proposal(item) => return Ok(Known::Proposal(item)),
+            Item::Baseline(item) => {
+                let (key, baseline) = item.into_row();
+                return Ok(Known::Baseline(key, baseline));
+            }
             Item::Namespace(item) => item.record()?,
             Item::Service(item) => item.record(limits)?,
             Item::Cluster(item) => item.record(limits)?,

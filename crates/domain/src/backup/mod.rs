@@ -3,12 +3,13 @@
 //! | files | contents |
 //! |---|---|
 //! | `item.rs`, `configuration_item.rs`, `webhook_item.rs` | what a line says about an instance, a setting, a configuration or a webhook |
-//! | `review_items.rs` | the same for a rule or a proposal |
+//! | `review_items.rs`, `baseline_item.rs` | the same for a rule, a proposal or a baseline |
 //! | `whole_file.rs` | the first and the last line, by which a damaged file is found out |
 //! | `left_out.rs` | what a backup lacks, for the reports of both commands |
 //!
 //! **Every later version reads all earlier files.**
 
+pub mod baseline_item;
 pub mod configuration_item;
 pub mod item;
 mod left_out;

@@ -4,10 +4,11 @@ use axum::body::Body;
 use rollcall_api_types::configurations::{
     CheckConfiguration, CheckResult, CloneConfigurations, CompareConfigurations, Comparison, Configuration,
     ConfigurationFilters, ConfigurationSummary, ConfigurationVersion, ExportConfigurations, GetConfiguration,
-    GetConfigurationFilters, GetGrayRelease, GrayReleaseWithContent, ImportConfigurations,
-    ListConfigurationListeners, ListConfigurationVersions, ListConfigurations, ListenersPage,
+    GetConfigurationFilters, GetGrayRelease, GrayReleaseWithContent, ImportConfigurations, ListBaselines,
+    ListConfigurationListeners, ListConfigurationVersions, ListConfigurations, ListenersPage, NamedBaseline,
     PreviewTakeOver, PromoteGrayRelease, PublishConfiguration, PublishGrayRelease, Published,
-    RemoveConfiguration, RestoreConfiguration, TakeOverResult, TransferReport, WithdrawGrayRelease,
+    RemoveConfiguration, RestoreConfiguration, SetBaselines, TakeOverResult, TransferReport,
+    WithdrawGrayRelease,
 };
 use rollcall_api_types::{ApiError, ErrorCode, Page};
 use rollcall_app::configs::edit::Editor;
@@ -46,6 +47,12 @@ pub(super) fn rows() -> Vec<Row> {
         row::<ImportConfigurations, _>(Write, |q| Subject::Configurations(Some(&q.namespace)), import),
         row::<CloneConfigurations, _>(Write, |q| Subject::Configurations(Some(&q.namespace)), clone)
             .with_texts(),
+        row::<ListBaselines, _>(Read, |q| Subject::Configurations(Some(&q.namespace)), baselines),
+        row::<SetBaselines, _>(
+            Write,
+            |q| Subject::Configurations(Some(&q.namespace)),
+            set_baselines,
+        ),
     ]
 }
 
@@ -166,12 +173,31 @@ async fn clone(request: Request<CloneConfigurations>) -> Result<TransferReport, 
     Ok(transfer.copy(request.body).await?)
 }
 
+async fn baselines(request: Request<ListBaselines>) -> Result<Page<NamedBaseline>, Failure> {
+    Ok(request
+        .app
+        .configurations()
+        .baselines(&request.query, &request.sender)
+        .await?)
+}
+
+async fn set_baselines(request: Request<SetBaselines>) -> Result<(), Failure> {
+    let (app, namespace) = (&request.app, &request.query.namespace);
+    let limits = app.exec().node().limits();
+    Ok(app
+        .configurations()
+        .set_baselines(namespace, request.body.items, &request.sender, limits)
+        .await?)
+}
+
 impl From<RequestError> for Failure {
     fn from(error: RequestError) -> Self {
         let refusal = match error {
             RequestError::Api(error) => return error.into(),
             RequestError::Node(error) => return error.into(),
-            RequestError::Unreadable(_) => return Failure::lacking_right(error),
+            RequestError::Unreadable(_) | RequestError::Unwritable(_) => {
+                return Failure::lacking_right(error);
+            }
             RequestError::Configuration(refusal) => refusal,
         };
         // The rules name values as the protocols of Nacos do.

@@ -17,8 +17,8 @@ use crate::parts::table_numbers::{
 };
 use crate::tables::Tables;
 
-/// Key of the row with the number of bytes of the whole history.
-const BYTES: &[u8] = b"history bytes";
+/// Key of the row with the number of bytes of the whole history. The first change makes it, and it never goes.
+pub(super) const BYTES: &[u8] = b"history bytes";
 /// Largest number of old entries that one change removes, so that no change takes long.
 const REMOVED_AT_A_TIME: usize = 16;
 /// Bytes that an entry takes at least, beside its text.

@@ -2,11 +2,11 @@
 
 use std::ops::{ControlFlow, Range};
 
-use super::history::{Entry, Recorded, key_of};
+use super::history::{BYTES, Entry, Recorded, key_of};
 use super::publish::row_key;
 use super::{Key, Release, text_key};
 use crate::parts::table_numbers::{
-    CONFIGURATION_HISTORY, CONFIGURATION_HISTORY_OF, CONFIGURATION_TEXTS, CONFIGURATIONS,
+    CONFIGURATION_HISTORY, CONFIGURATION_HISTORY_OF, CONFIGURATION_STATE, CONFIGURATION_TEXTS, CONFIGURATIONS,
 };
 use crate::tables::{ReadRows, RowsError, full_key};
 
@@ -19,6 +19,14 @@ pub type Text = Vec<u8>;
 /// The disk does not answer, or its answer is damaged. So for all functions here.
 pub fn text(rows: &dyn ReadRows, version: u64) -> Result<Option<Text>, RowsError> {
     rows.get(&full_key(CONFIGURATION_TEXTS, &text_key(version)))
+}
+
+/// True once a configuration has been published, also if it is gone and the history has dropped it.
+///
+/// # Errors
+/// As [`text`].
+pub fn has_had_any(rows: &dyn ReadRows) -> Result<bool, RowsError> {
+    Ok(rows.get(&full_key(CONFIGURATION_STATE, BYTES))?.is_some())
 }
 
 /// An entry of the history, with its number.

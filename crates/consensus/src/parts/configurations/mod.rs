@@ -22,7 +22,9 @@ use smol_str::SmolStr;
 
 pub use self::commands::check_rules;
 pub use self::history::{Entry, Recorded, What, first_number};
-pub use self::look::{Text, entries, entry, md5_after, recorded, recorded_before, recorded_in, text};
+pub use self::look::{
+    Text, entries, entry, has_had_any, md5_after, recorded, recorded_before, recorded_in, text,
+};
 pub(in crate::parts) use self::publish::{edit, releases};
 pub use self::reverts::was_undone;
 use self::rules::{Exemption, Pattern, Reach, Rule, RuleViolation};
