@@ -4,6 +4,7 @@ use std::io;
 use std::path::PathBuf;
 
 use rollcall_api_types::ErrorCode;
+use rollcall_domain::import::folder::Faults;
 use rollcall_outbound::RequestError;
 use rollcall_platform::files::saved_file::TextError;
 use rollcall_platform::printable::Printable;
@@ -54,6 +55,8 @@ pub(crate) enum CommandError {
     Users(#[from] UsersError),
     #[error(transparent)]
     Import(#[from] ImportError),
+    #[error(transparent)]
+    Folder(#[from] Faults),
     #[error("{}: {rule}", Printable(.data_id))]
     InvalidName { data_id: String, rule: String },
     #[error(

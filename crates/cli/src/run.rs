@@ -65,6 +65,7 @@ fn run_parsed(
             compares = match &action {
                 Action::Bridge(BridgeAction::Status { .. }) => true,
                 Action::Config(ConfigAction::Diff(diff)) => diff.exit_code,
+                Action::Config(ConfigAction::Apply(apply)) => apply.exit_code,
                 Action::Status(status) => status.exit_code,
                 other => matches!(
                     other,
@@ -163,6 +164,7 @@ async fn execute(action: Action, mut flags: GlobalFlags) -> Result<Outcome, Comm
         Action::Agents(it) => ai::run(&call()?, AiKind::Agent, it).await,
         Action::Webhooks(it) => webhooks::run(&call()?, it).await,
         Action::Register(it) => register::run(&call()?, &it).await,
+        Action::Config(ConfigAction::Apply(it)) if it.check => config::apply::check(&it),
         Action::Config(it) => config::run(&call()?, it).await,
         Action::Migrate(it) => migrate::run(&call()?, it).await,
         Action::Dismiss(it) => status::dismiss(&call()?, it).await,

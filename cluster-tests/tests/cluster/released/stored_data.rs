@@ -295,6 +295,17 @@ async fn has_webhook(node: &Node, release: &str, state: Value) -> Result<()> {
     Ok(())
 }
 
+/// A release that has `config apply` has stored a baseline.
+async fn has_baseline(node: &Node, release: &str) -> Result<()> {
+    if fs::read_to_string(recorded(release, "surface.txt"))?.contains("\ncommand config apply") {
+        let md5 = "c4ca4238a0b923820dcc509a6f75849b";
+        let item = json!({"name": "stepwise", "baseline": {"before": md5, "after": md5}});
+        let path = "/rollcall/v1/configurations/baselines";
+        expect(&node.operator(), path, json!({"items": [item]})).await;
+    }
+    Ok(())
+}
+
 /// A release that has the commands has stored a rule and a proposal.
 async fn has_rule_and_proposal(node: &Node, release: &str) -> Result<()> {
     if fs::read_to_string(recorded(release, "surface.txt"))?.contains("\ncommand config proposal") {
@@ -414,6 +425,7 @@ async fn opens_whole(release: &str) -> Result<()> {
         takes_the_profile(node, release).await?;
     }
     has_rule_and_proposal(node, release).await?;
+    has_baseline(node, release).await?;
     has_group_role(node, release).await?;
     if is_since(WITH_BRIDGE, release) {
         has_external_users_and_ai_resources(node).await;
@@ -494,6 +506,7 @@ async fn is_restored_whole(release: &str) -> Result<()> {
         has_notes_of_overrides(node).await;
     }
     has_rule_and_proposal(node, release).await?;
+    has_baseline(node, release).await?;
     has_group_role(node, release).await?;
     if is_since(WITH_BRIDGE, release) {
         has_external_users_and_ai_resources(node).await;

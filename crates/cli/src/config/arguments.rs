@@ -1,9 +1,12 @@
 //! The arguments of `rollcall config`.
 
+use std::path::PathBuf;
+
 use clap::{ArgGroup, Args, Subcommand, ValueHint};
 use rollcall_api_types::U64;
 use rollcall_api_types::configurations::ConfigurationType;
 
+use super::apply_arguments::Apply;
 use super::plan_flags::PlanFlags;
 use super::proposal_arguments::ProposalAction;
 use super::rules::RuleAction;
@@ -13,7 +16,7 @@ use crate::library::Protocol;
 use crate::naming::selection::choice;
 
 /// Keeps the many subcommands on one screen.
-const COMPACT_HELP: &str = "{about}\n{usage-heading} {usage}\nCommands:\n{subcommands}\n\n{options}";
+const COMPACT_HELP: &str = "{usage-heading} {usage}\nCommands:\n{subcommands}\n\n{options}";
 
 /// Reads and changes the configurations of applications
 #[derive(Subcommand)]
@@ -22,6 +25,7 @@ pub(crate) enum ConfigAction {
     List(List),
     Get(Get),
     Put(Put),
+    Apply(Apply),
     /// Opens a configuration in $VISUAL or $EDITOR, and publishes the new text
     Edit {
         #[command(flatten)]
@@ -320,12 +324,15 @@ pub(crate) struct TakeKeys {
     pub dry_run: bool,
 }
 
-/// Saves the configurations of a namespace in a zip file
+/// Saves the configurations of a namespace in a zip file, or those of all in a folder
 #[derive(Args)]
 pub(crate) struct Export {
     /// the zip file, - for standard output
-    #[arg(value_hint = ValueHint::FilePath)]
-    pub file: String,
+    #[arg(value_hint = ValueHint::FilePath, required_unless_present = "dir")]
+    pub file: Option<String>,
+    /// write NAMESPACE/GROUP/DATA_ID for `apply`; with -n, GROUP/DATA_ID
+    #[arg(long, value_name = "folder", value_hint = ValueHint::DirPath, conflicts_with = "file")]
+    pub dir: Option<PathBuf>,
     #[command(flatten)]
     pub chosen: Several,
 }
@@ -437,6 +444,11 @@ mod tests {
             ("diff a f --to 3", false),
             ("put a --tags x", true),
             ("put a --note x", false),
+            ("apply d --dry-run --exit-code", true),
+            ("apply d --exit-code", false),
+            ("export --dir d -g G", true),
+            ("export --dir d f", false),
+            ("export", false),
             ("clone a", false),
             ("gray put a f --tag t --ip 10.0.0.7", false),
             ("get", false),

@@ -8,12 +8,16 @@
 //! | `lists.rs`, `versions.rs`, `compare.rs`, `watch.rs` | the subcommands that read |
 //! | `publish.rs`, `gray.rs`, `rollout.rs`, `clone.rs`, `take_keys.rs` | the subcommands that write |
 //! | `rules.rs`, `proposals.rs`, `proposal_report.rs` | rules that ask for a review or a rollout; the review |
+//! | `apply/`, `export_folder.rs` | publishes a folder; writes one |
 //! | `import/` | the way of all imports into the cluster, and imports of files |
 //! | `take_over/` | the import from a running Nacos server |
 
+pub(crate) mod apply;
+mod apply_arguments;
 pub(crate) mod arguments;
 mod clone;
 mod compare;
+mod export_folder;
 mod gray;
 pub(crate) mod import;
 mod lists;
@@ -44,7 +48,7 @@ use rollcall_domain::import::archive::ExportTail;
 use rollcall_platform::files::new_file::NewFile;
 use serde_json::Value;
 
-use self::arguments::{ConfigAction, Export, Import};
+use self::arguments::{ConfigAction, Export, Import, Several};
 use self::server::{Name, Server, parameters};
 use self::take_over::Source;
 use crate::connection::author;
@@ -84,6 +88,7 @@ pub(crate) async fn run(call: &Invocation, action: ConfigAction) -> Result<Outco
             }
         }
         ConfigAction::Put(it) => publish::put(call, server, it).await?.into(),
+        ConfigAction::Apply(it) => apply::run(call, it).await?,
         ConfigAction::Edit { of, how } => publish::edit(call, server, &of.name(call).await?, how)
             .await?
             .into(),
@@ -102,7 +107,12 @@ pub(crate) async fn run(call: &Invocation, action: ConfigAction) -> Result<Outco
         ConfigAction::Clone(it) => clone::run(call, it).await?,
         ConfigAction::TakeOver(it) => take_keys::run(call, it).await?,
         ConfigAction::Import(it) => import(call, server, it).await?.into(),
-        ConfigAction::Export(it) => export(call, server, &it).await?.into(),
+        ConfigAction::Export(Export { file, dir, chosen }) => match dir {
+            Some(dir) => export_folder::run(call, server, &dir, &chosen.place).await?,
+            None => export(call, server, &file.unwrap_or_default(), &chosen)
+                .await?
+                .into(),
+        },
         ConfigAction::Complete => server.declare_complete().await.map(|()| Outcome::silent())?,
     })
 }
@@ -163,7 +173,8 @@ async fn import(call: &Invocation, server: &Server, arguments: Import) -> Result
 async fn export(
     call: &Invocation,
     server: &Server,
-    Export { file, chosen }: &Export,
+    file: &str,
+    chosen: &Several,
 ) -> Result<String, CommandError> {
     let names = match chosen.data_id.is_empty() && chosen.place.group.is_none() {
         true => Vec::new(),

@@ -49,6 +49,8 @@ pub(crate) const RETRY: Retry = Retry {
     patience: Duration::from_secs(10),
     pause: Duration::from_millis(300),
 };
+/// Number of requests that a command has under way at a time. The store syncs writes that wait together only once.
+pub(crate) const CONCURRENT_REQUESTS: usize = 16;
 /// Time between two looks at the age of the token.
 const RENEWAL_LOOK: Duration = Duration::from_secs(1);
 

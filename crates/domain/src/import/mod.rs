@@ -4,11 +4,13 @@
 //! |---|---|
 //! | `archive/` | reads a zip file, and knows the names in it |
 //! | `dump/` | reads an SQL dump of the database of Nacos |
+//! | `folder/` | reads and writes a folder with one file for each configuration |
 //! | `namespaces.rs`, `permissions.rs` | repairs names of namespaces; the names of users, and which permissions must not come |
 //! | `protocol.rs` | what the command sends to a node, and what comes back |
 
 pub mod archive;
 pub mod dump;
+pub mod folder;
 pub mod namespaces;
 pub mod permissions;
 pub mod protocol;

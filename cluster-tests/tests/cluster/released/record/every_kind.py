@@ -36,6 +36,8 @@ def fill(node: Node, backup: Path) -> None:
             rule_and_proposal(node)
         if "\n  rollout " in node.help("config"):
             paused_rollout(node)
+        if "\n  apply " in node.help("config"):
+            baseline(node)
         node.command("backup", str(backup), "--with-hashes")
     threading.Thread(target=lambda: asyncio.run(stay_connected(node.home)), daemon=True).start()
     wait_for("the gRPC client", lambda: "10.0.0.4" in node.call("GET /nacos/v1/ns/instance/list", None, **ORDERS))
@@ -96,6 +98,14 @@ def paused_rollout(node: Node) -> None:
     node.call("POST /nacos/v1/cs/configs/listener", None, **{"Listening-Configs": "stepwise\2DEFAULT_GROUP\2\1"})
     started = node.native("POST", "rollout?name=stepwise", content="2", baseVersion=version, note="分批")
     node.native("PUT", "rollout?name=stepwise", id=started["id"], action="pause")
+
+
+def baseline(node: Node) -> None:
+    """The file has the published content of `paused_rollout`, so nothing else is written."""
+    group = node.home / "folder" / "public" / "DEFAULT_GROUP"
+    group.mkdir(parents=True)
+    (group / "stepwise").write_text("1")
+    node.output("config", "apply", "folder")
 
 
 @contextmanager

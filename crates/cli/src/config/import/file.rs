@@ -41,7 +41,7 @@ impl<'a> Input<'a> {
         let mut file = File::open(name)?;
         let kind = file.metadata()?.file_type();
         if kind.is_dir() {
-            return Err(io::Error::other("it is a folder; pack it as a zip file"));
+            return Err(io::Error::other("it is a folder; use `rollcall config apply`"));
         }
         let file = if kind.is_file() { file } else { copy(&mut file)? };
         Ok(Input { name, file })

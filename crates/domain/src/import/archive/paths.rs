@@ -26,7 +26,7 @@ const STRAY: [&str; 13] = [
     ".svn",
 ];
 
-fn is_stray_name(name: &str) -> bool {
+pub(in crate::import) fn is_stray_name(name: &str) -> bool {
     name.starts_with("._") || STRAY.iter().any(|stray| name.eq_ignore_ascii_case(stray))
 }
 
@@ -76,7 +76,7 @@ pub fn old_metadata_name(group: &str, data_id: &str) -> String {
 }
 
 /// Whether this is the name of a note for people. Such a file lies beside the groups, so its folder is no group.
-fn is_note(name: &str) -> bool {
+pub(in crate::import) fn is_note(name: &str) -> bool {
     let stem = name.split('.').next().unwrap_or_default();
     ["readme", "license", "changelog", "说明"]
         .iter()

@@ -1,0 +1,312 @@
+//! What a run prints, and its exit code.
+
+use std::collections::BTreeSet;
+use std::fmt::Write;
+
+use futures_util::stream::{self, TryStreamExt};
+use rollcall_api_types::configurations::{ListConfigurationListeners, ListenersQuery};
+use rollcall_api_types::{Limit, MissingMember, Name, Paging, U64};
+use rollcall_domain::configs::line_diff;
+use rollcall_platform::printable::Printable;
+use serde::Serialize;
+
+use super::decision::{Conflict, Step};
+use super::plan::{Item, Route};
+use crate::connection::{CONCURRENT_REQUESTS, Refusal};
+use crate::error::CommandError;
+use crate::exit_code::{FAILURE, SUCCESS};
+use crate::invocation::{Invocation, Outcome};
+use crate::output::times::exact;
+use crate::output::{Output, counted, note};
+
+/// What has become of a configuration, or would in a dry run.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "camelCase")]
+enum Effect {
+    Created,
+    Updated,
+    Removed,
+    Proposed,
+    RollingOut,
+    Waiting,
+    Orphaned,
+    Conflict,
+    Failed,
+    NotTried,
+}
+
+impl Effect {
+    fn label(self, is_dry_run: bool) -> &'static str {
+        let (done, planned) = match self {
+            Effect::Created => ("created", "to create"),
+            Effect::Updated => ("updated", "to update"),
+            Effect::Removed => ("removed", "to remove"),
+            Effect::Proposed => ("proposed", "to propose"),
+            Effect::RollingOut => ("rolling out", "to roll out"),
+            Effect::Waiting => return "waiting",
+            Effect::Orphaned => return "without a file",
+            Effect::Conflict => return "in conflict",
+            Effect::Failed => return "failed",
+            Effect::NotTried => return "not tried",
+        };
+        if is_dry_run { planned } else { done }
+    }
+}
+
+/// A configuration that differs from its file.
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct Entry<'a> {
+    #[serde(flatten)]
+    name: &'a Name,
+    file: Option<String>,
+    outcome: Effect,
+    reason: Option<String>,
+    version: Option<U64>,
+    proposal: Option<U64>,
+    rollout: Option<U64>,
+    /// Only in a dry run.
+    #[serde(flatten)]
+    preview: Option<Preview>,
+}
+
+#[derive(Serialize)]
+struct Preview {
+    diff: String,
+    listeners: usize,
+    applications: BTreeSet<String>,
+    #[serde(skip)]
+    missing: Vec<MissingMember>,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct Report<'a> {
+    dry_run: bool,
+    unchanged: usize,
+    items: Vec<Entry<'a>>,
+}
+
+/// Shows each difference, and whom it would reach.
+pub(super) async fn preview(
+    call: &Invocation,
+    items: &[Item],
+    finds_drift: bool,
+) -> Result<Outcome, CommandError> {
+    let mut report = Report::of(items, true);
+    let differing = items.iter().filter(|item| item.step != Step::Unchanged);
+    let pairs = report
+        .items
+        .iter_mut()
+        .zip(differing)
+        .filter(|(_, item)| item.step != Step::Orphan);
+    stream::iter(pairs.map(Ok))
+        .try_for_each_concurrent(CONCURRENT_REQUESTS, |(entry, item)| {
+            add_preview(call, entry, item)
+        })
+        .await?;
+    let mut missing = Vec::new();
+    for member in report
+        .items
+        .iter()
+        .flat_map(|entry| &entry.preview)
+        .flat_map(|it| &it.missing)
+    {
+        if !missing.contains(member) {
+            missing.push(member.clone());
+        }
+    }
+    let has_drift = report.items.iter().any(|entry| entry.outcome != Effect::Orphaned);
+    let outcome = Outcome::without(call.show(&report, |report| Output::Diff(report.text())), &missing);
+    Ok(match finds_drift && has_drift {
+        true => Outcome {
+            code: FAILURE,
+            ..outcome
+        },
+        false => outcome,
+    })
+}
+
+async fn add_preview(call: &Invocation, entry: &mut Entry<'_>, item: &Item) -> Result<(), Refusal> {
+    let query = ListenersQuery {
+        name: item.name.clone(),
+        state: None,
+        paging: Paging {
+            cursor: None,
+            limit: Limit::MAX,
+        },
+    };
+    let found = call
+        .connection
+        .call::<ListConfigurationListeners>(&query, &())
+        .await?;
+    let (counts, target) = (found.counts, &item.target);
+    let published = target
+        .present
+        .as_ref()
+        .map_or("", |present| present.content.as_str());
+    let label = Printable(entry.file.as_deref().unwrap_or("no file")).to_string();
+    entry.preview = Some(Preview {
+        diff: line_diff::unified(
+            ("published", published),
+            (&label, target.content.as_deref().unwrap_or_default()),
+        ),
+        listeners: counts.current + counts.told + counts.behind + counts.gray,
+        applications: found
+            .page
+            .items
+            .into_iter()
+            .filter_map(|it| it.application)
+            .collect(),
+        missing: found.page.missing,
+    });
+    Ok(())
+}
+
+/// Says what a run has done. `finished` tells whether it has stored its baselines at the end.
+pub(super) fn conclude(call: &Invocation, items: &[Item], finished: Result<(), Refusal>) -> Outcome {
+    let report = Report::of(items, false);
+    let (n_conflicts, n_failed) = (report.count(Effect::Conflict), report.count(Effect::Failed));
+    if n_conflicts > 0 {
+        note(format_args!(
+            "{} left in conflict. See the differences with --dry-run; then change the files, or add --overwrite",
+            counted(n_conflicts, "configuration")
+        ));
+    }
+    if n_failed > 0 {
+        note(format_args!(
+            "{} failed. The same command goes on from here",
+            counted(n_failed, "change")
+        ));
+    }
+    if let Err(refusal) = &finished {
+        note(format_args!(
+            "the run is not stored as done, so repeat it: {refusal}"
+        ));
+    }
+    Outcome {
+        output: call.show(&report, |report| Output::Text(report.text())),
+        code: if n_conflicts + n_failed == 0 && finished.is_ok() {
+            SUCCESS
+        } else {
+            FAILURE
+        },
+    }
+}
+
+impl<'a> Report<'a> {
+    fn of(items: &'a [Item], dry_run: bool) -> Self {
+        let is_unchanged = |item: &&Item| item.step == Step::Unchanged && item.target.path.is_some();
+        Report {
+            dry_run,
+            unchanged: items.iter().filter(is_unchanged).count(),
+            items: items.iter().filter_map(|item| Entry::of(item, dry_run)).collect(),
+        }
+    }
+
+    fn count(&self, effect: Effect) -> usize {
+        self.items.iter().filter(|entry| entry.outcome == effect).count()
+    }
+
+    fn text(&self) -> String {
+        let mut text = String::new();
+        for entry in self
+            .items
+            .iter()
+            .filter(|entry| entry.outcome != Effect::NotTried)
+        {
+            let label = entry.outcome.label(self.dry_run);
+            let _ = writeln!(text, "{label}: {}{}", entry.name, Printable(entry.details())); // A string takes everything.
+            text.push_str(entry.preview.as_ref().map_or("", |preview| preview.diff.as_str()));
+        }
+        for effect in self
+            .items
+            .iter()
+            .map(|entry| entry.outcome)
+            .collect::<BTreeSet<_>>()
+        {
+            let _ = write!(text, "{} {}, ", self.count(effect), effect.label(self.dry_run));
+        }
+        text + &format!("{} unchanged\n", self.unchanged)
+    }
+}
+
+impl<'a> Entry<'a> {
+    fn of(item: &'a Item, is_dry_run: bool) -> Option<Self> {
+        let target = &item.target;
+        let (outcome, reason, number) = match (item.step, &item.result) {
+            (Step::Unchanged, _) => return None,
+            (Step::Orphan, _) => (
+                Effect::Orphaned,
+                Some("it stays without --prune".to_owned()),
+                None,
+            ),
+            (Step::AwaitProposal(id) | Step::AwaitRollout(id), _) => (Effect::Waiting, None, Some(id)),
+            (Step::Conflict(conflict), _) => (Effect::Conflict, Some(explained(conflict, item)), None),
+            (Step::Change, Some(Err(refusal))) => (Effect::Failed, Some(refusal.to_string()), None),
+            (Step::Change, Some(Ok(number))) => (effect_of_change(item), None, *number),
+            (Step::Change, None) if is_dry_run => (effect_of_change(item), None, None),
+            (Step::Change, None) => (Effect::NotTried, None, None),
+        };
+        let route = match item.step {
+            Step::AwaitProposal(_) => Route::Proposal,
+            Step::AwaitRollout(_) => Route::Rollout,
+            _ => item.route,
+        };
+        Some(Entry {
+            name: &item.name,
+            file: target.path.as_ref().map(|path| path.display().to_string()),
+            outcome,
+            reason,
+            version: number.filter(|_| route == Route::Direct),
+            proposal: number.filter(|_| route == Route::Proposal),
+            rollout: number.filter(|_| route == Route::Rollout),
+            preview: None,
+        })
+    }
+
+    /// What follows the name.
+    fn details(&self) -> String {
+        let reach = self.preview.as_ref().map(|preview| {
+            let applications = Vec::from_iter(preview.applications.iter().map(String::as_str)).join(", ");
+            let of = if applications.is_empty() { "" } else { " of " };
+            format!("{}{of}{applications}", counted(preview.listeners, "listener"))
+        });
+        let parts = [
+            self.proposal.map(|id| format!("proposal {id}")),
+            self.rollout.map(|id| format!("rollout {id}")),
+            self.reason.clone(),
+            reach,
+        ];
+        match Vec::from_iter(parts.into_iter().flatten()).join("; ") {
+            all if all.is_empty() => all,
+            all => format!(" ({all})"),
+        }
+    }
+}
+
+fn effect_of_change(Item { route, target, .. }: &Item) -> Effect {
+    match route {
+        Route::Proposal => Effect::Proposed,
+        Route::Rollout => Effect::RollingOut,
+        Route::Direct if target.content.is_none() => Effect::Removed,
+        Route::Direct if target.present.is_none() => Effect::Created,
+        Route::Direct => Effect::Updated,
+    }
+}
+
+/// The conflict, with the author of the published content if that is its cause.
+fn explained(conflict: Conflict, item: &Item) -> String {
+    let revision = item.target.present.as_ref().map(|present| &present.revision);
+    match revision.filter(|_| matches!(conflict, Conflict::Changed | Conflict::NeverApplied)) {
+        Some(revision) => {
+            let author = revision.author.as_deref().unwrap_or(&revision.author_ip);
+            format!(
+                "{conflict}: version {} by {author}, {}",
+                revision.version,
+                exact(revision.time)
+            )
+        }
+        None => conflict.to_string(),
+    }
+}
