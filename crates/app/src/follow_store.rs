@@ -8,23 +8,31 @@ use futures_util::future::BoxFuture;
 use rollcall_consensus::parts::configurations::Change as ConfigurationChange;
 use rollcall_consensus::{Change, Changes, Update};
 use rollcall_platform::supervision::SUPERVISOR;
+use tokio::sync::oneshot;
 use tokio::time::{Instant, sleep};
 use tracing::warn;
 
 use crate::application::Application;
+use crate::configs::initial::{self, InitialError};
 use crate::leader_wait::{LEADER, RETRY};
 use crate::{bridge, events, persistent_instances, review};
 
 /// Passes on all changes of the store, beginning with everything that the store holds. Ends with the store.
+///
+/// If the initial configurations cannot be published, `failure` gets the reason, and the process must end.
 #[inline(never)]
-pub fn follow(app: Application, mut changes: Changes) -> BoxFuture<'static, ()> {
+pub fn follow(
+    app: Application,
+    mut changes: Changes,
+    failure: oneshot::Sender<InitialError>,
+) -> BoxFuture<'static, ()> {
     Box::pin(async move {
         let (exec, configurations, users) = (app.executor(), app.configurations(), app.users());
         configurations.set_census(Arc::new(review::census::Census(app.clone())));
-        let (mut is_caught_up, mut last_update) = (false, 0);
+        let (mut until_caught_up, mut last_update) = (Some(failure), 0);
         while let Some(update) = changes.next().await {
-            let is_first = update == Update::Complete && !std::mem::replace(&mut is_caught_up, true);
-            if is_caught_up && update == Update::Anew {
+            let if_first = until_caught_up.take_if(|_| update == Update::Complete);
+            if until_caught_up.is_none() && update == Update::Anew {
                 // A snapshot has the newest configurations, but not the changes that have led to them.
                 app.events().note_missed(last_update);
             }
@@ -69,8 +77,11 @@ pub fn follow(app: Application, mut changes: Changes) -> BoxFuture<'static, ()> 
                 }
             });
             users.publish();
-            if is_first {
-                tokio::spawn(SUPERVISOR.service("catching up with the store", keep_up(app.clone())));
+            if let Some(failure) = if_first {
+                tokio::spawn(SUPERVISOR.service(
+                    "catching up with the store",
+                    Box::pin(keep_up(app.clone(), failure)),
+                ));
                 tokio::spawn(
                     SUPERVISOR.service("expiry of proposals", Box::pin(review::expiry::run(app.clone()))),
                 );
@@ -82,17 +93,25 @@ pub fn follow(app: Application, mut changes: Changes) -> BoxFuture<'static, ()> 
     })
 }
 
-/// Tells the node whenever its copy of the store is old, and when it has caught up.
-async fn keep_up(app: Application) {
+/// Tells the node whenever its copy of the store is old, and when it has caught up. The node begins to serve only
+/// then, so the initial configurations come before that.
+async fn keep_up(app: Application, failure: oneshot::Sender<InitialError>) {
+    catch_up(&app).await;
+    if let Err(error) = initial::publish(&app).await {
+        let _ = failure.send(error); // The process may be ending already.
+        return std::future::pending().await;
+    }
     loop {
-        catch_up(&app).await;
+        app.executor()
+            .with_node(|node, turn| node.persistent.caught_up(turn));
         app.store().wait_until_behind(true).await;
         app.executor().node().persistent.fell_behind();
         app.store().wait_until_behind(false).await;
+        catch_up(&app).await;
     }
 }
 
-/// Lets the node serve when its copy of the store has all that was acknowledged before now. After [`LEADER`] without a
+/// Returns when this member's copy of the store has all that was acknowledged before now. After [`LEADER`] without a
 /// leader, the node serves what it has, and this function goes on to wait.
 async fn catch_up(app: &Application) {
     let (exec, store) = (app.executor(), app.store());
@@ -110,5 +129,4 @@ async fn catch_up(app: &Application) {
         }
         sleep(RETRY).await;
     }
-    exec.with_node(|node, turn| node.persistent.caught_up(turn));
 }

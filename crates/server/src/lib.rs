@@ -9,3 +9,4 @@ pub mod program;
 pub mod service_manager;
 pub mod shutdown;
 pub mod start_error;
+mod started_line;

@@ -47,6 +47,7 @@ pub use crate::ports::Sockets;
 use crate::service_manager;
 use crate::shutdown;
 use crate::start_error::StartError;
+use crate::started_line;
 
 /// Longest time between two ticks.
 const TICK_MAX: Duration = Duration::from_secs(1);
@@ -94,7 +95,8 @@ pub async fn run(mut config: Config, log: Log) -> Result<(), StartError> {
     let exec = app.executor().clone();
     app.events().start().map_err(StartError::Thread)?;
     let mut replicated = ReplicatedStore::start(&config, &listed, &exec, app.store().clone(), app.peers())?;
-    let changes = follow_store::follow(app.clone(), app.store().changes());
+    let (on_failure, initial_failure) = tokio::sync::oneshot::channel();
+    let changes = follow_store::follow(app.clone(), app.store().changes(), on_failure);
     tokio::spawn(SUPERVISOR.service("changes of the store", changes));
     let sending = SUPERVISOR.service("webhooks", webhooks::run(app.clone()));
     tokio::spawn(process.stop.clone().run_until_cancelled_owned(sending));
@@ -107,6 +109,7 @@ pub async fn run(mut config: Config, log: Log) -> Result<(), StartError> {
     // Measure this only in a real process, because a simulated one has no machine that could be busy.
     task_wait::watch(exec.clone(), process.stop.clone());
     service_manager::report(exec.clone(), process.stop.clone());
+    started_line::log_when_ready(&config, app.clone());
     if takes_free_ports {
         ports::print_when_ready(&config, exec.clone());
     }
@@ -122,6 +125,7 @@ pub async fn run(mut config: Config, log: Log) -> Result<(), StartError> {
         }
         taken = taken(&app) => Some(taken.into()),
         error = replicated.failed() => Some(error.into()),
+        Ok(error) = initial_failure => Some(StartError::Initial(error)),
         failure = SUPERVISOR.failed() => Some(failure.into()),
     };
     if let Some(cause) = &trouble {

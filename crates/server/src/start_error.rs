@@ -3,6 +3,7 @@
 use std::io;
 use std::net::SocketAddr;
 
+use rollcall_app::configs::initial::InitialError;
 use rollcall_net::tls::files::TlsError;
 use rollcall_peer::{AddressTaken, PeerError, StoreStartError};
 use rollcall_platform::supervision::TaskFailure;
@@ -39,6 +40,9 @@ pub enum StartError {
     /// The replicated store cannot be opened, or has stopped. The process may find this out at any time.
     #[error(transparent)]
     Replicated(#[from] StoreStartError),
+    /// The folder for a new store cannot be published.
+    #[error("cannot publish initial_configurations: {0}")]
+    Initial(InitialError),
     /// There is no usable token of operators.
     #[error(transparent)]
     Token(#[from] TokenError),

@@ -104,6 +104,8 @@ pub struct Config {
     pub node: NodeConfig,
     /// The text and the source of each given key. Secrets have no text here.
     pub given: Vec<Setting>,
+    /// True when the node takes the place of a Nacos server, with the settings in `nacos_home`.
+    pub has_nacos_home: bool,
     /// What the log has to say about the settings.
     pub notes: Vec<String>,
     /// Settings that are valid, but may leave more open than their author expects.

@@ -70,10 +70,7 @@ pub fn config(draft: Draft) -> Result<Config, ConfigError> {
         ));
     }
     let (cluster_secret, only_listed_members) = cluster_secret::read(&draft, bind, is_cluster)?;
-    let data_dir = match draft.data_dir.as_deref() {
-        Some("none") => None,
-        dir => Some(PathBuf::from(dir.unwrap_or("data"))),
-    };
+    let data_dir = data_dir(&draft);
     let node = node(&draft, &rules.advertise, &members)?;
     let known = (source == MemberSource::Fixed).then_some(members.as_slice());
     let (bound, dir) = (SocketAddr::new(bind, port), data_dir.as_deref());
@@ -107,7 +104,7 @@ pub fn config(draft: Draft) -> Result<Config, ConfigError> {
         data_dir,
         log_level: draft.log_level.clone().unwrap_or_else(|| "info".into()),
         log_format: draft.log_format.unwrap_or(LogFormat::Text),
-        configurations: configurations(&draft),
+        configurations: configurations(&draft)?,
         time_zone: draft.time_zone.clone().unwrap_or(TimeZone::UTC),
         message_limit: draft.message_limit.unwrap_or(MESSAGE_LIMIT),
         queue_length: draft.queue_length.unwrap_or(4096),
@@ -117,9 +114,17 @@ pub fn config(draft: Draft) -> Result<Config, ConfigError> {
         worker_threads: draft.worker_threads.unwrap_or_else(n_cores),
         node,
         given: draft.given.iter().map(Setting::without_secret).collect(),
+        has_nacos_home: draft.has_nacos_home,
         notes: Vec::new(),
         warnings: auth::lost_logins(&draft).into_iter().collect(),
     })
+}
+
+fn data_dir(draft: &Draft) -> Option<PathBuf> {
+    match draft.data_dir.as_deref() {
+        Some("none") => None,
+        dir => Some(PathBuf::from(dir.unwrap_or("data"))),
+    }
 }
 
 fn n_cores() -> usize {
@@ -150,9 +155,13 @@ fn webhooks(draft: &Draft, bind: IpAddr, node: &NodeConfig) -> WebhookSettings {
     }
 }
 
-fn configurations(draft: &Draft) -> Rules {
+fn configurations(draft: &Draft) -> Result<Rules, ConfigError> {
+    if draft.initial_configurations.is_some() && data_dir(draft).is_none() {
+        let rule = "a node with data_dir = none has no configurations; give it a directory";
+        return Err(draft.error("initial_configurations", rule));
+    }
     let default = Rules::default();
-    Rules {
+    Ok(Rules {
         history_life: draft.history_life.map_or(default.history_life, duration),
         history_bytes: draft
             .history_size
@@ -160,7 +169,8 @@ fn configurations(draft: &Draft) -> Rules {
         cache_bytes: draft.configuration_cache.unwrap_or(default.cache_bytes),
         awaits_import: draft.awaits_import.unwrap_or(default.awaits_import),
         syntax: draft.configuration_syntax.clone().unwrap_or_default(),
-    }
+        initial: draft.initial_configurations.as_ref().map(PathBuf::from),
+    })
 }
 
 fn node(draft: &Draft, advertise: &str, members: &[SmolStr]) -> Result<NodeConfig, ConfigError> {

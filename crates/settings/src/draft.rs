@@ -36,6 +36,8 @@ macro_rules! draft {
             pub has_nacos_secret: bool,
             /// The settings of a Nacos server have a key for tokens, without which Nacos 3 does not start.
             pub has_nacos_token_key: bool,
+            /// `nacos_home` is given.
+            pub has_nacos_home: bool,
             /// Values of the table of limits.
             pub limits: Vec<(Limit, usize)>,
             /// The text and the source of each given key.
@@ -151,6 +153,7 @@ draft! {
     webhook_life: Millis,
     configuration_cache: usize,
     awaits_import: bool,
+    initial_configurations: String,
     configuration_syntax: Modes,
     log_level: String,
     log_format: LogFormat,

@@ -58,6 +58,8 @@ pub struct Rules {
     pub awaits_import: bool,
     /// What happens to texts with a wrong syntax.
     pub syntax: Modes,
+    /// The folder that fills a store that has never had a configuration.
+    pub initial: Option<PathBuf>,
 }
 
 impl Default for Rules {
@@ -68,6 +70,7 @@ impl Default for Rules {
             cache_bytes: 32 << 20,
             awaits_import: false,
             syntax: Modes::default(),
+            initial: None,
         }
     }
 }

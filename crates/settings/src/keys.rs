@@ -326,6 +326,10 @@ keys! {
         "true when the configurations of another server must come here first. Until then, clients get an error instead \
          of hearing that a configuration does not exist, because they would delete their copies",
         truth;
+    initial_configurations, "path", "none",
+        "folder with files NAMESPACE/GROUP/DATA_ID. The node publishes them before it serves, if the store has never had a \
+         configuration",
+        filled;
     configuration_syntax, "list of modes", "warn",
         "what happens to configurations that are no valid JSON, YAML, TOML, XML or properties, although their type says so: \
          off, warn (in the log) or refuse. Namespaces may differ: `warn, production=refuse`",

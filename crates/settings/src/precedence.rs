@@ -80,6 +80,7 @@ pub fn given(
     };
     own.extend(environment.settings.iter().chain(&flags.settings).cloned());
     if let Some(home) = nacos_home(flags, &environment)? {
+        draft.has_nacos_home = true;
         let mut taken_over = nacos::read(home, &variables, &machine)?;
         let names_members = |setting: &Setting| MEMBER_SOURCES.contains(&setting.key.as_str());
         if own.iter().any(names_members) {

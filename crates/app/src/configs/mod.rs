@@ -10,6 +10,7 @@
 //! | [`metadata`] | changes description and tags |
 //! | `promote.rs`, `undo.rs`, `unchanged.rs` | makes a gray release the formal one; undoes the last change; finds publications that change nothing |
 //! | [`import`], [`import_zip`], [`export`] | publishes a batch or a zip file; writes a zip file |
+//! | `baselines.rs`, [`initial`] | what `config apply` remembers; the folder that fills a new store |
 //! | [`clone`] | copies configurations to another namespace or name |
 //! | `change_counts.rs` | the configurations that change most |
 //! | [`edit`], `versions.rs` | native API: changes on a base version; reads a configuration and its versions |
@@ -31,6 +32,7 @@ mod filter;
 pub(crate) mod group_watch;
 pub mod import;
 pub mod import_zip;
+pub mod initial;
 pub mod list;
 pub(crate) mod listener_census;
 pub mod listeners;
