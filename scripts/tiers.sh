@@ -96,7 +96,7 @@ tier_interop() {
   scripts/identity-providers.sh slapd >/dev/null
   scripts/identity-providers.sh oidc >/dev/null
   with_program
-  all_tests --test native -- dns:: logins:: rollouts::python:: rollouts::layouts:: webhooks::events:: cli::free_ports::
+  all_tests --test native -- dns:: logins:: rollouts::python:: rollouts::layouts:: webhooks::events:: cli::recipes::
   ignored_tests --test native -- rollouts::python::
   if unshare --mount true 2>/dev/null; then
     scripts/identity-providers.sh samba >/dev/null
@@ -120,6 +120,7 @@ tier_ecosystem() {
   with_program
   ignored_tests --test long -- ecosystem:: --skip migration::
   ignored_tests --test native -- logins::keycloak::
+  python3 -B cluster-tests/ecosystem/recipes/run.py OrdersTest "$(scripts/ecosystem.sh)" "$ROLLCALL_BIN"
 }
 
 # 9fd9bf0 is the oldest release whose members work beside today's.
@@ -202,12 +203,13 @@ tier_hostile() {
 
 # The long tests mostly wait, so they run at the same time. Those that measure run alone.
 tier_soak() {
+  needs /usr/bin/time time
   with_optimised_program
   RUST_TEST_THREADS=6 ignored_tests --test long -- soak::
   ignored_tests --test timed --test cluster -- many_clients:: overload:: memory:: tls::
   # Optimise the clients too. Otherwise these tests measure the clients instead of the nodes.
   cargo test --locked --release -p cluster-tests --features all --test timed -- --ignored --nocapture --test-threads 1 _load::
-  ignored_tests --test native -- configurations::scale events::cost rollouts::cost ai::cost logins::cost bridge::cost
+  ignored_tests --test native -- configurations::scale cli::folders::cost events::cost rollouts::cost ai::cost logins::cost bridge::cost
   cargo test --locked --profile sim -p rollcall-journal --lib -- --ignored --nocapture
   # Twenty rounds of all crashes instead of two, and ten times the power cuts.
   STORE_ROUNDS=20 STORE_CUTS=400 cargo_test --test processes --test disk_faults
@@ -257,6 +259,7 @@ tier_deploy() {
   ignored_tests --test native -- dns::resolvers::
   DPKG_DEB_COMPRESSOR_TYPE=none scripts/release.sh --program "$ROLLCALL_BIN" --into "$on_disk/dist"
   RELEASE_FILES=$on_disk/dist in_docker "$ROLLCALL_BIN" - compose image release manifests
+  scripts/docker-engine.sh "$ROLLCALL_BIN" - python3 -B cluster-tests/ecosystem/recipes/run.py OrdersContainerTest "$(scripts/ecosystem.sh)"
   test_package "$ROLLCALL_BIN"
 }
 

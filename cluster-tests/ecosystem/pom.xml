@@ -12,6 +12,7 @@
   <modules>
     <module>spring</module>
     <module>dubbo</module>
+    <module>recipes</module>
   </modules>
 
   <properties>

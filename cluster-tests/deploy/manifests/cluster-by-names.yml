@@ -1,4 +1,5 @@
 # serves
+# logs: Nacos started successfully in cluster mode
 version: "3"
 x-env: &env
   PREFER_HOST_MODE: hostname

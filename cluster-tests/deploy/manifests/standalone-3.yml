@@ -1,4 +1,5 @@
 # serves
+# logs: Nacos started successfully in stand alone mode
 version: "3.8"
 services:
   nacos:

@@ -1,14 +1,12 @@
 //! `--port 0`: a node for the tests of other programs.
 
 use std::collections::BTreeSet;
-use std::fs;
 use std::net::SocketAddr;
 
 use anyhow::{Context, Result, ensure};
 use cluster_tests::{Client, Http, Instance, Service};
 use serde_json::Value;
 
-use super::manual::blocks;
 use super::shell::{Job, Shell};
 
 /// The line of a node whose log goes nowhere.
@@ -76,19 +74,4 @@ async fn members_and_commands_need_a_real_port() -> Result<()> {
     shell
         .fails("rollcall services --port 0", 64, "port 0 names no node")
         .await
-}
-
-#[cfg(feature = "all")]
-#[tokio::test]
-async fn the_fixture_for_pytest_works() -> Result<()> {
-    let shell = Shell::new()?;
-    fs::write(
-        shell.home().join("conftest.py"),
-        blocks("docs/reference/cli.md", "python")?.concat(),
-    )?;
-    let test = "import subprocess\ndef test_it(rollcall):\n    subprocess.run(['rollcall', 'health', '--node', rollcall], check=True)\n";
-    fs::write(shell.home().join("test_it.py"), test)?;
-    let output = shell.ok("PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 pytest -q").await?;
-    ensure!(output.contains("1 passed"), "{output}");
-    Ok(())
 }

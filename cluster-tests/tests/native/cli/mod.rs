@@ -2,10 +2,13 @@
 
 mod configurations;
 mod connecting;
+mod folders;
 mod free_ports;
 pub(crate) mod manual;
 mod names;
 mod output;
+#[cfg(feature = "all")]
+mod recipes;
 mod refused_listening;
 mod register;
 mod services;

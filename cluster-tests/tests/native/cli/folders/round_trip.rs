@@ -1,0 +1,146 @@
+//! A folder carries any name and content from one cluster to another.
+
+use std::collections::BTreeSet;
+
+use anyhow::Result;
+use cluster_tests::Cluster;
+use serde_json::json;
+
+use super::{applies, get, start, tree, write};
+use crate::api::query;
+
+#[tokio::test]
+async fn export_apply_to_an_empty_cluster_and_export_give_equal_bytes() -> Result<()> {
+    let ((_first, shell, api), (second, ..)) =
+        tokio::try_join!(start(Cluster::builder(1)), start(Cluster::builder(1)))?;
+    let (long, colons) = ("Aa".repeat(128), ":".repeat(128));
+    let odd = "app.yaml App.yaml APP.yaml a:b:c . .. .env end. README.md Thumbs.db con nul.txt .metadata.yml";
+    let mut names: Vec<_> = odd.split(' ').map(|name| ["public", "G", name]).collect();
+    names.extend([
+        ["public", "G", &long],
+        ["public", &colons, &colons],
+        ["public", "h", "x"],
+        ["public", "H", "x"],
+        ["public", "..", "x"],
+    ]);
+    names.extend([["dev", "G", "x"], ["Dev", "G", "x"]]);
+    let contents = ["a: 1\n", "a: 1\r\nb: 2\r\n", "\u{feff}a: 名", "a: 1\r\nb: 2\n"];
+    for (at, [namespace, group, name]) in names.iter().copied().enumerate() {
+        let path = query(&[("namespace", namespace), ("group", group), ("name", name)]);
+        let body = json!({"content": format!("{} # {at}", contents[at % 4]), "baseVersion": "0"});
+        api.put(&format!("configuration?{path}"), body).await?;
+    }
+    shell.ok("rollcall config export --dir conf").await?;
+    let exported = tree(&shell.home().join("conf"))?;
+    let apart: BTreeSet<_> = exported.keys().map(|path| path.to_lowercase()).collect();
+    assert_eq!(apart.len(), names.len(), "{apart:#?}");
+    for part in apart.iter().flat_map(|path| path.split('/')) {
+        let is_device = ["con", "nul"].contains(&part.split('.').next().unwrap_or_default());
+        assert!(
+            !is_device && !part.contains(':') && !part.ends_with('.'),
+            "Windows cannot have {part}"
+        );
+    }
+    assert!(exported.contains_key("public/G/app.yaml") && exported.contains_key("public/G/a%3Ab%3Ac"));
+
+    let there = format!("--node {}", second.node(0).address());
+    let first_run = shell.run(&format!("rollcall config apply conf {there}")).await?;
+    assert!(
+        first_run.output.ends_with("20 created, 0 unchanged\n"),
+        "{first_run:?}"
+    );
+    assert!(
+        first_run.error.contains("there is no namespace Dev yet"),
+        "{first_run:?}"
+    );
+    shell
+        .ok(&format!("rollcall config export --dir again {there}"))
+        .await?;
+    assert_eq!(tree(&shell.home().join("again"))?, exported);
+    assert_eq!(
+        applies(&shell, &there, 0, json!({})).await?["unchanged"],
+        names.len()
+    );
+    Ok(())
+}
+
+#[tokio::test]
+async fn line_ends_and_a_byte_order_mark_are_no_change_and_are_not_published() -> Result<()> {
+    let (_cluster, shell, api) = start(Cluster::builder(1)).await?;
+    shell
+        .ok("printf 'a=1\\n' | rollcall config put -g G unix.properties -")
+        .await?;
+    shell
+        .ok("printf 'a=1\\r\\n' | rollcall config put -g G dos.properties -")
+        .await?;
+    let before = api.all("configurations").await?;
+    write(&shell, "conf/G/unix.properties", "\u{feff}a=1\r\n")?;
+    write(&shell, "conf/G/dos.properties", "a=1\n")?;
+    applies(&shell, "-n public", 0, json!({})).await?;
+    assert_eq!(api.all("configurations").await?, before);
+    shell
+        .shows(
+            "rollcall config export --dir conf -n public",
+            &["0 files changed"],
+        )
+        .await?;
+
+    // The first run has written nothing, and yet the next one may change both.
+    write(&shell, "conf/G/unix.properties", "\u{feff}a=2\r\n")?;
+    write(&shell, "conf/G/dos.properties", "a=2\n")?;
+    applies(
+        &shell,
+        "-n public",
+        0,
+        json!({"unix.properties": "updated", "dos.properties": "updated"}),
+    )
+    .await?;
+    assert_eq!(get(&api, "unix.properties").await?["content"], "a=2\n");
+    assert_eq!(get(&api, "dos.properties").await?["content"], "a=2\r\n");
+    Ok(())
+}
+
+#[tokio::test]
+async fn an_export_into_a_checkout_keeps_its_names_and_writes_through_no_link() -> Result<()> {
+    let (cluster, shell, api) = start(Cluster::builder(1)).await?;
+    api.post("namespace?namespace=5f1c", json!({"name": "prod"}))
+        .await?;
+    write(&shell, "conf/prod/G/App", "1")?;
+    applies(&shell, "", 0, json!({"App": "created"})).await?;
+    write(&shell, "conf/prod/G/draft", "3")?;
+    shell
+        .ok("for id in App app; do printf $id | rollcall config put -n 5f1c -g G $id -; done")
+        .await?;
+    let http = cluster.node(0).http();
+    http.eventually_publish("G", "cipher-a", "4").await;
+    let printed = shell.run("rollcall config export --dir conf").await?;
+    assert!(
+        printed.error.contains("public/G/cipher-a is left out"),
+        "{printed:?}"
+    );
+    assert!(
+        printed.error.contains("conf/prod/G/draft; the file stays"),
+        "{printed:?}"
+    );
+    let wanted = [
+        ("prod/G/App", "App"),
+        ("prod/G/%61pp", "app"),
+        ("prod/G/draft", "3"),
+    ];
+    assert_eq!(
+        tree(&shell.home().join("conf"))?,
+        wanted.map(|(path, text)| (path.into(), text.into())).into()
+    );
+
+    shell
+        .ok("mkdir -p outside leaving/5f1c; ln -s ../../outside leaving/5f1c/G")
+        .await?;
+    shell
+        .fails("rollcall config export --dir leaving", 1, "the link leads out")
+        .await?;
+    assert!(tree(&shell.home().join("outside"))?.is_empty());
+    shell.ok("cd conf/prod/G; ln -sf draft App").await?;
+    shell
+        .fails("rollcall config export --dir conf", 1, "G/App: a link shares it")
+        .await
+}
