@@ -1,6 +1,6 @@
 //! The features that are built on a node, put together for the API and the process.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use rollcall_api_types::Time;
 use rollcall_consensus::Store;
@@ -20,11 +20,10 @@ use rollcall_settings::webhooks::WebhookSettings;
 use crate::ai::index::AiIndex;
 use crate::audit::Audit;
 use crate::auth::Users;
-use crate::bridge::state::Bridging;
+use crate::bridge::NacosBridge;
 use crate::configs::Configurations;
 use crate::events::event_journal::EventJournal;
 use crate::events::refusals::Refusals;
-use crate::mirror::state::Mirror;
 use crate::namespaces::Namespaces;
 use crate::naming::lost_services::LostServices;
 use crate::naming::overview_scans::Overviews;
@@ -72,14 +71,13 @@ struct Features {
     ai: AiIndex,
     configurations: Arc<Configurations>,
     proposals: Arc<StoredProposals>,
-    bridging: Arc<Bridging>,
+    bridge: OnceLock<Arc<dyn NacosBridge>>,
     users: Users,
     audit: Audit,
     events: Arc<EventJournal>,
     refusals: Arc<Refusals>,
     lost_services: LostServices,
     rollouts: Arc<Rollouts>,
-    mirror: Arc<Mirror>,
     webhooks: Webhooks,
     peers: Option<Peers>,
     scans: Scans,
@@ -120,7 +118,7 @@ impl Application {
             audit: Audit::start(settings.audit, node.address().to_owned(), clock.clone(), sources),
             scans,
             machine: Machine::new(),
-            bridging: Bridging::new(sources),
+            bridge: OnceLock::new(),
             backups: WorkLimit::new(1),
             comparisons: WorkLimit::new(1),
             process: settings.process,
@@ -130,7 +128,6 @@ impl Application {
             overviews: Overviews::default(),
             events: EventJournal::open(settings.events, executor.clone()),
             refusals: Refusals::start(sources),
-            mirror: Mirror::start(sources),
             lost_services: LostServices::default(),
             rollouts,
             webhooks: Webhooks::new(settings.webhooks, &executor, store.clone()),
@@ -166,9 +163,14 @@ impl Application {
         &self.0.configurations
     }
 
-    /// The bridge to Nacos.
-    pub(crate) fn bridging(&self) -> &Bridging {
-        &self.0.bridging
+    /// Sets what [`Application::bridge`] returns. Only the first call counts.
+    pub fn attach_bridge(&self, bridge: Arc<dyn NacosBridge>) {
+        self.0.bridge.get_or_init(|| bridge);
+    }
+
+    /// The bridge to Nacos, running or not. `None` before it is attached.
+    pub fn bridge(&self) -> Option<&dyn NacosBridge> {
+        self.0.bridge.get().map(|bridge| &**bridge)
     }
 
     /// The index of MCP servers and agents.
@@ -234,11 +236,6 @@ impl Application {
     /// For how long this node has served.
     pub(crate) fn serving_time(&self) -> &ServingTime {
         &self.0.serving_time
-    }
-
-    /// The naming half of a bridge.
-    pub(crate) fn mirror(&self) -> &Mirror {
-        &self.0.mirror
     }
 
     /// The event journal.

@@ -15,7 +15,7 @@ use tracing::warn;
 use crate::application::Application;
 use crate::configs::initial::{self, InitialError};
 use crate::leader_wait::{LEADER, RETRY};
-use crate::{bridge, events, persistent_instances, review};
+use crate::{events, persistent_instances, review};
 
 /// Passes on all changes of the store, beginning with everything that the store holds. Ends with the store.
 ///
@@ -48,7 +48,11 @@ pub fn follow(
                 Update::Changes(changes) => {
                     for change in changes {
                         match change {
-                            Change::Bridge(state) => bridge::take(&app, *state),
+                            Change::Bridge(state) => {
+                                if let Some(bridge) = app.bridge() {
+                                    bridge.take(&app, *state);
+                                }
+                            }
                             Change::Instance(change) => persistent_instances::tell(node, change, turn),
                             Change::Configuration(ConfigurationChange::Recorded(entry)) => {
                                 events::configurations::record(node, &entry)

@@ -15,7 +15,7 @@ const LEADER_POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// What the work of a leader reads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Reads {
+pub enum Reads {
     /// Only the store.
     Store,
     /// Also instances or listeners, which a node lacks until it is ready.
@@ -30,7 +30,7 @@ pub(crate) fn led_term(app: &Application, reads: Reads) -> Option<u64> {
 }
 
 /// Waits until this node leads, and runs `work` for that term. Then drops it, and returns; call this in a loop.
-pub(crate) async fn while_leader(app: &Application, reads: Reads, work: BoxFuture<'_, Infallible>) {
+pub async fn while_leader(app: &Application, reads: Reads, work: BoxFuture<'_, Infallible>) {
     loop {
         app.store().wait_until_elected().await;
         if let Some(term) = led_term(app, reads) {

@@ -11,7 +11,7 @@ use crate::member_questions::{Question, answer};
 use crate::naming;
 
 /// The name of a question, and the function that answers its argument.
-type Row = (
+pub type Row = (
     &'static str,
     fn(Application, String) -> BoxFuture<'static, Option<Vec<u8>>>,
 );
@@ -30,10 +30,6 @@ const QUESTIONS: &[Row] = &[
     row::<naming::overview::OverviewHere>(),
     row::<naming::search::Wanted>(),
     row::<naming::subscribers::SubscribersHere>(),
-    row::<crate::mirror::members::Awaited>(),
-    row::<crate::mirror::members::HasExported>(),
-    row::<crate::mirror::members::MirrorReport>(),
-    row::<crate::mirror::members::Settle>(),
     // Events.
     row::<EventSearch>(),
     row::<RefusalsHere>(),
@@ -45,7 +41,6 @@ const QUESTIONS: &[Row] = &[
     row::<crate::rollouts::survey::PublishersHere>(),
     row::<crate::rollouts::traces::TracesHere>(),
     // The cluster and its administration.
-    row::<crate::bridge::applications::MovedClients>(),
     row::<cluster::audit_logs::Entries>(),
     row::<cluster::clients::Move>(),
     row::<cluster::nodes::Repairs>(),
@@ -55,12 +50,12 @@ const QUESTIONS: &[Row] = &[
     row::<cluster::store::StoreView>(),
 ];
 
-/// Answers the questions of other members from now on.
-pub fn serve(app: &Application, peers: &Peers) {
+/// Answers the questions of other members from now on, also `further` ones of the crates above.
+pub fn serve(app: &Application, peers: &Peers, further: &'static [Row]) {
     let app = app.clone();
     peers.answer_typed_questions_with(move |query| {
         let (name, argument) = query.split_once('=').unwrap_or_default();
-        match QUESTIONS.iter().find(|(known, _)| *known == name) {
+        match QUESTIONS.iter().chain(further).find(|(known, _)| *known == name) {
             Some((_, answer)) => answer(app.clone(), argument.to_owned()),
             None => Box::pin(async { None }),
         }

@@ -16,7 +16,6 @@ use smol_str::SmolStr;
 use tracing::error;
 
 use crate::application::Application;
-use crate::mirror::pass_through;
 
 /// A persistent instance as the store keeps it. The store keeps it on disk, so a released form never changes. A later
 /// version adds a variant.
@@ -49,9 +48,9 @@ pub async fn register(
     by: Option<Arc<Author>>,
 ) -> Result<(), NodeError> {
     let persistent = &app.executor().node().persistent;
-    if app.mirror().is_running() {
+    if let Some(bridge) = app.bridge().filter(|bridge| bridge.is_mirroring()) {
         persistent.check(service, &instance, app.executor().now())?;
-        let is_mirrored = pass_through::register(app, service, &instance).await?;
+        let is_mirrored = bridge.register(app, service, &instance).await?;
         if is_mirrored && persistent.row(service, &instance.ip, instance.port).is_none() {
             return Ok(());
         }
@@ -60,7 +59,7 @@ pub async fn register(
 }
 
 /// Writes a persistent instance to the store, also while a bridge runs.
-pub(crate) async fn store(
+pub async fn store(
     app: &Application,
     service: &ServiceKey,
     instance: Instance,
@@ -140,7 +139,9 @@ pub(crate) async fn remove(
     cause: Cause,
     by: Option<Arc<Author>>,
 ) -> Result<(), NodeError> {
-    pass_through::deregister(app, service, ip, port).await?;
+    if let Some(bridge) = app.bridge() {
+        bridge.deregister(app, service, ip, port).await?;
+    }
     let exec = app.executor();
     let row = exec.node().persistent.row(service, ip, port);
     if let Some(row) = &row {
@@ -154,12 +155,7 @@ pub(crate) async fn remove(
 }
 
 /// Deletes an instance from the store. Its override stays.
-pub(crate) async fn delete(
-    app: &Application,
-    service: &ServiceKey,
-    ip: &str,
-    port: u16,
-) -> Result<(), NodeError> {
+pub async fn delete(app: &Application, service: &ServiceKey, ip: &str, port: u16) -> Result<(), NodeError> {
     let key = key(service, ip, port);
     write(app.store(), InstanceCommand::Delete { key }).await
 }
@@ -225,7 +221,7 @@ pub fn read(key: &Key, value: &[u8]) -> Result<(Instance, u64), postcard::Error>
 }
 
 /// The key of an instance in the store.
-pub(crate) fn key(service: &ServiceKey, ip: &str, port: u16) -> Key {
+pub fn key(service: &ServiceKey, ip: &str, port: u16) -> Key {
     Key {
         namespace: service.namespace().into(),
         group: service.group().into(),

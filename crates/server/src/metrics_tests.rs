@@ -22,6 +22,7 @@ fn scrape(form: Form) -> String {
     let members = ["127.0.0.1:8848", "[::1]:8848"];
     let node = Node::new(NodeConfig::new(members[0], &members, 1), 1, clock.now());
     let app = rollcall_app::application::Application::alone(Executor::new(Arc::new(node), clock, None));
+    rollcall_bridge::attach(&app);
     let exec = app.executor();
     let (sources, now) = (exec.sources(), exec.clock().fine());
     Newcomers::new(1).add_metrics(sources);

@@ -100,7 +100,7 @@ pub async fn run(mut config: Config, log: Log) -> Result<(), StartError> {
     tokio::spawn(SUPERVISOR.service("changes of the store", changes));
     let sending = SUPERVISOR.service("webhooks", webhooks::run(app.clone()));
     tokio::spawn(process.stop.clone().run_until_cancelled_owned(sending));
-    let bridging = SUPERVISOR.service("the bridge", rollcall_app::bridge::run(app.clone()));
+    let bridging = SUPERVISOR.service("the bridge", rollcall_bridge::run(app.clone()));
     tokio::spawn(process.stop.clone().run_until_cancelled_owned(bridging));
     let driving = SUPERVISOR.service("rollouts", rollcall_app::rollouts::driver::run(app.clone()));
     tokio::spawn(process.stop.clone().run_until_cancelled_owned(driving));
@@ -149,7 +149,7 @@ async fn end(process: Process, replicated: ReplicatedStore, drain_time: Option<D
         tokio::join!(
             shutdown::drain(&exec, drain_time),
             app.store().hand_over(),
-            rollcall_app::mirror::hand_over(&app)
+            rollcall_bridge::hand_over(&app)
         );
     }
     process.stop().await;
@@ -248,13 +248,14 @@ impl Process {
         rollcall_peer::add_metrics(peers.clone(), exec.sources());
         let log_levels = Arc::new(log_levels);
         let application = Application::new(exec.clone(), store, peers, dns, features(config, &log_levels));
+        rollcall_bridge::attach(&application);
         let ticking = tokio::spawn(SUPERVISOR.service("ticks", tick(exec.clone())));
         let upkeep = SUPERVISOR.service("the ends of overrides", upkeep::run(application.clone()));
         tasks.spawn(stop.clone().run_until_cancelled_owned(upkeep));
         let app = client_app(config, &application, log_levels);
         if let Some(peers) = application.peers() {
             peers.answer_questions_with(app.http().clone());
-            member_answers::serve(&application, peers);
+            member_answers::serve(&application, peers, rollcall_bridge::QUESTIONS);
         }
         let for_consoles = app.http().for_consoles();
         let mut port = Port::new(app, clock, stop.clone());

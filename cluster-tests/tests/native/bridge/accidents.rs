@@ -159,10 +159,15 @@ async fn a_node_of_nacos_that_hangs_stops_no_write() -> Result<()> {
     let (nacos, cluster) = both_sides(1).await?;
     let node = cluster.node(0);
     start(node, &nacos).await?;
-    nacos.data().fault = Some(Fault::Hung);
-    write_persistent(node, "POST", 1, "").await?;
-    publish(node, "a", "written").await?.with_status(200)?;
-    all_callers_get(node, &nacos, "database", &BOTH[..1]).await;
+    // Whichever node is in use at first, one of these rounds hangs it.
+    for (hung, port) in [(0, 1), (1, 2)] {
+        nacos.data().fault = Some(Fault::Hung(hung));
+        write_persistent(node, "POST", port, "").await?;
+        publish(node, "a", &format!("text {port}"))
+            .await?
+            .with_status(200)?;
+    }
+    all_callers_get(node, &nacos, "database", &BOTH).await;
     Ok(())
 }
 

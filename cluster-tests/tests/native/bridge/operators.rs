@@ -55,23 +55,30 @@ async fn offline_and_weights_reach_all_callers_from_either_side() -> Result<()> 
 #[cfg(feature = "full")]
 #[tokio::test]
 async fn a_provider_that_returns_to_nacos_is_listed_again() -> Result<()> {
-    let (nacos, cluster) = both_sides(1).await?;
-    let (node, orders) = (cluster.node(0), Service::new("orders"));
+    let (nacos, cluster) = both_sides(2).await?;
+    let orders = Service::new("orders");
     let instance = Instance::at("127.0.0.1", 1).beat_times(1_000, 3_000, 6_000);
-    let (old, moved) = (
-        Client::connect(nacos.grpc_address(1)).await?,
-        node.client().await?,
-    );
+    let old = Client::connect(nacos.grpc_address(1)).await?;
     old.batch(&orders, std::slice::from_ref(&instance)).await?;
-    start(node, &nacos).await?;
+    start(cluster.node(0), &nacos).await?;
+    // Only the owner of the service has written a row so far.
+    let (owner, before) = eventually("the mirrored row", PATIENCE, || async {
+        let state = cluster.node(0).http().state().await?;
+        let [written] = &state.digests[..] else {
+            anyhow::bail!("{state:?}");
+        };
+        Ok((usize::from(written.0 != state.address), written.clone()))
+    })
+    .await;
+    let node = cluster.node(1 - owner);
+    let moved = node.client().await?;
     moved.register(&orders, &instance.clone().weight(2.0)).await?;
-    eventually("the export", PATIENCE, || async {
+    eventually("the owner hides the mirrored row", PATIENCE, || async {
         ensure!(nacos.data().rows("orders").len() == 2 && weights_here(node, "orders").await? == [(1, 2.0)]);
+        ensure!(!node.http().state().await?.digests.contains(&before));
         Ok(())
     })
     .await;
-    // After a second the native instance has replaced the mirrored one.
-    tokio::time::sleep(std::time::Duration::from_secs(3)).await;
     moved.deregister(&orders, &instance).await?;
     all_callers_get(node, &nacos, "orders", &[(1, 1.0)]).await;
     Ok(())

@@ -4,7 +4,7 @@ use rollcall_api_types::bridge::{
     Bridge, BridgeFinished, BridgePruned, BridgePushed, BridgeState, BridgeStatus, FinishBridge, GetBridge,
     GetBridgeStatus, PruneBridge, PushBridge, StartBridge,
 };
-use rollcall_app::bridge;
+use rollcall_bridge as bridge;
 use rollcall_node::{Subject, Verb};
 
 use crate::native::{Failure, Request, Row, row};

@@ -24,10 +24,10 @@ use rollcall_wire::timestamp::timestamp;
 use smol_str::SmolStr;
 
 use crate::application::Application;
+use crate::persistent_instances;
 use crate::review::backup::{saved_proposal, saved_rule};
 use crate::rollouts::backup::saved_rollout;
 use crate::webhooks::administration;
-use crate::{mirror, persistent_instances};
 
 /// Number of baselines that are read at a time.
 const BASELINES_PER_PART: usize = 500;
@@ -121,13 +121,15 @@ impl Backup {
             return Err(BackupError::Incomplete);
         }
         // Before the store is read, into which the end of the bridge moves them.
+        let application = app.clone();
         let mirrored = app
             .scans()
-            .run(|node| mirror::persistent_instances(node.registry()))
+            .run(move |node| Some(application.bridge()?.persistent_instances(node.registry())))
             .await;
         Ok(Backup {
             mirrored: mirrored
                 .into_iter()
+                .flatten()
                 .map(|(service, it)| ((service, it.ip.clone(), it.port), it))
                 .collect(),
             app: app.clone(),

@@ -258,7 +258,7 @@ impl Import<'_> {
 }
 
 /// The publication of an item for everybody.
-pub(crate) fn draft_of(item: Item, condition: Condition, author: Writer) -> Draft {
+pub fn draft_of(item: Item, condition: Condition, author: Writer) -> Draft {
     Draft {
         namespace: item.namespace,
         group: item.group,

@@ -291,7 +291,7 @@ impl Configurations {
     }
 
     /// Reads from the store, within the limit for reads of the history.
-    pub(crate) async fn read_rows<T: Send + 'static>(
+    pub async fn read_rows<T: Send + 'static>(
         &self,
         read: impl FnOnce(&dyn ReadRows) -> Result<T, RowsError> + Send + 'static,
     ) -> Result<T, StoreError> {

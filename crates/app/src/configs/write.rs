@@ -40,7 +40,8 @@ impl Configurations {
         self.upstream().map_or(Ok(()), |_| Err(Refusal::Bridged(what)))
     }
 
-    pub(crate) fn origin(&self, writer: &Writer, exec: &Executor) -> Origin {
+    /// Who makes a change and when, and how much history stays.
+    pub fn origin(&self, writer: &Writer, exec: &Executor) -> Origin {
         let now = exec.now();
         let life = u64::try_from(self.rules.history_life.as_millis()).unwrap_or(u64::MAX);
         Origin {

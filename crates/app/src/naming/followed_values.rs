@@ -12,10 +12,10 @@ use crate::naming::override_changes::{end_target, set_aspect};
 use crate::naming::target::Target;
 
 /// The author of what a bridge copies.
-pub(crate) const AUTHOR: &str = "nacos-bridge";
+pub const AUTHOR: &str = "nacos-bridge";
 
 /// Gives callers these fields of `wanted`. A field that is registered so needs no override.
-pub(crate) fn follow(
+pub fn follow(
     node: &Node,
     service: &ServiceKey,
     wanted: &Instance,
@@ -72,7 +72,7 @@ pub(crate) fn follow(
 }
 
 /// Whether [`follow`] has disabled a row, and nobody has changed that since.
-pub(crate) fn is_disabled(node: &Node, service: &ServiceKey, row: &RowKey) -> bool {
+pub fn is_disabled(node: &Node, service: &ServiceKey, row: &RowKey) -> bool {
     let target = Target::Row(service.clone(), row.clone(), Aspect::Disabled);
     let Some(note) = Note::stored(node, &target).filter(|note| note.intent.by == AUTHOR) else {
         return false;

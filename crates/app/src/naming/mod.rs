@@ -18,7 +18,7 @@ pub mod clients;
 pub mod dismissal;
 pub mod error;
 pub(crate) mod filters;
-pub(crate) mod followed_values;
+pub mod followed_values;
 pub mod graph;
 pub mod instance_changes;
 pub mod instances;

@@ -18,7 +18,7 @@ use rollcall_node::{MemberState, Node};
 use serde::{Deserialize, Serialize};
 
 use crate::application::Application;
-use crate::bridge::health::{BridgeHealth, health};
+use crate::bridge::{BridgeHealth, NacosBridge};
 use crate::cluster::nodes;
 use crate::member_questions::{Question, ask_all};
 use crate::naming::clients::{ClientFilter, Clients};
@@ -340,7 +340,7 @@ impl Question for OverviewHere {
             minutes: app.series().newest(self.n_minutes),
             has_unconfirmed_lists: unconfirmed_since.is_some(),
             unconfirmed_since,
-            bridge: health(app),
+            bridge: app.bridge().map(NacosBridge::health).unwrap_or_default(),
         }
     }
 }

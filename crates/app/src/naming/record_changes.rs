@@ -12,7 +12,6 @@ use rollcall_runtime::health_checks::has_checks;
 use smol_str::SmolStr;
 
 use crate::application::Application;
-use crate::mirror::pass_through;
 use crate::naming::error::RecordError;
 use crate::naming::notes::{Intent, Note};
 use crate::naming::target::Target;
@@ -137,7 +136,9 @@ pub async fn set_health(
             port,
             cluster: cluster.into(),
         };
-        if Box::pin(pass_through::set_health(app, service, &row, is_healthy)).await? {
+        if let Some(bridge) = app.bridge()
+            && bridge.set_health(app, service, &row, is_healthy).await?
+        {
             return Ok(());
         }
     }

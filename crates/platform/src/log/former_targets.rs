@@ -1,12 +1,13 @@
-//! Keeps filters of the log working that name `rollcall_server` or its modules, which are now crates of their own.
+//! Keeps filters of the log working that name `rollcall_server`, `rollcall_app` or those of their modules that are now crates.
 
 /// The target that stands for the whole program, without `core`, `distro`, `node` and `consensus`.
 pub(crate) const PROGRAM: &str = "rollcall_server";
 
 /// The crates that [`PROGRAM`] covers beside itself.
-const CRATES: [&str; 11] = [
+const CRATES: [&str; 12] = [
     "rollcall_api",
     "rollcall_app",
+    "rollcall_bridge",
     "rollcall_cli",
     "rollcall_domain",
     "rollcall_net",
@@ -58,6 +59,12 @@ const MOVED: [(&str, &str); 30] = [
     ("users", "rollcall_app::auth"),
 ];
 
+/// The same for `rollcall_app`.
+const MOVED_FROM_APP: [(&str, &str); 2] = [
+    ("bridge", "rollcall_bridge"),
+    ("mirror", "rollcall_bridge::mirror"),
+];
+
 /// Adds the present targets of each directive that names a former one. Directives with present names count more.
 pub fn with_present_targets(filter: &str) -> String {
     let directives = filter
@@ -75,20 +82,19 @@ pub fn with_present_targets(filter: &str) -> String {
 }
 
 fn present(former: &str) -> Vec<String> {
-    let module = match former
-        .strip_prefix(PROGRAM)
-        .map(|rest| rest.trim_start_matches(':'))
-    {
-        None => return Vec::new(),
-        Some("") => return CRATES.map(String::from).into(),
-        Some(module) => module,
+    let (name, module) = former.split_once("::").unwrap_or((former, ""));
+    let moved: &[_] = match name {
+        PROGRAM if module.is_empty() => return CRATES.map(String::from).into(),
+        PROGRAM => &MOVED,
+        "rollcall_app" => &MOVED_FROM_APP,
+        _ => return Vec::new(),
     };
     // A directive covers all targets that begin with its text.
-    let covered = MOVED
+    let covered = moved
         .iter()
         .filter(|(from, _)| from.starts_with(module))
         .map(|(_, to)| (*to).to_owned());
-    let inside = MOVED.iter().rev().find_map(|(from, to)| {
+    let inside = moved.iter().rev().find_map(|(from, to)| {
         Some(format!(
             "{to}::{}",
             module.strip_prefix(from)?.strip_prefix("::")?
@@ -142,6 +148,16 @@ mod tests {
                 "rollcall_server::process",
                 "rollcall_peer::probe",
             ),
+            (
+                "info,rollcall_app=debug",
+                "rollcall_bridge::copier",
+                "rollcall_api::grpc",
+            ),
+            (
+                "info,rollcall_app::mirror::link=debug",
+                "rollcall_bridge::mirror::link",
+                "rollcall_bridge::link",
+            ),
         ] {
             assert!(shows(filter, shown) && !shows(filter, hidden), "{filter}");
         }
@@ -150,7 +166,7 @@ mod tests {
     #[test]
     fn each_moved_module_exists() {
         let crates = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
-        for (_, target) in MOVED {
+        for (_, target) in MOVED.into_iter().chain(MOVED_FROM_APP) {
             let (name, module) = target.split_once("::").unwrap_or((target, "lib"));
             let path = crates
                 .join(&name["rollcall_".len()..])

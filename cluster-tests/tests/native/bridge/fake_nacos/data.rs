@@ -49,8 +49,8 @@ pub(crate) enum Fault {
     Stalled,
     /// Changes of persistent instances are not pushed.
     LatePushes,
-    /// The main port of the first node takes requests, and answers none.
-    Hung,
+    /// The main port of this node takes requests, and answers none.
+    Hung(usize),
 }
 
 /// What Nacos keeps on disk. The default is an empty database.

@@ -157,7 +157,7 @@ async fn respond(
             sleep(Duration::from_millis(5)).await;
         }
     }
-    while peer.node == 0 && data.lock().fault == Some(Fault::Hung) {
+    while data.lock().fault == Some(Fault::Hung(peer.node)) {
         sleep(Duration::from_millis(50)).await;
     }
     for (path, time) in SAMPLING_TIMES {

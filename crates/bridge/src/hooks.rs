@@ -1,0 +1,88 @@
+//! Registers the bridge with the features of a node.
+
+use std::sync::Arc;
+
+use futures_util::future::BoxFuture;
+use rollcall_app::application::Application;
+use rollcall_app::bridge::{BridgeHealth, NacosBridge};
+use rollcall_app::member_answers::{Row, row};
+use rollcall_consensus::parts::bridge::State;
+use rollcall_core::{Instance, Registry, RowKey, ServiceKey};
+use rollcall_node::NodeError;
+
+use crate::applications::MovedClients;
+use crate::attached::Halves;
+use crate::lifecycle;
+use crate::mirror::state::Mirror;
+use crate::mirror::{self, members, pass_through};
+use crate::state::Bridging;
+
+/// The questions of other members that the bridge answers.
+pub const QUESTIONS: &[Row] = &[
+    row::<MovedClients>(),
+    row::<members::Awaited>(),
+    row::<members::HasExported>(),
+    row::<members::MirrorReport>(),
+    row::<members::Settle>(),
+];
+
+/// Gives `app` a bridge and its metrics. Call this once, before the store is followed.
+pub fn attach(app: &Application) {
+    let sources = app.executor().sources();
+    app.attach_bridge(Arc::new(Halves {
+        bridging: Bridging::new(sources),
+        mirror: Mirror::start(sources),
+    }));
+}
+
+impl NacosBridge for Halves {
+    fn take(&self, app: &Application, state: State) {
+        lifecycle::take(app, state);
+    }
+
+    fn health(&self) -> BridgeHealth {
+        let backlog = *self.bridging.backlog.lock();
+        let totals = self.mirror.totals();
+        BridgeHealth {
+            is_failing: backlog.is_failing || totals.error.is_some(),
+            n_stuck: backlog.n_stuck + totals.n_refused + totals.n_held,
+        }
+    }
+
+    fn is_mirroring(&self) -> bool {
+        self.mirror.is_running()
+    }
+
+    fn persistent_instances(&self, registry: &Registry) -> Vec<(ServiceKey, Arc<Instance>)> {
+        mirror::persistent_instances(registry)
+    }
+
+    fn register<'a>(
+        &self,
+        app: &'a Application,
+        service: &'a ServiceKey,
+        instance: &'a Instance,
+    ) -> BoxFuture<'a, Result<bool, NodeError>> {
+        Box::pin(pass_through::register(app, service, instance))
+    }
+
+    fn deregister<'a>(
+        &self,
+        app: &'a Application,
+        service: &'a ServiceKey,
+        ip: &'a str,
+        port: u16,
+    ) -> BoxFuture<'a, Result<(), NodeError>> {
+        Box::pin(pass_through::deregister(app, service, ip, port))
+    }
+
+    fn set_health<'a>(
+        &self,
+        app: &'a Application,
+        service: &'a ServiceKey,
+        row: &'a RowKey,
+        is_healthy: bool,
+    ) -> BoxFuture<'a, Result<bool, NodeError>> {
+        Box::pin(pass_through::set_health(app, service, row, is_healthy))
+    }
+}

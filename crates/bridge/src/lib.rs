@@ -1,0 +1,50 @@
+//! The bridge to a running Nacos: its start and end, its status, and the configurations. [`mirror`] has the instances.
+//!
+//! Nacos is the home of configurations. A write goes there first. Whatever is applied here has the condition that the
+//! configuration is unchanged since before Nacos was asked, so an old answer never undoes a newer write.
+//!
+//! | file | job |
+//! | --- | --- |
+//! | `hooks`, `attached` | what the features of a node call; finds the state in them |
+//! | `state`, `error` | what the store says, and the metrics; failures |
+//! | `nacos` | the way to Nacos |
+//! | `link` | copies one configuration |
+//! | `write_through` | passes writes to Nacos, and looks up misses |
+//! | `comparison`, `sides` | compare the configurations of both sides; all else |
+//! | `marks`, `holds` | what is remembered of Nacos; what is not copied after an accident there |
+//! | `copier`, `listener` | the leader's copying: by lists, and by pushes |
+//! | `lifecycle` | starts and stops all that as the store says |
+//! | `preflight`, `start`, `push`, `finish` | checks a Nacos; the use cases of these names |
+//! | `status`, `survey`, `applications`, `findings` | the status; what is still at Nacos; clients by application; the verdict |
+
+mod applications;
+mod attached;
+mod comparison;
+mod copier;
+mod error;
+mod findings;
+mod finish;
+mod holds;
+mod hooks;
+mod lifecycle;
+mod link;
+mod listener;
+mod marks;
+mod mirror;
+mod nacos;
+mod preflight;
+mod push;
+mod sides;
+mod start;
+mod state;
+mod status;
+mod survey;
+mod write_through;
+
+pub use finish::{finish, prune};
+pub use hooks::{QUESTIONS, attach};
+pub use lifecycle::run;
+pub use mirror::members::hand_over;
+pub use push::push;
+pub use start::start;
+pub use status::{describe, status};

@@ -1,0 +1,30 @@
+//! Runs the naming half of a bridge to Nacos. `rollcall-mirror` decides, and these files do the I/O.
+//!
+//! | file | job |
+//! | --- | --- |
+//! | `state` | what the parts share, and the metrics |
+//! | `link`, `admin_requests` | one gRPC connection; requests to the admin API |
+//! | `names` | polls the names of services |
+//! | `members` | what members ask each other: reports, hand-over, awaited services |
+//! | `driver` | feeds the machine, and carries out its actions |
+//! | `pass_through` | passes writes of persistent instances to Nacos |
+//! | `removals` | counts what Nacos removes |
+//! | `stored_copies` | lets imported persistent instances give way to their mirrors |
+//! | `ending` | what becomes of mirrored instances after a bridge, and which ones a backup has |
+
+mod admin_requests;
+mod driver;
+mod ending;
+mod link;
+pub(crate) mod members;
+mod names;
+pub(crate) mod pass_through;
+pub(crate) mod removals;
+pub(crate) mod state;
+mod stored_copies;
+
+pub(crate) use driver::run;
+pub(crate) use ending::{adopt_persistent, persistent_instances, remove_all};
+pub(crate) use members::{older_members, reports};
+pub(crate) use rollcall_mirror::{ID_PREFIX, ServiceReport};
+pub(crate) use state::Source;

@@ -1,0 +1,117 @@
+//! Passes writes of persistent instances to Nacos, which is their home while a bridge runs.
+
+use std::time::Duration;
+
+use futures_util::future::BoxFuture;
+use rollcall_app::application::Application;
+use rollcall_core::events::Cause;
+use rollcall_core::registry::MirrorWrite;
+use rollcall_core::{Instance, RowKey, ServiceKey};
+use rollcall_node::NodeError;
+use rollcall_outbound::nacos::{AdminClient, NacosError};
+use tokio::time::{Instant, sleep, timeout, timeout_at};
+
+use crate::attached::Attached;
+use crate::mirror::members::await_services;
+
+/// Time for the write and its way back. Clients give up after 3 s.
+const DEADLINE: Duration = Duration::from_millis(2_500);
+/// Pause between two checks whether the write has come back.
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
+
+type Write<'a> = &'a (dyn Fn(&AdminClient) -> BoxFuture<'_, Result<(), NacosError>> + Sync);
+
+/// Writes at a Nacos node that answers. Returns false when no bridge runs.
+async fn pass(app: &Application, write: Write<'_>) -> Result<bool, NodeError> {
+    let Some(source) = app.mirror().running().map(|running| running.source()) else {
+        return Ok(false);
+    };
+    let writing = async { write(source.nacos.live_node().await?).await };
+    let reason = match timeout(DEADLINE, writing).await {
+        Ok(Ok(())) => return Ok(true),
+        Ok(Err(error)) => error.to_string(),
+        Err(_) => "no response in time".into(),
+    };
+    app.mirror().n_failures.add();
+    Err(NodeError::NotStored(format!(
+        "Nacos keeps persistent instances while the bridge runs, and the write there has failed: {reason}"
+    )))
+}
+
+/// Registers at Nacos, and waits a little for the mirror to show that. Returns true when it does.
+pub(crate) async fn register(
+    app: &Application,
+    service: &ServiceKey,
+    instance: &Instance,
+) -> Result<bool, NodeError> {
+    let deadline = Instant::now() + DEADLINE;
+    if !pass(app, &|node| node.register_persistent(service, instance)).await? {
+        return Ok(false);
+    }
+    let is_shown = || {
+        let rows = app.executor().node().registry().bridged_rows(service).mirrored;
+        let found = rows
+            .get(&instance.row_key())
+            .and_then(|row| row.instance.as_ref());
+        found.is_some_and(|it| {
+            (it.enabled, it.weight) == (instance.enabled, instance.weight)
+                && it.metadata.has_same_pairs(&instance.metadata)
+        })
+    };
+    let coming_back = async {
+        await_services(app, std::slice::from_ref(service)).await;
+        while !is_shown() {
+            sleep(POLL_INTERVAL).await;
+        }
+    };
+    timeout_at(deadline, Box::pin(coming_back)).await.ok();
+    Ok(is_shown())
+}
+
+/// Deregisters at Nacos, and hides the mirrored instance. So it counts as no removal by Nacos, and the end of the bridge does not
+/// adopt it.
+pub(crate) async fn deregister(
+    app: &Application,
+    service: &ServiceKey,
+    ip: &str,
+    port: u16,
+) -> Result<(), NodeError> {
+    let address = Instance::at(ip, port).row_key();
+    pass(app, &|node| node.deregister_persistent(service, &address)).await?;
+    let registry = app.executor().node().registry();
+    let mut rows = registry.bridged_rows(service).mirrored;
+    rows.retain(|_, row| {
+        row.instance
+            .as_ref()
+            .is_some_and(|it| it.is_persistent && it.ip == ip && it.port == port)
+    });
+    let writes = rows.into_keys().map(MirrorWrite::Supersede).collect();
+    app.executor()
+        .with_node(|_, turn| registry.write_mirrored(service, writes, Cause::Deregistered, turn));
+    Ok(())
+}
+
+/// Sets the health at Nacos. Returns false when no bridge runs, or Nacos checks the health itself.
+pub(crate) async fn set_health(
+    app: &Application,
+    service: &ServiceKey,
+    row: &RowKey,
+    is_healthy: bool,
+) -> Result<bool, NodeError> {
+    match pass(app, &|node| node.set_health(service, row, is_healthy)).await {
+        Err(NodeError::NotStored(reason)) if reason.contains("health check is still working") => Ok(false),
+        // Nacos 2.5.1 fails so whenever it would allow the change. A registration has the same effect.
+        Err(NodeError::NotStored(reason)) if reason.contains("can't register ephemeral instance") => {
+            let mut rows = app.executor().node().registry().bridged_rows(service).mirrored;
+            let Some(known) = rows.remove(row).and_then(|row| row.instance) else {
+                return Ok(true);
+            };
+            let instance = Instance {
+                healthy: is_healthy,
+                ..Instance::clone(&known)
+            };
+            pass(app, &|node| node.register_persistent(service, &instance)).await
+        }
+        result => result,
+    }
+}
