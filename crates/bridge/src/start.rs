@@ -1,4 +1,4 @@
-//! Starts the bridge, unless it would replace something here unasked. A refused start changes nothing on either side.
+//! Starts the bridge, unless it would replace something here unasked. A refused start replaces nothing on either side.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
@@ -10,7 +10,7 @@ use rollcall_consensus::parts::bridge::Bridge;
 use rollcall_consensus::parts::configurations::Key;
 use rollcall_core::ConfigurationKey;
 use rollcall_domain::configs::draft::store_key;
-use rollcall_migration::Presence;
+use rollcall_migration::{Presence, Subject, Value};
 
 use crate::comparison::{Comparison, formal_releases};
 use crate::error::BridgeError;
@@ -54,8 +54,9 @@ pub async fn start(app: &Application, new: NewBridge) -> Result<api::Bridge, Api
 
 /// Starts a new bridge. The store takes it only if the comparison has seen every write here, so no copy replaces one unasked.
 async fn begin(link: &Link, version: u64, overwrites: bool) -> Result<api::Bridge, ApiError> {
+    let sides = Sides::read(link).await.map_err(unusable)?;
     if !overwrites {
-        check_holdings(link).await?;
+        check_holdings(link, &sides).await?;
     }
     let listing = Listing::read(&link.nacos).await.map_err(unusable)?;
     for _ in 0..ATTEMPTS {
@@ -63,13 +64,32 @@ async fn begin(link: &Link, version: u64, overwrites: bool) -> Result<api::Bridg
         let compared = here.values().map(|release| release.version).max().unwrap_or(0);
         let bridge = Bridge {
             only_here: check_configurations(link, &listing, overwrites).await?,
+            started: take_missing_settings(&link.app, &sides),
             ..Bridge::clone(&link.bridge)
         };
+        let shown = state::shown(&bridge);
         if state::set(link.app.store(), version, Some(bridge), Some(compared)).await? {
-            return Ok(state::shown(&link.bridge));
+            return Ok(shown);
         }
     }
     Err(too_busy())
+}
+
+/// Copies the namespaces and settings that this cluster has never had, so that a push can bring them back after an accident.
+/// Returns a time after their stamps: they must not count as changed here since the start.
+fn take_missing_settings(app: &Application, sides: &Sides) -> u64 {
+    app.executor().with_node(|node, turn| {
+        for difference in sides.differences() {
+            if let (Subject::Setting(key), Some(Value::Setting(record))) =
+                (difference.subject, difference.there)
+                && node.registry().record_op(key).is_none()
+            {
+                // The status names one that is refused.
+                node.records.set(key, Some(record.clone()), turn).ok();
+            }
+        }
+        node.registry().clock().wall(turn.now).0 + 1
+    })
 }
 
 pub(crate) fn too_busy() -> ApiError {
@@ -93,8 +113,7 @@ fn refuse_any(what: &str, items: &[impl Display]) -> Result<(), ApiError> {
 }
 
 /// Refuses to replace persistent instances or settings, and to bring back instances that were removed here.
-async fn check_holdings(link: &Link) -> Result<(), ApiError> {
-    let sides = Sides::read(link).await.map_err(unusable)?;
+async fn check_holdings(link: &Link, sides: &Sides) -> Result<(), ApiError> {
     let shared = formerly_shared(link).await?;
     let differences = sides.differences();
     let with = |presence| {

@@ -219,7 +219,7 @@ fn changes(pushed: &BridgePushed, request: &BridgePush) -> Output {
     }));
     for (title, items) in [
         (
-            "These differences stay. Change users and permissions at Nacos yourself:",
+            "These differences stay. A push cannot write users and permissions:",
             &pushed.not_written,
         ),
         ("Nacos has refused these changes:", &pushed.failed),

@@ -45,6 +45,9 @@ async fn a_nacos_that_has_lost_its_data_erases_nothing_and_a_push_repairs_it() -
     let (mut nacos, cluster) = both_sides(1).await?;
     let node = cluster.node(0);
     fill(&nacos);
+    let namespaces = [("dev".to_owned(), "Development".to_owned())].into();
+    nacos.data().stored.namespaces.clone_from(&namespaces);
+    nacos.data().stored.thresholds.insert("database".into(), 0.5);
     start(node, &nacos).await?;
     nacos.restart_with(Database::default()).await?;
     metric_becomes(node, STUCK, 3.0).await;
@@ -56,7 +59,7 @@ async fn a_nacos_that_has_lost_its_data_erases_nothing_and_a_push_repairs_it() -
         nacos.data().publish(name, "first");
     }
     metric_becomes(node, STUCK, 1.0).await;
-    let status = finds(node, &["heldRemovals"]).await;
+    let status = finds(node, &["heldRemovals", "settingsDiffer"]).await;
     ensure!(
         status["verdict"] == "no" && status["findings"][0]["count"] == 3,
         "{status}"
@@ -66,11 +69,13 @@ async fn a_nacos_that_has_lost_its_data_erases_nothing_and_a_push_repairs_it() -
 
     let preview = rollcall(node, &["bridge", "push"]).await?.ok()?;
     ensure!(
-        preview.matches("create ").count() == 3 && nacos.data().content("c").is_none(),
+        preview.matches("create ").count() == 5 && nacos.data().content("c").is_none(),
         "{preview}"
     );
     rollcall(node, &["bridge", "push", "--apply"]).await?.ok()?;
     assert_eq!(nacos.data().content("c").as_deref(), Some("first"));
+    assert_eq!(nacos.data().stored.namespaces, namespaces);
+    assert_eq!(nacos.data().stored.thresholds["database"], 0.5);
     all_callers_get(node, &nacos, "database", &BOTH).await;
     finds(node, &[]).await;
     has_problem(node, None).await;
