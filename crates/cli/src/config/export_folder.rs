@@ -7,7 +7,8 @@ use std::path::Path;
 use reqwest::Method;
 use rollcall_api_types::Endpoint;
 use rollcall_api_types::configurations::ExportConfigurations;
-use rollcall_domain::configs::draft::is_encrypted;
+use rollcall_domain::configs::draft::{is_encrypted, kind_of};
+use rollcall_domain::configs::syntax;
 use rollcall_domain::import::Item;
 use rollcall_domain::import::archive::{Archive, Bounds, Entry};
 use rollcall_domain::import::folder::{FolderWriter, Layout};
@@ -56,6 +57,13 @@ pub(super) async fn run(
                     item.group, item.data_id
                 ));
                 continue;
+            }
+            let kind = kind_of(&item.data_id);
+            if let Err(mistake) = syntax::check(kind, &item.content) {
+                note(format_args!(
+                    "warning: {id}/{}/{} is no {kind}, so `config apply` cannot create it in another cluster: {mistake}",
+                    item.group, item.data_id
+                ));
             }
             let names = folder.cloned().into_iter().chain([item.group, item.data_id]);
             contents.insert(names.collect::<Vec<_>>(), item.content);

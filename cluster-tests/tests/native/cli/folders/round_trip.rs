@@ -144,3 +144,18 @@ async fn an_export_into_a_checkout_keeps_its_names_and_writes_through_no_link() 
         .fails("rollcall config export --dir conf", 1, "G/App: a link shares it")
         .await
 }
+
+#[tokio::test]
+async fn an_export_and_an_import_name_a_content_with_a_wrong_syntax() -> Result<()> {
+    let (_cluster, shell, api) = start(Cluster::builder(1)).await?;
+    let body = json!({"content": "{\"a\": ${x}}", "baseVersion": "0"});
+    api.put("configuration?group=G&name=template.json", body).await?;
+    for command in [
+        "export --dir conf",
+        "export saved.zip && rollcall config import saved.zip --policy skip --check",
+    ] {
+        let printed = shell.ok(&format!("rollcall config {command} 2>&1")).await?;
+        assert!(printed.contains("G/template.json is no json"), "{printed}");
+    }
+    Ok(())
+}

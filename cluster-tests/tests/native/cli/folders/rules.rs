@@ -78,6 +78,13 @@ async fn under_a_review_each_change_is_proposed_once() -> Result<()> {
     applies(&shell, "--overwrite", 0, json!({"a": "proposed"})).await?;
     // The commit is reverted.
     write(&shell, "conf/public/G/a", "3\n")?;
+    shell
+        .fails(
+            "rollcall config apply conf --dry-run --exit-code",
+            1,
+            "would withdraw proposal",
+        )
+        .await?;
     shell.ok("rm conf/public/G/b").await?;
     applies(&shell, "--prune", 0, json!({"b": "proposed"})).await?;
     applies(&shell, "--prune", 0, json!({"b": "waiting"})).await?;

@@ -116,7 +116,16 @@ pub(super) async fn preview(
             missing.push(member.clone());
         }
     }
-    let has_drift = report.items.iter().any(|entry| entry.outcome != Effect::Orphaned);
+    let mut has_drift = report.items.iter().any(|entry| entry.outcome != Effect::Orphaned);
+    for item in items {
+        for id in item.target.facts.stale_proposals(item.step) {
+            has_drift = true;
+            note(format_args!(
+                "a run would withdraw proposal {id} for {}",
+                item.name
+            ));
+        }
+    }
     let outcome = Outcome::without(call.show(&report, |report| Output::Diff(report.text())), &missing);
     Ok(match finds_drift && has_drift {
         true => Outcome {

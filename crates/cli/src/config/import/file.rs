@@ -5,6 +5,9 @@ use std::io::{self, BufReader, Read, Seek};
 
 use rollcall_core::model::configuration_key::namespace_of;
 use rollcall_core::model::service_key::DEFAULT_NAMESPACE;
+use rollcall_domain::configs::draft::{effective_kind, is_encrypted};
+use rollcall_domain::configs::syntax;
+use rollcall_domain::import::Item;
 use rollcall_domain::import::archive::{Archive, Bounds, Entry, Unknown};
 use rollcall_domain::import::dump::{Record, Survey, Warning, full_name};
 use rollcall_domain::import::protocol::{Options, Origin, Policy};
@@ -14,6 +17,7 @@ use rollcall_platform::files::saved_file::{self, STANDARD_INPUT, UnreadableFile}
 use super::pipeline::Pipeline;
 use super::{ImportError, accounts, namespaces};
 use crate::config::server::Server;
+use crate::output::note;
 
 /// Largest file with metadata in a zip file, in bytes: enough for a million configurations.
 const MAX_METADATA: usize = 1 << 30;
@@ -116,6 +120,19 @@ pub(in super::super) async fn run(
     pipeline.conclude(ended)
 }
 
+/// An import brings whatever was published elsewhere, so a mistake does not stop it.
+fn warn_of_syntax(item: &Item) {
+    let kind = effective_kind(&item.data_id, &item.attributes);
+    if !is_encrypted(&item.data_id, &item.attributes)
+        && let Err(mistake) = syntax::check(kind, &item.content)
+    {
+        note(format_args!(
+            "warning: {}/{} is no {kind}: {mistake}",
+            item.group, item.data_id
+        ));
+    }
+}
+
 async fn zip_file(
     here: &Server,
     options: Options,
@@ -139,6 +156,7 @@ async fn zip_file(
             match entry.map_err(damaged)? {
                 Entry::Configuration(mut item) => {
                     namespace.clone_into(&mut item.namespace);
+                    warn_of_syntax(&item);
                     pipeline
                         .add(format!("{}/{}", item.group, item.data_id), *item)
                         .await?;
