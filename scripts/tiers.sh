@@ -319,7 +319,7 @@ tier_arm64() {
   unshare --net python3 cluster-tests/deploy/emulated_image.py "$on_disk"/rollcall-image-*-linux-aarch64.tar.gz "$qemu"
   printf '#!/usr/bin/env bash\nexec %q %q "$@"\n' "$qemu" "$on_disk/rollcall" >"$on_disk/emulated"
   chmod +x "$on_disk/emulated"
-  ROLLCALL_BIN=$on_disk/emulated all_tests --test clients -- --exact the_python_sdk_finds_its_way_over_grpc
+  SCENARIOS_ONE_AT_A_TIME=1 ROLLCALL_BIN=$on_disk/emulated all_tests --test clients -- --exact the_python_sdk_finds_its_way_over_grpc
 }
 
 "tier_$1"

@@ -161,7 +161,10 @@ async def run(scenarios, alone, without):
         say(f"without {name}: {reason}")
     # A thread for each scenario that is not a coroutine, and some for their requests.
     asyncio.get_running_loop().set_default_executor(ThreadPoolExecutor(2 * len(scenarios)))
-    good = await asyncio.gather(*(one(name, scenario) for name, scenario in scenarios.items()))
+    # Emulated nodes are too slow for all of them together.
+    if os.environ.get("SCENARIOS_ONE_AT_A_TIME"):
+        scenarios, alone = {}, scenarios | alone
+    good = list(await asyncio.gather(*(one(name, scenario) for name, scenario in scenarios.items())))
     for name, scenario in alone.items():
         good.append(await one(name, scenario))
     return 0 if all(good) else 1
