@@ -26,6 +26,9 @@ pub struct Attachment {
     pub(crate) contents: &'static [&'static str],
 }
 
+const MCP_SPECIFICATIONS: &str = "mcp-server";
+const AGENT_VERSIONS: &str = "agent-version";
+
 /// Tools and resources.
 pub const ATTACHMENTS: [Attachment; 2] = [
     Attachment {
@@ -88,12 +91,10 @@ impl Location {
     /// The configuration with the specification or the card of a version.
     pub fn specification(&self, version: &str) -> ConfigurationKey {
         match self.kind {
-            AiKind::Mcp => self.part("mcp-server", version),
-            AiKind::Agent => ConfigurationKey::new(
-                &self.namespace,
-                "agent-version",
-                &format!("{}-{version}", self.id),
-            ),
+            AiKind::Mcp => self.part(MCP_SPECIFICATIONS, version),
+            AiKind::Agent => {
+                ConfigurationKey::new(&self.namespace, AGENT_VERSIONS, &format!("{}-{version}", self.id))
+            }
         }
     }
 
@@ -132,6 +133,13 @@ pub fn manifest_group(kind: AiKind) -> &'static str {
         AiKind::Mcp => "mcp-server-versions",
         AiKind::Agent => "agent",
     }
+}
+
+/// True for a group in which parts of MCP servers or agents are stored.
+pub fn is_own_group(group: &str) -> bool {
+    [AiKind::Mcp, AiKind::Agent].map(manifest_group).contains(&group)
+        || [MCP_SPECIFICATIONS, AGENT_VERSIONS].contains(&group)
+        || ATTACHMENTS.iter().any(|attachment| attachment.group == group)
 }
 
 /// The group of the services that exist only for endpoints.

@@ -20,6 +20,7 @@ pub mod query;
 pub mod review;
 pub mod rollouts;
 mod scalars;
+pub mod secrets;
 mod short_list;
 mod sorting;
 pub mod webhooks;

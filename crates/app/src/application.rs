@@ -103,7 +103,12 @@ impl Application {
     ) -> Self {
         let (node, clock, sources) = (executor.node(), executor.clock(), executor.sources());
         let rollouts = Rollouts::start(&executor, &settings.webhooks);
-        let configurations = Configurations::new(store.clone(), settings.configurations, rollouts.clone());
+        let configurations = Configurations::new(
+            store.clone(),
+            settings.configurations,
+            rollouts.clone(),
+            node.address(),
+        );
         let configurations = Arc::new(configurations);
         configurations.add_metrics(sources);
         node.configuration_watches

@@ -15,7 +15,7 @@ use tracing::warn;
 use crate::application::Application;
 use crate::configs::initial::{self, InitialError};
 use crate::leader_wait::{LEADER, RETRY};
-use crate::{events, persistent_instances, review};
+use crate::{events, persistent_instances, review, secrets};
 
 /// Passes on all changes of the store, beginning with everything that the store holds. Ends with the store.
 ///
@@ -37,48 +37,53 @@ pub fn follow(
                 app.events().note_missed(last_update);
             }
             last_update = app.events().now();
-            exec.with_node(|node, turn| match update {
-                Update::Anew => {
-                    node.persistent.begin_anew();
-                    configurations.begin_anew();
-                    app.rollouts().rows.begin_anew();
-                    app.proposals().begin_anew();
-                    users.begin_anew();
-                }
-                Update::Changes(changes) => {
-                    for change in changes {
-                        match change {
-                            Change::Bridge(state) => {
-                                if let Some(bridge) = app.bridge() {
-                                    bridge.take(&app, *state);
+            let of_secrets = secrets::follow::prepare(configurations, &update).await;
+            exec.with_node(|node, turn| {
+                match update {
+                    Update::Anew => {
+                        node.persistent.begin_anew();
+                        configurations.begin_anew();
+                        app.rollouts().rows.begin_anew();
+                        app.proposals().begin_anew();
+                        users.begin_anew();
+                    }
+                    Update::Changes(changes) => {
+                        for change in changes {
+                            match change {
+                                Change::Bridge(state) => {
+                                    if let Some(bridge) = app.bridge() {
+                                        bridge.take(&app, *state);
+                                    }
                                 }
-                            }
-                            Change::Instance(change) => persistent_instances::tell(node, change, turn),
-                            Change::Configuration(ConfigurationChange::Recorded(entry)) => {
-                                events::configurations::record(node, &entry)
-                            }
-                            Change::Configuration(change) => configurations.take(change, node, turn),
-                            Change::Proposal(change) => app.proposals().take(change),
-                            Change::ClosedProposal(change) => app.proposals().take_closed(change),
-                            Change::Users(change) => users.take(*change),
-                            Change::Rollout(change) => {
-                                app.rollouts().take(change);
-                                app.rollouts().trace_at(node, turn.now);
-                            }
-                            Change::Notice(number, notice) => {
-                                events::configurations::record_notice(node, number, *notice)
+                                Change::Instance(change) => persistent_instances::tell(node, change, turn),
+                                Change::Configuration(ConfigurationChange::Recorded(entry)) => {
+                                    events::configurations::record(node, &entry)
+                                }
+                                Change::Configuration(change) => configurations.take(change, node, turn),
+                                Change::Proposal(change) => app.proposals().take(change),
+                                Change::ClosedProposal(change) => app.proposals().take_closed(change),
+                                Change::Secret(_) => {} // The vault has it already.
+                                Change::Users(change) => users.take(*change),
+                                Change::Rollout(change) => {
+                                    app.rollouts().take(change);
+                                    app.rollouts().trace_at(node, turn.now);
+                                }
+                                Change::Notice(number, notice) => {
+                                    events::configurations::record_notice(node, number, *notice)
+                                }
                             }
                         }
                     }
+                    Update::Complete => {
+                        node.persistent.complete(turn);
+                        configurations.complete(node, turn);
+                        app.rollouts().rows.complete();
+                        app.rollouts().trace_at(node, turn.now);
+                        app.proposals().complete();
+                        users.complete();
+                    }
                 }
-                Update::Complete => {
-                    node.persistent.complete(turn);
-                    configurations.complete(node, turn);
-                    app.rollouts().rows.complete();
-                    app.rollouts().trace_at(node, turn.now);
-                    app.proposals().complete();
-                    users.complete();
-                }
+                of_secrets.finish(configurations, node, turn);
             });
             users.publish();
             if let Some(failure) = if_first {

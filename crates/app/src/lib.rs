@@ -24,6 +24,7 @@ mod production_mark;
 pub mod review;
 pub mod rollouts;
 pub mod scans;
+pub mod secrets;
 pub mod sender;
 mod serving_time;
 mod sorted_page;

@@ -37,6 +37,7 @@ const QUESTIONS: &[Row] = &[
     // Configurations.
     row::<crate::configs::listeners::ListenersQuestion>(),
     row::<crate::review::census::ServedFor>(),
+    row::<crate::secrets::administration::KeyIds>(),
     row::<crate::rollouts::status::ProgressQuestion>(),
     row::<crate::rollouts::survey::PublishersHere>(),
     row::<crate::rollouts::traces::TracesHere>(),

@@ -34,6 +34,13 @@ pub fn all(application: &Application) -> BTreeMap<String, u64> {
         }
         digests.insert(format!("the configurations of namespace {namespace}"), sum);
     }
+    digests.extend(
+        application
+            .configurations()
+            .vault()
+            .digest()
+            .map(|digest| ("the secrets".to_owned(), digest)),
+    );
     // Each change raises the version. A digest of the rows would be a digest of secrets.
     let version = directory::version(&application.users().directory().rows);
     digests.extend((version > 0).then(|| ("users and their rights".to_owned(), version)));

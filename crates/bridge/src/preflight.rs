@@ -6,6 +6,7 @@ use std::fmt::Display;
 use rollcall_api_types::bridge::NewBridge;
 use rollcall_api_types::{ApiError, DEFAULT_NAMESPACE, ErrorCode};
 use rollcall_app::application::Application;
+use rollcall_app::secrets::administration::check_none_exist;
 use rollcall_consensus::parts::bridge::{Bridge, Source};
 use rollcall_consensus::parts::users::Secret;
 use rollcall_core::limits;
@@ -37,6 +38,7 @@ pub(crate) async fn check(
     let allows_open_access = new.allow_open_access;
     let mut source = read(new)?;
     app.store().catch_up().await.map_err(ApiError::unavailable)?;
+    check_none_exist(app).map_err(ApiError::conflict)?;
     let older = mirror::older_members(app);
     if !older.is_empty() {
         return Err(ApiError::conflict(format_args!(

@@ -28,7 +28,7 @@ AI registry             mcp, agents
 What has happened       why, events, watch, webhooks, dismiss
 Steer traffic           disable, enable, quarantine, weight
 Register a program      register, deregister
-Configurations          config, namespaces
+Configurations          config, secrets, namespaces
 The cluster             members, health, drain, switches, store, verify, backup, restore, settings
 Users                   users, groups, roles, rights, tokens, who-can, audit
 Move from Nacos         migrate, bridge
@@ -79,6 +79,8 @@ pub(crate) enum Action {
     Register(register::Register),
     #[command(subcommand)]
     Config(config::arguments::ConfigAction),
+    #[command(subcommand)]
+    Secrets(config::secrets::SecretAction),
     #[command(subcommand)]
     Migrate(migrate::Migrate),
     Status(status::Status),

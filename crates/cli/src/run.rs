@@ -166,6 +166,7 @@ async fn execute(action: Action, mut flags: GlobalFlags) -> Result<Outcome, Comm
         Action::Register(it) => register::run(&call()?, &it).await,
         Action::Config(ConfigAction::Apply(it)) if it.check => config::apply::check(&it),
         Action::Config(it) => config::run(&call()?, it).await,
+        Action::Secrets(it) => config::secrets::run(&call()?, it).await,
         Action::Migrate(it) => migrate::run(&call()?, it).await,
         Action::Dismiss(it) => status::dismiss(&call()?, it).await,
         Action::Status(it) => status::run(&call()?, it).await,

@@ -56,6 +56,14 @@ pub enum StoreError {
     /// The command changes a configuration, and a bridge has started before it was applied. Nothing is written.
     #[error("a bridge to Nacos has just started; try again")]
     Bridged,
+    /// The content in the command names a version of a secret that the configuration lacks. Nothing is written.
+    #[error(
+        "the content has a reference to a secret that is missing or destroyed; see `rollcall secrets list`"
+    )]
+    BrokenReference,
+    /// The command would put secrets beside a bridge. Nothing is written.
+    #[error("secrets and a bridge exclude each other")]
+    SecretsBesideBridge,
     /// The command is new, and the members with these addresses have not said that they can apply it. Nothing is written.
     #[error(
         "every member must know this kind of write, and {} runs an older version of Rollcall or has never been reached; \

@@ -20,7 +20,7 @@ use crate::error::{Failure, ReadError, StoreError};
 use crate::group::{Group, Listed, raft_config};
 use crate::membership::MembershipError;
 use crate::messages::{Answer, Question, decode, encode};
-use crate::parts::{Command, Outcome, PartCommand, bridge, users};
+use crate::parts::{Command, Outcome, PartCommand, bridge, secrets, users};
 use crate::peers::{Peers, Transport};
 use crate::progress::Progress;
 use crate::raft_types::{NodeId, Raft};
@@ -253,6 +253,8 @@ impl Store {
             match timeout(OPENING, self.0.running.wait()).await {
                 Ok(Some(running)) => match running.writes.write(command).await? {
                     Outcome::Bridge(bridge::Outcome::Running) => Err(StoreError::Bridged),
+                    Outcome::Secrets(secrets::Outcome::BrokenReference) => Err(StoreError::BrokenReference),
+                    Outcome::Secrets(secrets::Outcome::BesideBridge) => Err(StoreError::SecretsBesideBridge),
                     outcome => Ok(outcome),
                 },
                 Ok(None) => Err(StoreError::Off),

@@ -70,6 +70,15 @@ pub enum Subject<'a> {
         /// Data id.
         data_id: &'a str,
     },
+    /// The secrets of one configuration. To read is to get their values.
+    Secrets {
+        /// Namespace id; blank for the default one.
+        namespace: &'a str,
+        /// Group.
+        group: &'a str,
+        /// Data id.
+        data_id: &'a str,
+    },
     /// Services of a namespace, or of all. The handler leaves out those that the caller may not reach.
     Services(Option<&'a str>),
     /// The same for configurations.
@@ -99,7 +108,16 @@ pub enum Subject<'a> {
     Public,
 }
 
-impl Subject<'_> {
+impl<'a> Subject<'a> {
+    /// The secrets of a configuration.
+    pub fn secrets_of(key: &'a ConfigurationKey) -> Self {
+        Subject::Secrets {
+            namespace: key.namespace(),
+            group: key.group(),
+            data_id: key.data_id(),
+        }
+    }
+
     /// The key of a subject that is one service.
     pub fn service_key(&self) -> Option<ServiceKey> {
         let Subject::Service {
@@ -135,6 +153,11 @@ impl fmt::Display for Subject<'_> {
                 group,
                 data_id,
             } => write!(f, "{}:{group}:config/{data_id}", namespace_of(namespace)),
+            Subject::Secrets {
+                namespace,
+                group,
+                data_id,
+            } => write!(f, "{}:{group}:secret/{data_id}", namespace_of(namespace)),
             Subject::Services(namespace) => write!(f, "{}:*:naming/*", namespace.unwrap_or("*")),
             Subject::Configurations(namespace) => {
                 write!(f, "{}:*:config/*", namespace.map_or("*", namespace_of))

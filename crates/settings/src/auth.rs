@@ -239,7 +239,7 @@ fn oidc(draft: &Draft) -> Result<Option<OidcSettings>, ConfigError> {
 }
 
 /// The value of `key`, or the value in the file that `<key>_file` names.
-fn or_file<T: Clone>(
+pub(super) fn or_file<T: Clone>(
     draft: &Draft,
     key: &str,
     value: &Option<T>,

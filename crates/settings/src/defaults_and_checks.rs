@@ -26,7 +26,7 @@ use crate::setting::Setting;
 use crate::tls::{File, TlsSettings};
 use crate::values::duration;
 use crate::webhooks::WebhookSettings;
-use crate::{auth, cluster_secret, nacos};
+use crate::{auth, cluster_secret, encryption, nacos};
 
 /// Distance of the gRPC port from the main port. SDKs expect this distance.
 const GRPC_OFFSET: u16 = 1000;
@@ -116,7 +116,10 @@ pub fn config(draft: Draft) -> Result<Config, ConfigError> {
         given: draft.given.iter().map(Setting::without_secret).collect(),
         has_nacos_home: draft.has_nacos_home,
         notes: Vec::new(),
-        warnings: auth::lost_logins(&draft).into_iter().collect(),
+        warnings: auth::lost_logins(&draft)
+            .into_iter()
+            .chain(encryption::warning(&draft))
+            .collect(),
     })
 }
 
@@ -170,6 +173,7 @@ fn configurations(draft: &Draft) -> Result<Rules, ConfigError> {
         awaits_import: draft.awaits_import.unwrap_or(default.awaits_import),
         syntax: draft.configuration_syntax.clone().unwrap_or_default(),
         initial: draft.initial_configurations.as_ref().map(PathBuf::from),
+        encryption_keys: encryption::keys(draft, data_dir(draft).as_deref())?,
     })
 }
 

@@ -9,6 +9,7 @@ use rollcall_consensus::parts::users::Secret;
 use rollcall_core::member_ranking::Mapper;
 use rollcall_core::{Limit, Millis};
 use rollcall_domain::configs::syntax::Modes;
+use rollcall_domain::secrets::EncryptionKeys;
 use rollcall_domain::users::jwt::TokenKey;
 use rollcall_node::Login;
 use rollcall_os::memory_use::MemoryLimit;
@@ -130,6 +131,8 @@ draft! {
     oidc_timeout: Millis,
     token_keys: Vec<TokenKey>,
     token_keys_file: String,
+    encryption_keys: EncryptionKeys,
+    encryption_keys_file: String,
     token_life: Millis,
     audit_log: String,
     audit_size: usize,

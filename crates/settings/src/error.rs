@@ -3,6 +3,7 @@
 use std::fmt::Display;
 
 use rollcall_domain::configs::syntax::UnknownMode;
+use rollcall_domain::secrets::KeyError;
 use rollcall_domain::users::jwt::TokenKeyError;
 use rollcall_platform::ip_network::NetworkError;
 use rollcall_platform::log::timestamps::TimeZoneError;
@@ -102,6 +103,9 @@ pub enum ValueError {
     /// A key for tokens is refused.
     #[error(transparent)]
     TokenKey(#[from] TokenKeyError),
+    /// A key for secrets is refused.
+    #[error(transparent)]
+    EncryptionKey(#[from] KeyError),
     /// A network is refused.
     #[error(transparent)]
     Network(#[from] NetworkError),

@@ -7,6 +7,7 @@ use std::time::Duration;
 use rollcall_consensus::parts::users::Secret;
 use rollcall_core::Millis;
 use rollcall_domain::configs::syntax::Modes;
+use rollcall_domain::secrets::EncryptionKeys;
 use rollcall_domain::users::jwt::TokenKey;
 use smol_str::SmolStr;
 
@@ -60,6 +61,8 @@ pub struct Rules {
     pub syntax: Modes,
     /// The folder that fills a store that has never had a configuration.
     pub initial: Option<PathBuf>,
+    /// The keys for secrets.
+    pub encryption_keys: EncryptionKeys,
 }
 
 impl Default for Rules {
@@ -71,6 +74,7 @@ impl Default for Rules {
             awaits_import: false,
             syntax: Modes::default(),
             initial: None,
+            encryption_keys: EncryptionKeys::default(),
         }
     }
 }

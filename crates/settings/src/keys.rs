@@ -265,6 +265,12 @@ keys! {
     token_keys_file, "path", "none",
         "file with `token_keys`, one in each line",
         filled;
+    encryption_keys, "list of keys", "none",
+        "keys for secrets, each 32 bytes in Base64. The first one encrypts, and all decrypt",
+        crate::encryption::read;
+    encryption_keys_file, "path", "none",
+        "file with `encryption_keys`, one in each line, outside `data_dir`",
+        filled;
     token_life, "time", "5h",
         "time for which the token of a login is valid",
         auth::token_life;

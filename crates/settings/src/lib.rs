@@ -16,6 +16,7 @@ pub mod data_dir_names;
 pub mod defaults_and_checks;
 pub mod dns;
 pub mod draft;
+mod encryption;
 pub mod environment;
 mod error;
 pub mod features;

@@ -32,6 +32,7 @@ pub(super) const SECRETS: &[&str] = &[
     "oidc_device_client_secret",
     "oidc_proxy",
     "token_keys",
+    "encryption_keys",
     "webhook_proxy",
 ];
 

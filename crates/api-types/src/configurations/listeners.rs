@@ -31,6 +31,8 @@ pub enum ListenerState {
     Behind,
     /// It has the content of the gray release that is meant for it.
     Gray,
+    /// The content that is meant for it has references, and it is no machine token that receives their secrets.
+    SecretsDenied,
 }
 
 /// How a client listens.
@@ -65,7 +67,8 @@ pub struct ConfigurationListener {
     pub protocol: ListenerProtocol,
     /// Its state.
     pub state: ListenerState,
-    /// The MD5 of the content that it has; null if it has none.
+    /// The MD5 of the content that it has; null if it has none. A node with encryption keys or secrets shows zeros for any but
+    /// that of a present release.
     pub md5: Option<String>,
 }
 
@@ -82,6 +85,16 @@ pub struct ListenerCounts {
     pub behind: usize,
     /// Those that have their gray release.
     pub gray: usize,
+    /// Those that lack the permission for the secrets in their content.
+    #[serde(default)]
+    pub secrets_denied: usize,
+}
+
+impl ListenerCounts {
+    /// The number of all listeners.
+    pub fn total(&self) -> usize {
+        self.current + self.told + self.behind + self.gray + self.secrets_denied
+    }
 }
 
 /// A page of listeners, in the order of IP address and node.

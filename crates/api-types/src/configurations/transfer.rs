@@ -105,7 +105,7 @@ pub struct TransferredItem {
     pub name: String,
     /// What has become of it.
     pub outcome: TransferOutcome,
-    /// Why it is refused.
+    /// Why it is refused, or a warning.
     pub reason: Option<String>,
 }
 

@@ -132,10 +132,12 @@ pub struct CheckResult {
     pub kind: ConfigurationType,
     /// The first mistake; null if none was found.
     pub error: Option<SyntaxMistake>,
-    /// The first thing that is valid but hardly meant: a no-break or full-width space around a key or a value.
+    /// The first thing that is valid but hardly meant: a no-break or full-width space around a key or a value, or a
+    /// reference to an older version of a secret.
     #[serde(default)]
     pub warning: Option<SyntaxMistake>,
-    /// True when the namespace refuses contents with a mistake. Otherwise they can be published.
+    /// True when the namespace refuses contents with a mistake, or a reference to a secret is wrong. Otherwise they can be
+    /// published.
     pub refuses: bool,
 }
 

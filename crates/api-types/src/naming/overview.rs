@@ -63,7 +63,7 @@ pub struct OverviewCounts {
 pub struct Problem {
     /// What is wrong.
     pub kind: ProblemKind,
-    /// The service, or for `listenersBehind` and `rolloutPaused` the configuration.
+    /// The service, or for `listenersBehind`, `rolloutPaused` and `secretsDenied` the configuration.
     pub subject: Option<Name>,
     /// The member.
     pub node: Option<String>,
@@ -129,6 +129,10 @@ pub enum ProblemKind {
     ListenersBehind,
     /// The rollout of the configuration has paused by itself, and waits for a person.
     RolloutPaused,
+    /// Listeners lack the permission for the secrets in the configuration. They get no change, and fail at their next start.
+    SecretsDenied,
+    /// The member lacks the key of `count` versions of secrets, and refuses the contents that name them.
+    SecretsUndecryptable,
     /// A kind of a later version.
     #[serde(other)]
     #[cfg_attr(test, schemars(skip))]

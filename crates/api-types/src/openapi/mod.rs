@@ -8,13 +8,15 @@
 mod from_types;
 
 use crate::endpoint::Declaration;
-use crate::{administration, ai, bridge, configurations, events, naming, review, rollouts, webhooks};
+use crate::{
+    administration, ai, bridge, configurations, events, naming, review, rollouts, secrets, webhooks,
+};
 
 /// The document as JSON.
 pub static DOCUMENT: &str = include_str!("../../../../docs/openapi.json");
 
 /// The endpoints of each area, with its tag in the document.
-const AREAS: [(&str, &[Declaration]); 9] = [
+const AREAS: [(&str, &[Declaration]); 10] = [
     ("naming", naming::ENDPOINTS),
     ("ai", ai::ENDPOINTS),
     ("events", events::ENDPOINTS),
@@ -23,6 +25,7 @@ const AREAS: [(&str, &[Declaration]); 9] = [
     ("review", review::ENDPOINTS),
     ("bridge", bridge::ENDPOINTS),
     ("rollouts", rollouts::ENDPOINTS),
+    ("secrets", secrets::ENDPOINTS),
     ("webhooks", webhooks::ENDPOINTS),
 ];
 

@@ -63,7 +63,10 @@ impl Failure {
         let right = match subject {
             _ if subject.is_for_administrators() => "the role ROLE_ADMIN".to_owned(),
             _ if verb == Verb::Operate => format!("the role {role}"),
-            Subject::Service { .. } | Subject::Configuration { .. } | Subject::AiResource { .. } => {
+            Subject::Service { .. }
+            | Subject::Configuration { .. }
+            | Subject::Secrets { .. }
+            | Subject::AiResource { .. } => {
                 format!("the permission {action} on {subject}")
             }
             Subject::Services(_) | Subject::Configurations(_) => {

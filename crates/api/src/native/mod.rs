@@ -7,7 +7,7 @@
 //! | `request.rs`, `payload.rs` | what a handler gets; the bodies of requests and responses |
 //! | `failure.rs` | every error in the native form |
 //! | `identity.rs`, `cookie.rs` | who the caller is; the cookie of a session |
-//! | `naming/`, `events/`, `configurations/`, `administration/`, `bridge.rs`, `webhooks.rs` | the handlers |
+//! | `naming/`, `events/`, `configurations/`, `administration/`, `bridge.rs`, `secrets.rs`, `webhooks.rs` | the handlers |
 
 mod administration;
 mod ai;
@@ -23,6 +23,7 @@ pub mod request;
 mod review;
 mod rollouts;
 pub mod row;
+mod secrets;
 pub(crate) mod serve;
 pub(crate) mod table;
 mod webhooks;

@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use crate::native::row::Row;
-use crate::native::{administration, ai, bridge, configurations, events, naming, review, rollouts, webhooks};
+use crate::native::{
+    administration, ai, bridge, configurations, events, naming, review, rollouts, secrets, webhooks,
+};
 
 static TABLE: LazyLock<BTreeMap<&'static str, Vec<Row>>> = LazyLock::new(|| {
     let areas = [
@@ -16,6 +18,7 @@ static TABLE: LazyLock<BTreeMap<&'static str, Vec<Row>>> = LazyLock::new(|| {
         administration::rows(),
         bridge::rows(),
         rollouts::rows(),
+        secrets::rows(),
         webhooks::rows(),
     ];
     let mut table: BTreeMap<_, Vec<_>> = BTreeMap::new();

@@ -346,6 +346,15 @@ impl From<&Refusal> for HttpFailure {
             Refusal::Bridged(_) | Refusal::RollingOut | Refusal::WithdrawnRollout => {
                 Self::new(HttpForm::Caused, StatusCode::CONFLICT, text).with(Code::CONFLICT)
             }
+            Refusal::Secret(error) => {
+                let failure = Self::new(HttpForm::Caused, error.status(), text);
+                match error.status() {
+                    StatusCode::BAD_REQUEST => failure.with(Code::INVALID),
+                    StatusCode::FORBIDDEN => failure.with(Code::DENIED),
+                    StatusCode::CONFLICT => failure.with(Code::CONFLICT),
+                    _ => Self::text(error.status(), failure.text),
+                }
+            }
             // Never 404: clients would delete their copies.
             Refusal::NotImported | Refusal::Upstream(_) => Self::text(StatusCode::SERVICE_UNAVAILABLE, text),
             Refusal::Store(StoreError::TooLarge { .. }) => invalid(text),
@@ -379,6 +388,7 @@ impl From<Refusal> for GrpcFailure {
             Refusal::Bridged(_) | Refusal::RollingOut | Refusal::WithdrawnRollout => {
                 Self::error(500, 409, text).typed()
             }
+            Refusal::Secret(error) => Self::error(500, error.status().as_u16().into(), text).typed(),
             // Never 300: clients would delete their copies.
             Refusal::NotImported | Refusal::Upstream(_) | Refusal::Store(_) => {
                 Self::error(500, 503, text).typed()

@@ -8,6 +8,7 @@ use rollcall_api_types::administration::{
     Account, AccountKind, IdentityProvider, MachineToken, Permission, PermissionAction, Role,
 };
 use rollcall_consensus::parts::users::{Grant, GroupRole, Provider, User};
+use rollcall_core::ConfigurationKey;
 use rollcall_domain::users::rules::{self, RANKS};
 use rollcall_node::Subject;
 use rollcall_node::rights::{Access, Rank, subject_of};
@@ -165,8 +166,22 @@ impl Users {
             (AccountKind::User, &accounts.users),
             (AccountKind::Token, &accounts.machines),
         ] {
+            let may = |account: &rollcall_node::rights::Account, access| match (subject, access) {
+                (
+                    Subject::Secrets {
+                        namespace,
+                        group,
+                        data_id,
+                    },
+                    Access::Read,
+                ) => {
+                    kind == AccountKind::Token
+                        && account.receives_secrets(&ConfigurationKey::new(namespace, group, data_id))
+                }
+                _ => account.may(access, subject),
+            };
             let able = all.iter().filter(|(_, account)| {
-                account.lasts(now) && accesses.iter().all(|access| account.may(*access, subject))
+                account.lasts(now) && accesses.iter().all(|access| may(account, *access))
             });
             found.extend(able.map(|(name, _)| shown_account(&directory, kind, name)));
         }

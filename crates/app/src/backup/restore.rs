@@ -18,6 +18,7 @@ use crate::persistent_instances;
 use crate::review;
 use crate::review::backup::{restorable_proposal, restorable_rule, restore_proposal};
 use crate::rollouts::backup::{restorable_rollout, restore_rollout};
+use crate::secrets::backup::{restorable_secret, restore_secret};
 use crate::switches::{self, SwitchError};
 use crate::webhooks::administration;
 
@@ -98,6 +99,7 @@ impl Restore<'_> {
                 check_fingerprints(baseline)?;
             }
             Known::Rollout(item) => restorable_rollout(self.0, item).map(drop)?,
+            Known::Secret(item) => restorable_secret(self.0, item).map(drop)?,
             Known::Rule(item) => restorable_rule(item).map(drop)?,
             Known::Proposal(item) => restorable_proposal(self.0, item).map(drop)?,
             Known::Override(service, row, value) => node.records.check_override(service, row, value)?,
@@ -115,13 +117,15 @@ impl Restore<'_> {
     /// The first write that fails. Then some items may be written, and the same ones may come again.
     pub async fn write_all(&self, items: Vec<Known>) -> Result<(), RestoreError> {
         // The only administrator of a new cluster may be none in the backup. The store takes that only when there is another.
-        let (administrators, rest): (Vec<_>, Vec<_>) =
-            items.into_iter().partition(|item| self.is_administrator(item));
+        // And no content must be served without its secrets.
+        let (first, rest): (Vec<_>, Vec<_>) = items
+            .into_iter()
+            .partition(|item| self.is_administrator(item) || matches!(item, Known::Secret(_)));
         // These refer to the versions that their configurations get.
         let (last, rest) = rest
             .into_iter()
             .partition(|item| matches!(item, Known::Proposal(_) | Known::Rollout(_)));
-        for items in [administrators, rest, last] {
+        for items in [first, rest, last] {
             stream::iter(items.into_iter().map(Ok))
                 .try_for_each_concurrent(WRITES, |item| self.write(item))
                 .await?;
@@ -160,6 +164,7 @@ impl Restore<'_> {
                     .await?
             }
             Known::Rollout(item) => restore_rollout(self.0, &item).await?,
+            Known::Secret(item) => restore_secret(self.0, &item).await?,
             Known::Rule(item) => review::rules::put(self.0, restorable_rule(&item)?).await?,
             Known::Proposal(item) => restore_proposal(self.0, *item).await?,
             Known::Override(service, row, value) => {

@@ -7,6 +7,7 @@ use rollcall_consensus::parts::baselines;
 use rollcall_consensus::parts::configurations;
 use rollcall_consensus::parts::proposals;
 use rollcall_consensus::parts::rollouts;
+use rollcall_consensus::parts::secrets::{self, VersionId};
 use rollcall_consensus::parts::users::Row;
 use rollcall_consensus::parts::webhooks;
 use rollcall_consensus::{Change, Contents, Role};
@@ -15,6 +16,7 @@ use rollcall_core::{Instance, ServiceKey};
 use rollcall_domain::backup::baseline_item::BaselineItem;
 use rollcall_domain::backup::configuration_item::ConfigurationItem;
 use rollcall_domain::backup::item::Item;
+use rollcall_domain::backup::secret_item::SecretItem;
 use rollcall_domain::backup::whole_file::Writer;
 use rollcall_domain::users::item::UserItem;
 use rollcall_node::{Node, NodeError};
@@ -31,6 +33,8 @@ use crate::webhooks::administration;
 
 /// Number of baselines that are read at a time.
 const BASELINES_PER_PART: usize = 500;
+/// The same for versions of secrets.
+const SECRETS_PER_PART: usize = 100;
 
 /// Why a backup does not begin, or breaks off.
 #[derive(Debug, thiserror::Error)]
@@ -98,6 +102,8 @@ enum Step {
     Head,
     /// Operator data from this bucket on.
     OperatorData(usize),
+    /// Secrets below this version. No restored content must be served without them.
+    Secrets(Option<VersionId>),
     Store,
     /// Baselines below this key.
     Baselines(Option<configurations::Key>),
@@ -183,7 +189,11 @@ impl Backup {
                     }
                     self.step = Step::OperatorData(0);
                 }
-                Step::OperatorData(N_BUCKETS) => self.step = Step::Store,
+                Step::OperatorData(N_BUCKETS) => self.step = Step::Secrets(None),
+                Step::Secrets(ref below) => {
+                    let below = below.clone();
+                    self.step = self.secrets(below, &mut out).await?;
+                }
                 Step::OperatorData(bucket) => {
                     let found = self
                         .app
@@ -239,6 +249,25 @@ impl Backup {
         Ok(Some(out))
     }
 
+    /// Adds the next versions of secrets. Returns what follows them.
+    async fn secrets(&mut self, below: Option<VersionId>, out: &mut Vec<u8>) -> Result<Step, BackupError> {
+        let found = self
+            .contents
+            .read(move |rows| secrets::page(rows, below.as_ref(), SECRETS_PER_PART))
+            .await
+            .map_err(BackupError::Store)?;
+        let next = found
+            .last()
+            .map_or(Step::Store, |(id, _)| Step::Secrets(Some(id.clone())));
+        for item in found
+            .into_iter()
+            .filter_map(|(id, version)| SecretItem::new(id, version))
+        {
+            self.writer.item(out, &Item::Secret(Box::new(item)));
+        }
+        Ok(next)
+    }
+
     /// Adds the next baselines. Returns what follows them.
     async fn baselines(
         &mut self,
@@ -268,7 +297,9 @@ impl Backup {
             Change::Bridge(_) => return Ok(None),
             Change::Configuration(_) | Change::Proposal(_) if !self.has_configurations => return Ok(None),
             Change::Configuration(change) => return self.configuration(change).await,
-            Change::Rollout(_) | Change::Notice(..) | Change::ClosedProposal(_) => return Ok(None),
+            Change::Rollout(_) | Change::Notice(..) | Change::ClosedProposal(_) | Change::Secret(_) => {
+                return Ok(None);
+            }
             Change::Proposal(change) => return self.proposal(change).await,
             Change::Users(change) => {
                 return Ok(change

@@ -12,6 +12,7 @@ use rollcall_domain::configs::refusal::Refusal;
 use rollcall_domain::configs::syntax::{Mode, SyntaxError, odd_space};
 use rollcall_domain::configs::table::Releases;
 use rollcall_domain::configs::writer::Writer;
+use rollcall_domain::secrets::SecretError;
 use rollcall_runtime::executor::Executor;
 use smol_str::SmolStr;
 
@@ -94,8 +95,12 @@ impl Editor<'_> {
         draft.attributes.kind.get_or_insert(kind);
         let origin = self.configurations.origin(&draft.author, self.exec);
         let publication = draft.check(&self.configurations.table, self.exec.node().limits())?;
+        let action = Action::Publish(Box::new(publication));
+        self.configurations
+            .check_secrets(&action, &author_of(self.sender), self.exec)
+            .await?;
         Ok(Edit {
-            action: Action::Publish(Box::new(publication)),
+            action,
             base: vec![(Which::Formal, body.base_version.0)],
             note,
             origin,
@@ -241,6 +246,18 @@ impl Editor<'_> {
             kind: body.kind.map(|kind| kind_of(kind).into()),
             ..Attributes::default()
         };
+        let wrong_reference = match configurations
+            .checked_references(&key, body.content.as_bytes())
+            .await
+        {
+            Err(Refusal::Secret(SecretError::Reference { line, column, fault })) => Some(SyntaxMistake {
+                line,
+                column,
+                message: fault.to_string(),
+            }),
+            checked => checked.map(|_| None)?,
+        };
+        let older_reference = configurations.older_reference(&key, body.content.as_bytes());
         let draft = self.draft(&key, body.content, attributes);
         let kind = draft.syntax(&configurations.table).unwrap_or(draft::TEXT);
         let (checked, draft) = configurations.syntax_of(kind, draft).await;
@@ -256,9 +273,10 @@ impl Editor<'_> {
         };
         Ok(CheckResult {
             kind: body.kind.unwrap_or_else(|| type_of(kind)),
-            error: checked.err().map(mistake),
-            warning: warning.await.map(mistake),
-            refuses: configurations.rules.syntax.of(key.namespace()) == Mode::Refuse,
+            refuses: wrong_reference.is_some()
+                || configurations.rules.syntax.of(key.namespace()) == Mode::Refuse,
+            error: wrong_reference.or(checked.err().map(mistake)),
+            warning: older_reference.or(warning.await.map(mistake)),
         })
     }
 

@@ -24,6 +24,7 @@ use super::api_values::{key_of, name_of};
 use super::request_error::RequestError;
 use crate::application::Application;
 use crate::member_questions::{Question, ask_all};
+use crate::secrets::vault::Vault;
 use crate::sender::Sender;
 
 /// Time in which a client fetches a change, in milliseconds. Afterwards it is behind.
@@ -54,6 +55,9 @@ pub struct Listening {
     pub(crate) remote: Option<SmolStr>,
     #[serde(default)]
     pub(crate) keys: u64,
+    /// True when it may get the secrets of the configuration.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) receives_secrets: bool,
 }
 
 /// See [`rollcall_node::configurations::PollAges`].
@@ -84,15 +88,21 @@ impl Question for ListenersQuestion {
                 .collect();
             let answered = listeners.progress_of_answered(&key, now).into_iter();
             found.extend(answered.filter(|one| !polls.contains(&one.number)));
-            found.into_iter().map(Listening::from).collect()
+            found
+                .into_iter()
+                .map(|one| Listening::new(one, &key, node, now))
+                .collect()
         };
         app.scans().page(scan).await
     }
 }
 
-impl From<ListenerProgress> for Listening {
-    fn from(progress: ListenerProgress) -> Self {
+impl Listening {
+    fn new(progress: ListenerProgress, key: &ConfigurationKey, node: &Node, now: Now) -> Self {
         Listening {
+            receives_secrets: node
+                .rights()
+                .receives_secrets(&progress.client.identity, key, now),
             number: progress.number,
             ip: progress.client.ip,
             tag: progress.client.tag,
@@ -110,20 +120,21 @@ impl From<ListenerProgress> for Listening {
             }),
         }
     }
-}
 
-impl Listening {
     pub(crate) fn channel(&self) -> Channel {
         self.connection.map_or(Channel::Http, Channel::Connection)
     }
 
-    fn state(&self, releases: &Releases, now: Now) -> ListenerState {
+    fn state(&self, vault: &Vault, key: &ConfigurationKey, releases: &Releases, now: Now) -> ListenerState {
         let reader = Reader {
             ip: self.ip.clone(),
             tag: self.tag.clone().map_or(Tag::None, Tag::Own),
             channel: Some(self.channel()),
         };
         let meant = releases.for_reader(&reader);
+        if !self.receives_secrets && meant.is_some_and(|meant| vault.has_references(key, meant.version)) {
+            return ListenerState::SecretsDenied;
+        }
         // The listener's member may not have applied the change yet.
         let is_new = meant.is_some_and(|meant| now.wall.0.abs_diff(meant.modified) < FETCH_TIME);
         match meant.map(|meant| meant.md5_text()) == self.md5 {
@@ -166,18 +177,22 @@ pub async fn page(
     query.paging.after::<(String, String, String)>()?;
     let asked = ask_all(app, sender, ListenersQuestion(query.name.clone())).await;
     let (releases, now) = (app.configurations().table.releases(&key), app.executor().now());
-    let query = query.clone();
+    let (app_of_scan, query) = (app.clone(), query.clone());
     let merge = move |_: &Node, _| {
         let answers = asked.answers.into_iter();
         let all = answers.flat_map(|(node, found)| found.into_iter().map(move |one| (node.clone(), one)));
         let (mut counts, mut items) = (ListenerCounts::default(), Vec::new());
-        for (node, listening) in without_former_polls(all.collect()) {
-            let state = listening.state(&releases, now);
+        let configurations = app_of_scan.configurations();
+        for (node, mut listening) in without_former_polls(all.collect()) {
+            let state = listening.state(configurations.vault(), &key, &releases, now);
+            let md5 = listening.md5.and_then(|md5| u128::from_str_radix(&md5, 16).ok());
+            listening.md5 = md5.map(|md5| hex(&configurations.shown_md5(&key, md5.to_be_bytes())));
             *match state {
                 ListenerState::Current => &mut counts.current,
                 ListenerState::Told => &mut counts.told,
                 ListenerState::Behind => &mut counts.behind,
                 ListenerState::Gray => &mut counts.gray,
+                ListenerState::SecretsDenied => &mut counts.secrets_denied,
             } += 1;
             if query.state.is_none_or(|wanted| wanted == state) {
                 items.push(listening.shown(&node, state));
@@ -245,22 +260,32 @@ fn without_former_polls<N>(mut all: Vec<(N, Listening)>) -> Vec<(N, Listening)> 
 }
 
 impl Configurations {
-    /// The configurations that `scope` shows and that listeners at this member should have fetched by now, each with the
-    /// number of these listeners. Reads all listeners, so call it in a scan.
-    pub fn listeners_behind(&self, node: &Node, scope: &Scope, now: Now) -> Vec<(ConfigurationKey, usize)> {
-        let shown = node
+    /// The configurations that `scope` shows, each with the number of listeners at this member that are behind, and again with the
+    /// number of those that lack the permission for its secrets. Reads all listeners, so call it in a scan.
+    pub fn listeners_in_trouble(
+        &self,
+        node: &Node,
+        scope: &Scope,
+        now: Now,
+    ) -> Vec<(ConfigurationKey, ListenerState, usize)> {
+        let mut found = Vec::new();
+        for key in node
             .configurations
             .listened()
             .into_iter()
-            .filter(|key| scope.shows(key));
-        let counted = shown.map(|key| {
+            .filter(|key| scope.shows(key))
+        {
             let releases = self.table.releases(&key);
-            let states = node.configurations.progress(&key, now).into_iter();
-            let states = states.map(|progress| Listening::from(progress).state(&releases, now));
-            let n_behind = states.filter(|state| *state == ListenerState::Behind).count();
-            (key, n_behind)
-        });
-        counted.filter(|(_, n_behind)| *n_behind > 0).collect()
+            let state = |progress| {
+                Listening::new(progress, &key, node, now).state(self.vault(), &key, &releases, now)
+            };
+            let states = Vec::from_iter(node.configurations.progress(&key, now).into_iter().map(state));
+            for trouble in [ListenerState::Behind, ListenerState::SecretsDenied] {
+                let count = states.iter().filter(|state| **state == trouble).count();
+                found.extend((count > 0).then(|| (key.clone(), trouble, count)));
+            }
+        }
+        found
     }
 }
 

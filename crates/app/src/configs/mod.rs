@@ -82,6 +82,7 @@ use self::listener_census::ListenerCensus;
 use self::rollout_releases::RolloutReleases;
 use self::texts::Texts;
 use self::upstream::Upstream;
+use crate::secrets::vault::Vault;
 
 pub use rollcall_domain::configs::refusal::Refusal;
 
@@ -105,16 +106,6 @@ pub struct ReleaseContent {
     pub kind: SmolStr,
 }
 
-impl ReleaseContent {
-    /// Notes that a client gets this. A rollout must also know of a process that fails before it listens.
-    pub fn trace(&self, key: &ConfigurationKey, reader: &Reader, exec: &Executor) {
-        if let Some(channel) = reader.channel.filter(|_| self.release.audience.is_some()) {
-            let listeners = &exec.node().configurations;
-            listeners.gray_served(key, self.release.md5, (&reader.ip, channel), exec.now());
-        }
-    }
-}
-
 /// All configurations, as clients and operators use them.
 #[derive(Debug)]
 pub struct Configurations {
@@ -122,6 +113,7 @@ pub struct Configurations {
     rules: Rules,
     table: Arc<Table>,
     texts: Texts,
+    vault: Vault,
     history: DiskReads,
     checks: WorkLimit,
     transfer: WorkLimit,
@@ -153,11 +145,12 @@ counters! {
 }
 
 impl Configurations {
-    /// The configurations in `store`.
-    pub(crate) fn new(store: Store, rules: Rules, rollouts: Arc<dyn RolloutReleases>) -> Self {
+    /// The configurations in `store`, at the member with this address.
+    pub(crate) fn new(store: Store, rules: Rules, rollouts: Arc<dyn RolloutReleases>, member: &str) -> Self {
         Configurations {
             table: Arc::default(),
             texts: Texts::new(&store, rules.cache_bytes),
+            vault: Vault::new(rules.encryption_keys.clone(), member),
             history: DiskReads::new(&store),
             store,
             checks: WorkLimit::new(CHECKS),
@@ -179,6 +172,17 @@ impl Configurations {
     /// All configurations of this member's copy of the store, without their texts.
     pub fn table(&self) -> &Arc<Table> {
         &self.table
+    }
+
+    /// The secrets.
+    #[inline]
+    pub(crate) fn vault(&self) -> &Vault {
+        &self.vault
+    }
+
+    /// As [`Configurations::catch_up`], also while an import is awaited.
+    pub(crate) async fn catch_up_with_store(&self) -> Result<(), StoreError> {
+        self.store.catch_up().await
     }
 
     /// The cache of texts.
@@ -283,6 +287,7 @@ impl Configurations {
         self.counts.metrics(out);
         self.changes.metrics(out);
         self.fetches.metrics(out);
+        self.vault.metrics(out);
     }
 
     /// Counts a request with which an administrator overrides the rules.

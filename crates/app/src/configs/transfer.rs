@@ -154,15 +154,23 @@ impl<'a> Transfer<'a> {
     }
 
     async fn write(&self, items: Vec<Item>) -> Result<TransferReport, RequestError> {
+        let warning = |item: &Item| {
+            let key = draft::key(&item.namespace, &item.group, &item.data_id).ok()?;
+            let older = self
+                .import
+                .configurations
+                .older_reference(&key, item.content.as_bytes())?;
+            Some(format!("line {}: {}", older.line, older.message))
+        };
         let names: Vec<_> = items
             .iter()
-            .map(|item| (item.group.clone(), item.data_id.clone()))
+            .map(|item| (item.group.clone(), item.data_id.clone(), warning(item)))
             .collect();
         let outcomes = names.into_iter().zip(self.import.run(items).await?);
-        let items = outcomes.map(|((group, name), outcome)| {
+        let items = outcomes.map(|((group, name, warning), outcome)| {
             let (outcome, reason) = match outcome {
-                Outcome::Created => (TransferOutcome::Created, None),
-                Outcome::Replaced => (TransferOutcome::Overwritten, None),
+                Outcome::Created => (TransferOutcome::Created, warning),
+                Outcome::Replaced => (TransferOutcome::Overwritten, warning),
                 Outcome::Equal | Outcome::ImportedBefore => (TransferOutcome::Unchanged, None),
                 Outcome::Exists | Outcome::ChangedHere | Outcome::NotTried => {
                     (TransferOutcome::Skipped, None)

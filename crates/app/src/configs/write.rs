@@ -72,6 +72,9 @@ impl Configurations {
         writer: &Writer,
         exec: &Executor,
     ) -> Result<Outcome, Refusal> {
+        for edit in &edits {
+            self.check_secrets(&edit.action, writer, exec).await?;
+        }
         if let Some(version) = self.repeated_beside_rollout(&edits, writer, exec).await? {
             return Ok(Outcome::Published { version });
         }
@@ -124,6 +127,7 @@ impl Configurations {
         writer: &Writer,
         exec: &Executor,
     ) -> Result<(), Refusal> {
+        self.check_secrets(&action, writer, exec).await?;
         let edit = Edit::plain(action, self.origin(writer, exec));
         self.check_rules(edit, exemption(writer, exec)).await.map(drop)
     }

@@ -6,6 +6,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures_util::future::join;
+use rollcall_api_types::configurations::ListenerState;
 use rollcall_api_types::naming::{
     Overview, OverviewCounts, OverviewQuery, Problem, ProblemDetail, ProblemKind,
 };
@@ -148,7 +149,7 @@ fn shows(scope: &Scope, problem: &Problem) -> bool {
                 group,
                 name,
             }),
-            ProblemKind::ListenersBehind,
+            ProblemKind::ListenersBehind | ProblemKind::SecretsDenied,
         ) => scope.shows(&ConfigurationKey::new(namespace, group, name)),
         (Some(service), _) => scope.shows(&names::known_key(service)),
     }
@@ -334,6 +335,12 @@ impl Question for OverviewHere {
             node: Some(node.address().to_owned()),
             ..problem(kind)
         }));
+        let n_undecryptable = app.configurations().vault().n_undecryptable();
+        clients.problems.extend((n_undecryptable > 0).then(|| Problem {
+            node: Some(node.address().to_owned()),
+            count: Some(n_undecryptable),
+            ..problem(ProblemKind::SecretsUndecryptable)
+        }));
         let unconfirmed_since = nodes::unconfirmed(app).map(|state| state.since);
         OverviewPart {
             clients,
@@ -376,16 +383,16 @@ fn of_clients(app: &Application, scope: &Scope, within: &ServiceFilter) -> Local
     });
     let behind = app
         .configurations()
-        .listeners_behind(node, scope, app.executor().now())
+        .listeners_in_trouble(node, scope, app.executor().now())
         .into_iter();
     let behind = behind
-        .filter(|(key, _)| within.has_namespace(key.namespace()))
-        .map(|(key, count)| {
-            counted(
-                ProblemKind::ListenersBehind,
-                names::configuration_name(&key),
-                count,
-            )
+        .filter(|(key, ..)| within.has_namespace(key.namespace()))
+        .map(|(key, state, count)| {
+            let kind = match state {
+                ListenerState::SecretsDenied => ProblemKind::SecretsDenied,
+                _ => ProblemKind::ListenersBehind,
+            };
+            counted(kind, names::configuration_name(&key), count)
         });
     // Each member reports these, because one that was down at the time lacks the loss in its journal.
     let lost = app.lost_services().into_iter();

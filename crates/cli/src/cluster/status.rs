@@ -156,6 +156,19 @@ fn sentence(problem: &Problem) -> String {
             format!("the rollout of {name} waits for a person"),
             format!("config rollout status {subject}"),
         ),
+        ProblemKind::SecretsDenied => (
+            format!(
+                "listeners lack the permission for the secrets in {name}, so they get no change and cannot start again"
+            ),
+            format!("config listeners {subject}"),
+        ),
+        ProblemKind::SecretsUndecryptable => (
+            format!(
+                "{node} lacks the encryption key for {} of secrets",
+                counted(problem.count.unwrap_or_default(), "version")
+            ),
+            format!("secrets list --node {node}"),
+        ),
         ProblemKind::Other => ("one that only a newer release knows".into(), "--version".into()),
     };
     let since = problem.since.map(|since| format!(", for {}", age(since)));

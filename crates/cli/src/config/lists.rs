@@ -221,7 +221,7 @@ fn listener_row(listener: &ConfigurationListener) -> Vec<Cell> {
     let tone = match listener.state {
         ListenerState::Current | ListenerState::Gray => Tone::Good,
         ListenerState::Told => Tone::Warning,
-        ListenerState::Behind => Tone::Bad,
+        ListenerState::Behind | ListenerState::SecretsDenied => Tone::Bad,
     };
     vec![
         cell(&listener.ip),

@@ -8,6 +8,7 @@
 //! | `lists.rs`, `versions.rs`, `compare.rs`, `watch.rs` | the subcommands that read |
 //! | `publish.rs`, `gray.rs`, `rollout.rs`, `clone.rs`, `take_keys.rs` | the subcommands that write |
 //! | `rules.rs`, `proposals.rs`, `proposal_report.rs` | rules that ask for a review or a rollout; the review |
+//! | `secrets.rs`, `reference_check.rs` | `rollcall secrets`; checks the references in a content |
 //! | `apply/`, `export_folder.rs` | publishes a folder; writes one |
 //! | `import/` | the way of all imports into the cluster, and imports of files |
 //! | `take_over/` | the import from a running Nacos server |
@@ -27,9 +28,11 @@ mod proposal_arguments;
 mod proposal_report;
 mod proposals;
 mod publish;
+mod reference_check;
 mod rollout;
 mod rollout_wording;
 mod rules;
+pub(crate) mod secrets;
 pub(crate) mod server;
 mod shared_arguments;
 mod take_keys;

@@ -18,6 +18,7 @@ use rollcall_platform::printable::Printable;
 
 use super::arguments::{Attributes, Publishing, Put};
 use super::lookup;
+use super::reference_check::wrong_reference;
 use super::server::{Configuration, Server};
 use crate::error::CommandError;
 use crate::invocation::{Invocation, Outcome};
@@ -100,6 +101,9 @@ async fn publish(
     let content = new.content.as_deref().filter(|_| refuse_encrypted(&new).is_ok());
     let warning = content.map(|content| check_syntax(name, &kind, content, how.check || is_dry_run));
     let warning = warning.transpose()?.unwrap_or_default();
+    if let Some(wrong) = wrong_reference(&call.connection, name, content.unwrap_or_default()).await? {
+        return Err(CommandError::Failed(wrong));
+    }
     match how.why.note {
         _ if is_dry_run => return Ok(warning + "found no mistake; nothing is published\n"),
         // Only the native API keeps a note. It needs a base version, and all members of a release that has it.

@@ -2,11 +2,13 @@
 
 mod source;
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use clap::{Args, ValueHint};
 use reqwest::Method;
 use reqwest::header::CONTENT_TYPE;
+use rollcall_api_types::secrets::{ListSecrets, SecretState, SecretsQuery};
 use rollcall_domain::backup::whole_file::is_end;
 use rollcall_domain::backup::{LINES, PATH};
 use rollcall_platform::printable::Printable;
@@ -79,9 +81,29 @@ pub(crate) async fn run(
         left_out.history(),
         secrets.unwrap_or_default(),
     );
+    let keys = missing_keys(client).await.unwrap_or_default();
     Ok(format!(
-        "restored {n_items} items from {name}\n{history}{secrets}"
+        "restored {n_items} items from {name}\n{history}{secrets}{keys}"
     ))
+}
+
+/// Names the encryption keys that the node lacks. An older release has no secrets, and `rollcall status` says the same.
+async fn missing_keys(client: &Connection) -> Option<String> {
+    let all = client
+        .list::<ListSecrets, _>(&SecretsQuery::default(), usize::MAX)
+        .await
+        .ok()?
+        .items;
+    let unusable = all
+        .into_iter()
+        .filter(|version| version.state == SecretState::Undecryptable);
+    let ids = Vec::from_iter(BTreeSet::from_iter(unusable.filter_map(|version| version.key_id)));
+    (!ids.is_empty()).then(|| {
+        format!(
+            "warning: contents with secrets are refused until encryption_keys_file has the keys with these ids: {}\n",
+            Printable(ids.join(", "))
+        )
+    })
 }
 
 /// Lets the node check all items, and then write them.

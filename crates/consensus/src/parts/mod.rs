@@ -12,6 +12,7 @@ pub mod instances;
 pub mod notices;
 pub mod proposals;
 pub mod rollouts;
+pub mod secrets;
 pub(crate) mod table_numbers;
 pub mod users;
 pub mod webhooks;
@@ -20,7 +21,7 @@ use serde::{Deserialize, Serialize};
 
 use self::table_numbers::{
     BRIDGE, CLOSED_PROPOSALS, CONFIGURATION_HISTORY, CONFIGURATION_STATE, CONFIGURATIONS, INSTANCES, NOTICES,
-    PROPOSALS, ROLLOUTS, USERS,
+    PROPOSALS, ROLLOUTS, SECRETS, USERS,
 };
 use crate::tables::{RowChange, Tables};
 
@@ -45,6 +46,8 @@ pub enum Command {
     ClosedProposals(proposals::ClosedCommand),
     /// Changes what `config apply` remembers.
     Baselines(baselines::Command),
+    /// Changes a secret.
+    Secrets(secrets::Command),
 }
 
 /// What a command has done. Conditions that do not hold are outcomes, too.
@@ -66,6 +69,8 @@ pub enum Outcome {
     Bridge(bridge::Outcome),
     /// Of baselines.
     Baselines(baselines::Outcome),
+    /// Of a secret.
+    Secrets(secrets::Outcome),
 }
 
 /// A row that has changed, for readers of the store.
@@ -87,6 +92,8 @@ pub enum Change {
     Bridge(Box<bridge::State>),
     /// A closed proposal.
     ClosedProposal(proposals::ClosedChange),
+    /// A version of a secret.
+    Secret(Box<secrets::Change>),
 }
 
 /// The command of one part, for [`Store::execute`](crate::Store::execute).
@@ -128,6 +135,7 @@ part_commands! {
     proposals => Proposals,
     bridge => Bridge,
     baselines => Baselines,
+    secrets => Secrets,
 }
 
 impl From<proposals::ClosedCommand> for Command {
@@ -174,6 +182,7 @@ impl Command {
                 | users::Command::FirstAdministrator(_)
                 | users::Command::RotateKey(_)
                 | users::Command::Restore(_) => match command.is_about_providers() {
+                    _ if command.grants_secrets() => 6,
                     true => 5,
                     false => 1,
                 },
@@ -213,6 +222,12 @@ impl Command {
                 proposals::ClosedCommand::Keep(..) | proposals::ClosedCommand::Forget(_),
             ) => 6,
             Command::Baselines(baselines::Command::Set { .. }) => 6,
+            Command::Secrets(command) => match command {
+                secrets::Command::Add(..)
+                | secrets::Command::Destroy(_)
+                | secrets::Command::Reencrypt(_)
+                | secrets::Command::Restore(..) => 6,
+            },
         }
     }
 
@@ -248,7 +263,7 @@ impl Command {
                 proposals::Command::Approve(..) => true,
                 proposals::Command::Open { .. } | proposals::Command::Dismiss(..) => false,
             },
-            Command::Baselines(_) => false,
+            Command::Baselines(_) | Command::Secrets(_) => false,
             Command::Instances(_) | Command::Users(_) | Command::Webhooks(_) | Command::Bridge(_) => false,
         }
     }
@@ -259,6 +274,9 @@ impl Command {
         if self.changes_configurations() && bridge::is_running(tables) {
             return Outcome::Bridge(bridge::Outcome::Running);
         }
+        if let Some(refusal) = secrets::refusal(&self, tables) {
+            return Outcome::Secrets(refusal);
+        }
         match self {
             Command::Instances(command) => Outcome::Instances(command.apply(tables)),
             Command::Configurations(command) => Outcome::Configurations(command.apply(tables)),
@@ -266,6 +284,7 @@ impl Command {
             Command::ClosedProposals(command) => Outcome::Proposals(command.apply(tables)),
             Command::Bridge(command) => Outcome::Bridge(command.apply(tables)),
             Command::Baselines(command) => Outcome::Baselines(command.apply(tables)),
+            Command::Secrets(command) => Outcome::Secrets(command.apply(tables)),
             Command::Users(command) => Outcome::Users(command.apply(tables)),
             Command::Webhooks(command) => Outcome::Webhooks(command.apply(tables)),
             Command::Rollouts(command) => Outcome::Rollouts(command.apply(tables)),
@@ -288,6 +307,7 @@ impl Change {
             CLOSED_PROPOSALS => proposals::ClosedChange::read(row).map(Change::ClosedProposal),
             USERS => users::Change::read(row).map(Box::new).map(Change::Users),
             ROLLOUTS => rollouts::Change::read(row).map(Change::Rollout),
+            SECRETS => secrets::Change::read(row).map(Box::new).map(Change::Secret),
             NOTICES => notices::read(row).map(|(number, notice)| Change::Notice(number, notice)),
             _ => None,
         }

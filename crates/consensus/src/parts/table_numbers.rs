@@ -18,9 +18,10 @@ pub(crate) const NOTICES: Table = Table(14);
 pub(crate) const CLOSED_PROPOSALS: Table = Table(15);
 pub(crate) const BRIDGE_MARKS: Table = Table(18);
 pub(crate) const BASELINES: Table = Table(20);
+pub(crate) const SECRETS: Table = Table(21);
 
 /// The tables whose rows readers learn when they begin, in order. The others are read only when somebody asks for a row.
-pub(crate) const TOLD: [Table; 8] = [
+pub(crate) const TOLD: [Table; 9] = [
     INSTANCES,
     CONFIGURATIONS,
     CONFIGURATION_STATE,
@@ -29,4 +30,5 @@ pub(crate) const TOLD: [Table; 8] = [
     PROPOSALS,
     ROLLOUTS,
     CLOSED_PROPOSALS,
+    SECRETS,
 ];

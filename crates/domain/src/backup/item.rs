@@ -14,6 +14,7 @@ use smol_str::SmolStr;
 use crate::backup::baseline_item::BaselineItem;
 use crate::backup::configuration_item::{ConfigurationItem, RolloutItem};
 use crate::backup::review_items::{ProposalItem, RuleItem};
+use crate::backup::secret_item::SecretItem;
 use crate::backup::webhook_item::WebhookItem;
 use crate::configs::draft::Draft;
 use crate::import::namespaces;
@@ -55,6 +56,8 @@ pub enum Item {
     Rollout(Box<RolloutItem>),
     /// What `config apply` remembers of a configuration.
     Baseline(BaselineItem),
+    /// A version of a secret, encrypted. It comes before the contents that name it.
+    Secret(Box<SecretItem>),
 }
 
 /// An item in the form of the registry.
@@ -80,6 +83,8 @@ pub enum Known {
     Rollout(Box<RolloutItem>),
     /// What `config apply` remembers of a configuration.
     Baseline(Key, Baseline),
+    /// A version of a secret.
+    Secret(Box<SecretItem>),
 }
 
 impl Item {
@@ -192,6 +197,7 @@ impl Item {
             Item::Access(item) => return Ok(Known::Access(item)),
             Item::Webhook(item) => return Ok(Known::Webhook(item)),
             Item::Rollout(item) => return Ok(Known::Rollout(item)),
+            Item::Secret(item) => return Ok(Known::Secret(item)),
             Item::Rule(item) => return Ok(Known::Rule(item)),
             Item::Proposal(item) => return Ok(Known::Proposal(item)),
             Item::Baseline(item) => {

@@ -7,6 +7,7 @@ use smol_str::SmolStr;
 pub use super::rule_refusal::RULE_PREFIX;
 use super::rule_refusal::RuleRefusal;
 use super::syntax::SyntaxError;
+use crate::secrets::SecretError;
 
 /// A refused request.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -80,6 +81,9 @@ pub enum Refusal {
     /// An undo would bring back what a rollout has withdrawn, with nothing to watch it.
     #[error("nothing is undone: the last change was a rollout, which is taken back already")]
     WithdrawnRollout,
+    /// A rule of secrets is broken, or one cannot be inserted.
+    #[error("{0}")]
+    Secret(#[from] SecretError),
     /// The server that is the home of configurations does not answer, or does not take the change.
     #[error("{0}")]
     Upstream(String),

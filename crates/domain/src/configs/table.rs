@@ -86,12 +86,14 @@ impl Releases {
         self.get(&Which::Formal)
     }
 
+    /// All releases.
+    pub fn all(&self) -> impl Iterator<Item = &Arc<Release>> {
+        self.0.iter().map(|(_, release)| release)
+    }
+
     /// All gray releases.
     pub fn gray(&self) -> impl Iterator<Item = &Arc<Release>> {
-        self.0
-            .iter()
-            .map(|(_, release)| release)
-            .filter(|release| release.audience.is_some())
+        self.all().filter(|release| release.audience.is_some())
     }
 
     /// True when the gray release by addresses has this one.
@@ -212,6 +214,13 @@ impl Table {
     /// All releases of a configuration; none if there is no such configuration.
     pub fn releases(&self, key: &ConfigurationKey) -> Releases {
         self.state.read().all.get(key).cloned().unwrap_or_default()
+    }
+
+    /// The releases that a configuration will have after [`Table::complete`].
+    pub fn coming_releases(&self, key: &ConfigurationKey) -> Releases {
+        let state = self.state.read();
+        let all = state.anew.as_ref().unwrap_or(&state.all);
+        all.get(key).cloned().unwrap_or_default()
     }
 
     /// All rules, in the order of their patterns.

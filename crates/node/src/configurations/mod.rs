@@ -233,6 +233,19 @@ impl Configurations {
         });
     }
 
+    /// Notes that a listening client has not been told of a change, because its query would be refused. It is told after the
+    /// next change of rights.
+    pub fn withhold(&self, id: ConnectionId, key: &ConfigurationKey) {
+        let mut state = self.state.lock();
+        if state
+            .connections
+            .get(&id)
+            .is_some_and(|listener| listener.heard.contains_key(key))
+        {
+            state.withheld.entry(id).or_default().insert(key.clone());
+        }
+    }
+
     /// Tells the withheld changes to the clients that have got the right meanwhile.
     fn follow_rights(&self, state: &mut State, turn: &mut Turn<'_>) {
         let version = self.base.rights.version();

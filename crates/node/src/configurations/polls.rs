@@ -7,6 +7,7 @@ use smol_str::SmolStr;
 
 use crate::action::Ticket;
 use crate::configurations::listener::Heard;
+use crate::rights::Identity;
 
 /// Time for which an answered poll is kept.
 const KEPT: Millis = Millis(60_000);
@@ -30,6 +31,8 @@ pub struct ListeningClient {
     pub app: Option<SmolStr>,
     /// Name and version of the library.
     pub sdk: Option<SmolStr>,
+    /// Who it has proven to be.
+    pub identity: Identity,
 }
 
 /// A request that waits for a change, or has waited.

@@ -59,6 +59,7 @@ impl ListenerProgress {
                 tag: info.tag.clone(),
                 app: said(&info.app),
                 sdk: said(&info.client_version),
+                identity: connection.identity(),
             },
             channel: connection.channel(),
             remote_ip: (info.remote_ip != info.client_ip).then(|| info.remote_ip.clone()),

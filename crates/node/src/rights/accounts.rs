@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use rollcall_core::Millis;
+use rollcall_core::{ConfigurationKey, Millis};
 use smol_str::SmolStr;
 
 use crate::call::Subject;
@@ -49,13 +49,21 @@ impl Account {
     /// True when rank or permissions cover the subject.
     pub fn may(&self, access: Access, subject: Subject<'_>) -> bool {
         let needed = match (subject, access) {
-            (Subject::Public | Subject::Namespaces, _) => Rank::Client,
-            (subject, _) if subject.is_for_administrators() => Rank::Administrator,
-            (_, Access::Read) => Rank::Viewer,
-            (_, Access::Write) => Rank::Operator,
+            (Subject::Public | Subject::Namespaces, _) => Some(Rank::Client),
+            (subject, _) if subject.is_for_administrators() => Some(Rank::Administrator),
+            (Subject::Secrets { .. }, Access::Read) => None,
+            (Subject::Secrets { .. }, Access::Write) => Some(Rank::Administrator),
+            (_, Access::Read) => Some(Rank::Viewer),
+            (_, Access::Write) => Some(Rank::Operator),
         };
         let mut permissions = self.permissions.iter().flat_map(|of_role| of_role.iter());
-        self.rank >= needed || permissions.any(|permission| permission.covers(access, subject))
+        needed.is_some_and(|needed| self.rank >= needed)
+            || permissions.any(|permission| permission.covers(access, subject))
+    }
+
+    /// True when it has the permissions with which a machine token gets the secrets of a configuration.
+    pub fn receives_secrets(&self, key: &ConfigurationKey) -> bool {
+        self.may(Access::Read, Subject::secrets_of(key)) && self.may(Access::Read, key.into())
     }
 
     /// True when the account has not ended at the wall time `now`.

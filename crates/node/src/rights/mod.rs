@@ -11,7 +11,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use arc_swap::ArcSwapOption;
-use rollcall_core::{Count, Metrics, Now};
+use rollcall_core::{ConfigurationKey, Count, Metrics, Now};
 
 use crate::call::{Call, Subject, Verb};
 use crate::config::{Login, NodeConfig};
@@ -109,6 +109,12 @@ impl Rights {
             (_, Some(accounts)) => accounts.of(identity, now.earliest()).map(Scope::Of),
             (_, None) => Err(Denial::NoUser),
         }
+    }
+
+    /// True for a machine token that may read both a configuration and its secrets. Nobody else ever gets their values.
+    pub fn receives_secrets(&self, identity: &Identity, key: &ConfigurationKey, now: Now) -> bool {
+        matches!(identity, Identity::Machine(..))
+            && matches!(self.scope(identity, now), Scope::Of(account) if account.receives_secrets(key))
     }
 
     /// Lets a call pass, or refuses its caller.

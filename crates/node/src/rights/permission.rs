@@ -29,7 +29,8 @@ pub enum PermissionError {
     /// The resource is wrong.
     #[error(
         "Param 'resource' is illegal, it must be namespace:group:naming/service, namespace:group:config/dataId, \
-         namespace:*:ai/name or namespace:group:*, with * for any characters, without blanks, in at most {LONGEST} bytes."
+         namespace:group:secret/dataId, namespace:*:ai/name or namespace:group:*, with * for any characters, \
+         without blanks, in at most {LONGEST} bytes."
     )]
     Resource,
     /// The action is wrong.
@@ -46,6 +47,7 @@ pub struct Permission {
     has_services: bool,
     has_configurations: bool,
     has_ai: bool,
+    has_secrets: bool,
     accesses: &'static [Access],
 }
 
@@ -63,6 +65,8 @@ impl Permission {
             has_services: matches!(kind, "naming" | "*"),
             has_configurations: matches!(kind, "config" | "*"),
             has_ai: matches!(kind, "ai" | "*") && glob::matches(group, DEFAULT_GROUP),
+            // No pattern stands for this kind.
+            has_secrets: kind == "secret",
             accesses: match action {
                 "r" => &[Access::Read],
                 "w" => &[Access::Write],
@@ -99,6 +103,11 @@ impl Permission {
                 group,
                 data_id,
             } => self.has_configurations && is_in(namespace_of(namespace)) && is_named(group, data_id),
+            Subject::Secrets {
+                namespace,
+                group,
+                data_id,
+            } => self.has_secrets && is_in(namespace_of(namespace)) && is_named(group, data_id),
             Subject::Services(namespace) => self.has_services && namespace.is_none_or(is_in),
             Subject::Configurations(namespace) => {
                 self.has_configurations && namespace.map(namespace_of).is_none_or(is_in)
@@ -115,7 +124,7 @@ impl Permission {
     }
 }
 
-/// The service, configuration, MCP server or agent that a resource names.
+/// The service, configuration, secrets, MCP server or agent that a resource names.
 pub fn subject_of(resource: &str) -> Option<Subject<'_>> {
     match split(resource)? {
         [namespace, group, "naming", name] => Some(Subject::Service {
@@ -124,6 +133,11 @@ pub fn subject_of(resource: &str) -> Option<Subject<'_>> {
             name,
         }),
         [namespace, group, "config", data_id] => Some(Subject::Configuration {
+            namespace,
+            group,
+            data_id,
+        }),
+        [namespace, group, "secret", data_id] => Some(Subject::Secrets {
             namespace,
             group,
             data_id,
@@ -149,7 +163,8 @@ fn split(resource: &str) -> Option<[&str; 4]> {
         "*" => ("*", "*"),
         rest => rest.rsplit_once(':')?,
     };
-    let is_whole = ["naming", "config", "ai", "*"].contains(&kind) && !group.is_empty() && !name.is_empty();
+    let is_whole =
+        ["naming", "config", "secret", "ai", "*"].contains(&kind) && !group.is_empty() && !name.is_empty();
     is_whole.then_some([namespace, group, kind, name])
 }
 
@@ -175,6 +190,10 @@ mod tests {
             ("dev:*:config/*", "dev:G:naming/a", false),
             ("dev:G:*/a", "dev:G:config/a", true),
             ("dev:G:naming/providers:*", "dev:G:naming/providers:a.B::", true),
+            ("dev:*:secret/*", "dev:G:secret/a", true),
+            ("dev:*:secret/*", "dev:G:config/a", false),
+            ("*", "dev:G:secret/a", false),
+            ("dev:G:*/a", "dev:G:secret/a", false),
             // A dot is a dot, and no name passes for another group or namespace.
             ("dev:G:config/a.yaml", "dev:G:config/a-yaml", false),
             ("*:G:naming/*", "dev:H:naming/x:G:naming/a", false),

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use rollcall_app::secrets::serving::check_may_ask_clients;
 use rollcall_runtime::outgoing::Outgoing;
 use serde_json::Map;
 use tokio::time::Instant;
@@ -27,8 +28,9 @@ const CLIENTS: usize = 100;
 /// node, and leaves out those that do not answer.
 ///
 /// # Errors
-/// 400 for a wrong parameter.
+/// 400 for a wrong parameter; 403 where clients may hold secrets.
 async fn at_address(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+    check_may_ask_clients(app.application())?;
     let (exec, ip, key) = (app.exec(), required(params, "ip")?, key(params)?);
     let clients = exec.node().configurations.clients_at(ip, &key, CLIENTS);
     let mut questions = Vec::with_capacity(clients.len());

@@ -1,11 +1,14 @@
 //! Requests that wait for a change of configurations, as 1.x and Node clients send them, and who listens.
 
+use std::borrow::Cow;
 use std::time::Duration;
 
 use axum::body::Body;
 use http::{HeaderName, HeaderValue, Response, StatusCode};
 use percent_encoding::percent_decode_str;
 use rollcall_app::cluster::requests::ask_others;
+use rollcall_app::secrets::listening::Listener;
+use rollcall_consensus::parts::configurations::hex;
 use rollcall_core::ConfigurationKey;
 use rollcall_core::limits::clipped;
 use rollcall_domain::configs::draft;
@@ -56,7 +59,7 @@ struct Known<'a> {
     data_id: &'a str,
     group: &'a str,
     namespace: Option<&'a str>,
-    md5: &'a str,
+    md5: Cow<'a, str>,
 }
 
 impl<'a> Known<'a> {
@@ -73,7 +76,7 @@ impl<'a> Known<'a> {
             data_id,
             group,
             namespace: namespace.filter(|namespace| !namespace.is_empty()),
-            md5,
+            md5: md5.into(),
         })
     }
 
@@ -110,23 +113,34 @@ async fn poll(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     params.sender().keep_allowed(&mut known, |known| &known.key)?;
     let configurations = app.configurations();
     configurations.check_imported()?;
+    let reader = reader(params)?;
+    let listener = Listener {
+        app: app.application(),
+        reader: &reader,
+        identity: &params.sender().identity,
+    };
+    for known in &mut known {
+        if let Some(stored) = listener.stored_md5(&known.key, read_md5(&known.md5)) {
+            known.md5 = hex(&stored).into();
+        }
+    }
 
     let (ticket, changed) = exec.poll();
     let waiting = Waiting { app, ticket };
     let heard = known.iter().map(|known| {
         let heard = Heard {
-            md5: read_md5(known.md5),
+            md5: read_md5(&known.md5),
             namespace: None,
         };
         (known.key.clone(), heard)
     });
-    let reader = reader(params)?;
     let client = listening_client(params, &reader);
     let listeners = &exec.node().configurations;
     listeners.poll(ticket, client, heard.collect(), exec.now());
     let has_changed = |known: &&Known<'_>| {
         let release = configurations.table().release(&known.key, &reader);
         release.map(|release| release.md5_text()).unwrap_or_default() != known.md5
+            && !listener.is_withheld(&known.key)
     };
     let now: Vec<&Known<'_>> = known.iter().filter(has_changed).collect();
     // The client fetches what the response names, perhaps at another node.
@@ -160,7 +174,7 @@ async fn poll(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let changed = changed
         .ok()
         .and_then(Result::ok)
-        .filter(|key| scope.shows(key))
+        .filter(|key| scope.shows(key) && !listener.is_withheld(key))
         .inspect(note_fetch);
     let changed = known.iter().filter(|known| Some(&known.key) == changed.as_ref());
     Ok(in_body(&changed.collect::<Vec<_>>()))
@@ -177,6 +191,7 @@ fn listening_client(params: &Params, reader: &Reader) -> ListeningClient {
         },
         app: said("Client-AppName"),
         sdk: said("Client-Version").or_else(|| said("User-Agent")),
+        identity: params.sender().identity.clone(),
     }
 }
 
@@ -246,11 +261,11 @@ struct Answer {
     md5: String,
 }
 
-impl From<ListenerStatus> for Answer {
-    fn from(status: ListenerStatus) -> Self {
+impl Answer {
+    fn new(app: &HttpApp, status: ListenerStatus) -> Self {
         let md5 = status
             .md5
-            .map(|md5| rollcall_consensus::parts::configurations::hex(&md5));
+            .map(|md5| hex(&app.configurations().shown_md5(&status.key, md5)));
         Answer {
             ip: status.ip,
             namespace: status.key.namespace().into(),
@@ -329,7 +344,10 @@ fn here(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
         }
     };
     Ok(Reply::bare(
-        &found.into_iter().map(Answer::from).collect::<Vec<_>>(),
+        &found
+            .into_iter()
+            .map(|status| Answer::new(app, status))
+            .collect::<Vec<_>>(),
     ))
 }
 
@@ -339,7 +357,7 @@ async fn everywhere(
     here: Vec<ListenerStatus>,
     question: &[(&str, &str)],
 ) -> Result<Vec<Answer>, HttpFailure> {
-    let mut found: Vec<Answer> = here.into_iter().map(Answer::from).collect();
+    let mut found: Vec<Answer> = here.into_iter().map(|status| Answer::new(app, status)).collect();
     if params.choice("aggregation", true)? {
         let question = Question {
             method: http::Method::GET,
@@ -378,7 +396,7 @@ mod tests {
             ("d\u{2}g\u{2}m\u{2}public", "d%02g%02public%01"),
         ] {
             let known = Known::read(sent).unwrap();
-            assert_eq!((known.escaped().as_str(), known.md5), (answered, "m"));
+            assert_eq!((known.escaped().as_str(), &*known.md5), (answered, "m"));
             assert_eq!(known.key, ConfigurationKey::new("", "g", "d"));
         }
         for wrong in ["d", "d\u{2}g", "a\u{2}b\u{2}c\u{2}d\u{2}e", "a b\u{2}g\u{2}m"] {

@@ -4,7 +4,7 @@ use axum::body::Body;
 use http::header::{CACHE_CONTROL, CONTENT_TYPE, LAST_MODIFIED};
 use http::{HeaderName, HeaderValue, Response};
 use rollcall_app::audit::Target;
-use rollcall_app::configs::ReleaseContent;
+use rollcall_app::secrets::serving::{Query, ServedContent};
 use rollcall_consensus::parts::configurations::{Attributes, Audience, Condition};
 use rollcall_core::model::audience::Channel;
 use rollcall_domain::configs::draft::Draft;
@@ -95,6 +95,7 @@ async fn get_v1(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 /// As [`get_v1`].
 async fn get(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let found = find(app, &as_read(params), &reader(params)?).await?;
+    let md5 = found.md5_text();
     let (release, kind) = (found.release.clone(), found.kind);
     let (mut response, content_type) = match params.api() {
         Api::V1 => (Response::new(Body::from(found.text)), TEXT_PLAIN),
@@ -114,7 +115,7 @@ async fn get(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
             headers.insert(name, value);
         }
     };
-    set(MD5, &release.md5_text());
+    set(MD5, &md5);
     let modified = std::time::UNIX_EPOCH + std::time::Duration::from_millis(release.modified);
     set(LAST_MODIFIED, &httpdate::fmt_http_date(modified));
     set(KIND, &kind);
@@ -129,14 +130,20 @@ async fn get(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     Ok(Reply::Whole(response))
 }
 
-async fn find(app: &HttpApp, params: &Params, reader: &Reader) -> Result<ReleaseContent, HttpFailure> {
+async fn find(app: &HttpApp, params: &Params, reader: &Reader) -> Result<ServedContent, HttpFailure> {
     let key = key(params)?;
     let found = match app.configurations().find_now(&key, reader) {
         None => app.configurations().find(&key, reader).await?,
         found => found,
     };
-    let found = found.inspect(|found| found.trace(&key, reader, app.exec()));
-    found.ok_or_else(|| missing(params.api()))
+    let sender = params.sender();
+    let query = Query {
+        key: &key,
+        reader,
+        identity: &sender.identity,
+        from: sender.from,
+    };
+    Ok(query.serve(app.application(), found.ok_or_else(|| missing(params.api()))?)?)
 }
 
 /// GET of v3 for clients: the text with what clients need to know.
@@ -158,6 +165,7 @@ async fn get_v3_client(app: &HttpApp, params: &Params) -> Result<Reply, HttpFail
         }
         found => found?,
     };
+    let md5 = found.md5_text();
     let release = found.release;
     Ok(Reply::data(Api::V3, |out| {
         out.extend_from_slice(
@@ -169,7 +177,7 @@ async fn get_v3_client(app: &HttpApp, params: &Params) -> Result<Reply, HttpFail
             &[
                 ("encryptedDataKey", encrypted_key(&release)),
                 ("contentType", Some(&found.kind)),
-                ("md5", Some(&release.md5_text())),
+                ("md5", Some(&md5)),
             ],
         );
         json::member(out, "lastModified");

@@ -11,6 +11,7 @@ use rollcall_domain::import::folder::{Cause, Fault, Faults, check_syntax};
 
 use super::decision::{Step, Wishes};
 use super::survey::{Target, Targets};
+use crate::config::reference_check::wrong_reference;
 use crate::connection::{CONCURRENT_REQUESTS, Refusal};
 use crate::error::CommandError;
 use crate::invocation::{Invocation, api_name};
@@ -52,6 +53,14 @@ pub(super) async fn items(
     let mut items: Vec<_> = targets.into_iter().map(item).collect();
     let changes = || items.iter().filter(|item| item.step == Step::Change);
     Faults::of(changes().filter_map(|item| check(item).err()).collect())?;
+    let mut faults = Vec::new();
+    for Item { name, target, .. } in changes() {
+        if let (Some(path), Some(content)) = (&target.path, &target.content) {
+            let wrong = wrong_reference(&call.connection, name, content).await?;
+            faults.extend(wrong.map(|rule| Fault::new(path, Cause::Rule(rule))));
+        }
+    }
+    Faults::of(faults)?;
     if let Some(largest) = changes().max_by_key(|item| item.target.content.as_ref().map(String::len)) {
         check_size(call, largest).await?;
     }

@@ -160,7 +160,7 @@ async fn add_preview(call: &Invocation, entry: &mut Entry<'_>, item: &Item) -> R
             ("published", published),
             (&label, target.content.as_deref().unwrap_or_default()),
         ),
-        listeners: counts.current + counts.told + counts.behind + counts.gray,
+        listeners: counts.total(),
         applications: found
             .page
             .items

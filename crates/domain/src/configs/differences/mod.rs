@@ -5,7 +5,9 @@
 //! | `tree.rs` | nested values, and the path of each |
 //! | `yaml.rs`, `toml.rs`, `properties.rs` | the values in a text. JSON is read as YAML, which keeps numbers as they are written |
 //! | `outline.rs`, `take_over.rs` | where each key stands; brings chosen keys from one text into another |
+//! | `locate.rs` | where one value stands |
 
+mod locate;
 mod outline;
 mod properties;
 mod take_over;
@@ -17,6 +19,7 @@ mod yaml;
 
 use std::time::Instant;
 
+pub use self::locate::{LocateError, locate};
 pub use self::take_over::take_over;
 use self::tree::Values;
 use super::line_diff::{DiffOp, DiffTag, align};

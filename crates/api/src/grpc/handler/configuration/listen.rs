@@ -1,6 +1,8 @@
 //! `ConfigBatchListenRequest`: begins or ends to listen to configurations, and returns those whose text is another one than
 //! the client has. The answer also has changes of other configurations that the client may have missed.
 
+use rollcall_app::secrets::listening::Listener;
+use rollcall_consensus::parts::configurations::hex;
 use rollcall_core::{ConfigurationKey, Limit};
 use rollcall_domain::configs::draft;
 use rollcall_node::{Heard, Md5, Subject, Verb};
@@ -69,19 +71,36 @@ impl<'a> Request<'a> for ConfigBatchListenRequest<'a> {
             return Ok(answer(std::iter::empty()));
         }
         context.sender.keep_allowed(&mut contexts, |(key, _)| key)?;
+        let configurations = context.app.configurations();
+        let (table, reader) = (configurations.table(), reader(context));
+        let listener = Listener {
+            app: context.app,
+            reader: &reader,
+            identity: &context.sender.identity,
+        };
+        let mut withheld = Vec::new();
+        for (key, context) in &mut contexts {
+            if let Some(stored) = listener.stored_md5(key, read_md5(context.md5.as_str())) {
+                context.md5 = Text(Some(hex(&stored).into()));
+            }
+            withheld.extend(listener.is_withheld(key).then(|| key.clone()));
+        }
         let heard = contexts
             .iter()
             .map(|(key, context)| (key.clone(), context.heard()));
         let others = node
             .configurations
             .listen(id, heard.collect(), context.exec.now())?;
-        let configurations = context.app.configurations();
-        let (table, reader) = (configurations.table(), reader(context));
+        withheld
+            .iter()
+            .for_each(|key| node.configurations.withhold(id, key));
         let changed = contexts.iter().filter(|(key, context)| {
             let now = table.release(key, &reader).map(|release| release.md5_text());
             // A text that is still on the former server has not changed.
             let is_known = now.is_some() || configurations.check_imported().is_ok();
-            is_known && sent(&context.md5) != Some(now.as_deref().unwrap_or_default())
+            is_known
+                && sent(&context.md5) != Some(now.as_deref().unwrap_or_default())
+                && !listener.is_withheld(key)
         });
         let changed: Vec<_> = changed.collect();
         let keys: Vec<_> = changed.iter().map(|(key, _)| key).collect();
@@ -93,7 +112,7 @@ impl<'a> Request<'a> for ConfigBatchListenRequest<'a> {
         });
         let others = others
             .iter()
-            .filter(|(key, _)| context.sender.scope.shows(key))
+            .filter(|(key, _)| context.sender.scope.shows(key) && !listener.is_withheld(key))
             .filter(|(key, heard)| table.release(key, &reader).map(|release| release.md5) != heard.md5);
         let others = others.map(|(key, heard)| Changed {
             data_id: key.data_id(),

@@ -1,6 +1,7 @@
 //! `ConfigQueryRequest`: returns a configuration.
 
-use rollcall_app::configs::ReleaseContent;
+use rollcall_app::secrets::listening::Listener;
+use rollcall_app::secrets::serving::{Query, ServedContent};
 use rollcall_consensus::parts::configurations::Audience;
 use rollcall_domain::configs::draft;
 use rollcall_domain::configs::table::Tag;
@@ -55,21 +56,47 @@ impl<'a> Request<'a> for ConfigQueryRequest<'a> {
             Some(release.md5)
         };
         let listeners = &context.exec.node().configurations;
-        listeners.read(context.connection.id, &key, md5);
-        if let Some(found) = app.configurations().find_now(&key, &reader) {
-            found.trace(&key, &reader, context.exec);
-            return Ok(answer(found).into());
+        let (identity, from) = (&context.sender.identity, context.sender.from);
+        // A refused query is no fetch, so a rollout waits for this client.
+        if !(Listener {
+            app: &app,
+            reader: &reader,
+            identity,
+        })
+        .is_withheld(&key)
+        {
+            listeners.read(context.connection.id, &key, md5);
         }
+        if let Some(found) = app.configurations().find_now(&key, &reader) {
+            let query = Query {
+                key: &key,
+                reader: &reader,
+                identity,
+                from,
+            };
+            return Ok(answer(query.serve(&app, found)?).into());
+        }
+        let identity = identity.clone();
         Ok(Reply::Later(Box::pin(async move {
             let found = app.configurations().find(&key, &reader).await?;
-            let found = found.inspect(|found| found.trace(&key, &reader, app.executor()));
-            found.map(answer).ok_or_else(GrpcFailure::no_configuration)
+            let query = Query {
+                key: &key,
+                reader: &reader,
+                identity: &identity,
+                from,
+            };
+            Ok(answer(
+                query.serve(&app, found.ok_or_else(GrpcFailure::no_configuration)?)?,
+            ))
         })))
     }
 }
 
-fn answer(found: ReleaseContent) -> Document {
-    let ReleaseContent { release, text, kind } = found;
+fn answer(found: ServedContent) -> Document {
+    let md5 = found.md5_text();
+    let ServedContent {
+        release, text, kind, ..
+    } = found;
     let mut out = Document::default();
     out.reserve(256 + text.len().min(64 << 10));
     out.extend_from_slice(OK_HEAD);
@@ -82,7 +109,7 @@ fn answer(found: ReleaseContent) -> Document {
     json::member(&mut out, "contentType");
     json::string(&mut out, &kind);
     json::member(&mut out, "md5");
-    json::string(&mut out, &release.md5_text());
+    json::string(&mut out, &md5);
     json::member(&mut out, "lastModified");
     json::unsigned(&mut out, release.modified);
     if let Some(Audience::Tag(tag)) = &release.audience {

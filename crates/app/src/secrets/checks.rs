@@ -1,0 +1,107 @@
+//! Checks a content before it is published or proposed. Only the stored content is looked at: a check of the expanded one would
+//! answer guesses at a value.
+
+use std::ops::Range;
+
+use rollcall_ai::layout::is_own_group;
+use rollcall_api_types::configurations::SyntaxMistake;
+use rollcall_consensus::parts::configurations::{Action, Attributes};
+use rollcall_consensus::parts::secrets::VersionName;
+use rollcall_core::ConfigurationKey;
+use rollcall_domain::configs::draft::{is_encrypted, table_key};
+use rollcall_domain::configs::writer::Writer;
+use rollcall_domain::secrets::{Expansion, SecretError, position, references};
+use rollcall_runtime::executor::Executor;
+
+use super::vault::Secrets;
+use crate::configs::{Configurations, Refusal};
+
+/// Refuses a configuration that cannot have secrets.
+pub(super) fn check_fit(key: &ConfigurationKey, attributes: &Attributes) -> Result<(), SecretError> {
+    match is_encrypted(key.data_id(), attributes) || is_own_group(key.group()) {
+        true => Err(SecretError::Unfit),
+        false => Ok(()),
+    }
+}
+
+impl Configurations {
+    /// Refuses a publication with a wrong reference, and one by a recipient, who would store the values that it has read.
+    pub(crate) async fn check_secrets(
+        &self,
+        action: &Action,
+        writer: &Writer,
+        exec: &Executor,
+    ) -> Result<(), Refusal> {
+        let Action::Publish(publication) = action else {
+            return Ok(());
+        };
+        if !self.vault().is_in_use() || writer.standing.is_copy {
+            return Ok(());
+        }
+        let key = table_key(&publication.key);
+        let has_secrets = || self.vault().of(&key, |_| ()).is_some();
+        if exec
+            .node()
+            .rights()
+            .receives_secrets(&writer.standing.identity, &key, exec.now())
+        {
+            // It may have read at a member that is ahead of this one.
+            Box::pin(self.catch_up_with_store()).await?;
+            if has_secrets() {
+                return Err(SecretError::RecipientWrites(key.data_id().into()).into());
+            }
+        }
+        if !Box::pin(self.checked_references(&key, &publication.text))
+            .await?
+            .is_empty()
+        {
+            check_fit(&key, &publication.attributes)?;
+        }
+        Ok(())
+    }
+
+    /// The references of a content. A node without keys finds none in a configuration without secrets.
+    pub(crate) async fn checked_references(
+        &self,
+        key: &ConfigurationKey,
+        content: &[u8],
+    ) -> Result<Vec<(Range<usize>, VersionName)>, Refusal> {
+        if !self.vault().is_in_use() || !references::has_any(content) {
+            return Ok(Vec::new());
+        }
+        // A version may just have been set at another member.
+        self.catch_up_with_store().await?;
+        let check = |secrets: &Secrets| Expansion::references(content, |name| secrets.check(key, name));
+        Ok(match self.vault().of(key, check) {
+            Some(checked) => checked?,
+            None if self.vault().keys.is_empty() => Vec::new(),
+            None => check(&Secrets::default())?,
+        })
+    }
+
+    /// Warns of the first reference to a version that is not the newest, as in a content that is copied from elsewhere.
+    pub(crate) fn older_reference(&self, key: &ConfigurationKey, content: &[u8]) -> Option<SyntaxMistake> {
+        let find = |secrets: &Secrets| {
+            references::find(content).find_map(|reference| {
+                let name = reference.version?;
+                let newest = VersionName {
+                    number: secrets.highest(&name.secret),
+                    secret: name.secret.clone(),
+                };
+                (name < newest && secrets.check(key, &newest).is_ok()).then_some((
+                    reference.bytes.start,
+                    name,
+                    newest,
+                ))
+            })
+        };
+        let (offset, name, newest) = self.vault().of(key, find)??;
+        let (line, column) = position(content, offset);
+        let message = format!("{name} is not the newest version of that secret, which is {newest}");
+        Some(SyntaxMistake {
+            line,
+            column,
+            message,
+        })
+    }
+}

@@ -1,0 +1,16 @@
+//! Secrets: values that only permitted machine tokens get, in place of the references in a content.
+//!
+//! | file | job |
+//! | --- | --- |
+//! | `vault`, `follow` | this member's copy of all versions, and how each release is expanded; keeps that in step with the store |
+//! | [`serving`], [`listening`] | what a query gets; how the MD5 of a listener is compared and shown |
+//! | `checks` | what a publication must not do |
+//! | [`administration`], `backup` | sets, lists, destroys and re-encrypts; restores |
+
+pub mod administration;
+pub(crate) mod backup;
+mod checks;
+pub(crate) mod follow;
+pub mod listening;
+pub mod serving;
+pub(crate) mod vault;

@@ -1,0 +1,100 @@
+//! Finds the bytes of one value, so that a reference to a secret can take their place.
+
+use std::ops::Range;
+
+use super::{Typed, outline, values};
+use crate::configs::properties::split;
+use crate::configs::syntax::properties::BLANKS;
+
+/// Why a value cannot be replaced.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum LocateError {
+    /// The text has no keys that can be found.
+    #[error("the content is no valid YAML, JSON or properties")]
+    Unreadable,
+    /// The path is not in the text.
+    #[error("the content has no such key; write it as in spring.datasource.password or users[0].token")]
+    NoKey,
+    /// The value has another form.
+    #[error("its value is no text of one line, or has an anchor or a tag")]
+    NoPlainValue,
+}
+
+/// The bytes of the value at a key path, inside its quotes. Of two equal keys, the last one counts.
+///
+/// # Errors
+/// [`LocateError`].
+pub fn locate(Typed { kind, text }: Typed<'_>, path: &str) -> Result<Range<usize>, LocateError> {
+    let plain = text.trim_start_matches('\u{feff}');
+    let whole = (kind != "toml" && values(kind, plain).is_some()).then(|| outline::of(kind, plain));
+    let whole = whole.flatten().ok_or(LocateError::Unreadable)?;
+    let entry = whole
+        .all()
+        .into_iter()
+        .rfind(|entry| entry.path == path)
+        .ok_or(LocateError::NoKey)?;
+    let written = plain
+        .get(entry.value..entry.end)
+        .unwrap_or_default()
+        .trim_end_matches(['\r', '\n']);
+    let end = text.len() - plain.len() + entry.value + written.len();
+    let (value, n_quotes) = match kind {
+        "properties" => (split(written.trim_start(), |c| BLANKS.contains(&c)).1, 0),
+        _ => {
+            let value = written.trim_start();
+            let value = value
+                .strip_prefix(':')
+                .filter(|_| !entry.is_item)
+                .unwrap_or(value)
+                .trim_start();
+            if value.starts_with(['&', '*', '!', '|', '>', '#', '{', '[']) {
+                return Err(LocateError::NoPlainValue);
+            }
+            (value, usize::from(value.starts_with(['"', '\''])))
+        }
+    };
+    let bytes = end - value.len() + n_quotes..end - n_quotes;
+    match entry.entries.is_empty() && !bytes.is_empty() && !written.contains(['\r', '\n']) {
+        true => Ok(bytes),
+        false => Err(LocateError::NoPlainValue),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_value_is_found_as_it_is_written() {
+        use LocateError::{NoKey, NoPlainValue, Unreadable};
+        for (kind, text, path, found) in [
+            ("yaml", "a:\n  b: it # c\n", "a.b", Ok("it")),
+            (
+                "yaml",
+                "\u{feff}é: 1\r\nb:   'it''s'\r\nc: 2\r\n",
+                "b",
+                Ok("it''s"),
+            ),
+            ("yaml", "a:\n- x\n- \"i\\\"t\"\n", "a[1]", Ok("i\\\"t")),
+            ("yaml", "a: 1\n---\na: it", "#2.a", Ok("it")),
+            ("json", "{\"a\": {\"b\":\"it\", \"c\": 1}}", "a.b", Ok("it")),
+            ("properties", "a=old\r\n  a : i t\r\nb=2", "a", Ok("i t")),
+            ("properties", "a=i\\\n  t\n", "a", Err(NoPlainValue)),
+            ("yaml", "a: |\n  it\n", "a", Err(NoPlainValue)),
+            ("yaml", "a: &x it\nb: *x\n", "a", Err(NoPlainValue)),
+            ("yaml", "a: &x it\nb: *x\n", "b", Err(NoPlainValue)),
+            ("yaml", "a:\n  b: it\n", "a", Err(NoPlainValue)),
+            ("yaml", "a: ''\nb:\n", "a", Err(NoPlainValue)),
+            ("yaml", "a: ''\nb:\n", "b", Err(NoPlainValue)),
+            ("yaml", "a: it\n", "b", Err(NoKey)),
+            ("yaml", "a: [\n", "a", Err(Unreadable)),
+            ("xml", "<a>it</a>", "a", Err(Unreadable)),
+        ] {
+            assert_eq!(
+                locate(Typed { kind, text }, path).map(|bytes| &text[bytes]),
+                found,
+                "{text:?}"
+            );
+        }
+    }
+}

@@ -1,0 +1,19 @@
+//! The rules of secrets, their encryption, and the contents that recipients get.
+//!
+//! | file | contents |
+//! |---|---|
+//! | `value.rs`, `keys.rs` | a value in clear text; its encryption |
+//! | `expansion.rs` | a content with values in place of its references |
+//! | `error.rs` | all refusals |
+
+mod error;
+mod expansion;
+mod keys;
+mod value;
+
+pub use rollcall_consensus::parts::secrets::references;
+
+pub use self::error::{ReferenceFault, SecretError};
+pub use self::expansion::{Expansion, position};
+pub use self::keys::{EncryptionKeys, KeyError, KeyId};
+pub use self::value::{MAX_VALUE_BYTES, SecretValue};

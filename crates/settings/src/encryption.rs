@@ -1,0 +1,53 @@
+//! The keys with which secrets are encrypted.
+
+use std::path::Path;
+
+use rollcall_domain::secrets::EncryptionKeys;
+use rollcall_node::Login;
+
+use crate::auth::or_file;
+use crate::draft::Draft;
+use crate::error::{ConfigError, ValueError};
+use crate::tls::Mode;
+
+const KEYS: &str = "encryption_keys";
+const KEYS_FILE: &str = "encryption_keys_file";
+
+/// Reads the value of `encryption_keys`.
+pub(super) fn read(text: &str) -> Result<EncryptionKeys, ValueError> {
+    Ok(EncryptionKeys::read(text)?)
+}
+
+/// The keys of the node; none unless they are given.
+pub(super) fn keys(draft: &Draft, data_dir: Option<&Path>) -> Result<EncryptionKeys, ConfigError> {
+    let Some(keys) = or_file(draft, KEYS, &draft.encryption_keys, read)? else {
+        return Ok(EncryptionKeys::default());
+    };
+    let file = draft
+        .encryption_keys_file
+        .as_deref()
+        .map(|file| Path::new(file.trim()));
+    if draft.auth != Some(Login::On) {
+        let rule = "needs auth = \"on\", because only machine tokens get secrets";
+        return Err(draft.error(file.map_or(KEYS, |_| KEYS_FILE), rule));
+    }
+    let resolved = |path: Option<&Path>| path?.canonicalize().ok();
+    if resolved(file)
+        .zip(resolved(data_dir))
+        .is_some_and(|(file, dir)| file.starts_with(dir))
+    {
+        let rule = "is inside data_dir, so each copy of the data would have its key; move the file elsewhere";
+        return Err(draft.error(KEYS_FILE, rule));
+    }
+    Ok(keys)
+}
+
+/// Warns when values may travel in clear text.
+pub(super) fn warning(draft: &Draft) -> Option<String> {
+    let has_keys = draft.encryption_keys.is_some() || draft.encryption_keys_file.is_some();
+    let allows_clear_text =
+        draft.tls != Some(Mode::Required) || draft.grpc_tls.is_some_and(|mode| mode != Mode::Required);
+    (has_keys && allows_clear_text).then(|| {
+        "secrets can reach applications in clear text. Set tls = \"required\", also for gRPC".to_owned()
+    })
+}
