@@ -5,6 +5,7 @@ test.each([
   ['name: want at most 128 characters', '名称：最多 128 个字符'],
   ["expected ',' or ']', found the end of the text", "应为 ',' 或 ']'，实际为 内容结尾"],
   ['there is no service name', '服务 name 不存在'],
+  ['line 4: orders.yaml has no secret db.3', '第 4 行：orders.yaml 没有机密 db.3'],
   ['something new', undefined],
 ])('%s', (message, chinese) => {
   expect([translated(message, 'zh'), translated(message, 'en')]).toEqual([chinese, message]);

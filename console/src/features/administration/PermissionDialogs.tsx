@@ -58,6 +58,7 @@ export function AddPermissionDialog(props: { role?: string; onClose: () => void 
         onChange={setNamespace}
       />
       <Segmented label={t.kind} choices={choicesOf(t.kinds)} value={kind} onChange={setKind} />
+      {kind === 'secret' && <p className="field-hint">{t.secretsHint}</p>}
       <div className="columns">
         <TextField label={common.group} mono value={group} onChange={setGroup} hint={t.patternHint} />
         <TextField

@@ -26,7 +26,7 @@ export function WhoCanTab() {
   const { mode } = useSession();
   const kind = keyIn(params.kind, t.subjects) ?? 'config';
   const action = keyIn(params.action, t.verbs) ?? 'w';
-  const isNamed = kind === 'config' || kind === 'naming' || kind === 'ai';
+  const isNamed = kind !== 'cluster' && kind !== 'users';
   const name = params.name?.trim();
   const resource = isNamed ? `${namespace}:${params.group?.trim() || 'DEFAULT_GROUP'}:${kind}/${name}` : kind;
   const enabled = !isNamed || Boolean(name);
@@ -62,7 +62,7 @@ export function WhoCanTab() {
           </>
         )}
       </div>
-      {mode !== 'on' && isNamed && <Banner tone="warning">{t.openCluster}</Banner>}
+      {mode !== 'on' && isNamed && kind !== 'secret' && <Banner tone="warning">{t.openCluster}</Banner>}
       {enabled ? (
         <ListTable
           label={t.tabs['who-can']}

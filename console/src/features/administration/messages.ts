@@ -83,7 +83,9 @@ export const messages = defineMessages({
     access: 'Access',
     actions: { r: 'Read', w: 'Write', rw: 'Read and write' },
     kind: 'Kind',
-    kinds: { '*': 'All', naming: 'Services', config: 'Configurations', ai: 'MCP and agents' },
+    kinds: { '*': 'All', naming: 'Services', config: 'Configurations', secret: 'Secrets', ai: 'MCP and agents' },
+    secretsHint:
+      'The name is that of the configuration. Read gives the values to machine tokens that may also read that configuration, never to users. Write sets and destroys them. The kind All does not include secrets.',
     allNamespaces: 'All namespaces',
     patternHint: '* stands for any characters.',
 
@@ -129,6 +131,7 @@ export const messages = defineMessages({
 
     subjects: {
       config: 'Configuration',
+      secret: 'Secrets',
       naming: 'Service',
       ai: 'MCP or agent',
       cluster: 'Cluster',
@@ -251,7 +254,9 @@ export const messages = defineMessages({
     access: '动作',
     actions: { r: '只读', w: '只写', rw: '读写' },
     kind: '类别',
-    kinds: { '*': '全部', naming: '服务', config: '配置', ai: 'MCP 和 Agent' },
+    kinds: { '*': '全部', naming: '服务', config: '配置', secret: '机密', ai: 'MCP 和 Agent' },
+    secretsHint:
+      '名称填配置的 Data ID。读权限只对同时可读该配置的机器令牌生效，用户无法获取值。写权限可设置和销毁机密。“全部”不包含机密。',
     allNamespaces: '所有命名空间',
     patternHint: '* 表示任意字符。',
 
@@ -295,7 +300,14 @@ export const messages = defineMessages({
       '新的会话和登录将使用新密钥。当前密钥签发的仍然有效，更早的失效。轮换两次可结束全部会话，包括你自己的。机器令牌不受影响。',
     keyRotated: '密钥已轮换',
 
-    subjects: { config: '配置', naming: '服务', ai: 'MCP 或 Agent', cluster: '集群', users: '用户和权限' },
+    subjects: {
+      config: '配置',
+      secret: '机密',
+      naming: '服务',
+      ai: 'MCP 或 Agent',
+      cluster: '集群',
+      users: '用户和权限',
+    },
     verbs: { r: '读', w: '写' },
     askName: '输入名称，查看谁有权访问',
     nobodyCan: '没有用户或令牌拥有此权限',

@@ -21,8 +21,14 @@ export interface Publication {
 const BUSY_POLL_MS = 1_000;
 const CALM_POLL_MS = 5_000;
 
-export function totalOf({ counts }: Listeners): number {
-  return counts.current + counts.told + counts.behind + counts.gray;
+/** Those that lack the permission for the secrets in their content. A node of an earlier release has no such count. */
+export function deniedOf({ counts }: Listeners): number {
+  return counts.secretsDenied ?? 0;
+}
+
+export function totalOf(listeners: Listeners): number {
+  const { counts } = listeners;
+  return counts.current + counts.told + counts.behind + counts.gray + deniedOf(listeners);
 }
 
 /** With `after`, no counts from before that publication are returned. */
@@ -44,15 +50,17 @@ function useDeliveryText(listeners: Listeners | undefined, isGray: boolean): { t
   if (!listeners) return { tone: 'neutral', text: t.listenersUnknown };
   const { counts, missing } = listeners;
   const total = totalOf(listeners);
+  const denied = deniedOf(listeners);
   const share = isGray ? t.haveGray(counts.gray, total) : t.haveIt(counts.current, total);
   const parts = [
     total === 0 ? t.listenerCount(0) : share,
     !isGray && counts.gray > 0 && t.onGray(counts.gray),
+    denied > 0 && t.secretsDenied(denied),
     missing.length > 0 && t.without(missing.map((member) => member.node).join(', ')),
   ];
   const isWaiting = counts.told > 0 || total === 0 || (isGray && counts.gray === 0);
   return {
-    tone: counts.behind > 0 || missing.length > 0 ? 'warning' : isWaiting ? 'info' : 'good',
+    tone: counts.behind > 0 || denied > 0 || missing.length > 0 ? 'warning' : isWaiting ? 'info' : 'good',
     text: parts.filter(Boolean).join(' · '),
   };
 }

@@ -17,7 +17,13 @@ import { messages } from './messages';
 import { useConfigurationParams } from './url';
 import type { Workbench } from './use-workbench';
 
-const TONES: Record<Schema['ListenerState'], Tone> = { current: 'good', gray: 'info', told: 'info', behind: 'warning' };
+const TONES: Record<Schema['ListenerState'], Tone> = {
+  current: 'good',
+  gray: 'info',
+  told: 'info',
+  behind: 'warning',
+  secretsDenied: 'bad',
+};
 const STATES = Object.keys(TONES) as Schema['ListenerState'][];
 
 export function ListenersTab({ bench: { name } }: { bench: Workbench }) {
@@ -30,9 +36,10 @@ export function ListenersTab({ bench: { name } }: { bench: Workbench }) {
     pollMs: 2_000,
   });
   const counts = list.pages[0]?.counts;
-  const choices = STATES.map((value) => ({
+  const offered = STATES.filter((value) => value !== 'secretsDenied' || value === state || counts?.secretsDenied);
+  const choices = offered.map((value) => ({
     value,
-    label: `${t.listenerStates[value]}${counts ? ` ${formatNumber(counts[value])}` : ''}`,
+    label: `${t.listenerStates[value]}${counts ? ` ${formatNumber(counts[value] ?? 0)}` : ''}`,
   }));
   return (
     <>
@@ -70,7 +77,7 @@ export function ListenersTab({ bench: { name } }: { bench: Workbench }) {
           },
           {
             header: common.state,
-            width: 130,
+            width: 150,
             cell: (row) => (
               <StateBadge tone={TONES[row.state]} icon={row.state === 'gray' ? FlaskConical : undefined}>
                 {t.listenerStates[row.state]}

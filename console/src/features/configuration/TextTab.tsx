@@ -1,6 +1,8 @@
 // The content of a configuration, and its editor.
 import { FileQuestion, Lock, Plus } from 'lucide-react';
 import { useMemo, useRef } from 'react';
+import { SecretsPanel, SecretsToggle } from '@/features/secrets/SecretsPanel';
+import { useSecrets } from '@/features/secrets/use-secrets';
 import { useMessages } from '@/i18n/messages';
 import { StateBadge } from '@/ui/Badge';
 import { Button } from '@/ui/Button';
@@ -84,19 +86,24 @@ function Text({ bench: { name, editing, release, format, configuration } }: Prop
   const check = useSyntaxCheck(name, format, draft && !isLarge ? content : undefined, CHECK_PAUSE_MS);
   const mistake = useFinding(check.data);
   const { lineEnds, hasBom, size } = useMemo(() => ({ ...formOf(content), size: formatSize(content) }), [content]);
+  const secrets = useSecrets(name, Boolean(draft));
+  const insert = (reference: string) => editor.current?.insert(reference);
   const syntax = isLarge ? t.checkedInReview : <SyntaxState check={check} />;
   return (
     <div className="code-frame fill">
-      <CodeEditor
-        ref={editor}
-        content={content}
-        generation={editing.generation}
-        format={configuration?.encrypted ? 'text' : format}
-        readOnly={!draft}
-        mistake={mistake}
-        line={Number.parseInt(params.line ?? '', 10) || undefined}
-        onEdit={editing.edited}
-      />
+      <div className="code-row">
+        <CodeEditor
+          ref={editor}
+          content={content}
+          generation={editing.generation}
+          format={configuration?.encrypted ? 'text' : format}
+          readOnly={!draft}
+          mistake={mistake}
+          line={Number.parseInt(params.line ?? '', 10) || undefined}
+          onEdit={editing.edited}
+        />
+        {secrets.isOpen && <SecretsPanel secrets={secrets} onInsert={draft ? insert : undefined} />}
+      </div>
       <div className="code-status">
         <span className="grow" role="status">
           {!draft && (
@@ -118,6 +125,7 @@ function Text({ bench: { name, editing, release, format, configuration } }: Prop
         <span>{t.lineEnds[lineEnds]}</span>
         {hasBom && <span>BOM</span>}
         <span>{size}</span>
+        <SecretsToggle secrets={secrets} />
       </div>
     </div>
   );

@@ -25,7 +25,8 @@ function linkOf({ kind, subject, unregistered }: Problem): LinkOptions {
   if (kind === 'awaitsImport') return { to: '/configurations' };
   if (kind === 'bridgeFailing' || kind === 'bridgeIncomplete') return { to: '/bridge' };
   if (!subject) return { to: '/cluster' };
-  if (kind === 'listenersBehind') return { to: '/configuration', search: { ...subject, tab: 'listeners' } };
+  if (kind === 'listenersBehind' || kind === 'secretsDenied')
+    return { to: '/configuration', search: { ...subject, tab: 'listeners' } };
   if (kind === 'rolloutPaused') return { to: '/configuration', search: { ...subject, tab: 'rollout' } };
   const tab = kind === 'pushesFailing' || unregistered ? 'subscribers' : undefined;
   return { to: '/service', search: { ...subject, tab } };

@@ -28,6 +28,9 @@ export const overviewMessages = defineMessages({
       pushesFailing: (count: number) => `cannot be pushed to ${plural(count, 'subscriber')}`,
       listenersBehind: (count: number) => `has not reached ${plural(count, 'listener')}`,
       rolloutPaused: () => 'has a rollout that waits for a person',
+      secretsDenied: (count: number) =>
+        `has secrets for which ${plural(count, 'listener')} ${count === 1 ? 'lacks' : 'lack'} the permission`,
+      secretsUndecryptable: (count: number) => `lacks the encryption key for ${plural(count, 'version')} of secrets`,
     },
     details: {
       lost: 'has no healthy instance: the last one went without a deregistration',
@@ -101,6 +104,8 @@ export const overviewMessages = defineMessages({
       pushesFailing: (count) => `无法推送给 ${formatNumber(count)} 个订阅者`,
       listenersBehind: (count) => `尚未送达 ${formatNumber(count)} 个监听者`,
       rolloutPaused: () => '的分批发布正在等待人工处理',
+      secretsDenied: (count) => `含有机密，${formatNumber(count)} 个监听者无权获取`,
+      secretsUndecryptable: (count) => `缺少 ${formatNumber(count)} 个机密版本的加密密钥`,
     },
     details: {
       lost: '没有健康实例：最后一个实例未注销即消失',

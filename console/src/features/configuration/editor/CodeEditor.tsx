@@ -16,6 +16,8 @@ import { BASICS, labelled, languageOf, READ_ONLY } from './extensions';
 
 export interface EditorHandle {
   goTo(line: number, column?: number): void;
+  /** At the cursor, or in place of the selection. */
+  insert(text: string): void;
 }
 
 interface Props {
@@ -120,12 +122,24 @@ export function CodeEditor({ content, generation, format, readOnly, mistake, lin
       ),
     );
   }, [view, mistake]);
-  useImperativeHandle(ref, () => ({ goTo: (target, column) => view && goTo(view, target, column) }), [view]);
+  useImperativeHandle(
+    ref,
+    () => ({
+      goTo: (target, column) => view && goTo(view, target, column),
+      insert: (text) => view && insert(view, text),
+    }),
+    [view],
+  );
   return <div ref={host} className={readOnly && !line ? 'code resting' : 'code'} />;
 }
 
 function lineAt({ state: { doc } }: EditorView, line: number) {
   return doc.line(Math.max(1, Math.min(line, doc.lines)));
+}
+
+function insert(view: EditorView, text: string): void {
+  view.dispatch(view.state.replaceSelection(text), { userEvent: 'input.paste', scrollIntoView: true });
+  view.focus();
 }
 
 function goTo(view: EditorView, line: number, column = 1): void {

@@ -42,6 +42,7 @@ export function Reach({ name, concerned }: { name: Name; concerned?: Concerned }
   const isCut = listeners.length >= MAX_ROWS;
   const silent = isCut ? [] : (concerned?.gray?.[0]?.ips.filter((ip) => !listeners.some((one) => one.ip === ip)) ?? []);
   const missing = counts.missing.map((member) => member.node).join(', ');
+  const denied = reached.filter(({ state }) => state === 'secretsDenied').length;
   const parts = [
     isCut
       ? t.reachesAtLeast(reached.length, totalOf(counts))
@@ -50,11 +51,12 @@ export function Reach({ name, concerned }: { name: Name; concerned?: Concerned }
         : t.listenerCount(0),
     named.slice(0, MOST_NAMED).join(', ') +
       (named.length > MOST_NAMED ? t.otherApplications(named.length - MOST_NAMED) : ''),
+    denied > 0 && t.secretsDenied(denied),
     silent.length > 0 && t.nobodyAt(silent.join(', ')),
     missing && t.without(missing),
   ];
   return (
-    <StateBadge tone={missing || silent.length > 0 ? 'warning' : 'neutral'} icon={Radio}>
+    <StateBadge tone={missing || denied > 0 || silent.length > 0 ? 'warning' : 'neutral'} icon={Radio}>
       <SafeText>{parts.filter(Boolean).join(' · ')}</SafeText>
     </StateBadge>
   );
