@@ -33,7 +33,7 @@ VALUES = {
         "tls": {"secret": "a", "clientAuthoritySecret": "b", "peerSecret": "c", "webhookAuthoritySecret": "d"},
         "existingSecret": "own",
         "clusterSecretKeys": ["new", "old"],
-        "secretSettings": ["admin_password", "token_keys", "webhook_proxy"],
+        "secretSettings": ["admin_password", "token_keys", "encryption_keys", "webhook_proxy"],
     },
     "everything set": {
         "enabled": True,

@@ -173,6 +173,21 @@ def mounts_the_secrets_of_ldap_and_oidc() -> None:
         assert key not in str(pod["containers"][0]["env"])
 
 
+def keeps_encryption_keys_in_a_secret_outside_the_data() -> None:
+    for spelling in ("encryption_keys", "encryption-keys"):
+        outcome([], {"settings": {spelling: "a"}}, "settings.encryption_keys: a ConfigMap would show this secret")
+    outcome([], {"secretSettings": ["encryption_keys"]}, "needs existingSecret")
+    values: Values = {"existingSecret": "own", "secretSettings": ["encryption_keys"], "settings": {"auth": "on"}}
+    pod = one(objects(values), "StatefulSet")["spec"]["template"]["spec"]
+    (container,) = pod["containers"]
+    mounts = {mount["name"]: mount["mountPath"] for mount in container["volumeMounts"]}
+    (secret,) = [source["secret"] for source in pod["volumes"][0]["projected"]["sources"] if "secret" in source]
+    files = {f"{mounts['settings']}/{item['path']}": (secret["name"], item["key"]) for item in secret["items"]}
+    file = settings(values)["encryption_keys_file"]
+    assert files[file] == ("own", "encryption_keys") and not file.startswith(mounts["data"])
+    assert "encryption_keys" not in str(container["env"]).lower() and "encryption_keys_file" not in settings({})
+
+
 def names_nodes_by_their_pods() -> None:
     (endpoint,) = one(objects({"serviceMonitor": {"enabled": True}}), "ServiceMonitor")["spec"]["endpoints"]
     (rule,) = endpoint["relabelings"]
@@ -194,6 +209,7 @@ def main() -> int:
         passes_secret_settings_variables_and_volumes,
         prepares_a_bridge,
         mounts_the_secrets_of_ldap_and_oidc,
+        keeps_encryption_keys_in_a_secret_outside_the_data,
         names_nodes_by_their_pods,
     ]
     failed = 0

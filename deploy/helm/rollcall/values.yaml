@@ -31,8 +31,9 @@ existingSecret: ""
 # [old, new], [new, old] and [new].
 clusterSecretKeys: [cluster-secret]
 # Settings that `existingSecret` has under their own names, such as `webhook_proxy`. The chart refuses `admin_password`,
-# `token_keys`, `ldap_bind_password`, `oidc_client_secret` and `oidc_device_client_secret` in `settings`, because a
-# ConfigMap would show them.
+# `token_keys`, `encryption_keys`, `ldap_bind_password`, `oidc_client_secret` and `oidc_device_client_secret` in `settings`,
+# because a ConfigMap would show them. For secrets in configurations (docs/use/secrets.md), with `auth: "on"` in `settings`:
+#   secretSettings: [encryption_keys]
 secretSettings: []
 
 # Further variables of the nodes, as `env` and `envFrom` of a container. Variables take precedence over `settings`.

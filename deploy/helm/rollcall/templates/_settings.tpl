@@ -23,7 +23,7 @@
 {{- end }}
 
 {{/* The secret settings that nodes read from files. */}}
-{{- define "rollcall.secretFiles" }}admin_password token_keys ldap_bind_password oidc_client_secret oidc_device_client_secret{{ end }}
+{{- define "rollcall.secretFiles" }}admin_password token_keys encryption_keys ldap_bind_password oidc_client_secret oidc_device_client_secret{{ end }}
 
 {{/* The settings file of the nodes. */}}
 {{- define "rollcall.settings" -}}
