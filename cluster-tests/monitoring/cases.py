@@ -34,6 +34,7 @@ def nodes(metric: str, a: str, b: str) -> Series:
 LINK = 'rollcall_peer_link_up{member="b"}'
 BEHIND = 'rollcall_peer_log_behind{member="b"}'
 BUCKET = 'rollcall_push_sent_seconds_bucket{{le="{}"}}'.format
+UNDECRYPTABLE = "rollcall_secrets_undecryptable"
 EXPIRY = "rollcall_tls_certificate_expiry_timestamp_seconds"
 MEMORY, LIMIT = "rollcall_memory_bytes", "rollcall_memory_limit_bytes"
 GATE = "rollcall_gate_limit_reached"
@@ -129,6 +130,7 @@ CASES = [
         nodes("rollcall_auth_enabled", "0x60", "1x60"),
         nodes("rollcall_auth_enabled", "0x20 1x40", "1x60"),
     ),
+    Case("RollcallSecretsUndecryptable", 2, nodes(UNDECRYPTABLE, "0x60", "3x60"), nodes(UNDECRYPTABLE, "0x60", "3x1 0x60")),
     flag("RollcallPeerPortOpen", 30, "rollcall_peer_port_without_secret", 1),
     Case("RollcallAuditLogFailing", 1, {"rollcall_audit_diverted_total": "0 1x60"}, {"rollcall_audit_diverted_total": "7x60"}),
 ]

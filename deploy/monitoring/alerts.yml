@@ -332,6 +332,17 @@ groups:
           summary: Some nodes of {{ $labels.job }} ask for a login, and others serve everybody.
           action: Set `auth` alike on all nodes, and restart those that differ, one at a time.
 
+      - alert: RollcallSecretsUndecryptable
+        expr: rollcall_secrets_undecryptable > 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} lacks the key of {{ $value }} versions of secrets, and refuses contents that name them."
+          action: >-
+            `rollcall secrets list` at this node shows the id of each version's key. Add the missing key to
+            `encryption_keys_file`, and restart the node. If the key is lost, set and publish new versions, and destroy the old
+            ones. See "Keys" in docs/use/secrets.md.
+
       - alert: RollcallPeerPortOpen
         expr: rollcall_peer_port_without_secret == 1
         for: 30m
