@@ -10,7 +10,7 @@ use rollcall_api_types::configurations::{
 use rollcall_api_types::review::{
     GetProposal, ListProposals, Proposal, ProposalLookup, ProposalQuery, ProposalsQuery,
 };
-use rollcall_api_types::rollouts::{ListRollouts, RolloutsQuery};
+use rollcall_api_types::rollouts::{ListRollouts, Rollout, RolloutsQuery};
 use rollcall_api_types::{ErrorCode, Name, Paging};
 use rollcall_domain::import::folder::content::{fingerprint, in_style_of, md5};
 use rollcall_domain::import::folder::{Cause, Fault, Faults, Folder, NamespaceFolder};
@@ -55,9 +55,11 @@ pub(super) async fn targets(
     let mut all = Targets::new();
     for (id, namespace) in by_id {
         let mut targets = with_baselines(call, &id, namespace).await?;
-        add_published(call, &id, &mut targets).await?;
-        add_rollouts(call, &id, &mut targets).await?;
+        // A change passes these in this order, so it is seen also if it moves on meanwhile.
         add_proposals(call, &id, &mut targets).await?;
+        let rollouts = rollouts(call, &id).await?;
+        add_published(call, &id, &mut targets).await?;
+        add_rollouts(rollouts, &mut targets);
         all.extend(targets);
     }
     Ok(all)
@@ -152,7 +154,7 @@ async fn read(call: &Invocation, name: &Name, target: &mut Target) -> Result<(),
     Ok(())
 }
 
-async fn add_rollouts(call: &Invocation, id: &str, targets: &mut Targets) -> Result<(), CommandError> {
+async fn rollouts(call: &Invocation, id: &str) -> Result<Vec<Rollout>, CommandError> {
     let query = RolloutsQuery {
         namespace: Some(id.into()),
         ..RolloutsQuery::default()
@@ -161,17 +163,17 @@ async fn add_rollouts(call: &Invocation, id: &str, targets: &mut Targets) -> Res
         .connection
         .list::<ListRollouts, _>(&query, usize::MAX)
         .await?;
-    for rollout in rollouts
-        .items
-        .into_iter()
-        .filter(|rollout| rollout.state.is_gray())
-    {
+    Ok(rollouts.items)
+}
+
+/// Needs the contents in the style of the published ones.
+fn add_rollouts(rollouts: Vec<Rollout>, targets: &mut Targets) {
+    for rollout in rollouts.into_iter().filter(|rollout| rollout.state.is_gray()) {
         if let Some(Target { content, facts, .. }) = targets.get_mut(&rollout.name) {
             let has_file = [content.as_deref().map(md5), facts.file.clone()].contains(&Some(rollout.md5));
             facts.rollout = Some((rollout.id, has_file));
         }
     }
-    Ok(())
 }
 
 async fn add_proposals(call: &Invocation, id: &str, targets: &mut Targets) -> Result<(), CommandError> {
