@@ -14,7 +14,9 @@ CHECKS = [checks.status_code_conformance, checks.content_type_conformance, check
 # Its response never ends; a single node refuses it.
 LEFT_OUT = {"StreamEvents", "DrainNode"}
 # These need a Nacos; tests/native/bridge calls them.
-LEFT_OUT |= {"StartBridge", "GetBridgeStatus", "PruneBridge", "FinishBridge"}
+LEFT_OUT |= {"StartBridge", "GetBridgeStatus", "PruneBridge", "PushBridge", "FinishBridge"}
+# These need keys and logins; tests/native/secrets calls them.
+LEFT_OUT |= {"SetSecret", "ReencryptSecrets"}
 # These need a provider; tests/native/logins calls them.
 LEFT_OUT |= {"BeginOidcLogin", "BeginDeviceLogin", "PollDeviceLogin"}
 PASSWORD = "a password"

@@ -20,6 +20,7 @@ mod naming;
 mod nodes;
 mod review;
 mod rollouts;
+mod secrets;
 mod session;
 mod visibility;
 mod webhooks;

@@ -122,6 +122,8 @@ async fn no_write_returns_what_its_caller_may_not_read() -> Result<()> {
     let baselines = json!({"items": [{"group": "DEFAULT_GROUP", "name": "c", "baseline": {}}]});
     write("PUT configurations/baselines", baselines, 204).await?;
 
+    write("DELETE secret?name=c&secret=s&version=1", Value::Null, 403).await?;
+
     let proposal = admin
         .post("proposal?name=p", json!({"content": SECRET, "baseVersion": "0"}))
         .await?;

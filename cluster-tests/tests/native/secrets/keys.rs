@@ -1,0 +1,237 @@
+//! Keys that are wrong, rotated or lost, restarts, and backups.
+
+use anyhow::{Result, ensure};
+
+use super::*;
+
+impl World {
+    async fn restart_with(&self, node: usize, keys: &[u8]) -> Result<()> {
+        std::fs::write(self.key_path(node), key_file(keys))?;
+        self.cluster.node(node).restart();
+        self.cluster.node(node).ready().await;
+        self.cluster.all_vote().await;
+        Ok(())
+    }
+}
+
+#[tokio::test]
+async fn a_node_does_not_start_with_keys_that_protect_nothing() -> Result<()> {
+    let shell = Shell::new()?;
+    std::fs::write(shell.home().join("keys"), key_file(&[1]))?;
+    shell
+        .ok("mkdir data; cp keys data; ln -s data/keys link; (cat keys; echo c2hvcnQ=) >short")
+        .await?;
+    for (flags, refusal) in [
+        ("keys", "needs auth = \"on\""),
+        ("link --auth on", "is inside data_dir"),
+        ("short --auth on", "has a malformed key at place 2"),
+        ("missing --auth on", "cannot read the file missing"),
+    ] {
+        shell
+            .fails(
+                &format!("timeout 30 rollcall --port 0 --encryption-keys-file {flags}"),
+                64,
+                refusal,
+            )
+            .await?;
+    }
+    let key = STANDARD.encode([1; 32]);
+    let printed = shell
+        .run(&format!(
+            "rollcall settings --auth on --encryption-keys {key} 2>&1"
+        ))
+        .await?
+        .output;
+    ensure!(
+        printed.contains("encryption_keys") && !printed.contains(&key),
+        "{printed}"
+    );
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_member_with_a_wrong_key_serves_all_else_and_says_so() -> Result<()> {
+    let world = World::empty(2, |builder| builder).await?;
+    let token = world.fill().await?;
+    let other = world.cluster.node(1);
+    assert!(
+        other
+            .log()
+            .contains("secrets can reach applications in clear text")
+    );
+    other
+        .operator()
+        .eventually_publish("DEFAULT_GROUP", "plain", "1")
+        .await;
+    let key_id = world.admin.all("secrets").await?[0]["keyId"]
+        .as_str()
+        .unwrap()
+        .to_owned();
+    let refusal = format!("member {} lacks the encryption key {key_id}", other.address());
+
+    world.restart_with(1, &[2]).await?;
+    query(other, &token).await?.refused(503, &refusal)?;
+    let application = Application::connect(other, &token, "127.0.0.2").await?;
+    application.query().await?.refused(503)?;
+    assert!(!application.listen(SERVED).await? && !poll(other, &token, "", false).await?);
+    other
+        .operator()
+        .call(&QUERY_V1.replace("a.yaml", "plain"))
+        .await?
+        .with_status(200)?;
+    assert_eq!(
+        other.operator().metric("rollcall_secrets_undecryptable").await?,
+        1.0
+    );
+    let printed = world.shell.run("rollcall status").await?.output;
+    ensure!(
+        printed.contains(&format!(
+            "{} lacks the encryption key for 1 version",
+            other.address()
+        )),
+        "{printed}"
+    );
+    for command in ["reencrypt", "set a.yaml db --value-file <(echo a)"] {
+        world
+            .shell
+            .fails(&format!("rollcall secrets {command}"), 1, &refusal)
+            .await?;
+    }
+
+    // All keys are lost.
+    world.restart_with(0, &[2]).await?;
+    world
+        .shell
+        .fails("rollcall secrets reencrypt", 1, "1 version not moved")
+        .await?;
+    world.set("second").await?;
+    world.publish("${rollcall.secret.db.2}").await?;
+    assert_eq!(query(world.node(), &token).await?.text, "second");
+    world
+        .shell
+        .ok("rollcall secrets destroy a.yaml db 1; rollcall secrets reencrypt")
+        .await
+        .map(drop)
+}
+
+#[tokio::test]
+async fn a_restored_cluster_serves_equal_bytes_once_it_has_the_key() -> Result<()> {
+    let ((first, token), second) = tokio::try_join!(World::filled(), World::empty(1, |builder| builder))?;
+    first.set("unused").await?;
+    first
+        .shell
+        .ok("rollcall secrets destroy a.yaml db 2; rollcall backup saved --with-hashes")
+        .await?;
+    let restore = format!("rollcall restore {}", first.shell.home().join("saved").display());
+    second.restart_with(0, &[2]).await?;
+    let key_id = first.admin.all("secrets").await?[0]["keyId"]
+        .as_str()
+        .unwrap()
+        .to_owned();
+    assert!(
+        second
+            .shell
+            .ok(&restore)
+            .await?
+            .contains(&format!("the keys with these ids: {key_id}"))
+    );
+    query(second.node(), &token).await?.with_status(503)?;
+    second.restart_with(0, &[2, 1]).await?;
+    assert_eq!(query(second.node(), &token).await?.text, SERVED);
+    assert_eq!(second.set("third").await?["version"], 3);
+
+    // Another ciphertext of the same value is no conflict, and another value is one.
+    assert!(
+        second
+            .shell
+            .ok("rollcall secrets reencrypt")
+            .await?
+            .starts_with("moved 1 version")
+    );
+    second
+        .shell
+        .ok(&format!("{restore} --merge; rollcall backup saved"))
+        .await?;
+    first.restart_with(0, &[1, 2]).await?;
+    first.set("other").await?;
+    let restore = format!(
+        "rollcall restore --merge {}",
+        second.shell.home().join("saved").display()
+    );
+    first
+        .shell
+        .fails(&restore, 1, "has another value of db.3 than the backup")
+        .await
+}
+
+/// A client asks one node after the other from before its start, so it meets the moment at which the store is read.
+#[cfg(feature = "full")]
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_rotation_under_load_changes_nothing_for_clients() -> Result<()> {
+    use std::sync::atomic::{AtomicBool, Ordering};
+
+    use cluster_tests::eventually;
+
+    let world = World::empty(3, |builder| builder).await?;
+    let token = world.fill().await?;
+    for _ in 0..150 {
+        world.set("more").await?;
+    }
+    for node in world.cluster.nodes() {
+        eventually("the content", PATIENCE, || async {
+            query(node, &token).await?.with_status(200)
+        })
+        .await;
+    }
+    let is_done = AtomicBool::new(false);
+    let load = async |node: &Node| {
+        let mut pace = tokio::time::interval(Duration::from_millis(20));
+        pace.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
+        let mut n_served = 0;
+        while !is_done.load(Ordering::Relaxed) {
+            pace.tick().await;
+            match query(node, &token).await {
+                Ok(reply) if reply.status == 200 => {
+                    ensure!(reply.text == SERVED, "{reply:?}");
+                    n_served += 1;
+                }
+                // The node starts or ends.
+                Ok(reply) => ensure!(
+                    reply.status == 503 && !reply.text.contains("encryption key"),
+                    "{reply:?}"
+                ),
+                Err(_) => {}
+            }
+            ensure!(
+                !poll(node, &token, SERVED, false).await.unwrap_or(false),
+                "a listener hears of a change"
+            );
+        }
+        ensure!(n_served > 0);
+        Ok(())
+    };
+    let rotation = async {
+        for keys in [&[1, 2][..], &[2, 1], &[2]] {
+            if keys == [2] {
+                assert!(
+                    world
+                        .shell
+                        .ok("rollcall secrets reencrypt")
+                        .await?
+                        .starts_with("moved 151 versions")
+                );
+            }
+            for node in 0..3 {
+                world.restart_with(node, keys).await?;
+            }
+        }
+        is_done.store(true, Ordering::Relaxed);
+        anyhow::Ok(())
+    };
+    let [a, b, c] = [0, 1, 2].map(|node| load(world.cluster.node(node)));
+    tokio::try_join!(rotation, a, b, c)?;
+    for node in world.cluster.nodes() {
+        assert_eq!(query(node, &token).await?.text, SERVED);
+    }
+    Ok(())
+}
