@@ -1,16 +1,15 @@
 //! Runs the official clients against nodes that ask for a login. The programs only run commands, so all clients get the
 //! same checks. Clients use the first node, and an operator makes changes at the second.
 
-use std::io::Write;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, ensure};
 use cluster_tests::cluster::SOON;
 use cluster_tests::identity_providers::{Slapd, group_dn};
 use cluster_tests::short_tokens::{self, Probe, USER};
 use cluster_tests::users::password_of;
 use cluster_tests::{Cluster, Http, Instance, Service, eventually};
-use tokio::time::{sleep, timeout};
+use tokio::time::sleep;
 
 use super::{Program, command_of};
 
@@ -20,7 +19,7 @@ const OWN: &str = "dev";
 const REGISTERED: &str = "10.9.0.1:8080";
 /// The instances of the operator have this IP address, and its texts begin with it.
 const SECRET: &str = "10.9.0.2";
-/// Longest time until a client starts, answers or hears of a change, on a busy machine.
+/// Longest time until a client hears of a change, on a busy machine.
 const PATIENCE: Duration = Duration::from_secs(120);
 /// Pause between two rounds of commands.
 const PAUSE: Duration = Duration::from_millis(250);
@@ -172,24 +171,6 @@ struct Test {
 }
 
 impl Test {
-    /// Sends a command. Returns the answer, which begins with `done` or `error`.
-    async fn ask(&mut self, command: &str) -> Result<String> {
-        writeln!(self.program.input, "{}", command.trim_end())?;
-        while let Ok(Some(line)) = timeout(PATIENCE, self.program.lines.recv()).await {
-            if line.starts_with("done ") || line.starts_with("error ") {
-                return Ok(line);
-            }
-        }
-        bail!("no answer to {command}")
-    }
-
-    /// Sends a command that must succeed.
-    async fn must(&mut self, command: &str) -> Result<String> {
-        let answer = self.ask(command).await?;
-        ensure!(answer.starts_with("done "), "{command}: {answer}");
-        Ok(answer)
-    }
-
     /// Adds an instance to the service of a session, and makes its address the text of the configuration. Returns the
     /// address when the node of the clients has both.
     async fn change(&mut self, name: &str, namespace: &str) -> Result<String> {
@@ -207,26 +188,30 @@ impl Test {
     /// Starts a session with good credentials, and uses each call.
     async fn begin(&mut self, name: &str, credentials: &str) -> Result<()> {
         let text = self.change(name, OWN).await?;
-        self.must(&format!("connect {name} {OWN} {credentials}")).await?;
-        let read = self.must(&format!("read {name}")).await?;
+        self.program
+            .must(&format!("connect {name} {OWN} {credentials}"))
+            .await?;
+        let read = self.program.must(&format!("read {name}")).await?;
         ensure!(read == format!("done {text}"), "{name} reads: {read}");
-        self.must(&format!("subscribe {name}")).await?;
-        self.must(&format!("listen {name}")).await?;
+        self.program.must(&format!("subscribe {name}")).await?;
+        self.program.must(&format!("listen {name}")).await?;
         self.writes(name, &format!("{name}-early")).await
     }
 
     /// Lets a session create a service and a configuration, and finds both at the other node.
     async fn writes(&mut self, name: &str, target: &str) -> Result<()> {
-        self.must(&format!("register {name} {target}")).await?;
-        self.must(&format!("publish {name} {target} text")).await?;
+        self.program.must(&format!("register {name} {target}")).await?;
+        self.program
+            .must(&format!("publish {name} {target} text"))
+            .await?;
         stored(&self.operator, target, OWN, REGISTERED, "text").await;
         Ok(())
     }
 
     /// Says whether both the subscriber and the listener of a session have got this text.
     async fn has_got(&mut self, name: &str, text: &str) -> Result<bool> {
-        let seen = self.must(&format!("seen {name}")).await?;
-        Ok(seen.contains(text) && self.must(&format!("heard {name}")).await?.contains(text))
+        let seen = self.program.must(&format!("seen {name}")).await?;
+        Ok(seen.contains(text) && self.program.must(&format!("heard {name}")).await?.contains(text))
     }
 
     /// Makes changes until a session is told of one. Some clients keep the first state that they find to themselves.
@@ -267,7 +252,7 @@ impl Test {
         let start = Instant::now();
         while !probe.has_ended().await? {
             ensure!(start.elapsed() < life + SOON, "the token does not end");
-            self.must("publish user user-early text").await?;
+            self.program.must("publish user user-early text").await?;
             self.is_listed("user-early").await?;
             sleep(PAUSE).await;
         }
@@ -278,6 +263,7 @@ impl Test {
     async fn is_refused(&mut self, name: &str, namespace: &str, credentials: &str) -> Result<()> {
         self.change(name, namespace).await?;
         let answer = self
+            .program
             .ask(&format!("connect {name} {namespace} {credentials}"))
             .await?;
         // Python 1.x does not start when its login fails.
@@ -289,7 +275,7 @@ impl Test {
             format!("register {name} {name}"),
             format!("publish {name} {name} text"),
         ] {
-            let answer = self.ask(&command).await?;
+            let answer = self.program.ask(&command).await?;
             ensure!(answer.starts_with("error "), "{command}: {answer}");
         }
         self.gets_nothing(name, &["read", "subscribe", "listen"]).await
@@ -298,7 +284,7 @@ impl Test {
     /// Checks that no answer shows data. Clients differ in whether they report an error.
     async fn gets_nothing(&mut self, name: &str, verbs: &[&str]) -> Result<()> {
         for verb in verbs {
-            let answer = self.ask(&format!("{verb} {name}")).await?;
+            let answer = self.program.ask(&format!("{verb} {name}")).await?;
             ensure!(!answer.contains(SECRET), "{verb} {name}: {answer}");
         }
         Ok(())

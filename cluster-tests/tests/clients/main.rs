@@ -8,6 +8,7 @@
 mod ai;
 mod dns;
 mod login;
+mod secrets;
 mod tls;
 
 use std::collections::BTreeSet;
@@ -24,6 +25,8 @@ use tokio::sync::mpsc::UnboundedReceiver;
 
 /// Longest time of one scenario program.
 const PATIENCE: Duration = Duration::from_secs(400);
+/// Longest time until a program starts and answers a command, on a busy machine.
+const ANSWER_WITHIN: Duration = Duration::from_secs(120);
 
 /// The scenarios of every client. `clients/README.md` describes them.
 const SCENARIOS: [&str; 27] = [
@@ -168,7 +171,7 @@ struct Program {
     child: Child,
     input: ChildStdin,
     lines: UnboundedReceiver<String>,
-    _scratch: TempDir,
+    scratch: TempDir,
 }
 
 impl Program {
@@ -202,8 +205,26 @@ impl Program {
             child,
             input,
             lines,
-            _scratch: scratch,
+            scratch,
         })
+    }
+
+    /// Sends a command to a program `NAME-login`. Returns the answer, which begins with `done` or `error`.
+    async fn ask(&mut self, command: &str) -> Result<String> {
+        writeln!(self.input, "{}", command.trim_end())?;
+        while let Ok(Some(line)) = tokio::time::timeout(ANSWER_WITHIN, self.lines.recv()).await {
+            if line.starts_with("done ") || line.starts_with("error ") {
+                return Ok(line);
+            }
+        }
+        bail!("no answer to {command}")
+    }
+
+    /// Sends a command that must succeed.
+    async fn must(&mut self, command: &str) -> Result<String> {
+        let answer = self.ask(command).await?;
+        ensure!(answer.starts_with("done "), "{command}: {answer}");
+        Ok(answer)
     }
 }
 

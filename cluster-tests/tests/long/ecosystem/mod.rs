@@ -9,6 +9,7 @@
 //! | [`login`] | applications with credentials |
 //! | [`migration`] | applications that move from a real Nacos, and back |
 //! | [`rollouts`] | rollouts that watch the actuator |
+//! | [`secrets`] | a password that becomes a secret, and changes |
 //! | [`steps`] | the steps of the tests for both kinds of applications |
 //!
 //! The applications are in `ecosystem/`, with a README. `scripts/ecosystem.sh` builds them and installs Java and Maven
@@ -20,6 +21,7 @@ mod consumer_log;
 mod login;
 mod migration;
 mod rollouts;
+mod secrets;
 mod steps;
 
 use std::time::{Duration, Instant};

@@ -1,14 +1,15 @@
 //! Rollouts to Spring Boot applications, with their actuator as the health path.
 
 use anyhow::{Result, ensure};
-use cluster_tests::command_line::rollcall;
+use cluster_tests::command_line::{Printed, rollcall};
 use cluster_tests::{Cluster, eventually};
 
 use crate::ecosystem::app::{App, Site};
 use crate::ecosystem::configurations::{has_settings, publish};
 use crate::ecosystem::steps::JVM_STARTS;
 
-fn watched(site: &Site, (host, port): (u8, u16)) -> Result<App> {
+/// Starts the application that prints its setting `mode`, at the last byte of an address and a port.
+pub(crate) fn watched(site: &Site, (host, port): (u8, u16)) -> Result<App> {
     let ip = site.ip(host);
     let args = [
         "--spring.config.name=watched".into(),
@@ -24,6 +25,30 @@ fn watched(site: &Site, (host, port): (u8, u16)) -> Result<App> {
         "ecosystem.spring.Watched",
         &args,
     )
+}
+
+/// Waits until the applications are healthy, and the dry run of a rollout finds a health signal for each.
+pub(crate) async fn all_are_watched(
+    site: &Site,
+    places: &[(u8, u16)],
+    dry_run: impl AsyncFn() -> Result<Printed>,
+) {
+    let wanted = format!("{} with a health signal", places.len());
+    eventually(
+        "applications that listen and are healthy",
+        3 * JVM_STARTS,
+        || async {
+            for &(host, port) in places {
+                cluster_tests::Http::new((site.ip(host), port).into())
+                    .get_json("/actuator/health")
+                    .await?;
+            }
+            let preview = dry_run().await?.ok()?;
+            ensure!(preview.contains(&wanted), "{preview}");
+            Ok(())
+        },
+    )
+    .await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -53,21 +78,7 @@ async fn only_a_good_value_reaches_all(places: [(u8, u16); 3]) -> Result<()> {
             format!("config rollout start watched.properties new --health-path /actuator/health {flags}");
         rollcall(node, &words.split(' ').collect::<Vec<_>>()).await
     };
-    eventually(
-        "three applications that listen and are healthy",
-        3 * JVM_STARTS,
-        || async {
-            for (host, port) in places {
-                cluster_tests::Http::new((site.ip(host), port).into())
-                    .get_json("/actuator/health")
-                    .await?;
-            }
-            let preview = roll_out("any", "--dry-run").await?.ok()?;
-            ensure!(preview.contains("3 with a health signal"), "{preview}");
-            Ok(())
-        },
-    )
-    .await;
+    all_are_watched(&site, &places, async || roll_out("any", "--dry-run").await).await;
     let first = site.ip(101);
     for (mode, end, afterwards) in [
         (
