@@ -1,4 +1,4 @@
-//! What the features need of the bridge to Nacos. The crate `bridge` attaches it to an [`Application`].
+//! What the features need of the bridge to Nacos. The crate `bridge` attaches it to the application.
 
 use std::any::Any;
 use std::sync::Arc;
@@ -8,8 +8,6 @@ use rollcall_consensus::parts::bridge::State;
 use rollcall_core::{Instance, Registry, RowKey, ServiceKey};
 use rollcall_node::NodeError;
 use serde::{Deserialize, Serialize};
-
-use crate::application::Application;
 
 /// How the bridge fares at one member. The default while none runs.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
@@ -24,7 +22,7 @@ pub struct BridgeHealth {
 /// [`Upstream`](crate::configs::upstream::Upstream).
 pub trait NacosBridge: Any + Send + Sync {
     /// Takes the row of the store, before the store applies anything later.
-    fn take(&self, app: &Application, state: State);
+    fn take(&self, state: State);
 
     /// For the problems of the overview. Asks nobody.
     fn health(&self) -> BridgeHealth;
@@ -37,16 +35,14 @@ pub trait NacosBridge: Any + Send + Sync {
 
     /// Registers a persistent instance at Nacos, and waits a little for the mirror to show that. Returns true when it does.
     fn register<'a>(
-        &self,
-        app: &'a Application,
+        &'a self,
         service: &'a ServiceKey,
         instance: &'a Instance,
     ) -> BoxFuture<'a, Result<bool, NodeError>>;
 
     /// Deregisters a persistent instance at Nacos if a bridge runs, and hides its mirror.
     fn deregister<'a>(
-        &self,
-        app: &'a Application,
+        &'a self,
         service: &'a ServiceKey,
         ip: &'a str,
         port: u16,
@@ -54,8 +50,7 @@ pub trait NacosBridge: Any + Send + Sync {
 
     /// Sets the health at Nacos. Returns false when no bridge runs, or Nacos checks the health itself.
     fn set_health<'a>(
-        &self,
-        app: &'a Application,
+        &'a self,
         service: &'a ServiceKey,
         row: &'a RowKey,
         is_healthy: bool,

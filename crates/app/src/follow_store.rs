@@ -52,7 +52,7 @@ pub fn follow(
                             match change {
                                 Change::Bridge(state) => {
                                     if let Some(bridge) = app.bridge() {
-                                        bridge.take(&app, *state);
+                                        bridge.take(*state);
                                     }
                                 }
                                 Change::Instance(change) => persistent_instances::tell(node, change, turn),

@@ -50,7 +50,7 @@ pub async fn register(
     let persistent = &app.executor().node().persistent;
     if let Some(bridge) = app.bridge().filter(|bridge| bridge.is_mirroring()) {
         persistent.check(service, &instance, app.executor().now())?;
-        let is_mirrored = bridge.register(app, service, &instance).await?;
+        let is_mirrored = bridge.register(service, &instance).await?;
         if is_mirrored && persistent.row(service, &instance.ip, instance.port).is_none() {
             return Ok(());
         }
@@ -140,7 +140,7 @@ pub(crate) async fn remove(
     by: Option<Arc<Author>>,
 ) -> Result<(), NodeError> {
     if let Some(bridge) = app.bridge() {
-        bridge.deregister(app, service, ip, port).await?;
+        bridge.deregister(service, ip, port).await?;
     }
     let exec = app.executor();
     let row = exec.node().persistent.row(service, ip, port);

@@ -15,6 +15,12 @@ pub(crate) struct Halves {
     pub(crate) mirror: Arc<Mirror>,
 }
 
+/// What an application holds of its bridge. Both live as long as the process.
+pub(crate) struct Attachment {
+    pub(crate) app: Application,
+    pub(crate) halves: Halves,
+}
+
 /// An application without an attached bridge has halves that never run.
 pub(crate) trait Attached {
     fn bridging(&self) -> &Bridging;
@@ -33,7 +39,8 @@ impl Attached for Application {
 
 fn halves(app: &Application) -> &Halves {
     static IDLE: LazyLock<Halves> = LazyLock::new(Halves::default);
-    app.bridge()
-        .and_then(|bridge| (bridge as &dyn Any).downcast_ref::<Halves>())
-        .unwrap_or_else(|| &IDLE)
+    let attachment = app
+        .bridge()
+        .and_then(|bridge| (bridge as &dyn Any).downcast_ref::<Attachment>());
+    attachment.map_or_else(|| &*IDLE, |attachment| &attachment.halves)
 }

@@ -11,7 +11,7 @@ use rollcall_core::{Instance, Registry, RowKey, ServiceKey};
 use rollcall_node::NodeError;
 
 use crate::applications::MovedClients;
-use crate::attached::Halves;
+use crate::attached::{Attachment, Halves};
 use crate::lifecycle;
 use crate::mirror::state::Mirror;
 use crate::mirror::{self, members, pass_through};
@@ -29,20 +29,24 @@ pub const QUESTIONS: &[Row] = &[
 /// Gives `app` a bridge and its metrics. Call this once, before the store is followed.
 pub fn attach(app: &Application) {
     let sources = app.executor().sources();
-    app.attach_bridge(Arc::new(Halves {
+    let halves = Halves {
         bridging: Bridging::new(sources),
         mirror: Mirror::start(sources),
+    };
+    app.attach_bridge(Arc::new(Attachment {
+        app: app.clone(),
+        halves,
     }));
 }
 
-impl NacosBridge for Halves {
-    fn take(&self, app: &Application, state: State) {
-        lifecycle::take(app, state);
+impl NacosBridge for Attachment {
+    fn take(&self, state: State) {
+        lifecycle::take(&self.app, state);
     }
 
     fn health(&self) -> BridgeHealth {
-        let backlog = *self.bridging.backlog.lock();
-        let totals = self.mirror.totals();
+        let backlog = *self.halves.bridging.backlog.lock();
+        let totals = self.halves.mirror.totals();
         BridgeHealth {
             is_failing: backlog.is_failing || totals.error.is_some(),
             n_stuck: backlog.n_stuck + totals.n_refused + totals.n_held,
@@ -50,7 +54,7 @@ impl NacosBridge for Halves {
     }
 
     fn is_mirroring(&self) -> bool {
-        self.mirror.is_running()
+        self.halves.mirror.is_running()
     }
 
     fn persistent_instances(&self, registry: &Registry) -> Vec<(ServiceKey, Arc<Instance>)> {
@@ -58,31 +62,28 @@ impl NacosBridge for Halves {
     }
 
     fn register<'a>(
-        &self,
-        app: &'a Application,
+        &'a self,
         service: &'a ServiceKey,
         instance: &'a Instance,
     ) -> BoxFuture<'a, Result<bool, NodeError>> {
-        Box::pin(pass_through::register(app, service, instance))
+        Box::pin(pass_through::register(&self.app, service, instance))
     }
 
     fn deregister<'a>(
-        &self,
-        app: &'a Application,
+        &'a self,
         service: &'a ServiceKey,
         ip: &'a str,
         port: u16,
     ) -> BoxFuture<'a, Result<(), NodeError>> {
-        Box::pin(pass_through::deregister(app, service, ip, port))
+        Box::pin(pass_through::deregister(&self.app, service, ip, port))
     }
 
     fn set_health<'a>(
-        &self,
-        app: &'a Application,
+        &'a self,
         service: &'a ServiceKey,
         row: &'a RowKey,
         is_healthy: bool,
     ) -> BoxFuture<'a, Result<bool, NodeError>> {
-        Box::pin(pass_through::set_health(app, service, row, is_healthy))
+        Box::pin(pass_through::set_health(&self.app, service, row, is_healthy))
     }
 }

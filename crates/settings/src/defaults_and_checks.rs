@@ -116,11 +116,13 @@ pub fn config(draft: Draft) -> Result<Config, ConfigError> {
         given: draft.given.iter().map(Setting::without_secret).collect(),
         has_nacos_home: draft.has_nacos_home,
         notes: Vec::new(),
-        warnings: auth::lost_logins(&draft)
-            .into_iter()
-            .chain(encryption::warning(&draft))
-            .collect(),
+        warnings: warnings(&draft),
     })
+}
+
+fn warnings(draft: &Draft) -> Vec<String> {
+    let all = [auth::lost_logins(draft), encryption::warning(draft)];
+    all.into_iter().flatten().collect()
 }
 
 fn data_dir(draft: &Draft) -> Option<PathBuf> {

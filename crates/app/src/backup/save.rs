@@ -170,23 +170,7 @@ impl Backup {
         while out.is_empty() {
             match self.step {
                 Step::Head => {
-                    let now = timestamp(self.app.executor().now().wall);
-                    let webhooks = self
-                        .contents
-                        .read(webhooks::all)
-                        .await
-                        .map_err(BackupError::Store)?;
-                    let (saved, n_left_out) = match self.saved_users {
-                        SavedUsers::WithHashes => (webhooks, 0),
-                        _ => (Vec::new(), webhooks.len() as u64),
-                    };
-                    out =
-                        self.writer
-                            .head_without(now, &self.cluster_name, self.n_machine_tokens, n_left_out);
-                    for (webhook, _) in saved {
-                        self.writer
-                            .item(&mut out, &Item::Webhook(administration::saved(webhook)));
-                    }
+                    out = self.head().await?;
                     self.step = Step::OperatorData(0);
                 }
                 Step::OperatorData(N_BUCKETS) => self.step = Step::Secrets(None),
@@ -247,6 +231,28 @@ impl Backup {
             }
         }
         Ok(Some(out))
+    }
+
+    /// The first line, and the webhooks.
+    async fn head(&mut self) -> Result<Vec<u8>, BackupError> {
+        let now = timestamp(self.app.executor().now().wall);
+        let webhooks = self
+            .contents
+            .read(webhooks::all)
+            .await
+            .map_err(BackupError::Store)?;
+        let (saved, n_left_out) = match self.saved_users {
+            SavedUsers::WithHashes => (webhooks, 0),
+            _ => (Vec::new(), webhooks.len() as u64),
+        };
+        let mut out = self
+            .writer
+            .head_without(now, &self.cluster_name, self.n_machine_tokens, n_left_out);
+        for (webhook, _) in saved {
+            self.writer
+                .item(&mut out, &Item::Webhook(administration::saved(webhook)));
+        }
+        Ok(out)
     }
 
     /// Adds the next versions of secrets. Returns what follows them.

@@ -7,6 +7,7 @@
 //! | `write.rs`, [`upstream`], [`batch`] | the way of each change into the store; a server that takes it first; several changes at once |
 //! | `rule_checks.rs`, `listener_census.rs` | what the store must know to decide on rules, and what a refused writer is told |
 //! | `store_changes.rs`, `group_watch.rs`, `rollout_releases.rs` | the way of each change from the store to the table, indexes and listeners |
+//! | `syntax_check.rs` | refuses a text with a wrong syntax, or warns |
 //! | [`metadata`] | changes description and tags |
 //! | `promote.rs`, `undo.rs`, `unchanged.rs` | makes a gray release the formal one; undoes the last change; finds publications that change nothing |
 //! | [`import`], [`import_zip`], [`export`] | publishes a batch or a zip file; writes a zip file |
@@ -42,6 +43,7 @@ pub mod request_error;
 pub(crate) mod rollout_releases;
 mod rule_checks;
 mod store_changes;
+mod syntax_check;
 pub mod take_over;
 pub mod texts;
 pub mod transfer;
@@ -63,8 +65,8 @@ use rollcall_consensus::tables::{ReadRows, RowsError};
 use rollcall_consensus::{Store, StoreError};
 use rollcall_core::model::configuration_key::namespace_of;
 use rollcall_core::{ConfigurationKey, Metrics};
-use rollcall_domain::configs::draft::{Draft, is_encrypted, lacks_key, store_key};
-use rollcall_domain::configs::syntax::{Mode, SyntaxError};
+use rollcall_domain::configs::draft::{Draft, lacks_key, store_key};
+use rollcall_domain::configs::syntax::Mode;
 use rollcall_domain::configs::table::{Reader, Table};
 use rollcall_domain::configs::writer::Writer;
 use rollcall_platform::address_queues::AddressQueues;
@@ -86,9 +88,7 @@ use crate::secrets::vault::Vault;
 
 pub use rollcall_domain::configs::refusal::Refusal;
 
-/// Length of a text whose syntax is checked at once. Longer texts are checked on another thread.
-const QUICK: usize = 4 << 10;
-/// Number of longer texts that are checked at a time. A check needs many times the memory of its text.
+/// Number of long texts whose syntax is checked at a time. A check needs many times the memory of its text.
 const CHECKS: u32 = 2;
 /// Largest number of searches in the texts at a time. Further ones wait.
 const SEARCHES: u32 = 2;
@@ -379,45 +379,6 @@ impl Configurations {
     /// Waits for a place to search in the texts. Keep the place until they are read.
     pub async fn may_search(&self) -> WorkPermit {
         self.searches.take().await
-    }
-
-    /// Refuses a text with a wrong syntax, or warns, as the setting for its namespace says.
-    async fn check_syntax(&self, draft: Draft) -> Result<Draft, Refusal> {
-        let mode = self.rules.syntax.of(namespace_of(&draft.namespace));
-        let is_encrypted = is_encrypted(&draft.data_id, &draft.attributes);
-        let Some(kind) = draft
-            .syntax(&self.table)
-            .filter(|_| mode != Mode::Off && !is_encrypted)
-        else {
-            return Ok(draft);
-        };
-        let (checked, draft) = self.syntax_of(kind, draft).await;
-        let Err(reason) = checked else {
-            return Ok(draft);
-        };
-        if mode == Mode::Refuse {
-            return Err(Refusal::Syntax {
-                data_id: draft.data_id,
-                kind: kind.into(),
-                reason,
-            });
-        }
-        self.counts.malformed.add();
-        warn!(
-            namespace = %draft.namespace, group = %draft.group, data_id = %draft.data_id, %reason,
-            "a configuration is published that is not what its type says"
-        );
-        Ok(draft)
-    }
-
-    /// Checks the syntax of a text, and gives its draft back.
-    async fn syntax_of(&self, kind: &'static str, draft: Draft) -> (Result<(), SyntaxError>, Draft) {
-        let is_long = draft.text.len() > QUICK;
-        let check = move || (rollcall_domain::configs::syntax::check(kind, &draft.text), draft);
-        match is_long {
-            true => self.checks.take().await.run(check).await,
-            false => check(),
-        }
     }
 
     /// Removes a release, and with the formal one all others. Returns false when there was none.

@@ -137,7 +137,7 @@ pub async fn set_health(
             cluster: cluster.into(),
         };
         if let Some(bridge) = app.bridge()
-            && bridge.set_health(app, service, &row, is_healthy).await?
+            && bridge.set_health(service, &row, is_healthy).await?
         {
             return Ok(());
         }

@@ -92,13 +92,27 @@ fn lines(overview: &Overview) -> Output {
 }
 
 fn sentence(problem: &Problem) -> String {
+    let (what, command) = finding(problem);
+    let subject = problem.subject.as_ref().map(arguments_for).unwrap_or_default();
+    let since = problem.since.map(|since| format!(", for {}", age(since)));
+    let (since, see) = (since.unwrap_or_default(), format!("See `rollcall {command}`"));
+    match problem.detail {
+        Some(ProblemDetail::Lost) => format!(
+            "{what}{since}. The last one went without a deregistration. {see}, or run `rollcall dismiss {subject}`"
+        ),
+        Some(ProblemDetail::Protected) => {
+            format!("{what}{since}. Its protection threshold lets clients call the unhealthy ones. {see}")
+        }
+        _ => format!("{what}{since}. {see}"),
+    }
+}
+
+/// What is wrong, and the command that says more.
+fn finding(problem: &Problem) -> (String, String) {
     let node = problem.node.as_deref().unwrap_or("a member");
-    let subject = problem.subject.as_ref().map(arguments_for);
-    let (subject, name) = (
-        subject.unwrap_or_default(),
-        problem.subject.as_ref().map(short_name).unwrap_or_default(),
-    );
-    let (what, command) = match problem.kind {
+    let subject = problem.subject.as_ref().map(arguments_for).unwrap_or_default();
+    let name = problem.subject.as_ref().map(short_name).unwrap_or_default();
+    match problem.kind {
         ProblemKind::Minority => (format!("{node} is cut off from most members"), "members".into()),
         ProblemKind::NoLeader => (
             "the store has no leader, and takes no writes".into(),
@@ -170,16 +184,5 @@ fn sentence(problem: &Problem) -> String {
             format!("secrets list --node {node}"),
         ),
         ProblemKind::Other => ("one that only a newer release knows".into(), "--version".into()),
-    };
-    let since = problem.since.map(|since| format!(", for {}", age(since)));
-    let (since, see) = (since.unwrap_or_default(), format!("See `rollcall {command}`"));
-    match problem.detail {
-        Some(ProblemDetail::Lost) => format!(
-            "{what}{since}. The last one went without a deregistration. {see}, or run `rollcall dismiss {subject}`"
-        ),
-        Some(ProblemDetail::Protected) => {
-            format!("{what}{since}. Its protection threshold lets clients call the unhealthy ones. {see}")
-        }
-        _ => format!("{what}{since}. {see}"),
     }
 }

@@ -11,6 +11,7 @@ mod polls;
 mod progress;
 mod state;
 mod traces;
+mod withholding;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -219,49 +220,6 @@ impl Configurations {
             }
         }
         turn.wake();
-    }
-
-    /// Tells a client of a change. Withholds the change while the client may not read the configuration.
-    fn tell(&self, state: &mut State, id: ConnectionId, key: &ConfigurationKey, turn: &mut Turn<'_>) {
-        if !self.connections.scope(id, &self.base.rights, turn.now).shows(key) {
-            state.withheld.entry(id).or_default().insert(key.clone());
-            return;
-        }
-        state.with(id, |listener| {
-            listener.changed(key, turn.now.mono);
-            self.send_next(id, listener, turn);
-        });
-    }
-
-    /// Notes that a listening client has not been told of a change, because its query would be refused. It is told after the
-    /// next change of rights.
-    pub fn withhold(&self, id: ConnectionId, key: &ConfigurationKey) {
-        let mut state = self.state.lock();
-        if state
-            .connections
-            .get(&id)
-            .is_some_and(|listener| listener.heard.contains_key(key))
-        {
-            state.withheld.entry(id).or_default().insert(key.clone());
-        }
-    }
-
-    /// Tells the withheld changes to the clients that have got the right meanwhile.
-    fn follow_rights(&self, state: &mut State, turn: &mut Turn<'_>) {
-        let version = self.base.rights.version();
-        if std::mem::replace(&mut state.rights_version, version) == version {
-            return;
-        }
-        for (id, keys) in std::mem::take(&mut state.withheld) {
-            for key in keys {
-                self.tell(state, id, &key, turn);
-            }
-        }
-    }
-
-    /// True when a client has not been told of a change, because the client lacked the right.
-    pub(crate) fn withholds_from(&self, id: ConnectionId) -> bool {
-        self.state.lock().withheld.contains_key(&id)
     }
 
     /// Takes the answer of a client to a message about a configuration.
