@@ -1,5 +1,6 @@
 //! Services, instances, overrides, subscribers and clients in the native API.
 
+mod addresses;
 mod bad_input;
 mod clients;
 mod lists;

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
 use rollcall_api_types::naming::{ClientIdentity, ClientInfo, ClientTransport, ClientsQuery, InstanceKey};
 use rollcall_api_types::{ApiError, Name, Page, Time};
 use rollcall_core::model::glob;
+use rollcall_core::registry::ClientId;
 use rollcall_core::{ConfigurationKey, Now};
 use rollcall_node::reports::local_clients::LocalClient;
 use rollcall_node::rights::Scope;
@@ -64,7 +65,7 @@ impl ClientFilter {
 
     /// `registers_there` tells whether the client has an instance at the address. Behind NAT, or with several network
     /// interfaces, that is not the address of its connection.
-    pub(super) fn has(&self, client: &LocalClient, registers_there: impl FnOnce(&IpFilter) -> bool) -> bool {
+    pub(super) fn has(&self, client: &LocalClient, registers_there: impl FnOnce() -> bool) -> bool {
         let texts = [
             client.id(),
             client.ip(),
@@ -77,7 +78,7 @@ impl ClientFilter {
             && texts.into_iter().any(|text| self.text.is_in(text))
             && (self.ip.has(client.ip())
                 || client.remote_ip().is_some_and(|ip| self.ip.has(ip))
-                || registers_there(&self.ip))
+                || registers_there())
     }
 
     fn has_polls_from(&self, ip: &str) -> bool {
@@ -162,22 +163,45 @@ impl Clients<'_> {
                 polls.entry(ip).or_default().insert(key);
             }
         }
-        let pushed = self.node.reports.local_clients().into_iter();
-        let pushed = pushed.filter(|client| self.matches(filter, client));
+        let pushed = self.matching(filter).into_iter();
         let polling = polls.into_iter().map(|(ip, keys)| Client::Polling(ip, keys));
         pushed.map(Client::Pushed).chain(polling).collect()
     }
 
-    /// Only instances that the caller may see count for the address of a client.
-    pub(super) fn matches(&self, filter: &ClientFilter, client: &LocalClient) -> bool {
-        filter.has(client, |address| {
-            let all = client
-                .connection()
-                .and_then(|(_, id)| self.node.registry().iter_publications_of(id));
-            all.into_iter().flatten().any(|(service, instance)| {
-                address.has(&instance.ip) && self.shows(service.namespace(), &service)
+    /// The clients that get pushes and match a filter. Only instances that the caller may see count for the address of a
+    /// client.
+    pub(super) fn matching(&self, filter: &ClientFilter) -> Vec<LocalClient> {
+        let publishers = filter
+            .ip
+            .one()
+            .map(|address| self.publishers_at(address, &filter.ip));
+        let registers_there = |id| match &publishers {
+            Some(publishers) => publishers.contains(&id),
+            None => self.registers_in(id, &filter.ip),
+        };
+        let mut all = self.node.reports.local_clients();
+        all.retain(|client| {
+            filter.has(client, || {
+                client.connection().is_some_and(|(_, id)| registers_there(id))
             })
-        })
+        });
+        all
+    }
+
+    /// The connections with an instance at `address`, which is the only one of `filter`.
+    fn publishers_at(&self, address: &str, filter: &IpFilter) -> BTreeSet<ClientId> {
+        let services = self.node.registry().services_maybe_at(address).into_iter();
+        let shown = services.filter(|service| self.shows(service.key.namespace(), &service.key));
+        shown
+            .flat_map(|service| service.connections_at(&|ip| filter.has(ip)))
+            .collect()
+    }
+
+    fn registers_in(&self, client: ClientId, network: &IpFilter) -> bool {
+        let all = self.node.registry().iter_publications_of(client);
+        all.into_iter()
+            .flatten()
+            .any(|(service, instance)| network.has(&instance.ip) && self.shows(service.namespace(), &service))
     }
 
     fn shows_every_client(&self) -> bool {

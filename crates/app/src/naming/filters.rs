@@ -1,12 +1,14 @@
 //! The filters of lists: by the names of services, by address, and by text.
 
 use std::net::{IpAddr, Ipv6Addr};
+use std::sync::Arc;
 
 use rollcall_api_types::ApiError;
 use rollcall_api_types::naming::ServiceSelector;
 use rollcall_core::ServiceKey;
 use rollcall_core::model::service_key::GROUP_SEPARATOR;
 use rollcall_core::model::{glob, host};
+use rollcall_core::registry::Service;
 use rollcall_node::Node;
 use rollcall_node::rights::Scope;
 use rollcall_platform::ip_network::Network;
@@ -134,6 +136,28 @@ impl ServiceFilter {
             .flatten()
             .filter(|service| self.has(service) && scope.shows(service))
     }
+
+    /// The services of [`ServiceFilter::walk`] that may have a row at an address of `ip`.
+    pub(super) fn walk_at<'a>(
+        &'a self,
+        node: &'a Node,
+        scope: &'a Scope,
+        from: &str,
+        ip: &IpFilter,
+    ) -> Box<dyn Iterator<Item = Arc<Service>> + 'a> {
+        let registry = node.registry();
+        match ip.one().filter(|_| self.one().is_none()) {
+            Some(address) => {
+                let mut found = registry.services_maybe_at(address);
+                found.retain(|one| one.key.as_str() >= from && self.has(&one.key) && scope.shows(&one.key));
+                Box::new(found.into_iter())
+            }
+            None => Box::new(
+                self.walk(node, scope, from)
+                    .filter_map(|key| registry.service(&key)),
+            ),
+        }
+    }
 }
 
 /// The first text after `key`.
@@ -187,6 +211,15 @@ impl IpFilter {
 
     pub(super) fn is_any(&self) -> bool {
         matches!(self, IpFilter::Any)
+    }
+
+    /// The address, unless the filter takes a network or all addresses.
+    pub(super) fn one(&self) -> Option<&str> {
+        match self {
+            IpFilter::Any => None,
+            IpFilter::Text(text) => Some(text),
+            IpFilter::Network(_, text) => (!text.contains('/')).then_some(text),
+        }
     }
 
     pub(super) fn has(&self, ip: &str) -> bool {

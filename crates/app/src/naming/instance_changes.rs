@@ -182,7 +182,7 @@ impl Selection {
                 "it is required, unless the body has instances",
             ));
         }
-        if matches!(&ip, IpFilter::Network(_, text) if text.contains('/')) {
+        if !ip.is_any() && ip.one().is_none() {
             return Err(ApiError::invalid(
                 "ip",
                 "want one address; to change a network, name its instances",
@@ -232,11 +232,7 @@ impl Selection {
             return self.named.iter().filter(is_meant).cloned().collect();
         }
         let mut found = Vec::new();
-        for service in self
-            .services
-            .walk(node, &sender.scope, "")
-            .filter_map(|key| registry.service(&key))
-        {
+        for service in self.services.walk_at(node, &sender.scope, "", &self.ip) {
             rows::each(&service, |instance, _| {
                 if found.len() <= TOUCHED_MAX && self.has(&instance.ip, instance.port, &instance.cluster) {
                     found.push((service.key.clone(), instance.row_key()));

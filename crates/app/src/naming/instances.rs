@@ -71,6 +71,16 @@ impl InstanceFilter {
         })
     }
 
+    /// True when only the service counts.
+    fn takes_all_rows(&self) -> bool {
+        self.ip.is_any()
+            && self.port.is_none()
+            && self.cluster.is_none()
+            && self.states.is_empty()
+            && self.metadata.is_empty()
+            && self.text.is_any()
+    }
+
     fn has(&self, instance: &Instance, state: InstanceStatus) -> bool {
         let has_pair = |(key, wanted): &(String, Option<String>)| {
             let value = instance.metadata.get(key);
@@ -108,12 +118,10 @@ impl InstanceFilter {
         let (mut items, mut last) = (Vec::new(), None);
         let mut services = self
             .services
-            .walk(reader.node, &reader.sender.scope, &from)
+            .walk_at(reader.node, &reader.sender.scope, &from, &self.ip)
             .peekable();
-        while let Some(key) = services.next() {
-            let Some(service) = reader.node.registry().service(&key) else {
-                continue;
-            };
+        while let Some(service) = services.next() {
+            let key = &service.key;
             let seen = after
                 .filter(|(service, _)| service == key.as_str())
                 .and_then(|(_, row)| row.as_ref());
@@ -149,6 +157,9 @@ impl InstanceFilter {
     fn total(&self, reader: &Overrides<'_>) -> Option<usize> {
         let key = self.services.one().filter(|key| reader.sender.scope.shows(key))?;
         let (service, mut total) = (reader.node.registry().service(&key)?, 0);
+        if self.takes_all_rows() {
+            return Some(rows::count(&service));
+        }
         rows::each(&service, |instance, state| {
             total += usize::from(self.has(instance, state))
         });
@@ -203,8 +214,7 @@ pub(crate) fn least_by<R: Ord + Copy>(
 ) -> Result<(Vec<(InstanceInfo, RowDetails)>, usize), ApiError> {
     let filter = InstanceFilter::read(query, ServiceFilter::read(&query.services)?)?;
     let (mut least, mut total) = (BTreeMap::new(), 0);
-    let services = filter.services.walk(node, &sender.scope, "");
-    for service in services.filter_map(|key| node.registry().service(&key)) {
+    for service in filter.services.walk_at(node, &sender.scope, "", &filter.ip) {
         rows::each(&service, |instance, state| {
             let details = filter
                 .has(instance, state)

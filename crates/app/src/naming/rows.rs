@@ -44,6 +44,12 @@ pub(super) fn each(service: &Service, mut visit: impl FnMut(&Instance, InstanceS
     });
 }
 
+/// The number of rows that [`each`] visits.
+pub(super) fn count(service: &Service) -> usize {
+    let (hidden, view) = service.hidden_and_listed();
+    hidden.len() + view.len()
+}
+
 pub(super) fn counts_of(rows: RowCounts) -> InstanceCounts {
     InstanceCounts {
         total: rows.total(),

@@ -191,13 +191,21 @@ fn in_registry(node: &Node, sender: &Sender, wanted: &Wanted, now: Now) -> Hits 
     let deadline = Instant::now() + SEARCH_TIME;
     let (mut hits, mut named, mut rows) = (Hits::default(), Vec::new(), RowHits::default());
     let reads_rows = wanted.asks_for(SearchKind::Instance) || wanted.asks_for(SearchKind::Metadata);
+    let mut candidates = wanted.ip.one().filter(|_| reads_rows).map(|ip| {
+        let sorted = node.registry().services_maybe_mentioning(ip);
+        sorted.into_iter().peekable()
+    });
     for key in wanted.within.walk(node, &sender.scope, "") {
         if Instant::now() >= deadline {
             hits.unfinished.extend(KINDS);
             break;
         }
         let is_named = named.len() <= wanted.limit && wanted.text.finds(&key);
-        let Some(service) = (is_named || reads_rows)
+        let may_have_hits = candidates.as_mut().map_or(reads_rows, |rest| {
+            while rest.next_if(|service| service.key < key).is_some() {}
+            rest.peek().is_some_and(|service| service.key == key)
+        });
+        let Some(service) = (is_named || may_have_hits)
             .then(|| node.registry().service(&key))
             .flatten()
         else {
@@ -207,7 +215,7 @@ fn in_registry(node: &Node, sender: &Sender, wanted: &Wanted, now: Now) -> Hits 
             let service = services::summary(node, sender, &service, now);
             named.push(SearchHit::Service { service });
         }
-        if reads_rows {
+        if may_have_hits {
             rows.add(&service, wanted);
         }
     }

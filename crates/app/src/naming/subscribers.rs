@@ -177,11 +177,7 @@ impl SubscribersHere {
     fn matching_clients(&self, node: &Node, scope: &Scope) -> Option<Vec<LocalClient>> {
         let within = &self.services;
         let reader = Clients { node, scope, within };
-        (!self.clients.is_any()).then(|| {
-            let all = node.reports.local_clients().into_iter();
-            all.filter(|client| reader.matches(&self.clients, client))
-                .collect()
-        })
+        (!self.clients.is_any()).then(|| reader.matching(&self.clients))
     }
 
     /// The services that may have matching subscriptions, and the number of those if that is cheap to know.
@@ -218,7 +214,7 @@ impl SubscribersHere {
         let all = node.reports.subscriptions(service, now).into_iter();
         let mut found: Vec<_> = all
             .filter(|one| {
-                self.clients.has(&one.client, |_| ids.contains(one.client.id()))
+                self.clients.has(&one.client, || ids.contains(one.client.id()))
                     && is_among(&self.states, &last_push(one.last_push).state)
             })
             .map(|one| SubscriberInfo {

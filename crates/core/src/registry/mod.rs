@@ -3,17 +3,19 @@
 //! | files | contents |
 //! |---|---|
 //! | `client_id`, `row`, `listing`, `overrides`, `record`, `operation`, `sizes`, `turn`, `selection`, `write_rules` | plain types |
-//! | `tombstones`, `masks`, `service`, `view`, `host_texts`, `clients`, `catalog`, `change_counts`, `row_counts`, `listing_observer`, `digest`, `record_table`, `beat_schedule`, `held_lists`, `metadata_pool`, `supersessions` | the parts of the state |
+//! | `tombstones`, `masks`, `address_filter`, `service`, `view`, `host_texts`, `clients`, `catalog`, `change_counts`, `row_counts`, `listing_observer`, `digest`, `record_table`, `beat_schedule`, `held_lists`, `metadata_pool`, `supersessions` | the parts of the state |
 //! | `state` | [`Registry`]: all parts together |
 //! | `event_recording` | makes events of changes |
 //! | `edit` | one change of one service; every change of rows uses this file |
 //! | `publish`, `beat_rows_and_overrides`, `mirrored_rows`, `deregistration`, `beat_expiry`, `records`, `empty_list_guard`, `masking`, `cleaning` | writes of this member |
 //! | `publish_from_members`, `apply_operation`, `connection_rows`, `orphans`, `rows_by_origin` | data from other members |
 //! | `changed_services` | what background work asks for |
-//! | `publishers`, `census`, `inspection`, `operator_data` | reports for operators, and backups |
+//! | `address_search`, `publishers`, `census`, `inspection`, `operator_data` | reports for operators, and backups |
 //!
 //! Each file uses only files that come before it in this table.
 
+mod address_filter;
+mod address_search;
 mod apply_operation;
 mod beat_expiry;
 mod beat_rows_and_overrides;

@@ -80,10 +80,10 @@ impl Registry {
         found
     }
 
-    /// The rows with beats at an address, without overrides, sorted by service. Reads every service.
+    /// The rows with beats at an address, without overrides, sorted by service.
     pub fn beat_rows_at(&self, ip: &str, port: u16) -> Vec<(ServiceKey, Arc<Instance>, Stamp)> {
         let mut found = Vec::new();
-        for service in self.all_services() {
+        for service in self.services_maybe_at(ip) {
             let view = service.view();
             let at_address = view.at(ip, port);
             if at_address.is_empty() {
@@ -97,7 +97,6 @@ impl Registry {
                 }
             }
         }
-        found.sort_by(|a, b| a.0.cmp(&b.0));
         found
     }
 

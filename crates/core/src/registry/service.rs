@@ -12,6 +12,7 @@ use crate::clock::{Millis, Stamp};
 use crate::events::{InstanceView, Since};
 use crate::model::instance::{Instance, RowAddress, RowKey};
 use crate::model::service_key::{DEFAULT_CLUSTER, ServiceKey};
+use crate::registry::address_filter::AddressFilter;
 use crate::registry::client_id::ClientId;
 use crate::registry::masks::Mask;
 use crate::registry::operation::VersionedKind;
@@ -46,6 +47,8 @@ struct Held {
 pub(crate) struct Rows {
     /// Up to half of the table is empty, so it has only pointers.
     table: HashTable<Box<Row>>,
+    /// Covers each publication in the table.
+    pub(crate) addresses: AddressFilter,
     pub(crate) overrides: HashMap<RowKey, OverrideRow, FixedState>,
     pub(crate) mirrored: BTreeMap<RowKey, MirroredRow>,
     pub(crate) tombstones: Tombstones,
@@ -102,6 +105,7 @@ impl Service {
             last_ref: Mutex::new((0, Millis(0))),
             rows: Mutex::new(Rows {
                 table: HashTable::new(),
+                addresses: AddressFilter::for_rows(0),
                 overrides: HashMap::with_hasher(hasher.clone()),
                 tombstones: Tombstones::new(hasher),
                 masks: BTreeMap::new(),
@@ -226,13 +230,27 @@ impl Rows {
         if may_persist {
             self.n_persistent -= usize::from(self.is_persistent(hash));
         }
+        self.addresses.add(&publication.instance);
         let former = self.replace(hash, publication);
+        if self.addresses.is_full() {
+            self.renew_addresses();
+        }
         if may_persist {
             self.n_persistent += usize::from(self.is_persistent(hash));
         } else if publisher == Publisher::Beats {
             self.n_beating += usize::from(former.is_none());
         }
         former
+    }
+
+    /// Makes room in the filter of addresses, and drops those that are gone.
+    #[cold]
+    fn renew_addresses(&mut self) {
+        let mut addresses = AddressFilter::for_rows(self.len());
+        for publication in self.iter().flat_map(|row| &row.publications) {
+            addresses.add(&publication.instance);
+        }
+        self.addresses = addresses;
     }
 
     #[cold]

@@ -12,6 +12,7 @@ use crate::clock::{Millis, Now, Stamp};
 use crate::events::{Cause, Provenance};
 use crate::limit_table::Limits;
 use crate::member_id::MemberId;
+use crate::model::host;
 use crate::model::instance::{Instance, KEY_BEAT_TIMEOUT, KEY_DELETE_TIMEOUT, RowAddress, RowKey};
 use crate::model::limits::MAX_METADATA;
 use crate::model::metadata::Metadata;
@@ -1385,4 +1386,95 @@ fn changed_services_are_found_after_few_changes_and_after_many() {
         let changed: BTreeSet<_> = keys[n_seen / 2..].iter().collect();
         assert!(found.iter().map(|service| &service.key).eq(changed), "{n_seen}");
     }
+}
+
+/// Each number has several spellings, and some are no IP address.
+fn address(number: u8, spelling: u8) -> String {
+    match spelling {
+        0 => format!("10.0.0.{number}"),
+        1 => format!("::ffff:10.0.0.{number}"),
+        2 => format!("fd00::{number:x}"),
+        3 => format!("[FD00:0::{number:X}%eth0]"),
+        _ => format!("host-{number}"),
+    }
+}
+
+/// Compares the candidates for these addresses with a scan of all rows.
+fn assert_candidates_are_complete(registry: &Registry, addresses: &[String]) {
+    let Some(service) = registry.service(&service()) else {
+        return;
+    };
+    let (hidden, view) = service.hidden_and_listed();
+    for address in addresses {
+        let mut all = hidden.iter().chain(view.instances());
+        let is_there = all.clone().any(|i| host::is_same(&i.ip, address));
+        assert!(
+            !is_there || registry.services_maybe_at(address).len() == 1,
+            "{address}"
+        );
+        let is_ip = host::ip_of(address).is_some();
+        let is_mentioned = is_ip && all.any(|i| i.metadata.iter().any(|(_, text)| text.contains(address)));
+        let n_candidates = registry.services_maybe_mentioning(address).len();
+        assert!(!(is_there || is_mentioned) || n_candidates == 1, "{address}");
+    }
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(32))]
+
+    /// Also at a member that defers changes, whose list keeps rows that are gone.
+    #[test]
+    fn a_search_by_address_misses_no_row_that_a_scan_finds(
+        writes in proptest::collection::vec((0u8..40, 0u8..60, 0u8..5, 0u8..24), 1..50), defers_from in 0usize..60
+    ) {
+        let (origin, follower) = (Fixture::new(A), Fixture::new(B));
+        let clients = [origin.client(1), origin.client(2)];
+        let mut used = Vec::new();
+        for (step, (kind, number, spelling, n_rows)) in writes.into_iter().enumerate() {
+            let (ip, mentioned) = (address(number, spelling), address(200 + n_rows, spelling));
+            let (instance, metadata) = (Instance::at(&ip, 80), meta(&[("peer", &format!("at {mentioned}/a"))]));
+            let batch: Vec<_> = (0..n_rows).map(|n| Instance::at(&address(number + n, spelling), 80)).collect();
+            match kind {
+                0 => drop(origin.beat_register(&Instance { metadata, ..instance })),
+                1 => {
+                    origin.beat_register(&instance);
+                    origin.override_metadata(&instance, metadata);
+                }
+                2..4 => {
+                    let rows = HiddenRows { ip: ip.as_str().into(), port: 80, cluster: None };
+                    let why = Quarantine { reason: "".into(), until: None };
+                    origin.set_record(&RecordKey::Quarantine(service(), rows), Some(Record::Quarantine(why.into())));
+                }
+                4..10 => drop(origin.beat_register(&instance)),
+                10..16 => origin.beat_deregister(&ip, 80, None),
+                _ => drop(origin.publish(clients[usize::from(kind % 2)], &batch)),
+            }
+            for op in origin.journal.ops.lock().drain(..) {
+                let mut turn = follower.turn();
+                turn.defers = step >= defers_from;
+                follower.registry.apply(op, Source::Log, &mut turn);
+            }
+            used.extend([ip, address(number, spelling ^ 1), mentioned]);
+            assert_candidates_are_complete(&origin.registry, &used);
+            assert_candidates_are_complete(&follower.registry, &used);
+        }
+    }
+}
+
+#[test]
+fn a_search_by_address_reads_few_services_also_after_many_addresses_have_come_and_gone() {
+    let f = Fixture::new(A);
+    let client = f.client(1);
+    for (round, number) in (0..10).flat_map(|round| (0..200).map(move |number| (round, number))) {
+        let instances = (0..10).map(|n| Instance::at(&format!("10.{round}.{number}.{n}"), 80));
+        let service = ServiceKey::new("", "", &number.to_string());
+        f.registry
+            .publish(client, &service, instances.collect(), &mut f.turn())
+            .unwrap();
+    }
+    let found = f.registry.services_maybe_mentioning("10.9.7.3");
+    assert!(found.len() <= 20, "{}", found.len());
+    let is_meant = |ip: &str| ip == "10.9.7.3";
+    let connections = found.iter().flat_map(|service| service.connections_at(&is_meant));
+    assert_eq!(connections.collect::<Vec<_>>(), [client]);
 }
