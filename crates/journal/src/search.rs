@@ -46,8 +46,9 @@ pub(crate) struct Finder<'a> {
     keys: Vec<Keys>,
     /// Events before this time are too old.
     oldest: u64,
-    /// The newest events so far, and one more. An event that the store has told twice counts once.
-    best: BTreeMap<EventId, Record>,
+    /// The newest events so far, and one more. An event that the store has told twice counts once. Each insertion moves
+    /// other entries, so the large records are boxed.
+    best: BTreeMap<EventId, Box<Record>>,
     /// The segments that were damaged or missing.
     pub(crate) damaged: Vec<Sealed>,
 }
@@ -83,7 +84,7 @@ impl<'a> Finder<'a> {
     /// Takes an event if it is wanted.
     pub(crate) fn offer(&mut self, record: Record) {
         if self.wants(record.id) && self.search.filter.matches(&record) && (self.search.accepts)(&record) {
-            self.best.insert(record.id, record);
+            self.best.insert(record.id, Box::new(record));
             if self.best.len() > self.search.limit.saturating_add(1) {
                 self.best.pop_first();
             }
@@ -149,8 +150,9 @@ impl<'a> Finder<'a> {
 
     /// The result. `stopped` is what [`Finder::read`] has returned.
     pub(crate) fn found(self, stopped: Option<EventId>, gaps: Vec<Gap>) -> Found {
-        let newest = self.best.into_values().rev();
-        let mut records: Vec<_> = newest.take_while(|record| Some(record.id) >= stopped).collect();
+        let newest = self.best.into_values().rev().map(|record| *record);
+        let mut records = Vec::with_capacity(newest.len());
+        records.extend(newest.take_while(|record| Some(record.id) >= stopped));
         let mut reached = stopped;
         if records.len() > self.search.limit {
             records.truncate(self.search.limit);

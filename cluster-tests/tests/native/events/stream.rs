@@ -148,6 +148,42 @@ async fn a_stream_shows_what_its_caller_may_read_and_ends_with_the_account() -> 
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn callers_that_share_events_get_the_same_text_of_only_their_own() -> Result<()> {
+    let cluster = with_logins().await;
+    let (group, operator) = (unique("G"), cluster.node(0).operator());
+    let query = format!("group={group}&kind=up");
+    let mut watchers = Vec::new();
+    for (pattern, names) in [("*", &["a", "b", "a"][..]), ("a", &["a", "a"]), ("b", &["b"])] {
+        let resource = format!("public:{group}:naming/{pattern}");
+        let token = operator.add_user(&unique("watcher"), &[(&resource, "r")]).await?;
+        let api = Api::anonymous(cluster.node(0)).with_token(&token);
+        watchers.push((Stream::open(&api, &query, None).await?, api, names));
+    }
+    for (port, name) in (80..).zip(["a", "b", "a"]) {
+        let instance = Instance::at("10.7.6.1", port).patient();
+        let service = Service::new(name).group(&group);
+        operator.register(&service, &instance).await?.ok()?;
+    }
+    for (mut stream, api, names) in watchers {
+        let mut streamed = Vec::new();
+        for name in names {
+            let event = stream.next_event().await?;
+            ensure!(event["subject"]["name"] == *name, "{event}");
+            streamed.insert(0, event);
+        }
+        let since = streamed.last().and_then(|first| first["time"].as_str());
+        for more in [
+            "limit=1".to_owned(),
+            format!("since={}", since.context("no time")?),
+        ] {
+            let listed = api.all(&format!("events?{query}&{more}")).await?;
+            ensure!(listed == streamed, "{more}: {listed:?}");
+        }
+    }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_stream_ends_when_its_token_expires() -> Result<()> {
     let cluster = Cluster::builder(1)
         .with_login()

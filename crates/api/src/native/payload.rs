@@ -10,7 +10,6 @@ use http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use http::{HeaderValue, Response, StatusCode};
 use rollcall_api_types::endpoint::{Data, Payload};
 use rollcall_api_types::{ApiError, ErrorCode, EventStream, Json, JsonLines, Nothing, Zip};
-use serde::Serialize;
 
 use crate::native::failure::Failure;
 
@@ -130,8 +129,13 @@ impl<T: Data> Outgoing for Json<T> {
 
     fn encode(value: T) -> Result<Response<Body>, Failure> {
         let json = serde_json::to_vec(&value).map_err(|error| ApiError::new(ErrorCode::Internal, error))?;
-        Ok(response::<Self>(json.into()))
+        Ok(json_response::<T>(json.into()))
     }
+}
+
+/// The response with a `T` in JSON.
+pub(super) fn json_response<T: Data>(json: Body) -> Response<Body> {
+    response::<Json<T>>(json)
 }
 
 /// A file that is made while the caller reads it.
@@ -178,43 +182,40 @@ impl Outgoing for JsonLines {
 }
 
 /// One server-sent event.
-pub struct ServerEvent<T> {
+pub struct ServerEvent {
     /// What the reader sends as `Last-Event-ID` to go on after this event. One line.
     pub id: Option<String>,
     /// The type of the event; `None` for `message`.
     pub name: Option<&'static str>,
-    /// The data.
-    pub data: T,
+    /// The data, in JSON. One line.
+    pub json: String,
 }
 
-impl<T: Serialize> ServerEvent<T> {
+impl ServerEvent {
     fn text(&self) -> String {
-        let field = |name: &str, value: Option<&str>| {
-            value.map_or_else(String::new, |value| format!("{name}: {value}\n"))
-        };
-        let data = serde_json::to_string(&self.data).unwrap_or_default();
-        format!(
-            "{}{}data: {data}\n\n",
-            field("id", self.id.as_deref()),
-            field("event", self.name)
-        )
+        let id = self.id.as_ref().map(|id| ["id: ", id, "\n"]);
+        let name = self.name.map(|name| ["event: ", name, "\n"]);
+        let data = ["data: ", &self.json, "\n\n"];
+        [id.unwrap_or_default(), name.unwrap_or_default(), data]
+            .as_flattened()
+            .concat()
     }
 }
 
 /// A stream of server-sent events. It is polled only while the reader takes data, and dropped when the reader goes.
-pub struct Events<T>(BoxStream<'static, ServerEvent<T>>);
+pub struct Events(BoxStream<'static, ServerEvent>);
 
-impl<T> Events<T> {
+impl Events {
     /// Sends these events, and a comment as a heartbeat in each pause.
-    pub fn new(events: impl Stream<Item = ServerEvent<T>> + Send + 'static) -> Self {
+    pub fn new(events: impl Stream<Item = ServerEvent> + Send + 'static) -> Self {
         Events(events.boxed())
     }
 }
 
 impl<T: Data> Outgoing for EventStream<T> {
-    type Value = Events<T>;
+    type Value = Events;
 
-    fn encode(Events(events): Events<T>) -> Result<Response<Body>, Failure> {
+    fn encode(Events(events): Events) -> Result<Response<Body>, Failure> {
         const COMMENT: &str = ":\n\n";
         let texts = stream::unfold(events, |mut events| async move {
             let text = match tokio::time::timeout(HEARTBEAT, events.next()).await {
@@ -272,7 +273,7 @@ mod tests {
         let event = ServerEvent {
             id: Some("7".into()),
             name: Some("reset"),
-            data: "a\nb".to_owned(),
+            json: r#""a\nb""#.to_owned(),
         };
         let events = Events::new(stream::iter([event]).chain(stream::pending()));
         let mut body = EventStream::<String>::encode(events).unwrap().into_body();

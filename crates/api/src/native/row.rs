@@ -7,14 +7,14 @@ use axum::body::Body;
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use http::Response;
-use rollcall_api_types::endpoint::Declaration;
+use rollcall_api_types::endpoint::{Data, Declaration};
 use rollcall_api_types::query::{self, Parameter};
-use rollcall_api_types::{ApiError, Endpoint, Name};
+use rollcall_api_types::{ApiError, Endpoint, Json, Name};
 use rollcall_node::{Subject, Surface, Verb};
 
 use crate::http::request::params::Params;
 use crate::native::failure::Failure;
-use crate::native::payload::{Incoming, Outgoing};
+use crate::native::payload::{Incoming, Outgoing, json_response};
 use crate::native::request::{Admitted, Request};
 
 /// An endpoint with its rules and its handler.
@@ -76,6 +76,30 @@ where
     let handler: Handler<E> = Arc::new(move |request| {
         Box::pin(async move { <E::Response as Outgoing>::encode(handler(request).await?) })
     });
+    row_of(verb, subject, handler)
+}
+
+/// As [`row`], for a handler that encodes its response itself, because callers share parts of it.
+pub(super) fn row_of_json<E, T, F>(
+    verb: Verb,
+    subject: SubjectOf<E::Query>,
+    handler: fn(Request<E>) -> F,
+) -> Row
+where
+    E: Endpoint<Body: Incoming, Response = Json<T>>,
+    T: Data,
+    F: Future<Output = Result<String, Failure>> + Send + 'static,
+{
+    let handler: Handler<E> = Arc::new(move |request| {
+        Box::pin(async move { Ok(json_response::<T>(handler(request).await?.into())) })
+    });
+    row_of(verb, subject, handler)
+}
+
+fn row_of<E>(verb: Verb, subject: SubjectOf<E::Query>, handler: Handler<E>) -> Row
+where
+    E: Endpoint<Body: Incoming, Response: Outgoing>,
+{
     Row {
         declaration: E::DECLARATION,
         parameters: query::parameters(E::DECLARATION.query),

@@ -3,8 +3,9 @@
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 use rollcall_core::events::SET_BACK;
 use rollcall_journal::{Found, Journal, JournalSettings, LiveFeed, Moment, Search};
 use rollcall_platform::supervision::SUPERVISOR;
@@ -13,6 +14,8 @@ use rollcall_runtime::executor::Executor;
 use rollcall_settings::features::EventSettings;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 
+use crate::events::encoded_events::EncodedEvents;
+
 /// Largest number of streams at a node.
 pub const MAX_STREAMS: usize = 256;
 /// Time from the first event in the queue until it is taken. Its pushes go out before streams and webhooks need the
@@ -20,6 +23,10 @@ pub const MAX_STREAMS: usize = 256;
 const INTAKE_PAUSE: Duration = Duration::from_millis(10);
 /// Longest time between two looks: while events are held back, and else. Old events expire also while no new ones come.
 const INTAKE_LIMITS: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(1));
+/// Shortest time between two wake-ups of the streams. Each costs every stream a system call, whatever the number of events.
+const STREAM_PAUSE: Duration = Duration::from_millis(100);
+/// Number of events that wake the streams at once, long before the live feed drops any.
+const STREAM_BACKLOG: u64 = 100;
 /// Shortest time between two writes of the files.
 const WRITE_PAUSE: Duration = Duration::from_millis(100);
 /// Longest wait for the last write.
@@ -31,10 +38,34 @@ pub struct EventJournal {
     exec: Executor,
     /// The position of the newest event, and whether the node leaves.
     news: watch::Sender<(u64, bool)>,
+    stream_news: StreamNews,
     streams: Arc<Semaphore>,
+    encoded: EncodedEvents,
     /// A random number that tells the positions of this process from those of others.
     boot: u64,
     is_closed: AtomicBool,
+}
+
+/// The news for streams, which get the events of a busy node in batches.
+#[derive(Default)]
+struct StreamNews {
+    told: watch::Sender<(u64, bool)>,
+    told_at: Mutex<Option<Instant>>,
+}
+
+impl StreamNews {
+    /// Passes on the news if they are due. Returns true when some must wait.
+    fn offer(&self, news @ (head, is_leaving): (u64, bool), now: Instant) -> bool {
+        let (mut told_at, told) = (self.told_at.lock(), *self.told.borrow());
+        let is_due = told_at.is_none_or(|at| now >= at + STREAM_PAUSE)
+            || head >= told.0 + STREAM_BACKLOG
+            || is_leaving;
+        if is_due && news != told {
+            self.told.send_replace(news);
+            *told_at = Some(now);
+        }
+        !is_due && news != told
+    }
 }
 
 impl EventJournal {
@@ -49,7 +80,9 @@ impl EventJournal {
             journal,
             exec,
             news: watch::Sender::default(),
+            stream_news: StreamNews::default(),
             streams: Arc::new(Semaphore::new(MAX_STREAMS)),
+            encoded: EncodedEvents::default(),
             boot: fastrand::u64(..),
             is_closed: AtomicBool::new(false),
         });
@@ -86,7 +119,9 @@ impl EventJournal {
         self.repeat("taking events", move |events| {
             events.take_in();
             taken.notify();
-            let limit = match events.journal.holds_back() {
+            let news = *events.news.borrow();
+            let streams_wait = events.stream_news.offer(news, Instant::now());
+            let limit = match streams_wait || events.journal.holds_back() {
                 true => INTAKE_LIMITS.0,
                 false => INTAKE_LIMITS.1,
             };
@@ -175,6 +210,16 @@ impl EventJournal {
         self.news.subscribe()
     }
 
+    /// As [`EventJournal::subscribe`], but only about once in [`STREAM_PAUSE`] while few events come.
+    pub(crate) fn subscribe_stream(&self) -> watch::Receiver<(u64, bool)> {
+        self.stream_news.told.subscribe()
+    }
+
+    /// The JSON of events, for streams and lists.
+    pub(crate) fn encoded(&self) -> &EncodedEvents {
+        &self.encoded
+    }
+
     /// Finds events, also those of the last moment. Reads files, so call it on a thread for blocking work.
     pub(crate) fn search(&self, search: Search<'_>) -> Found {
         self.take_in();
@@ -188,5 +233,26 @@ impl EventJournal {
 
     pub(crate) fn boot(&self) -> u64 {
         self.boot
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn streams_wake_at_once_after_a_quiet_time_for_a_backlog_and_at_the_end() {
+        let (news, start) = (StreamNews::default(), Instant::now());
+        let offer = |head, is_leaving, ms| {
+            let waits = news.offer((head, is_leaving), start + Duration::from_millis(ms));
+            (news.told.borrow().0, waits)
+        };
+        assert_eq!(offer(1, false, 0), (1, false));
+        assert_eq!(offer(1, false, 10), (1, false));
+        assert_eq!(offer(2, false, 99), (1, true));
+        assert_eq!(offer(3, false, 100), (3, false));
+        assert_eq!(offer(102, false, 110), (3, true));
+        assert_eq!(offer(103, false, 120), (103, false));
+        assert_eq!(offer(104, true, 130), (104, false));
     }
 }

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use rollcall_api_types::events::{Event, EventFilter, EventSubject, Gap};
 use rollcall_api_types::{ColdSort, MissingMember, Time};
 use rollcall_core::Millis;
-use rollcall_journal::{EventId, Record, Search};
+use rollcall_journal::{EventId, Found, Record, Search};
 use rollcall_node::rights::Scope;
 use serde::{Deserialize, Serialize};
 
@@ -52,6 +52,18 @@ impl Question for EventSearch {
     type Answer = Option<Excerpt>;
 
     async fn answer(self, app: &Application, scope: Scope) -> Option<Excerpt> {
+        self.find(app, scope, Excerpt::of).await
+    }
+}
+
+impl EventSearch {
+    /// Searches the own journal, and runs `finish` on the same thread. `None` when this release cannot apply the filter.
+    pub(super) async fn find<T: Send + 'static>(
+        self,
+        app: &Application,
+        scope: Scope,
+        finish: impl FnOnce(Found) -> T + Send + 'static,
+    ) -> Option<T> {
         let filter = convert::filter(&self.filter).ok()?;
         let (journal, exec) = (app.events().clone(), app.executor().clone());
         let shifted = |time: Time| time.0.saturating_mul(1 << 16);
@@ -67,7 +79,7 @@ impl Question for EventSearch {
                 *count += 1;
                 *count <= each
             };
-            let found = journal.search(Search {
+            journal.search(Search {
                 filter: &filter,
                 times: &times,
                 before: self.before.as_deref().and_then(EventId::parse),
@@ -76,14 +88,25 @@ impl Question for EventSearch {
                     convert::is_shown(&scope, record) && self.each.is_none_or(|each| has_room(record, each))
                 },
                 is_late: &|| exec.now().mono >= deadline,
-            });
-            Excerpt {
-                events: found.records.iter().map(convert::event).collect(),
-                reached: found.reached.map(|id| id.to_string()),
-                gaps: found.gaps.into_iter().map(convert::gap).collect(),
-            }
+            })
         };
-        Some(app.scans().page(move |_, _| search()).await)
+        Some(app.scans().page(move |_, _| finish(search())).await)
+    }
+
+    /// The first range of times, as far as it lies before the cursor.
+    fn range(&self) -> (Time, Time) {
+        let (since, until) = self.times.first().copied().unwrap_or_default();
+        (
+            since,
+            time_of(self.before.as_deref()).map_or(until, |before| before.min(until)),
+        )
+    }
+
+    /// True when other members must fill gaps in what the own journal has found.
+    pub(super) fn needs_others(&self, own: &Found) -> bool {
+        let ((since, until), mut excerpt) = (self.range(), Excerpt::without_events(own));
+        excerpt.keep_gaps_within(since, until);
+        !excerpt.gaps.is_empty()
     }
 }
 
@@ -109,10 +132,18 @@ pub(crate) fn time_of(id: Option<&str>) -> Option<Time> {
 /// Searches the own journal, and those of the other members for the times that the own one lacks. `search` has one range
 /// of times.
 pub(crate) async fn search(app: &Application, sender: &Sender, search: EventSearch) -> ClusterHistory {
-    let (since, until) = search.times.first().copied().unwrap_or_default();
-    let until = time_of(search.before.as_deref()).map_or(until, |before| before.min(until));
     let own = search.clone().answer(app, sender.scope.clone()).await;
-    let (mut excerpt, mut missing) = (own.unwrap_or_default(), Vec::new());
+    fill_gaps(app, sender, search, own.unwrap_or_default()).await
+}
+
+/// The second half of [`search`], for what the own journal has found.
+pub(super) async fn fill_gaps(
+    app: &Application,
+    sender: &Sender,
+    search: EventSearch,
+    mut excerpt: Excerpt,
+) -> ClusterHistory {
+    let ((since, until), mut missing) = (search.range(), Vec::new());
     excerpt.keep_gaps_within(since, until);
     if !excerpt.gaps.is_empty() {
         let times = excerpt.gaps.iter().map(around);
@@ -153,6 +184,21 @@ fn around(gap: &Gap) -> (Time, Time) {
 }
 
 impl Excerpt {
+    pub(super) fn of(found: Found) -> Self {
+        Excerpt {
+            events: found.records.iter().map(convert::event).collect(),
+            ..Excerpt::without_events(&found)
+        }
+    }
+
+    pub(super) fn without_events(found: &Found) -> Self {
+        Excerpt {
+            events: Vec::new(),
+            reached: found.reached.map(|id| id.to_string()),
+            gaps: found.gaps.iter().copied().map(convert::gap).collect(),
+        }
+    }
+
     /// Keeps the gaps that touch this range and the part of it that was searched.
     fn keep_gaps_within(&mut self, since: Time, until: Time) {
         let since = time_of(self.reached.as_deref()).map_or(since, |reached| reached.max(since));

@@ -11,10 +11,35 @@ use tokio::sync::{OwnedSemaphorePermit, watch};
 
 use crate::application::Application;
 use crate::events::convert;
+use crate::events::encoded_events::EventJson;
 use crate::events::event_journal::{EventJournal, MAX_STREAMS};
 
 /// Largest number of messages that are made at a time, so that a reader that stops holds little memory.
 const BATCH: usize = 32;
+
+/// A [`StreamMessage`] that is ready to be sent.
+pub struct EncodedMessage {
+    /// The name of its server-sent event.
+    pub name: &'static str,
+    /// The message in JSON.
+    pub json: String,
+}
+
+impl EncodedMessage {
+    fn of(message: &StreamMessage) -> Self {
+        EncodedMessage {
+            name: message.name(),
+            json: serde_json::to_string(message).unwrap_or_default(),
+        }
+    }
+
+    fn of_event(event: &EventJson) -> Self {
+        EncodedMessage {
+            name: StreamMessage::EVENT,
+            json: [r#"{"type":"event","event":"#, event, "}"].concat(),
+        }
+    }
+}
 
 /// A stream of live events.
 pub struct Subscription {
@@ -24,7 +49,7 @@ pub struct Subscription {
     /// The events up to here are done.
     position: u64,
     /// Messages with their positions.
-    ready: VecDeque<(u64, StreamMessage)>,
+    ready: VecDeque<(u64, EncodedMessage)>,
     _place: OwnedSemaphorePermit,
 }
 
@@ -52,12 +77,12 @@ impl Subscription {
         });
         let position = resumed.unwrap_or_else(|| journal.live().head());
         let node = app.executor().node().address().to_owned();
-        let mut ready = VecDeque::from([(position, StreamMessage::Open { node })]);
+        let mut ready = VecDeque::from([(position, EncodedMessage::of(&StreamMessage::Open { node }))]);
         if last_id.is_some() && resumed.is_none() {
-            ready.push_back((position, StreamMessage::Reset));
+            ready.push_back((position, EncodedMessage::of(&StreamMessage::Reset)));
         }
         Ok(Subscription {
-            news: journal.subscribe(),
+            news: journal.subscribe_stream(),
             journal,
             filter,
             position,
@@ -67,7 +92,7 @@ impl Subscription {
     }
 
     /// The next message for a caller who may see `scope`, with its id. After `None`, wait for [`Subscription::news`].
-    pub fn next(&mut self, scope: &Scope) -> Option<(String, StreamMessage)> {
+    pub fn next(&mut self, scope: &Scope) -> Option<(String, EncodedMessage)> {
         if self.ready.is_empty() {
             self.read(scope);
         }
@@ -83,15 +108,15 @@ impl Subscription {
             .after(self.position)
             .unwrap_or_else(|Behind(head)| {
                 self.position = head;
-                self.ready.push_back((head, StreamMessage::Reset));
+                self.ready
+                    .push_back((head, EncodedMessage::of(&StreamMessage::Reset)));
                 Vec::new()
             });
         for record in records {
             self.position += 1;
             if self.filter.matches(&record) && convert::is_shown(scope, &record) {
-                let event = Box::new(convert::event(&record));
-                self.ready
-                    .push_back((self.position, StreamMessage::Event { event }));
+                let message = EncodedMessage::of_event(&self.journal.encoded().json(&record));
+                self.ready.push_back((self.position, message));
                 if self.ready.len() == BATCH {
                     return;
                 }
@@ -102,5 +127,20 @@ impl Subscription {
     /// Completes when there may be new messages, or the node begins to leave.
     pub async fn news(&mut self) {
         let _ = self.news.changed().await; // The journal has the sender, and this type keeps the journal.
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::events::encoded_events::EncodedEvents;
+    use crate::events::encoded_events::tests::record;
+
+    #[test]
+    fn a_message_around_a_shared_event_is_that_of_the_api() {
+        let shared = EncodedMessage::of_event(&EncodedEvents::default().json(&record(1)));
+        let event = Box::new(convert::event(&record(1)));
+        let typed = EncodedMessage::of(&StreamMessage::Event { event });
+        assert_eq!((shared.name, shared.json), (typed.name, typed.json));
     }
 }

@@ -2,19 +2,19 @@
 
 mod stream;
 
-use rollcall_api_types::events::{EventPage, Explanation, ListEvents, StreamEvents, Why};
+use rollcall_api_types::events::{Explanation, ListEvents, StreamEvents, Why};
 use rollcall_app::ai::why;
 use rollcall_app::events::list;
 use rollcall_node::{Subject, Verb};
 
 use crate::native::failure::Failure;
 use crate::native::request::Request;
-use crate::native::row::{Row, row};
+use crate::native::row::{Row, row, row_of_json};
 
 /// The rows of this area.
 pub(super) fn rows() -> Vec<Row> {
     vec![
-        row::<ListEvents, _>(Verb::Read, |query| stream::subject(&query.filter), list),
+        row_of_json::<ListEvents, _, _>(Verb::Read, |query| stream::subject(&query.filter), list),
         row::<StreamEvents, _>(Verb::Read, stream::subject, stream::open),
         row::<Why, _>(
             Verb::Read,
@@ -24,7 +24,7 @@ pub(super) fn rows() -> Vec<Row> {
     ]
 }
 
-async fn list(request: Request<ListEvents>) -> Result<EventPage, Failure> {
+async fn list(request: Request<ListEvents>) -> Result<String, Failure> {
     Ok(list::page(request.app.application(), &request.sender, request.query).await?)
 }
 

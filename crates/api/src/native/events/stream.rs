@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use futures_util::stream;
 use http::request::Parts;
-use rollcall_api_types::events::{EventFilter, LAST_EVENT_ID, StreamEvents, StreamMessage};
-use rollcall_app::events::stream::Subscription;
+use rollcall_api_types::events::{EventFilter, LAST_EVENT_ID, StreamEvents};
+use rollcall_app::events::stream::{EncodedMessage, Subscription};
 use rollcall_app::sender::Sender;
 use rollcall_core::Millis;
 use rollcall_node::rights::{Identity, Scope, Session};
@@ -40,7 +40,7 @@ struct Reader {
     subscription: Subscription,
 }
 
-pub(super) async fn open(request: Request<StreamEvents>) -> Result<Events<StreamMessage>, Failure> {
+pub(super) async fn open(request: Request<StreamEvents>) -> Result<Events, Failure> {
     let Request {
         app,
         sender,
@@ -67,12 +67,12 @@ pub(super) async fn open(request: Request<StreamEvents>) -> Result<Events<Stream
 
 impl Reader {
     /// The next message; `None` when the stream ends.
-    async fn next(&mut self) -> Option<ServerEvent<StreamMessage>> {
+    async fn next(&mut self) -> Option<ServerEvent> {
         while !self.app.exec().node().is_leaving() {
             let scope = self.scope().await?;
-            if let Some((id, data)) = self.subscription.next(&scope) {
-                let (id, name) = (Some(id), Some(data.name()));
-                return Some(ServerEvent { id, name, data });
+            if let Some((id, EncodedMessage { name, json })) = self.subscription.next(&scope) {
+                let (id, name) = (Some(id), Some(name));
+                return Some(ServerEvent { id, name, json });
             }
             let _ =
                 tokio::time::timeout(Duration::from_millis(TOKEN_CHECK.0), self.subscription.news()).await;

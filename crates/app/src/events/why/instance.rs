@@ -165,9 +165,11 @@ impl Evidence<'_> {
             .iter()
             .map(|(i, _)| (&i.key.service, &i.key.ip, i.key.port, i.key.cluster.as_str()))
             .collect();
-        let mut items = Vec::new();
+        let (mut items, mut services) = (Vec::new(), BTreeMap::new());
         for (address @ (service, ip, port), events) in self.histories {
-            let found = self.registry.service(&names::known_key(service));
+            let found = services
+                .entry(service)
+                .or_insert_with(|| self.registry.service(&names::known_key(service)));
             let of_instances = events.iter().filter(|event| event.kind != EventKind::Override);
             for cluster in of_instances.filter_map(cluster_of).collect::<BTreeSet<_>>() {
                 let row = RowKey {

@@ -70,9 +70,7 @@ pub async fn explain(app: &Application, sender: &Sender, query: WhyQuery) -> Res
     let searched_since = history::time_of(found.reached.as_deref())
         .or(found.begins)
         .unwrap_or_default();
-    // Events from before the clock was set back are older than their dates say.
-    let horizon = convert::time(app.events().horizon());
-    found.events.cold_sort_by_key(|event| event.time > horizon);
+    put_future_last(&mut found.events, convert::time(app.events().horizon()));
     let (application, events) = (app.clone(), found.events);
     let explaining = app.scans().page(move |node, _| {
         let (histories, mut of_services) = sort_out(events);
@@ -126,6 +124,12 @@ pub async fn explain(app: &Application, sender: &Sender, query: WhyQuery) -> Res
     })
 }
 
+/// Events from before the clock was set back are older than their dates say. `events` has the latest date first.
+fn put_future_last(events: &mut [Event], horizon: Time) {
+    let n_future = events.partition_point(|event| event.time > horizon);
+    events.rotate_left(n_future);
+}
+
 /// The services that may be meant, when a name finds none, or one without a usable instance.
 async fn similar(
     app: &Application,
@@ -170,13 +174,13 @@ async fn search(app: &Application, sender: &Sender, filter: EventFilter, most: u
 /// The number of instances whose last event is their removal. `events` has the newest first.
 fn n_gone(events: &[Event]) -> usize {
     let mut seen = BTreeSet::new();
-    let is_last_removal = |event: &&Event| match &event.subject {
+    let last_removals = events.iter().filter(|event| match &event.subject {
         EventSubject::Instance { name, ip, port, .. } => {
-            seen.insert((name.clone(), ip.clone(), *port)) && event.kind == EventKind::Down
+            seen.insert((ip, *port, name)) && event.kind == EventKind::Down
         }
         _ => false,
-    };
-    events.iter().filter(is_last_removal).count()
+    });
+    last_removals.count()
 }
 
 /// The name in a question about whole services, which names no address.
@@ -244,7 +248,9 @@ fn sort_out(events: Vec<Event>) -> (Histories, BTreeMap<Name, Option<Event>>) {
                 ..
             } => {
                 let address = (Name::new(namespace, group, name), ip.clone(), *port);
-                by_address.entry(address).or_default().push(event);
+                // Events are large, and most addresses have one.
+                let history = by_address.entry(address).or_insert_with(|| Vec::with_capacity(1));
+                history.push(event);
             }
             EventSubject::Service {
                 namespace,
