@@ -24,6 +24,8 @@ pub(super) enum Kind {
     Data,
     /// Services or configurations of all namespaces.
     AllData,
+    /// The secrets of a configuration, which no role of these tests has a permission for.
+    Secrets,
 }
 
 /// A request without a body.
@@ -85,6 +87,7 @@ pub(super) fn calls() -> Vec<Call> {
             Subject::Namespace(_) => Kind::Namespace,
             Subject::Namespaces => Kind::Namespaces,
             Subject::Services(None) | Subject::Configurations(None) => Kind::AllData,
+            Subject::Secrets { .. } => Kind::Secrets,
             _ => Kind::Data,
         };
         Call {

@@ -221,7 +221,7 @@ async fn each_native_row_serves_those_who_have_the_right_and_nobody_else() {
     for call in native_rows::calls() {
         let allowed = match (call.kind, call.reads) {
             (Kind::Public, _) => None,
-            (Kind::Users, _) => Some("admin"),
+            (Kind::Users | Kind::Secrets, _) => Some("admin"),
             _ if call.operates || READ_AND_WRITE.iter().any(|it| call.to_string().starts_with(it)) => {
                 Some("operator admin")
             }
