@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use openraft::error::{ChangeMembershipError, ClientWriteError, RaftError};
-use openraft::{BasicNode, ChangeMembers, LogIdOptionExt};
+use openraft::{BasicNode, ChangeMembers, LogIdOptionExt, ServerState};
 use tokio::time::{sleep, timeout};
 use tracing::{info, warn};
 
@@ -282,6 +282,16 @@ async fn take(group: &Group, step: Step) -> Result<(), MembershipError> {
         Step::Add(id, address) => ChangeMembers::AddNodes(node(id, &address)),
         Step::Forget(id) => ChangeMembers::RemoveNodes(BTreeSet::from([id])),
     };
+    // openraft 0.9 does not check that the leader has committed an entry of its own term. Until then, another change that a
+    // former leader has left uncommitted may still find a quorum.
+    let is_settled = |metrics: &Metrics| {
+        metrics.state != ServerState::Leader
+            || metrics
+                .last_applied
+                .is_some_and(|last| last.leader_id.term == metrics.current_term)
+    };
+    let settled = group.raft.metrics().wait_for(is_settled).await.map(drop);
+    settled.map_err(|_| MembershipError::Stopped)?;
     // A member that loses its vote is kept without a vote first, and removed by the next step.
     let done = group.raft.change_membership(change, true).await;
     done.map(drop).map_err(|error| reason_of(&error))
