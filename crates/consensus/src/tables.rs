@@ -6,6 +6,8 @@
 use std::collections::BTreeMap;
 use std::ops::{ControlFlow, Range};
 
+use serde::Serialize;
+
 /// Error of the place where the rows are.
 pub type RowsError = Box<dyn std::error::Error + Send + Sync>;
 
@@ -23,7 +25,14 @@ pub trait ReadRows {
     ///
     /// # Errors
     /// As in [`ReadRows::get`].
-    fn scan(&self, prefix: &[u8], visit: Visit<'_>) -> Result<(), RowsError>;
+    fn scan(&self, prefix: &[u8], visit: Visit<'_>) -> Result<(), RowsError> {
+        self.scan_from(prefix, prefix, visit)
+    }
+    /// The same from the key `start` on, which begins with `prefix`.
+    ///
+    /// # Errors
+    /// As in [`ReadRows::get`].
+    fn scan_from(&self, prefix: &[u8], start: &[u8], visit: Visit<'_>) -> Result<(), RowsError>;
     /// Calls `visit` with all rows whose key is in `keys`, the last one first, until it breaks.
     ///
     /// # Errors
@@ -38,6 +47,13 @@ pub trait Rows: ReadRows {
     /// # Errors
     /// As in [`ReadRows::get`].
     fn set(&mut self, key: &[u8], value: Option<&[u8]>) -> Result<(), RowsError>;
+    /// Does a [`ReadRows::scan`] of rows that come at the end and go at the front. The place may remember where they begin.
+    ///
+    /// # Errors
+    /// As in [`ReadRows::get`].
+    fn scan_queue(&mut self, prefix: &[u8], visit: Visit<'_>) -> Result<(), RowsError> {
+        self.scan(prefix, visit)
+    }
 }
 
 /// Rows in memory.
@@ -48,8 +64,8 @@ impl ReadRows for MemoryRows {
         Ok(BTreeMap::get(self, key).cloned())
     }
 
-    fn scan(&self, prefix: &[u8], visit: Visit<'_>) -> Result<(), RowsError> {
-        for (key, value) in self.range(prefix.to_vec()..) {
+    fn scan_from(&self, prefix: &[u8], start: &[u8], visit: Visit<'_>) -> Result<(), RowsError> {
+        for (key, value) in self.range(start.to_vec()..) {
             if !key.starts_with(prefix) || visit(key, value).is_break() {
                 break;
             }
@@ -84,8 +100,8 @@ impl ReadRows for ReadOnly<'_> {
         self.0.get(key)
     }
 
-    fn scan(&self, prefix: &[u8], visit: Visit<'_>) -> Result<(), RowsError> {
-        self.0.scan(prefix, visit)
+    fn scan_from(&self, prefix: &[u8], start: &[u8], visit: Visit<'_>) -> Result<(), RowsError> {
+        self.0.scan_from(prefix, start, visit)
     }
 
     fn scan_back(&self, keys: Range<&[u8]>, visit: Visit<'_>) -> Result<(), RowsError> {
@@ -188,6 +204,21 @@ impl<'a> Tables<'a> {
         }
     }
 
+    /// The same for rows that come at the end and go at the front. Its time does not grow with the rows that have just gone.
+    /// Each write pays a little for each such prefix, so there must be few.
+    pub fn scan_queue(
+        &mut self,
+        table: Table,
+        prefix: &[u8],
+        mut visit: impl FnMut(&[u8], &[u8]) -> ControlFlow<()>,
+    ) {
+        if self.failure.is_none() {
+            let mut visit = |key: &[u8], value: &[u8]| visit(key.get(1..).unwrap_or_default(), value);
+            let done = self.rows.scan_queue(&full_key(table, prefix), &mut visit);
+            self.check(done);
+        }
+    }
+
     /// All changes since the tables were opened, in order.
     ///
     /// # Errors
@@ -211,6 +242,11 @@ impl<'a> Tables<'a> {
     fn check<T>(&mut self, result: Result<T, RowsError>) -> Option<T> {
         result.map_err(|error| self.failure = Some(error)).ok()
     }
+}
+
+/// Does what `postcard::to_stdvec` does, in a buffer that a usual key or row need not enlarge.
+pub(crate) fn encode(value: &impl Serialize) -> postcard::Result<Vec<u8>> {
+    postcard::to_extend(value, Vec::with_capacity(256))
 }
 
 /// The key of a row among all tables.

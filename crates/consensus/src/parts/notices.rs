@@ -72,7 +72,7 @@ pub(super) fn add(tables: &mut Tables<'_>, notice: Notice) {
         return tables.put(NOTICES, &COUNT, (count + 1).to_be_bytes().to_vec());
     }
     let mut oldest = Vec::new();
-    tables.scan(NOTICES, &[], |key, _| {
+    tables.scan_queue(NOTICES, &[], |key, _| {
         oldest = key.to_vec();
         ControlFlow::Break(())
     });

@@ -147,7 +147,8 @@ impl Database {
         has_grown
     }
 
-    /// Moves some texts to their own file, and removes unused ones there. False when there was nothing to do.
+    /// Moves some texts to their own file, and removes unused ones there. True when a further call may find
+    /// more than the writes have brought meanwhile.
     pub(super) fn move_texts(&self) -> Result<bool, RowsError> {
         let _moving = self.moving.lock();
         if self.unsynced.lock().size > 0 {
@@ -171,7 +172,7 @@ impl Database {
             keep_earlier_builds_out(&transaction)?;
             Ok(transaction.commit()?)
         })?;
-        Ok(true)
+        Ok(!batch.is_empty() || unused.len() == texts::AT_A_TIME)
     }
 
     fn unwritten(&self) -> Buffers {
@@ -315,7 +316,7 @@ impl Database {
         );
         for buffer in buffers {
             if buffer.reached.0 > reached.0 {
-                buffer.rows.write_to(&mut rows)?;
+                rows.set_sorted(buffer.rows.changes())?;
                 reached = buffer.reached.clone();
             }
         }

@@ -7,7 +7,7 @@ use redb::{ReadTransaction, ReadableTable, Table, TableError, WriteTransaction};
 
 use super::texts::{self, SUMS, TextFile, Texts, is_text};
 use super::write_buffer::{BufferedRows, WriteBuffer};
-use super::{ROWS, RowTable};
+use super::{ROWS, RowTable, sorted_runs};
 use crate::parts::Change;
 use crate::parts::table_numbers::TOLD;
 use crate::raft_types::{Position, StoredMembership};
@@ -129,6 +129,16 @@ impl<'a> DiskRows<'a> {
             texts,
         })
     }
+
+    /// Makes changes that are sorted by their keys.
+    pub(super) fn set_sorted<'c>(
+        &mut self,
+        changes: impl Iterator<Item = (&'c [u8], Option<&'c [u8]>)> + Clone,
+    ) -> Result<(), RowsError> {
+        let texts = changes.clone().map(|(key, _)| key).filter(|key| is_text(key));
+        texts::forget(self.transaction, &mut self.sums, texts)?;
+        sorted_runs::write(&mut self.rows, changes)
+    }
 }
 
 impl ReadRows for DiskRows<'_> {
@@ -141,8 +151,8 @@ impl ReadRows for DiskRows<'_> {
         get(&self.rows, key)
     }
 
-    fn scan(&self, prefix: &[u8], visit: Visit<'_>) -> Result<(), RowsError> {
-        scan(&self.rows, prefix, visit)
+    fn scan_from(&self, prefix: &[u8], start: &[u8], visit: Visit<'_>) -> Result<(), RowsError> {
+        scan_from(&self.rows, prefix, start, visit)
     }
 
     fn scan_back(&self, keys: Range<&[u8]>, visit: Visit<'_>) -> Result<(), RowsError> {
@@ -152,14 +162,7 @@ impl ReadRows for DiskRows<'_> {
 
 impl Rows for DiskRows<'_> {
     fn set(&mut self, key: &[u8], value: Option<&[u8]>) -> Result<(), RowsError> {
-        if is_text(key) && self.sums.remove(key)?.is_some() {
-            texts::forget(self.transaction, key)?;
-        }
-        match value {
-            Some(value) => drop(self.rows.insert(key, value)?),
-            None => drop(self.rows.remove(key)?),
-        }
-        Ok(())
+        self.set_sorted([(key, value)].into_iter())
     }
 }
 
@@ -191,10 +194,10 @@ impl ReadRows for ViewRows<'_> {
         self.rows.as_ref().map_or(Ok(None), |rows| get(rows, key))
     }
 
-    fn scan(&self, prefix: &[u8], visit: Visit<'_>) -> Result<(), RowsError> {
+    fn scan_from(&self, prefix: &[u8], start: &[u8], visit: Visit<'_>) -> Result<(), RowsError> {
         self.rows
             .as_ref()
-            .map_or(Ok(()), |rows| scan(rows, prefix, visit))
+            .map_or(Ok(()), |rows| scan_from(rows, prefix, start, visit))
     }
 
     fn scan_back(&self, keys: Range<&[u8]>, visit: Visit<'_>) -> Result<(), RowsError> {
@@ -211,9 +214,10 @@ fn get(
     Ok(rows.get(key)?.map(|value| value.value().to_vec()))
 }
 
-fn scan(
+fn scan_from(
     rows: &impl ReadableTable<&'static [u8], &'static [u8]>,
     prefix: &[u8],
+    start: &[u8],
     visit: Visit<'_>,
 ) -> Result<(), RowsError> {
     if is_text(prefix) {
@@ -225,7 +229,7 @@ fn scan(
     };
     visit_range(
         rows,
-        (Bound::Included(prefix), Bound::Unbounded),
+        (Bound::Included(start), Bound::Unbounded),
         &mut visit_prefix,
     )
 }

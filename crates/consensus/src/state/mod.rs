@@ -7,6 +7,7 @@
 //! | `database.rs` | the file with the rows |
 //! | `disk_rows.rs` | the rows in this file |
 //! | `write_buffer.rs` | the changes that this file does not have yet. Pure |
+//! | `sorted_runs.rs` | how many changes go to a file together |
 //! | `texts.rs` | a second file, for the texts of a large store |
 //! | `redb_file.rs` | what both files do after an error of the disk |
 //! | `overlay.rs` | lets redb read a file on a full disk |
@@ -28,6 +29,7 @@ mod raft_state;
 mod redb_file;
 mod snapshot_file;
 mod snapshots;
+mod sorted_runs;
 mod texts;
 mod write_buffer;
 

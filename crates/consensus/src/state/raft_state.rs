@@ -154,9 +154,9 @@ impl RaftState {
             }
             let moved = self.blocking(|shared| shared.database.move_texts()).await;
             match moved.unwrap_or_else(|panic| Err(panic.into())) {
-                Ok(has_moved) => {
+                Ok(has_more) => {
                     self.0.trouble.clear(TEXTS);
-                    has_work = has_moved;
+                    has_work = has_more;
                 }
                 Err(error) => {
                     let what = "cannot write texts.redb, so the next start may take longer";

@@ -7,6 +7,7 @@ use proptest::prelude::*;
 use super::database::Database;
 use super::disk_rows::{Moment, all_rows};
 use super::machine::apply;
+use crate::parts::configurations::{self, Condition, Kept, Origin, Publication};
 use crate::parts::instances::{Command as Instances, Key, Outcome as Done};
 use crate::parts::{Command, Outcome};
 use crate::raft_types::{Entry, Piece, Position, Proposal, Write, WriteId};
@@ -229,4 +230,79 @@ fn apply_and_view(database: &Database, begin_sync: impl Fn()) -> MemoryRows {
         assert_eq!((view.reached().0, rows_of(&view)), (Some(position), rows));
     }
     expected
+}
+
+/// A publication of 100 bytes, after which the history has at most about 100 entries.
+fn publication(number: u64, data_id: u64) -> Write {
+    let publication = Publication {
+        key: configurations::Key {
+            namespace: "x".into(),
+            group: "x".into(),
+            data_id: data_id.to_string().into(),
+        },
+        text: vec![number as u8; 100],
+        md5: [0; 16],
+        attributes: Default::default(),
+        audience: None,
+        condition: Condition::None,
+    };
+    let origin = Origin {
+        author: Default::default(),
+        time: 0,
+        kept: Kept {
+            since: 0,
+            bytes: 35_000,
+        },
+    };
+    let command = Command::from(configurations::Command::Publish(Box::new(publication), origin));
+    Write {
+        id: id(number),
+        command: postcard::to_stdvec(&command).unwrap().into(),
+    }
+}
+
+/// Applies 20 publications as the entry `index`, to the files and to rows in memory.
+fn publish(database: &Database, expected: &mut MemoryRows, index: u64) {
+    let writes = (20 * index..20 * index + 20).map(|number| publication(number, number % 30));
+    let proposal = Proposal::Writes(writes.collect());
+    apply(expected, proposal.clone()).unwrap();
+    let log_id = Position::new(CommittedLeaderId::new(1, 1), index);
+    database
+        .apply(&[Entry {
+            log_id,
+            payload: EntryPayload::Normal(proposal),
+        }])
+        .unwrap();
+}
+
+#[test]
+fn a_full_history_has_the_same_rows_in_the_files_as_in_memory() {
+    let dir = tempfile::tempdir().unwrap();
+    let database = Database::open(&dir.path().join("state.redb"), 5_000, Default::default()).unwrap();
+    let (mut random, mut expected) = (fastrand::Rng::with_seed(1), MemoryRows::new());
+    for index in 0..50 {
+        publish(&database, &mut expected, index);
+        match random.u8(..6) {
+            0 => database.sync().unwrap(),
+            1 | 2 => drop(database.move_texts().unwrap()),
+            _ => {}
+        }
+        assert!(
+            rows_of(&database.view().unwrap()) == expected,
+            "after entry {index}"
+        );
+    }
+}
+
+#[test]
+fn a_few_unused_texts_do_not_ask_for_another_move() {
+    let dir = tempfile::tempdir().unwrap();
+    let database = Database::open(&dir.path().join("state.redb"), 5_000, Default::default()).unwrap();
+    let mut expected = MemoryRows::new();
+    (0..10).for_each(|index| publish(&database, &mut expected, index));
+    assert!(database.move_texts().unwrap());
+    while database.move_texts().unwrap() {}
+    // Too few new texts for a move, but they push moved ones out of the history.
+    publish(&database, &mut expected, 10);
+    assert!(!database.move_texts().unwrap());
 }

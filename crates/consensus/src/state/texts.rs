@@ -14,14 +14,14 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
 use redb::{
-    ReadOnlyTable, ReadTransaction, ReadableDatabase, ReadableTable, StorageError, TableDefinition,
+    ReadOnlyTable, ReadTransaction, ReadableDatabase, ReadableTable, StorageError, Table, TableDefinition,
     TableError, WriteTransaction,
 };
 use tracing::error;
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::redb_file::{RedbFile, Reopened, WriteError, begin, without_panic};
-use super::{ROWS, RowTable};
+use super::{ROWS, RowTable, sorted_runs};
 use crate::damage::OpenError;
 use crate::parts::table_numbers::CONFIGURATION_TEXTS;
 use crate::tables::RowsError;
@@ -32,7 +32,7 @@ pub(super) const SUMS: TableDefinition<'_, &[u8], u64> = TableDefinition::new("s
 /// In the state: keys that the file of texts may have, and that nobody looks for there.
 const UNUSED: TableDefinition<'_, &[u8], ()> = TableDefinition::new("unused texts");
 /// Largest number of texts that move at a time. Writes wait during the first and the last step.
-const AT_A_TIME: usize = 4_096;
+pub(super) const AT_A_TIME: usize = 4_096;
 /// Largest file that is checked at the start, as a multiple of the bytes that move at a time.
 const CHECKED: u64 = 16;
 /// Memory for pages of the file, in bytes. Readers of texts have a cache of their own.
@@ -40,7 +40,7 @@ const CACHE: usize = 4 << 20;
 /// Subject of the [`Trouble`] of this file.
 const SUBJECT: &str = "damaged text";
 
-/// Texts with their keys.
+/// Texts with their keys, in the order of these.
 pub(super) type Batch = Vec<(Vec<u8>, Vec<u8>)>;
 pub(super) type Sums = ReadOnlyTable<&'static [u8], u64>;
 
@@ -109,12 +109,11 @@ impl TextFile {
         let write = |open: &redb::Database| {
             let transaction = begin(open, true)?;
             let mut texts = transaction.open_table(ROWS)?;
-            for key in unused {
-                texts.remove(key.as_slice())?;
-            }
-            for (key, text) in batch {
-                texts.insert(key.as_slice(), text.as_slice())?;
-            }
+            sorted_runs::write(&mut texts, unused.iter().map(|key| (&key[..], None)))?;
+            sorted_runs::write(
+                &mut texts,
+                batch.iter().map(|(key, text)| (&key[..], Some(&text[..]))),
+            )?;
             drop(texts);
             Ok(transaction.commit()?)
         };
@@ -167,13 +166,16 @@ pub(super) fn gather(state: &ReadTransaction, bytes: u64) -> Result<Option<Batch
         rows => rows?,
     };
     let (first, end) = ([CONFIGURATION_TEXTS.0], [CONFIGURATION_TEXTS.0 + 1]);
-    let (mut batch, mut size) = (Batch::new(), 0);
+    let (mut found, mut size) = (Vec::new(), 0);
     for row in rows.range::<&[u8]>((Bound::Included(&first[..]), Bound::Excluded(&end[..])))? {
         let (key, text) = row?;
         size += text.value().len() as u64;
-        batch.push((key.value().to_vec(), text.value().to_vec()));
-        if size >= bytes || batch.len() == AT_A_TIME {
-            return Ok(Some(batch));
+        found.push((key, text));
+        if size >= bytes || found.len() == AT_A_TIME {
+            let batch = found
+                .iter()
+                .map(|(key, text)| (key.value().to_vec(), text.value().to_vec()));
+            return Ok(Some(batch.collect()));
         }
     }
     match state.open_table(UNUSED) {
@@ -189,9 +191,7 @@ pub(super) fn plan(state: &WriteTransaction, batch: &Batch) -> Result<Vec<Vec<u8
     for row in unused.iter()?.take(AT_A_TIME) {
         keys.push(row?.0.value().to_vec());
     }
-    for (key, _) in batch {
-        unused.insert(key.as_slice(), ())?;
-    }
+    sorted_runs::write(&mut unused, batch.iter().map(|(key, _)| (&key[..], Some(()))))?;
     Ok(keys)
 }
 
@@ -199,26 +199,38 @@ pub(super) fn plan(state: &WriteTransaction, batch: &Batch) -> Result<Vec<Vec<u8
 pub(super) fn finish(state: &WriteTransaction, removed: &[Vec<u8>], batch: &Batch) -> Result<(), RowsError> {
     let mut rows = state.open_table(ROWS)?;
     let (mut sums, mut unused) = (state.open_table(SUMS)?, state.open_table(UNUSED)?);
-    for key in removed {
-        unused.remove(key.as_slice())?;
-    }
+    sorted_runs::write(&mut unused, removed.iter().map(|key| (&key[..], None)))?;
+    let mut moved = Vec::new();
     for (key, text) in batch {
         let key = key.as_slice();
-        if rows.get(key)?.is_some_and(|now| now.value() == text) {
-            rows.remove(key)?;
-            unused.remove(key)?;
-            sums.insert(key, xxh3_64(text))?;
-        } else {
-            unused.insert(key, ())?;
+        match rows.get(key)?.is_some_and(|now| now.value() == text) {
+            true => moved.push((key, Some(xxh3_64(text)))),
+            false => drop(unused.insert(key, ())?),
         }
     }
-    Ok(())
+    sorted_runs::write(&mut rows, moved.iter().map(|(key, _)| (*key, None)))?;
+    sorted_runs::write(&mut unused, moved.iter().map(|(key, _)| (*key, None)))?;
+    sorted_runs::write(&mut sums, moved)
 }
 
-/// Notes that the state no longer needs a text that has moved. The caller has removed its checksum.
-pub(super) fn forget(state: &WriteTransaction, key: &[u8]) -> Result<(), RowsError> {
-    state.open_table(UNUSED)?.insert(key, ())?;
-    Ok(())
+/// Notes that the state no longer needs those of these texts that have moved. The keys are sorted.
+pub(super) fn forget<'a>(
+    state: &WriteTransaction,
+    sums: &mut Table<'_, &'static [u8], u64>,
+    keys: impl Iterator<Item = &'a [u8]>,
+) -> Result<(), RowsError> {
+    let mut moved = Vec::new();
+    for key in keys {
+        moved.extend(sums.get(key)?.map(|_| key));
+    }
+    if moved.is_empty() {
+        return Ok(());
+    }
+    sorted_runs::write(sums, moved.iter().map(|key| (*key, None)))?;
+    sorted_runs::write(
+        &mut state.open_table(UNUSED)?,
+        moved.iter().map(|key| (*key, Some(()))),
+    )
 }
 
 /// Notes that the state needs none of the texts that have moved.

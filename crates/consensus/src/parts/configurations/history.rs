@@ -15,7 +15,7 @@ use super::{Kept, Key, Origin, Release, Which, text_key};
 use crate::parts::table_numbers::{
     CONFIGURATION_HISTORY, CONFIGURATION_HISTORY_OF, CONFIGURATION_STATE, CONFIGURATION_TEXTS,
 };
-use crate::tables::Tables;
+use crate::tables::{Tables, encode};
 
 /// Key of the row with the number of bytes of the whole history. The first change makes it, and it never goes.
 pub(super) const BYTES: &[u8] = b"history bytes";
@@ -89,7 +89,7 @@ pub fn first_number(version: u64) -> u64 {
 
 /// The key of a row that lists an entry under its configuration. `number` is the last part, so entries are in order.
 pub(super) fn key_of(key: &Key, number: u64) -> Vec<u8> {
-    let mut row = postcard::to_stdvec(key).unwrap_or_default();
+    let mut row = encode(key).unwrap_or_default();
     row.extend(number.to_be_bytes());
     row
 }
@@ -115,8 +115,8 @@ pub(super) fn add(
         time: origin.time,
     };
     let row = match note {
-        Some(note) => postcard::to_stdvec(&(&entry, note)),
-        None => postcard::to_stdvec(&entry),
+        Some(note) => encode(&(&entry, note)),
+        None => encode(&entry),
     };
     let Ok(row) = row else {
         return;
@@ -147,7 +147,7 @@ fn size(entry: &Entry, row: &[u8]) -> u64 {
 /// Removes the oldest entries. Returns the number of bytes that are left.
 fn remove_old(tables: &mut Tables<'_>, mut bytes: u64, kept: Kept) -> u64 {
     let mut oldest = Vec::new();
-    tables.scan(CONFIGURATION_HISTORY, &[], |number, row| {
+    tables.scan_queue(CONFIGURATION_HISTORY, &[], |number, row| {
         let number = number.try_into().map(u64::from_be_bytes);
         let (Ok(number), Ok(entry)) = (number, postcard::from_bytes::<Entry>(row)) else {
             return ControlFlow::Continue(());

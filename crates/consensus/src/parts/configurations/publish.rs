@@ -7,14 +7,14 @@ use super::{
 use crate::parts::table_numbers::{
     CONFIGURATION_HISTORY, CONFIGURATION_STATE, CONFIGURATION_TEXTS, CONFIGURATIONS,
 };
-use crate::tables::{RowChange, Tables};
+use crate::tables::{RowChange, Tables, encode};
 
 /// Key of the row that says that all configurations of a former server are here.
 const COMPLETE: &[u8] = b"complete";
 
 /// The key of the row of a release. All releases of a configuration stand together, the formal one first.
 pub(super) fn row_key(key: &Key, which: &Which) -> Vec<u8> {
-    postcard::to_stdvec(&(key, which)).unwrap_or_default()
+    encode(&(key, which)).unwrap_or_default()
 }
 
 /// True when the base versions and the condition of an edit hold.
@@ -41,8 +41,8 @@ pub(in crate::parts) fn holds(tables: &mut Tables<'_>, edit: &Edit) -> bool {
 }
 
 fn has_unique_app(tables: &mut Tables<'_>, Publication { key, attributes, .. }: &Publication) -> bool {
-    let group = postcard::to_stdvec(&(&key.namespace, &key.group)).unwrap_or_default();
-    let (own, mut is_unique) = (postcard::to_stdvec(key).unwrap_or_default(), true);
+    let group = encode(&(&key.namespace, &key.group)).unwrap_or_default();
+    let (own, mut is_unique) = (encode(key).unwrap_or_default(), true);
     tables.scan(CONFIGURATIONS, &group, |row, value| {
         let has_app =
             postcard::from_bytes::<Release>(value).is_ok_and(|other| other.attributes.app == attributes.app);
@@ -184,7 +184,7 @@ impl Change {
 }
 
 fn put(tables: &mut Tables<'_>, key: &Key, which: &Which, release: &Release) {
-    if let Ok(row) = postcard::to_stdvec(release) {
+    if let Ok(row) = encode(release) {
         tables.put(CONFIGURATIONS, &row_key(key, which), row);
     }
 }
@@ -197,7 +197,7 @@ pub(super) fn release(tables: &mut Tables<'_>, key: &Key, which: &Which) -> Opti
 /// All releases of a configuration.
 pub(in crate::parts) fn releases(tables: &mut Tables<'_>, key: &Key) -> Vec<(Which, Release)> {
     let mut found = Vec::new();
-    let prefix = postcard::to_stdvec(key).unwrap_or_default();
+    let prefix = encode(key).unwrap_or_default();
     tables.scan(CONFIGURATIONS, &prefix, |row, value| {
         let which = postcard::from_bytes::<(Key, Which)>(row).map(|(_, which)| which);
         if let (Ok(which), Ok(release)) = (which, postcard::from_bytes(value)) {

@@ -9,7 +9,7 @@ use crate::parts::configurations::{
 };
 use crate::parts::notices::{self, Notice, NoticeKind};
 use crate::parts::table_numbers::{CONFIGURATION_TEXTS, ROLLOUTS};
-use crate::tables::Tables;
+use crate::tables::{Tables, encode};
 
 impl Command {
     /// Does what the command says.
@@ -160,7 +160,7 @@ fn has_changed(outcome: &Edited) -> bool {
 }
 
 fn row_key(key: &Key) -> Vec<u8> {
-    postcard::to_stdvec(key).unwrap_or_default()
+    encode(key).unwrap_or_default()
 }
 
 pub(super) fn find(tables: &mut Tables<'_>, key: &Key) -> Option<Rollout> {
@@ -169,7 +169,7 @@ pub(super) fn find(tables: &mut Tables<'_>, key: &Key) -> Option<Rollout> {
 
 fn save(tables: &mut Tables<'_>, key: &Key, mut rollout: Rollout, report: Option<Report>, origin: &Origin) {
     rollout.revision = tables.version();
-    if let Ok(row) = postcard::to_stdvec(&rollout) {
+    if let Ok(row) = encode(&rollout) {
         tables.put(ROLLOUTS, &row_key(key), row);
     }
     if let Some(Report {

@@ -77,7 +77,7 @@ impl Queue {
         mut goes: impl FnMut(u64, &Message) -> bool,
     ) -> u64 {
         let mut numbers = Vec::new();
-        tables.scan(WEBHOOKS, &Kind::Message.key_of(self.id, &[]), |key, row| {
+        tables.scan_queue(WEBHOOKS, &Kind::Message.key_of(self.id, &[]), |key, row| {
             if postcard::from_bytes(row).is_ok_and(|message| !goes(number_in(key), &message)) {
                 return ControlFlow::Break(());
             }
