@@ -6,7 +6,7 @@ import sys
 
 import pytest
 from compare import servers, tables
-from compare.loads import STEPS, Figure, Kind, Load, loads
+from compare.loads import NEW_NODES, OLD_NODES, STEPS, Figure, Kind, Load, loads
 from compare.results import Results, Spread, has_settled
 
 QUERY = Load("query", "", (Figure("query", Kind.RATE),))
@@ -41,6 +41,14 @@ def test_the_tables_have_median_range_and_ratio():
 
 def test_a_small_ratio_is_not_shown_as_zero():
     assert "| query | 0.004 |" in tables.report(measured(Rollcall=[4], baseline=[1000]))
+
+
+def test_old_nodes_are_compared_with_new_ones_round_by_round():
+    results = Results(["Rollcall"])
+    for figure, times in {NEW_NODES: [100, 200], OLD_NODES: [150, 220]}.items():
+        for number, time in enumerate(times):
+            results.add(Load("aged", "", (figure,)), "Rollcall", number, [{"server_cpu_us_per_op": time}])
+    assert "| 256 writers, all full | 1.30 (1.10 to 1.50) |" in tables.report(results)
 
 
 def test_failed_requests_are_named():

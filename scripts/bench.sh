@@ -15,6 +15,7 @@
 #   idle                     CPU time of empty members, and of a node with a million instances and few changes
 #   storm                    14,000 clients return at once to three nodes
 #   publish                  publications on three nodes, beside etcd, which comes from conda-forge
+#   aged                     publications on new nodes, and on nodes with a full history, event journal and audit log
 #
 #   --quick                  one round of a tenth of the loads, to see whether everything works
 #   --rounds N               rounds (5)
@@ -27,8 +28,9 @@
 #   --warm                   keeps the servers of --server running, and first repeats each load until they get no faster: for a JVM
 #   --docs                   writes the tables and the chart into docs/reference/performance.md
 #
-# It measures the program of build-release.sh, on ports from 23848 on. ROLLCALL_BIN, RNACOS_BIN, ETCD_BIN and REGLOAD_BIN
-# name programs that need no build. .cache/bench.jsonl has the raw results, one JSON object a line, and .cache/bench.svg the chart.
+# It measures the program of build-release.sh, on ports from BENCH_PORT (23848) on. ROLLCALL_BIN, RNACOS_BIN, ETCD_BIN and
+# REGLOAD_BIN name programs that need no build. .cache/bench.jsonl has the raw results, one JSON object a line, and
+# .cache/bench.svg the chart.
 # shellcheck source=scripts/lib.sh
 source "$(dirname "$0")/lib.sh"
 

@@ -110,7 +110,8 @@ def run_load(options: argparse.Namespace, load: Load, server: Server) -> dict[st
     extra = ["--verify", "0"] if server.name == servers.BASELINE and load.step in ("register", "hold") else []
     extra += ["--etcd"] if server.name == servers.ETCD else []
     staying = options.staying.get(server.name)
-    with contextlib.nullcontext(staying) if staying else servers.running(server, options.scratch, load.nodes) as target:
+    fresh = servers.running(server, options.scratch, load.nodes, settings=load.settings)
+    with contextlib.nullcontext(staying) if staying else fresh as target:
         command = [options.regload, "--json", f"--label={server.name}", *target, *load.arguments.split(), *extra]
         run = subprocess.run(command, capture_output=True, text=True, timeout=LOAD_SECONDS, check=True)
     return dict(json.loads(run.stdout))

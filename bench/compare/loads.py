@@ -33,6 +33,8 @@ class Load:
     arguments: str
     figures: tuple[Figure, ...]
     nodes: int = 1
+    settings: tuple[tuple[str, str], ...] = ()
+    """Variables for the environment of each node."""
 
     @property
     def name(self) -> str:
@@ -43,8 +45,13 @@ class Load:
         return {figure.kind for figure in self.figures}
 
 
+NEW_NODES = Figure("256 writers, new nodes", Kind.WRITES)
+"""What the other figures of the step `aged` are compared with."""
+FULL_HISTORY = Figure("256 writers, full history", Kind.WRITES)
+OLD_NODES = Figure("256 writers, all full", Kind.WRITES)
+
 DEFAULT_STEPS = ("query", "register", "query-http", "http", "push", "push1000", "hold")
-STEPS = (*DEFAULT_STEPS, "scale", "restart", "idle", "storm", "publish")
+STEPS = (*DEFAULT_STEPS, "scale", "restart", "idle", "storm", "publish", "aged")
 
 
 def loads(seconds: float, warmup: float, quick: bool) -> list[Load]:
@@ -94,6 +101,10 @@ def loads(seconds: float, warmup: float, quick: bool) -> list[Load]:
         figure = Figure(f"{writers} writer{'s' if writers > 1 else ''}", Kind.WRITES)
         return Load("publish", f"publish --writers {writers} {timed}", (figure,), nodes=3)
 
+    def aged(figure: Figure, n_earlier: int, **settings: str) -> Load:
+        arguments = f"publish --writers 256 --fill {amount(n_earlier)} {timed}"
+        return Load("aged", arguments, (figure,), 3, tuple(settings.items()))
+
     no_clients = "--conns 0 --services 0 --instances-per 0 --verify 0"
     many_clients = f"--conns {amount(14_000)} --instances-per 10"
 
@@ -132,4 +143,8 @@ def loads(seconds: float, warmup: float, quick: bool) -> list[Load]:
         Load("storm", f"storm {many_clients} --services {amount(7000)}", (Figure(f"{amount(14_000):,} clients", Kind.STORM),), 3),
         publish(1),
         publish(256),
+        # After 10,000 writes each one replaces a content, and after 50,000 each one ends the deduplication of another.
+        aged(NEW_NODES, 10_000),
+        aged(FULL_HISTORY, 10_000, ROLLCALL_HISTORY_SIZE="4MiB"),
+        aged(OLD_NODES, 50_000, ROLLCALL_HISTORY_SIZE="16MiB", ROLLCALL_EVENTS_SIZE="1MiB", ROLLCALL_AUDIT_SIZE="8MiB"),
     ]

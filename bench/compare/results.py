@@ -51,11 +51,20 @@ class Results:
     def ratio(self, figure: Figure, server: str, reference: str) -> Spread | None:
         """Divides round by round, so that a slow minute of the machine cancels out."""
         ours, theirs = (self._by_round(figure, name, figure.kind.value) for name in (server, reference))
-        return Spread.of([value / theirs[number] for number, value in ours.items() if theirs.get(number)])
+        return _ratio(ours, theirs)
+
+    def growth(self, figure: Figure, reference: Figure, server: str, name: str) -> Spread | None:
+        """A field of a figure against that of another figure of the same server, round by round."""
+        ours, theirs = (self._by_round(which, server, name) for which in (figure, reference))
+        return _ratio(ours, theirs)
 
     def _by_round(self, figure: Figure, server: str, name: str) -> dict[int, float]:
-        rows = self._rows[figure].get(server, {})
+        rows = self._rows.get(figure, {}).get(server, {})
         return {number: float(row[name]) for number, row in rows.items() if row.get(name) is not None}
+
+
+def _ratio(ours: dict[int, float], theirs: dict[int, float]) -> Spread | None:
+    return Spread.of([value / theirs[number] for number, value in ours.items() if theirs.get(number)])
 
 
 def has_settled(rates: list[float]) -> bool:

@@ -11,13 +11,13 @@ import tempfile
 import time
 import urllib.parse
 import urllib.request
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
 from .loads import Kind, Load
 
-PORT = 23848
+PORT = int(os.environ.get("BENCH_PORT", "23848"))
 START_SECONDS = 120
 PASSWORD = "only-for-a-benchmark"
 HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
@@ -41,7 +41,7 @@ class Server:
     """What is measured of it."""
 
     def takes(self, load: Load) -> bool:
-        return load.kinds <= self.kinds
+        return load.kinds <= self.kinds and not (load.step == "aged" and self.name == ETCD)
 
 
 def rollcall(name: str, program: Path, options: str = "") -> Server:
@@ -145,7 +145,9 @@ class Process:
 
 
 @contextlib.contextmanager
-def cluster(server: Server, size: int, scratch: Path, first: int = 0) -> Iterator[list[Process]]:
+def cluster(
+    server: Server, size: int, scratch: Path, first: int = 0, settings: Iterable[tuple[str, str]] = ()
+) -> Iterator[list[Process]]:
     """Runs fresh servers that know each other. `first` is the number of the first port."""
     ports = _ports(first + size)[first:]
     members = {"ROLLCALL_MEMBERS": ",".join(f"127.0.0.1:{port}" for port in ports)} if size > 1 else {}
@@ -155,7 +157,7 @@ def cluster(server: Server, size: int, scratch: Path, first: int = 0) -> Iterato
         processes = []
         for port in ports:
             directory = stack.enter_context(tempfile.TemporaryDirectory(dir=scratch))
-            processes.append(Process(server, port, Path(directory), log, members))
+            processes.append(Process(server, port, Path(directory), log, members | dict(settings)))
             stack.callback(processes[-1].end)
             processes[-1].start()
         for process in processes:
@@ -164,9 +166,11 @@ def cluster(server: Server, size: int, scratch: Path, first: int = 0) -> Iterato
 
 
 @contextlib.contextmanager
-def running(server: Server, scratch: Path, size: int = 1, first: int = 0) -> Iterator[list[str]]:
+def running(
+    server: Server, scratch: Path, size: int = 1, first: int = 0, settings: Iterable[tuple[str, str]] = ()
+) -> Iterator[list[str]]:
     """Runs fresh servers, and yields the arguments by which `regload` finds them."""
-    with cluster(server, size, scratch, first) as processes:
+    with cluster(server, size, scratch, first, settings) as processes:
         token = ["--token", token_of_a_client(processes[0].port)] if server.name == WITH_LOGINS else []
         yield [word for process in processes for word in process.target()] + token
 

@@ -2,9 +2,11 @@
 
 from collections.abc import Callable
 
-from .loads import Figure, Kind
+from .loads import FULL_HISTORY, NEW_NODES, OLD_NODES, Figure, Kind
 from .results import Results, Spread
 from .servers import BASELINE, ROLLCALL, WITH_LOGINS
+
+CPU_TIME = "server_cpu_us_per_op"
 
 Column = tuple[str, Callable[[Figure], str]]
 
@@ -30,10 +32,14 @@ def report(results: Results) -> str:
         others = [server for server in results.measured(figures) if server != ROLLCALL]
         return [column(other) for other in sorted(others, key=lambda name: name != BASELINE)]
 
+    def against_new_nodes(server: str) -> Column:
+        return server, lambda figure: _cell(results.growth(figure, NEW_NODES, server, CPU_TIME), 2)
+
+    aged = [figure for figure in writes if figure in (FULL_HISTORY, OLD_NODES)]
     parts = [
         _table("thousands a second", rates, values(rates, 1, 1000)),
         _table("ratio of rates", rates, ratios(rates)),
-        _table("CPU time of a request, µs", rates, values(rates, 1, name="server_cpu_us_per_op")),
+        _table("CPU time of a request, µs", rates, values(rates, 1, name=CPU_TIME)),
         _table("from a change to the last push, ms", pushes, values(pushes, 1) + ratios(pushes)),
         _table("resident memory, bytes", memory, values(memory, 0)),
         _table("a killed node starts again, s until it serves all", restarts, values(restarts, 2) + ratios(restarts)),
@@ -42,6 +48,8 @@ def report(results: Results) -> str:
         _table("requests of the storm that are refused", storms, values(storms, 0, name="refused")),
         _table("writes of 1 KB a second, three nodes", writes, values(writes, 0) + ratios(writes)),
         _table("p99 of a write, ms", writes, values(writes, 1, name="p99_ms")),
+        _table("CPU time of a write on all nodes, µs", writes, values(writes, 0, name=CPU_TIME)),
+        _table("the same, against new nodes", aged, [against_new_nodes(server) for server in results.measured(aged)]),
         "\n".join(f"- Failed: {failure}" for failure in results.failures),
     ]
     return "\n\n".join(filter(None, parts)) + "\n"

@@ -16,6 +16,7 @@ use tokio::task::JoinSet;
 /// Number of keys. Later writes replace their contents.
 const KEYS: u64 = 10_000;
 const CONNS_PER_TARGET: usize = 4;
+const FILL_STEP_SECONDS: f64 = 0.25;
 
 #[derive(clap::Args, Clone, Copy)]
 pub struct PublishArgs {
@@ -28,6 +29,9 @@ pub struct PublishArgs {
     /// The targets are members of etcd.
     #[arg(long)]
     etcd: bool,
+    /// The warm-up goes on until this many writes are sent.
+    #[arg(long, default_value_t = 0)]
+    fill: u64,
     #[arg(long, default_value_t = 10.0)]
     duration: f64,
     #[arg(long, default_value_t = 2.0)]
@@ -111,6 +115,10 @@ pub async fn publish(ctx: &Ctx, args: PublishArgs) -> Result<Report> {
     let give_up = Instant::now() + ctx.opts.ready_timeout;
     while load.write().await.is_err() && Instant::now() < give_up {}
     load.run(args.warmup).await;
+    while load.n_sent.load(Relaxed) < args.fill {
+        let failed = load.run(FILL_STEP_SECONDS).await.ok.load(Relaxed) == 0;
+        anyhow::ensure!(!failed, "no write of --fill succeeds");
+    }
     let window = Window::open(&ctx.pids);
     let out = load.run(args.duration).await;
     let mut r = row("publish");
