@@ -200,6 +200,13 @@ async fn a_wrong_reference_and_an_unfit_configuration_are_refused() -> Result<()
         .call(&format!("{QUERY_V1}&tenant=prod"))
         .await?;
     assert_eq!(reply.text, "password: one\n");
+    shell
+        .shows(
+            "echo 'password: ${rollcall.secret.db.2}' | rollcall config put a.yaml - -n prod; \
+             rollcall config take-over a.yaml password -n prod --from public --dry-run 2>&1",
+            &["line 1: db.1 is not the newest version"],
+        )
+        .await?;
 
     // Only administrators and the permission w set secrets. Readers of the configuration list them.
     let operator = admin

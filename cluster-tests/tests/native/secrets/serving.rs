@@ -169,6 +169,13 @@ async fn a_cluster_without_keys_serves_a_text_like_a_reference_as_it_is() -> Res
         .eventually_publish("DEFAULT_GROUP", "a.yaml", content)
         .await;
     assert_eq!(node.http().call(QUERY_V1).await?.text, content);
+    Shell::new()?
+        .with("ROLLCALL_NODE", &node.address())
+        .shows(
+            &format!("echo '{content}' | rollcall config put b.yaml - 2>&1"),
+            &["line 1: this node has no encryption_keys_file"],
+        )
+        .await?;
     let reply = Api::of(node)
         .call(
             Method::POST,

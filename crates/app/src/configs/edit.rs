@@ -257,7 +257,7 @@ impl Editor<'_> {
             }),
             checked => checked.map(|_| None)?,
         };
-        let older_reference = configurations.older_reference(&key, body.content.as_bytes());
+        let reference_warning = configurations.reference_warning(&key, body.content.as_bytes());
         let draft = self.draft(&key, body.content, attributes);
         let kind = draft.syntax(&configurations.table).unwrap_or(draft::TEXT);
         let (checked, draft) = configurations.syntax_of(kind, draft).await;
@@ -276,7 +276,7 @@ impl Editor<'_> {
             refuses: wrong_reference.is_some()
                 || configurations.rules.syntax.of(key.namespace()) == Mode::Refuse,
             error: wrong_reference.or(checked.err().map(mistake)),
-            warning: older_reference.or(warning.await.map(mistake)),
+            warning: reference_warning.or(warning.await.map(mistake)),
         })
     }
 

@@ -156,11 +156,11 @@ impl<'a> Transfer<'a> {
     async fn write(&self, items: Vec<Item>) -> Result<TransferReport, RequestError> {
         let warning = |item: &Item| {
             let key = draft::key(&item.namespace, &item.group, &item.data_id).ok()?;
-            let older = self
+            let warning = self
                 .import
                 .configurations
-                .older_reference(&key, item.content.as_bytes())?;
-            Some(format!("line {}: {}", older.line, older.message))
+                .reference_warning(&key, item.content.as_bytes())?;
+            Some(format!("line {}: {}", warning.line, warning.message))
         };
         let names: Vec<_> = items
             .iter()

@@ -79,25 +79,33 @@ impl Configurations {
         })
     }
 
-    /// Warns of the first reference to a version that is not the newest, as in a content that is copied from elsewhere.
-    pub(crate) fn older_reference(&self, key: &ConfigurationKey, content: &[u8]) -> Option<SyntaxMistake> {
-        let find = |secrets: &Secrets| {
+    /// Warns of the first reference that a publication would accept, but that its author hardly means: one to a version that is
+    /// not the newest, as in a content that is copied from elsewhere, or one that a node without keys would serve as it is.
+    pub(crate) fn reference_warning(&self, key: &ConfigurationKey, content: &[u8]) -> Option<SyntaxMistake> {
+        let older = |secrets: &Secrets| {
             references::find(content).find_map(|reference| {
                 let name = reference.version?;
                 let newest = VersionName {
                     number: secrets.highest(&name.secret),
                     secret: name.secret.clone(),
                 };
-                (name < newest && secrets.check(key, &newest).is_ok()).then_some((
-                    reference.bytes.start,
-                    name,
-                    newest,
-                ))
+                (name < newest && secrets.check(key, &newest).is_ok()).then(|| {
+                    let message =
+                        format!("{name} is not the newest version of that secret, which is {newest}");
+                    (reference.bytes.start, message)
+                })
             })
         };
-        let (offset, name, newest) = self.vault().of(key, find)??;
+        let (offset, message) = match self.vault().of(key, older) {
+            Some(older) => older?,
+            None if self.vault().keys.is_empty() => {
+                let message =
+                    "this node has no encryption_keys_file, so clients get the reference, and no value";
+                (references::find(content).next()?.bytes.start, message.into())
+            }
+            None => return None,
+        };
         let (line, column) = position(content, offset);
-        let message = format!("{name} is not the newest version of that secret, which is {newest}");
         Some(SyntaxMistake {
             line,
             column,

@@ -8,7 +8,7 @@ use rollcall_platform::printable::Printable;
 use crate::connection::{Connection, Refusal};
 use crate::output::note;
 
-/// Warns of a reference to an older version. Returns what is wrong with one that the node would refuse.
+/// Prints the warning of the node about a reference. Returns what is wrong with one that the node would refuse.
 pub(super) async fn wrong_reference(
     connection: &Connection,
     name: &Name,

@@ -205,7 +205,8 @@ async fn extract(call: &Invocation, query: &SecretQuery, path: &str) -> Result<O
     let failure = |reason: &dyn ToString| {
         CommandError::Failed(format!("cannot extract {path}: {}", reason.to_string()))
     };
-    let place = locate(Typed { kind, text }, path).map_err(|error| failure(&error))?;
+    let location = locate(Typed { kind, text }, path).map_err(|error| failure(&error))?;
+    let place = location.bytes;
     let (before, value, after) = (&text[..place.start], &text[place.clone()], &text[place.end..]);
     if references::has_any(value.as_bytes()) {
         return Err(failure(&"its value has a reference already"));
@@ -233,6 +234,9 @@ async fn extract(call: &Invocation, query: &SecretQuery, path: &str) -> Result<O
         },
     )
     .await?;
+    if location.is_repeated {
+        note("warning: the content has this key more than once, and the other values stay in it");
+    }
     if before.contains(value) || after.contains(value) {
         note("warning: the same text stands elsewhere in the content");
     }

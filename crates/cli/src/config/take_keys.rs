@@ -5,6 +5,7 @@ use rollcall_domain::configs::line_diff::{self, DiffTag};
 
 use super::arguments::TakeKeys;
 use super::lookup;
+use super::reference_check::wrong_reference;
 use crate::error::CommandError;
 use crate::invocation::{Invocation, Outcome, api_name};
 use crate::naming::selection::short_name;
@@ -47,6 +48,9 @@ pub(super) async fn run(call: &Invocation, arguments: TakeKeys) -> Result<Outcom
     }
     let entangled = "these keys cannot change without others, as with an alias or an item of a list";
     let content = with_bytes_of(&body.content, &preview.content.ok_or_else(|| refusal(entangled))?);
+    if let Some(wrong) = wrong_reference(&call.connection, &name, &content).await? {
+        return Err(refusal(&wrong));
+    }
     let diff = line_diff::unified(("before", &body.content), ("after", &content));
     if arguments.dry_run {
         note("this is a dry run; nothing is published");

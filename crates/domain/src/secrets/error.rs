@@ -40,7 +40,10 @@ pub enum SecretError {
     #[error("the value must have 1 to {0} bytes")]
     Size(usize),
     /// A value might break the syntax of its content.
-    #[error("the value may need escaping: give it as it must stand in the content, with --verbatim")]
+    #[error(
+        "the value may need escaping: remove white space and line ends that do not belong to it, or give it as it must stand in \
+         the content, with --verbatim"
+    )]
     NeedsEscaping,
     /// The content is passed on to others, or is not readable for nodes.
     #[error("encrypted configurations, MCP servers and agents take no secrets")]

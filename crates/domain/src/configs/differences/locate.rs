@@ -10,27 +10,48 @@ use crate::configs::syntax::properties::BLANKS;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum LocateError {
     /// The text has no keys that can be found.
-    #[error("the content is no valid YAML, JSON or properties")]
+    #[error(
+        "the content is no valid YAML, JSON or properties, or neither its type nor its extension says which"
+    )]
     Unreadable,
     /// The path is not in the text.
-    #[error("the content has no such key; write it as in spring.datasource.password or users[0].token")]
+    #[error(
+        "the content has no such key; write it as in spring.datasource.password, users[0].token, '\"a.b\"' for a key of JSON \
+         with a dot, or '#2.a.b' for the second document of YAML"
+    )]
     NoKey,
     /// The value has another form.
     #[error("its value is no text of one line, or has an anchor or a tag")]
     NoPlainValue,
 }
 
-/// The bytes of the value at a key path, inside its quotes. Of two equal keys, the last one counts.
+/// Where a value stands.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Location {
+    /// Its bytes, inside its quotes.
+    pub bytes: Range<usize>,
+    /// The same key has another value too, such as in the document of another profile.
+    pub is_repeated: bool,
+}
+
+/// A key path without the number of its document.
+fn in_any_document(path: &str) -> &str {
+    let numbered = path.strip_prefix('#').and_then(|rest| rest.split_once('.'));
+    numbered.map_or(path, |(_, inner)| inner)
+}
+
+/// Finds the value at a key path. Of two equal keys, the last one counts.
 ///
 /// # Errors
 /// [`LocateError`].
-pub fn locate(Typed { kind, text }: Typed<'_>, path: &str) -> Result<Range<usize>, LocateError> {
+pub fn locate(Typed { kind, text }: Typed<'_>, path: &str) -> Result<Location, LocateError> {
     let plain = text.trim_start_matches('\u{feff}');
     let whole = (kind != "toml" && values(kind, plain).is_some()).then(|| outline::of(kind, plain));
     let whole = whole.flatten().ok_or(LocateError::Unreadable)?;
-    let entry = whole
-        .all()
-        .into_iter()
+    let mut namesakes = whole.all();
+    namesakes.retain(|entry| in_any_document(&entry.path) == in_any_document(path));
+    let entry = namesakes
+        .iter()
         .rfind(|entry| entry.path == path)
         .ok_or(LocateError::NoKey)?;
     let written = plain
@@ -55,7 +76,10 @@ pub fn locate(Typed { kind, text }: Typed<'_>, path: &str) -> Result<Range<usize
     };
     let bytes = end - value.len() + n_quotes..end - n_quotes;
     match entry.entries.is_empty() && !bytes.is_empty() && !written.contains(['\r', '\n']) {
-        true => Ok(bytes),
+        true => Ok(Location {
+            bytes,
+            is_repeated: namesakes.len() > 1,
+        }),
         false => Err(LocateError::NoPlainValue),
     }
 }
@@ -91,10 +115,24 @@ mod tests {
             ("xml", "<a>it</a>", "a", Err(Unreadable)),
         ] {
             assert_eq!(
-                locate(Typed { kind, text }, path).map(|bytes| &text[bytes]),
+                locate(Typed { kind, text }, path).map(|location| &text[location.bytes]),
                 found,
                 "{text:?}"
             );
+        }
+    }
+
+    #[test]
+    fn a_key_that_another_profile_has_too_is_noticed() {
+        for (kind, text, path, is_repeated) in [
+            ("yaml", "a: x\n---\na: y", "a", true),
+            ("yaml", "a: x\n---\na: y", "#2.a", true),
+            ("yaml", "a: x\n---\nb:\n  a: y", "a", false),
+            ("properties", "a=x\n#---\na=y", "a", true),
+            ("properties", "a=x\nb=y", "a", false),
+        ] {
+            let location = locate(Typed { kind, text }, path).unwrap();
+            assert_eq!(location.is_repeated, is_repeated, "{text:?}");
         }
     }
 }

@@ -19,7 +19,7 @@ mod yaml;
 
 use std::time::Instant;
 
-pub use self::locate::{LocateError, locate};
+pub use self::locate::{LocateError, Location, locate};
 pub use self::take_over::take_over;
 use self::tree::Values;
 use super::line_diff::{DiffOp, DiffTag, align};
