@@ -14,6 +14,7 @@
 //! | `deregistrations` | tombstones that are passed on for a log that does not arrive |
 //! | `inbound`, `outbound` | the state of a link from and to another member |
 //! | `peers` | the links with all other members |
+//! | `registration_times` | of which registrations of a member the fate is known here |
 //! | `repair_reports` | what digests have found and repaired |
 //! | `silence_reports` | how many instances with beats are silent at each owner |
 //! | `snapshot` | all rows, for a member that has none |
@@ -30,6 +31,7 @@ pub(crate) mod inbound;
 pub(crate) mod outbound;
 pub(crate) mod peers;
 mod receive;
+pub(crate) mod registration_times;
 mod relay;
 pub(crate) mod repair_reports;
 mod send;

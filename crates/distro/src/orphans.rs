@@ -77,6 +77,7 @@ impl Orphans {
         if let Some(peer) = &peer {
             // This member has no live rows of the other one any more, and so cannot relay them.
             peer.forget_agreed();
+            peer.registration_times.lock().note_death();
         }
         let fleet = self.registry.fleet_of(id);
         let has_orphans = !fleet.is_empty();
@@ -161,6 +162,11 @@ impl Orphans {
         }
         let rest = rest.min(self.config.longest_grace());
         self.graces.grant_rest(origin, rest, turn.now.mono);
+        let peer = self.peers.get(origin);
+        let is_known = |stamp: Stamp| {
+            peer.as_ref()
+                .is_some_and(|peer| peer.registration_times.lock().covers(stamp.time))
+        };
         for op in rows {
             if let RowOp::Publish {
                 client,
@@ -168,8 +174,9 @@ impl Orphans {
                 instance,
                 stamp,
             } = row_op(op, origin)
-                // A member that has lost sight of this one may still show what this one has withdrawn meanwhile.
+                // A member that has lost sight of the origin may still show what the origin has withdrawn meanwhile.
                 && !self.has_opened(client)
+                && !is_known(stamp)
             {
                 self.note_shown(by, client, &service, &instance.row_key(), stamp);
                 turn.with_provenance(Provenance::at(origin, Cause::Repair), |turn| {

@@ -60,7 +60,7 @@ const DEFAULT_DARK: u64 = 2;
 /// The same, of seeds in which faults overlap.
 const STORMY_FAILED_ONCE: &[u64] = &[
     66, 106, 177, 179, 295, 298, 48, 244, 433, 229, 249, 1515, 1524, 1730, 3389, 176, 2100, 2218, 3055, 2008,
-    6214, 6254,
+    6214, 6254, 8159,
 ];
 
 const DEFAULT_STORMY: u64 = 5;

@@ -14,6 +14,7 @@ use crate::epoch::Process;
 use crate::links::arrivals::Arrivals;
 use crate::links::inbound::{Inbound, LinkId};
 use crate::links::outbound::Outbound;
+use crate::links::registration_times::RegistrationTimes;
 use crate::members::member::Member;
 use crate::message::{ColdStart, Followed, Frame};
 use crate::turn::{Effect, Turn};
@@ -31,6 +32,8 @@ pub(crate) struct Peer {
     followed: Mutex<Followed>,
     /// No other lock is taken while this one is held.
     pub(crate) arrivals: Mutex<Arrivals>,
+    /// No other lock is taken while this one is held.
+    pub(crate) registration_times: Mutex<RegistrationTimes>,
     /// When a digest of the member last agreed with what is held of it here, as monotonic time; 0 for never.
     agreed: AtomicU64,
     /// Time from a write of this member until the peer has acknowledged it.
@@ -48,6 +51,7 @@ impl Peer {
             inbound: Mutex::new(Inbound::of(known)),
             followed: Mutex::default(),
             arrivals: Mutex::default(),
+            registration_times: Mutex::default(),
             agreed: AtomicU64::new(0),
             synced: Latencies::default(),
             silence: Mutex::default(),
@@ -73,6 +77,7 @@ impl Peer {
     /// Notes that a digest of the member agrees with what is held here.
     pub(super) fn note_agreed(&self, now: Millis) {
         self.agreed.store(now.0.max(1), Ordering::Relaxed);
+        self.registration_times.lock().note_agreed();
     }
 
     /// Forgets that any digest has agreed: what is held of the member may be old.

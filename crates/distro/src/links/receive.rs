@@ -191,6 +191,7 @@ impl Links {
             Frame::SnapshotBegin { seq } => {
                 peer.follow(inbound, seq);
                 inbound.begin_snapshot();
+                peer.registration_times.lock().begin_snapshot();
                 self.start.note_process(peer.followed(), turn.now.mono);
             }
             Frame::SnapshotRows {
@@ -200,6 +201,7 @@ impl Links {
                 last,
             } => {
                 inbound.snapshot_heard = Some(turn.now.mono);
+                peer.registration_times.lock().note(&rows);
                 self.take_snapshot_rows(peer.id, rows, turn);
                 if last && all {
                     self.start.note_bucket(bucket);
@@ -278,6 +280,7 @@ impl Links {
             return Err(LinkError::Protocol("operations out of order"));
         }
         peer.follow(inbound, first + ops.len() as u64 - 1);
+        peer.registration_times.lock().note(&ops);
         let mut provenances = provenances.into_iter();
         for op in ops {
             let op = row_op(op, peer.id);
