@@ -144,6 +144,11 @@ as_string!(Time, {"type": "string", "format": "date-time"});
 as_string!(Span, {"type": "string", "pattern": "^[0-9]+(ms|s|m|h|d)$"});
 as_string!(U64, {"type": "string", "pattern": "^[0-9]{1,20}$"});
 
+/// For a count that a response leaves out while it is 0.
+pub(crate) fn is_zero(count: &usize) -> bool {
+    *count == 0
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

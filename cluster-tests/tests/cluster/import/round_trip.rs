@@ -104,7 +104,15 @@ async fn export_then_import_gives_the_same_data() -> Result<()> {
         exported.starts_with("warning: the keys of encrypted"),
         "{exported}"
     );
-    import(node, &["all.zip", "--namespace", "new"]).await?.ok()?;
+    // Two of the random contents that have the type `json` are none.
+    let imported = import(node, &["all.zip", "--namespace", "new"]).await?;
+    let warnings = Vec::from_iter(imported.error.lines());
+    ensure!(
+        imported.code == 0
+            && warnings.len() == 2
+            && warnings.iter().all(|line| line.contains(" is no json: ")),
+        "{imported:?}"
+    );
     ensure_equal(
         node,
         &names,

@@ -85,8 +85,8 @@ pub struct ListenerCounts {
     pub behind: usize,
     /// Those that have their gray release.
     pub gray: usize,
-    /// Those that lack the permission for the secrets in their content.
-    #[serde(default)]
+    /// Those that lack the permission for the secrets in their content; left out if there are none.
+    #[serde(default, skip_serializing_if = "crate::scalars::is_zero")]
     pub secrets_denied: usize,
 }
 

@@ -65,12 +65,8 @@ pub struct InstanceCounts {
     /// Those in quarantine.
     pub quarantined: usize,
     /// Those of the healthy ones that have the weight 0, so that clients send them nothing. Absent for none.
-    #[serde(default, skip_serializing_if = "is_zero")]
+    #[serde(default, skip_serializing_if = "crate::scalars::is_zero")]
     pub weightless: usize,
-}
-
-fn is_zero(count: &usize) -> bool {
-    *count == 0
 }
 
 /// A service in a list.
