@@ -58,7 +58,10 @@ const CHINESE: [RegExp, string][] = [
   [/^(\S+) has no secret (\S+)$/, '$1 没有机密 $2'],
   [/^(\S+) is destroyed$/, '$1 已销毁'],
   [/^malformed reference, want (\S+)$/, '引用格式有误，应为 $1'],
-  [/^this node has no encryption_keys_file, .*$/, '此节点未设置 encryption_keys_file，客户端收到的是引用本身，而不是值'],
+  [
+    /^this node has no encryption_keys_file, .*$/,
+    '此节点未设置 encryption_keys_file，客户端收到的是引用本身，而不是值',
+  ],
   [/^(\S+) is not the newest version of that secret, which is (\S+)$/, '$1 不是该机密的最新版本，最新的是 $2'],
 
   [/^(\w+): (want .*|it .*)$/, '$1：$2'],
