@@ -3,9 +3,10 @@
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use parking_lot::Mutex;
+use rollcall_core::Millis;
 use rollcall_core::events::SET_BACK;
 use rollcall_journal::{Found, Journal, JournalSettings, LiveFeed, Moment, Search};
 use rollcall_platform::supervision::SUPERVISOR;
@@ -24,7 +25,7 @@ const INTAKE_PAUSE: Duration = Duration::from_millis(10);
 /// Longest time between two looks: while events are held back, and else. Old events expire also while no new ones come.
 const INTAKE_LIMITS: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(1));
 /// Shortest time between two wake-ups of the streams. Each costs every stream a system call, whatever the number of events.
-const STREAM_PAUSE: Duration = Duration::from_millis(100);
+const STREAM_PAUSE: Millis = Millis(100);
 /// Number of events that wake the streams at once, long before the live feed drops any.
 const STREAM_BACKLOG: u64 = 100;
 /// Shortest time between two writes of the files.
@@ -50,12 +51,12 @@ pub struct EventJournal {
 #[derive(Default)]
 struct StreamNews {
     told: watch::Sender<(u64, bool)>,
-    told_at: Mutex<Option<Instant>>,
+    told_at: Mutex<Option<Millis>>,
 }
 
 impl StreamNews {
     /// Passes on the news if they are due. Returns true when some must wait.
-    fn offer(&self, news @ (head, is_leaving): (u64, bool), now: Instant) -> bool {
+    fn offer(&self, news @ (head, is_leaving): (u64, bool), now: Millis) -> bool {
         let (mut told_at, told) = (self.told_at.lock(), *self.told.borrow());
         let is_due = told_at.is_none_or(|at| now >= at + STREAM_PAUSE)
             || head >= told.0 + STREAM_BACKLOG
@@ -120,7 +121,7 @@ impl EventJournal {
             events.take_in();
             taken.notify();
             let news = *events.news.borrow();
-            let streams_wait = events.stream_news.offer(news, Instant::now());
+            let streams_wait = events.stream_news.offer(news, events.exec.now().mono);
             let limit = match streams_wait || events.journal.holds_back() {
                 true => INTAKE_LIMITS.0,
                 false => INTAKE_LIMITS.1,
@@ -242,9 +243,9 @@ mod tests {
 
     #[test]
     fn streams_wake_at_once_after_a_quiet_time_for_a_backlog_and_at_the_end() {
-        let (news, start) = (StreamNews::default(), Instant::now());
+        let news = StreamNews::default();
         let offer = |head, is_leaving, ms| {
-            let waits = news.offer((head, is_leaving), start + Duration::from_millis(ms));
+            let waits = news.offer((head, is_leaving), Millis(ms));
             (news.told.borrow().0, waits)
         };
         assert_eq!(offer(1, false, 0), (1, false));
