@@ -3,7 +3,7 @@
 #
 #   scripts/cross.sh check TARGET [PACKAGE...]    runs clippy on the program and these packages. Compiles no C, and links nothing
 #   scripts/cross.sh build TARGET [PROFILE]       builds the program for a Linux with musl, and prints its path. The default
-#                                                 profile is unoptimised
+#                                                 profile is lightly optimised
 #
 # Unless rustup has installed the target, this needs micromamba: it compiles the standard library from the sources of conda-forge.
 # shellcheck source=scripts/lib.sh
