@@ -39,7 +39,6 @@ impl Configurations {
             return Ok(());
         }
         let key = table_key(&publication.key);
-        let has_secrets = || self.vault().of(&key, |_| ()).is_some();
         if exec
             .node()
             .rights()
@@ -47,7 +46,7 @@ impl Configurations {
         {
             // It may have read at a member that is ahead of this one.
             Box::pin(self.catch_up_with_store()).await?;
-            if has_secrets() {
+            if self.vault().has_secrets(&key) {
                 return Err(SecretError::RecipientWrites(key.data_id().into()).into());
             }
         }

@@ -39,7 +39,7 @@ pub(crate) async fn prepare(configurations: &Configurations, update: &Update) ->
             for change in changes {
                 if let Change::Configuration(ConfigurationChange::Release { key, now, .. }) = change
                     && let key = table_key(key)
-                    && vault.of(&key, |_| ()).is_some()
+                    && vault.has_secrets(&key)
                 {
                     new_releases.extend(now.as_ref().map(|release| (key.clone(), release.version)));
                     after.touched.insert(key);

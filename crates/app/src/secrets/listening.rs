@@ -30,8 +30,7 @@ impl Listener<'_> {
     /// configuration without secrets.
     pub fn stored_md5(self, key: &ConfigurationKey, said: Md5) -> Option<[u8; 16]> {
         let configurations = self.app.configurations();
-        configurations.vault().of(key, |_| ())?;
-        let said = said?;
+        let said = said.filter(|_| configurations.vault().has_secrets(key))?;
         let releases = configurations.table().releases(key);
         let is_recipient = self.is_recipient(key);
         configurations.vault().of(key, |secrets| {
@@ -47,14 +46,13 @@ impl Listener<'_> {
     pub fn is_withheld(self, key: &ConfigurationKey) -> bool {
         let configurations = self.app.configurations();
         let is_refused = || {
-            configurations.vault().of(key, |_| ())?;
             let release = configurations.table().release(key, self.reader)?;
             let is_recipient = self.is_recipient(key);
             configurations.vault().of(key, |secrets| {
                 served_md5(secrets, &release, is_recipient).is_none()
             })
         };
-        is_refused() == Some(true)
+        configurations.vault().has_secrets(key) && is_refused() == Some(true)
     }
 
     fn is_recipient(self, key: &ConfigurationKey) -> bool {

@@ -179,6 +179,11 @@ impl Vault {
             .flatten()
     }
 
+    /// True when a configuration has had a secret.
+    pub(super) fn has_secrets(&self, key: &ConfigurationKey) -> bool {
+        self.of(key, |_| ()).is_some()
+    }
+
     pub(super) fn of_all<T>(&self, look: impl FnOnce(&All) -> T) -> T {
         look(&self.state.read().present)
     }
