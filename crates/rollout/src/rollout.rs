@@ -122,6 +122,9 @@ pub(crate) struct Group {
     /// Some of its units when the step began. If one is still in the group at the end, the group is no passing state of
     /// processes that start or stop.
     pub(crate) witnesses: Vec<SmolStr>,
+    /// True when one of its chosen units has had a signal by which steps end without a person.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) had_signal: bool,
 }
 
 /// What was seen at a host when units were chosen last.

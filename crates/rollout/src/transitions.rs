@@ -291,11 +291,14 @@ impl Rollout {
             group.name.clone_from(&seen.name);
             group.services = names.take(MAX_SERVICES).collect();
             group.listeners = seen.listeners;
+            let chosen = seen.units.iter().filter(|entry| self.chosen.contains_key(*entry));
+            group.had_signal |= self.plan.trusts(survey.signal_of(chosen));
         }
     }
 
-    /// A unit of a group whose step only a person can judge. Who has let the last step begin is not asked again.
-    pub(crate) fn blind_unit(&self, survey: &Survey) -> Option<SmolStr> {
+    /// A unit of a group whose step only a person can judge, with true if all such groups have had a signal before. Who has
+    /// let the last step begin is not asked again.
+    pub(crate) fn blind_unit(&self, survey: &Survey) -> Option<(SmolStr, bool)> {
         let mut groups = BTreeMap::<u64, Vec<&SmolStr>>::new();
         let mut judged = BTreeSet::new();
         for (entry, chosen) in self.all_watched() {
@@ -307,7 +310,9 @@ impl Rollout {
         groups.retain(|key, units| {
             judged.contains(key) && self.plan.needs_person(survey.signal_of(units.iter().copied()))
         });
-        groups.into_values().flatten().next().cloned()
+        let had_signal = |key: &u64| self.groups.get(key).is_some_and(|group| group.had_signal);
+        let (key, units) = groups.iter().min_by_key(|(key, _)| had_signal(key))?;
+        Some(((*units.first()?).clone(), had_signal(key)))
     }
 
     /// Where to ask the health path: at the chosen units, and if the survey looks ahead at those that may come next. A content

@@ -219,7 +219,9 @@ impl Watch {
         let mut passed = rollout.clone();
         passed.tolerate(findings, &gone);
         let next = match passed.blind_unit(survey) {
-            Some(entry) => {
+            // The connection that ties an instance to its listener may be on its way to another node.
+            Some((_, true)) if !self.is_due(rollout, survey.began.saturating_sub(PATIENCE)) => return None,
+            Some((entry, _)) => {
                 let blind = finding(Cause::NoSignal, Some(address_of(&entry)), now.wall);
                 passed.turned(State::Paused, Some(blind), now.wall)
             }

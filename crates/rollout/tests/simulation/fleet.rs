@@ -128,6 +128,8 @@ pub(crate) struct Process {
     pub(crate) phase: Phase,
     /// It is connected to no node before this time.
     pub(crate) away_until: u64,
+    /// The same of its second connection, which registers. Its instance stays listed.
+    pub(crate) publisher_away_until: u64,
     pub(crate) has_content: bool,
     pub(crate) is_deaf: bool,
     pub(crate) is_sick: bool,
@@ -170,6 +172,7 @@ impl Process {
             node: number % 3,
             phase: Phase::Up,
             away_until: 0,
+            publisher_away_until: 0,
             has_content: false,
             is_deaf: false,
             is_sick: false,

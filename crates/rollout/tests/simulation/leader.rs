@@ -71,7 +71,9 @@ impl World {
             .processes
             .iter()
             .filter(|process| self.is_registered(process));
-        let connected = registered.clone().filter(|process| !self.apps[process.app].polls);
+        let connected = registered
+            .clone()
+            .filter(|process| !self.apps[process.app].polls && self.now >= process.publisher_away_until);
         let publisher = |process: &Process| Publisher {
             ip: process.ip.as_str().into(),
             remote_ip: process.remote_ip.as_deref().map(Into::into),

@@ -155,6 +155,21 @@ fn each_application_is_tried_and_one_without_a_signal_waits_for_a_person() {
     }
 }
 
+/// Only the connection that has registered it ties the instance of a container to its listener.
+#[test]
+fn a_signal_that_is_lost_with_a_connection_gets_time_to_return() {
+    for (away, expected) in [
+        (3 * WAIT, (State::Promoted, None)),
+        (100 * WAIT, (State::Paused, Some(Cause::NoSignal))),
+    ] {
+        let mut world = started(Layout::Containers, &[App::web(4, Harm::None)], json!({}));
+        world.processes[0].publisher_away_until = world.now + away;
+        world.pass(2 * WAIT);
+        assert_eq!((world.rollout.state, world.rollout.step()), (State::Running, 1));
+        assert_eq!(end(&mut world), expected);
+    }
+}
+
 #[test]
 fn the_preview_has_the_real_steps_and_the_signal_that_answers() {
     let single = App::web(1, Harm::None);
