@@ -6,6 +6,8 @@ mod changes;
 mod cost;
 mod keys;
 mod listening;
+#[cfg(feature = "all")]
+mod previous_release;
 mod serving;
 
 use std::path::PathBuf;

@@ -1,0 +1,71 @@
+//! Beside a member of 0.2.0, which knows neither secrets nor the baselines of `config apply`.
+
+use std::path::PathBuf;
+
+use anyhow::{Context, Result, ensure};
+use cluster_tests::users::TOKEN_FILE;
+use cluster_tests::wait::try_eventually;
+use cluster_tests::{Cluster, binary};
+use reqwest::Method;
+
+use super::{CONFIGURATION, PATIENCE, key_file};
+use crate::api::Api;
+use crate::cli::shell::Shell;
+
+/// Names the program of `e44712bc`.
+const LAST_PROGRAM: &str = "CLUSTER_TESTS_LAST_PROGRAM";
+
+#[tokio::test]
+#[ignore = "run by scripts/test.sh upgrade"]
+async fn secrets_and_baselines_wait_for_the_last_member() -> Result<()> {
+    let former = PathBuf::from(std::env::var_os(LAST_PROGRAM).context(LAST_PROGRAM)?);
+    let keys = tempfile::NamedTempFile::new()?;
+    std::fs::write(&keys, key_file(&[1]))?;
+    let cluster = Cluster::builder(2)
+        .with_login()
+        .node_flag(0, "--encryption-keys-file", &keys.path().to_string_lossy())
+        .hold_back(1)
+        .launch();
+    let (node, old) = (cluster.node(0), cluster.node(1));
+    old.use_program(&former);
+    old.start();
+    cluster.ready().await;
+    cluster.all_vote().await;
+    let token = std::fs::read_to_string(node.dir().join(TOKEN_FILE))?;
+    let shell = Shell::new()?
+        .with("ROLLCALL_NODE", &node.address())
+        .with("ROLLCALL_TOKEN", token.trim());
+    shell
+        .ok("mkdir -p conf/public/DEFAULT_GROUP && echo 'a: 1' > conf/public/DEFAULT_GROUP/a.yaml")
+        .await?;
+    let [set, permit, apply] = [
+        "echo value | rollcall secrets set a.yaml db --value-file -",
+        "rollcall rights add orders 'public:*:secret/a.yaml' r",
+        "rollcall config apply conf",
+    ];
+    let is_refused = async |command: &str, reason: &str| {
+        let printed = shell.run(command).await?;
+        let text = format!("{}{}", printed.output, printed.error);
+        ensure!(
+            printed.code == 1 && text.contains(&old.address()) && text.contains(reason),
+            "{command}: {printed:?}"
+        );
+        Ok(())
+    };
+    for command in [set, permit, apply] {
+        is_refused(command, "older version").await?;
+    }
+    Api::of(node)
+        .refused(Method::GET, CONFIGURATION, None, 404, "notFound")
+        .await?;
+
+    old.terminate();
+    ensure!(old.wait_exit(PATIENCE).await.success());
+    old.use_program(binary::rollcall());
+    old.start();
+    cluster.ready().await;
+    try_eventually(PATIENCE, || shell.ok(permit)).await?;
+    shell.ok(apply).await?;
+    // The upgraded member still has the flags of 0.2.0.
+    is_refused(set, "key").await
+}
