@@ -5,8 +5,10 @@
 The container has a network of its own, and its changes are gone when it ends.
 """
 
+import contextlib
 import os
 import pathlib
+import re
 import signal
 import subprocess
 import sys
@@ -20,6 +22,14 @@ SYSTEM, PROGRAM = sys.argv[1:]
 PATIENCE = 90
 SETTINGS = "/etc/rollcall/rollcall.toml"
 UNIT = "/usr/lib/systemd/system/rollcall.service"
+MEMBER_SETTINGS = """
+data_dir = "/var/lib/rollcall"
+bind = "{address}"
+advertise = "{address}:8848"
+member_file = "/etc/rollcall/members"
+cluster_secret_file = "/etc/rollcall/secret"
+auth = "on"
+"""
 FETCH = """
 import sys, urllib.request
 request = urllib.request.Request("http://127.0.0.1:8848" + sys.argv[1], method=sys.argv[2])
@@ -45,17 +55,20 @@ def until(what, condition):
 
 
 class Container:
-    """A running Debian. systemd is its first process."""
+    """A running Debian. systemd is its first process. It shares the network of the container `beside`."""
 
-    def __init__(self, files):
+    def __init__(self, files, number=1, beside=None):
+        self.files = files
+        name = f"rollcall-{os.getpid()}-{number}"
+        network = f"--network-namespace-path=/proc/{beside.first}/ns/net" if beside else "--private-network"
         command = [
             "systemd-nspawn", "--quiet", "--boot", "--volatile=overlay", f"--directory={SYSTEM}", f"--bind-ro={files}:/packages",
-            "--private-network", "--link-journal=no", "--register=no", "--console=pipe", f"--machine=rollcall-{os.getpid()}",
+            network, "--link-journal=no", "--register=no", "--console=pipe", f"--machine={name}",
         ]
         if not pathlib.Path("/run/systemd/system").exists():
             # No systemd of this machine gives the container control groups, so it gets some here.
             command.append("--keep-unit")
-            self.groups = [group for group in own_groups() if group.parent.exists()]
+            self.groups = [group for group in own_groups(name) if group.parent.exists()]
         else:
             self.groups = []
         for group in self.groups:
@@ -111,13 +124,13 @@ class Container:
                 os.rmdir(folder)
 
 
-def own_groups():
-    """Control groups for this test, one in each hierarchy that systemd uses."""
+def own_groups(container):
+    """Control groups for a container, one in each hierarchy that systemd uses."""
     for line in pathlib.Path("/proc/self/cgroup").read_text().splitlines():
         _, name, path = line.split(":", 2)
         folder = {"name=systemd": "systemd", "": "unified"}.get(name)
         if folder:
-            yield pathlib.Path(f"/sys/fs/cgroup/{folder}{path}") / f"rollcall-{os.getpid()}"
+            yield pathlib.Path(f"/sys/fs/cgroup/{folder}{path}") / container
 
 
 def has_data(container):
@@ -188,6 +201,36 @@ def removes_all_when_purged(container):
     assert container.run("sh", "-c", left) == ""
 
 
+def forms_a_cluster_of_three(first):
+    """Follows "Set up three nodes" of the manual. Addresses of loopback stand for the machines."""
+    addresses = [f"127.0.5.{number}" for number in (1, 2, 3)]
+    with contextlib.ExitStack() as stack:
+        machines = [first]
+        for number in (2, 3):
+            machines.append(Container(first.files, number, beside=first))
+            stack.callback(machines[-1].end)
+        for machine, address in zip(machines, addresses, strict=True):
+            until("the system runs", machine.is_up)
+            machine.run("dpkg", "-i", "/packages/rollcall_1.0_test.deb")
+            machine.write("/etc/rollcall/secret", "0123456789abcdef" * 4)
+            machine.run("sh", "-c", "chgrp rollcall /etc/rollcall/secret && chmod 640 /etc/rollcall/secret")
+            machine.write("/etc/rollcall/members", "".join(f"{member}:8848\n" for member in addresses))
+            machine.write(SETTINGS, MEMBER_SETTINGS.format(address=address))
+            # The next installation needs the port at 127.0.0.1.
+            machine.run("systemctl", "stop", "rollcall")
+            machine.run("systemctl", "start", "--no-block", "rollcall")
+        for machine in machines:
+            until("the node serves", lambda machine=machine: machine.property("StatusText") == "serving")
+
+        def shows(machine, command, text):
+            line = f"ROLLCALL_CONFIG={SETTINGS} rollcall {command} 2>&1 || true"
+            return len(re.findall(text, machine.run("sh", "-c", line)))
+
+        until("all are up and vote", lambda: shows(first, "members", r" up +(leader|follower) ") == 3)
+        assert shows(first, "rights add shop 'public:*:*' rw", "^ok$")
+        until("the last node has the permission", lambda: shows(machines[-1], "rights", "shop"))
+
+
 def make_packages(into):
     for version in ("1.0", "1.1"):
         fast = {"DPKG_DEB_COMPRESSOR_TYPE": "gzip", "DPKG_DEB_COMPRESSOR_LEVEL": "1"}
@@ -199,7 +242,7 @@ def make_packages(into):
 def main():
     tests = [
         installs, is_hardened, keeps_data_and_settings_when_upgraded, restarts_a_node_that_hangs,
-        ends_with_one_line_for_wrong_settings, keeps_data_when_removed, removes_all_when_purged,
+        ends_with_one_line_for_wrong_settings, keeps_data_when_removed, removes_all_when_purged, forms_a_cluster_of_three,
     ]  # fmt: skip
     passed = 0
     with tempfile.TemporaryDirectory(prefix="rollcall-package.") as files:

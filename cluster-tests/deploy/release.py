@@ -1,11 +1,16 @@
 """Tests of the files that scripts/release.sh has written to the directory RELEASE_FILES."""
 
+import json
 import os
 import pathlib
 import tempfile
 
 import image
-from engine import Place, run
+from cluster import NODES, eventually
+from engine import Place, compose, get, has_namespace, is_ready, keep_namespace, listed, run
+
+# Largest size of the file of the image, in bytes. Its program is larger than that of `docker build`, and has symbols.
+SIZE_LIMIT = 42 << 20
 
 
 def has_one_program():
@@ -24,3 +29,19 @@ def has_one_program():
             run("cmp", f"{scratch}/usr/bin/rollcall", f"{scratch}/{other}")
     image.has_the_public_authorities(tag)
     image.tells_docker_how_to_treat_it(tag)
+
+
+def image_runs_three_nodes():
+    (saved,) = pathlib.Path(os.environ["RELEASE_FILES"]).glob("rollcall-image-*")
+    assert saved.stat().st_size < SIZE_LIMIT, saved.stat().st_size
+    tag = run("docker", "load", "--quiet", "--input", str(saved)).split()[-1]
+    with tempfile.NamedTemporaryFile("w", suffix=".yml") as override:
+        json.dump({"services": {node: {"image": tag} for node in NODES}}, override)
+        override.flush()
+        compose("up", "-d", "--no-build", *NODES, files=("docker-compose.yml", override.name))
+    assert run("docker", "ps", "--filter", f"label={Place.label()}", "--format", "{{.Image}}").split() == [tag] * 3
+    ports = list(NODES.values())
+    eventually("all nodes are ready", lambda: all(map(is_ready, ports)))
+    keep_namespace(ports[0])
+    assert get(ports[0], "/nacos/v1/ns/instance?serviceName=released&ip=10.0.1.1&port=80", "POST")[0] == 200
+    eventually("all nodes have both", lambda: all(has_namespace(port) and listed(port, "released") == 1 for port in ports))

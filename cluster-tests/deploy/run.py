@@ -44,6 +44,7 @@ def of_manifests():
 
 def of_release():
     yield "package, archive and image of a release have one program", release.has_one_program
+    yield "the image of a release is small, and runs three nodes", release.image_runs_three_nodes
 
 
 def tests():
