@@ -51,6 +51,14 @@ fn key_file(bytes: &[u8]) -> String {
     })
 }
 
+/// A shell with the operator token of this node.
+fn operator_shell(node: &Node) -> Result<Shell> {
+    let token = std::fs::read_to_string(node.dir().join(TOKEN_FILE))?;
+    Ok(Shell::new()?
+        .with("ROLLCALL_NODE", &node.address())
+        .with("ROLLCALL_TOKEN", token.trim()))
+}
+
 struct World {
     cluster: Cluster,
     /// Has the file of each node.
@@ -73,10 +81,7 @@ impl World {
         let cluster = builder.start().await;
         cluster.all_vote().await;
         let node = cluster.node(0);
-        let token = std::fs::read_to_string(node.dir().join(TOKEN_FILE))?;
-        let shell = Shell::new()?
-            .with("ROLLCALL_NODE", &node.address())
-            .with("ROLLCALL_TOKEN", token.trim());
+        let shell = operator_shell(node)?;
         Ok(World {
             admin: Api::of(node),
             cluster,

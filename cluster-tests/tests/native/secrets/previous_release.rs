@@ -3,14 +3,12 @@
 use std::path::PathBuf;
 
 use anyhow::{Context, Result, ensure};
-use cluster_tests::users::TOKEN_FILE;
 use cluster_tests::wait::try_eventually;
 use cluster_tests::{Cluster, binary};
 use reqwest::Method;
 
-use super::{CONFIGURATION, PATIENCE, key_file};
+use super::{CONFIGURATION, PATIENCE, key_file, operator_shell};
 use crate::api::Api;
-use crate::cli::shell::Shell;
 
 /// Names the program of `e44712bc`.
 const LAST_PROGRAM: &str = "CLUSTER_TESTS_LAST_PROGRAM";
@@ -31,10 +29,7 @@ async fn secrets_and_baselines_wait_for_the_last_member() -> Result<()> {
     old.start();
     cluster.ready().await;
     cluster.all_vote().await;
-    let token = std::fs::read_to_string(node.dir().join(TOKEN_FILE))?;
-    let shell = Shell::new()?
-        .with("ROLLCALL_NODE", &node.address())
-        .with("ROLLCALL_TOKEN", token.trim());
+    let shell = operator_shell(node)?;
     shell
         .ok("mkdir -p conf/public/DEFAULT_GROUP && echo 'a: 1' > conf/public/DEFAULT_GROUP/a.yaml")
         .await?;
