@@ -129,7 +129,7 @@ impl World {
     fn ready_nodes(&self) -> Vec<usize> {
         (0..self.slots.len())
             .filter(|n| !self.is_paused(*n))
-            .filter(|n| self.slots[*n].node.as_ref().is_some_and(|x| x.is_ready()))
+            .filter(|n| self.slots[*n].node.as_deref().is_some_and(|x| x.is_ready()))
             .collect()
     }
 
@@ -291,7 +291,7 @@ impl World {
 
     /// Notes the rows that a client is about to register at the node `n`.
     fn note_takeover(&mut self, client: usize, n: usize, service: &ServiceKey, rows: &[Instance]) {
-        let node = self.slots[n].node.as_ref();
+        let node = self.slots[n].node.as_deref();
         let view = node.and_then(|node| Some(node.registry().service(service)?.view()));
         let sdk = &mut self.clients.sdk[client];
         for row in rows {

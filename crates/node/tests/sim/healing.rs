@@ -99,7 +99,7 @@ impl World {
             let is_own = |holder: &RowHolder| holder.client.origin == registry.me();
             registry.holders(&row.0, &row.1).iter().any(is_own)
         };
-        let mut nodes = self.slots.iter().filter_map(|slot| slot.node.as_ref());
+        let mut nodes = self.slots.iter().filter_map(|slot| slot.node.as_deref());
         let is_closed = match (promise.home, promise.state) {
             (Home::Connection(home), State::Dead { since, .. }) => {
                 let is_witnessed = self.oracle.ready_at.get(&home).is_some_and(|at| *at <= since);

@@ -10,7 +10,7 @@ use rollcall_node::{Basis, Node};
 use super::Broken;
 use super::clients::can_read;
 use super::network::SETTLED;
-use super::oracle::{Home, Promise, State};
+use super::oracle::{Home, Listed, Promise, State};
 use super::snapshot_floor::holds;
 use super::world::World;
 
@@ -54,7 +54,7 @@ impl World {
         let nodes = self.slots.iter().enumerate();
         nodes
             .filter(|(n, _)| !self.is_paused(*n))
-            .filter_map(|(n, s)| s.node.as_ref().map(|x| (n, x)))
+            .filter_map(|(n, s)| s.node.as_deref().map(|x| (n, x)))
             .filter(|(_, x)| !x.is_unlisted())
             .filter(|(n, x)| can_read(x, self.clock(*n)).is_ok())
             .collect()
@@ -67,15 +67,16 @@ impl World {
         }
         let now = self.now;
         for n in 0..self.slots.len() {
-            if self.slots[n].node.as_ref().is_some_and(Node::is_unlisted) {
+            if self.slots[n].node.as_deref().is_some_and(Node::is_unlisted) {
                 self.report.unlisted += 1;
                 self.oracle.node_crashed(n);
             }
         }
-        if self.ready().iter().any(|(_, node)| node.basis() == Basis::Copy) {
+        let ready = self.ready();
+        let ready_now: Vec<usize> = ready.iter().map(|(n, _)| *n).collect();
+        if ready.iter().any(|(_, node)| node.basis() == Basis::Copy) {
             self.held_at = now;
         }
-        let ready_now: Vec<usize> = self.ready().iter().map(|(n, _)| *n).collect();
         for n in &ready_now {
             self.oracle.ready_at.entry(*n).or_insert(now);
         }
@@ -230,12 +231,13 @@ impl World {
         // A change of the network begins graces and time-outs anew.
         let changed_at = self.network.changed_at;
         let mut views: Vec<Option<Arc<ServiceView>>> = Vec::new();
-        let mut of_service: Option<ServiceKey> = None;
+        let mut of_service: Option<&ServiceKey> = None;
         for ((service, key), promise) in rows.iter_mut() {
-            if of_service.as_ref() != Some(service) {
+            if of_service != Some(service) {
                 let view = |node: &Node| node.registry().service(service).map(|s| s.view());
-                views = ready.iter().map(|(_, node)| view(node)).collect();
-                of_service = Some(service.clone());
+                views.clear();
+                views.extend(ready.iter().map(|(_, node)| view(node)));
+                of_service = Some(service);
             }
             // What a node brings back that was away for long goes after its time-out (`docs/internals/distro.md`, “How do
             // members join and leave?”).
@@ -259,14 +261,16 @@ impl World {
             let mut n_listed = 0;
             for (((n, _), view), is_unconfirmed) in ready.iter().zip(&views).zip(&unconfirmed) {
                 let node = (*n, self.slots[*n].life);
-                let listed = view.as_ref().and_then(|v| promise.look_up(node, v, key));
-                n_listed += usize::from(listed.is_some());
+                let listed = view
+                    .as_ref()
+                    .map_or(Listed::Not, |v| promise.look_up(node, v, key));
+                let is_listed = listed != Listed::Not;
+                n_listed += usize::from(is_listed);
                 match promise.state {
                     State::Uncertain => {}
                     State::Alive { .. } if now < promise.doubtful_until => {}
                     State::Alive { .. } => {
-                        let is_shown = { listed.as_ref() }
-                            .is_some_and(|i| **i == promise.instance || promise.is_contested);
+                        let is_shown = listed == Listed::AsPromised || (is_listed && promise.is_contested);
                         let is_held = promise.shown_by.contains(n);
                         // What a node shows that is cut off may be what is left of where the row lived before.
                         if is_shown && !is_held && self.must_list(*n, promise, false) {
@@ -289,6 +293,7 @@ impl World {
                         let is_healing = network.is_whole() && !network.is_quiet_for(SETTLED, now);
                         let has_missed = is_healing && self.had_log_gap();
                         if (is_held || is_known || has_spread) && !has_missed {
+                            let listed = view.as_ref().and_then(|v| v.get(&key.ip, key.port, &key.cluster));
                             return broken(
                                 "a live provider is in every ready node's list",
                                 format!(
@@ -297,16 +302,14 @@ impl World {
                             );
                         }
                     }
-                    State::Dead { left: true, .. }
-                        if listed.is_some() && !may_come_back && !self.had_log_gap() =>
-                    {
+                    State::Dead { left: true, .. } if is_listed && !may_come_back && !self.had_log_gap() => {
                         return broken(
                             "a removed row does not come back",
                             format!("{service} {key:?} at node {n}, {now}"),
                         );
                     }
                     State::Dead { since, .. }
-                        if listed.is_some() && !is_unconfirmed && now > gone_after.max(since + GONE_AFTER)
+                        if is_listed && !is_unconfirmed && now > gone_after.max(since + GONE_AFTER)
                             // Each fault of a node that missed the withdrawal begins another grace of what it holds.
                             && (!self.had_log_gap() || now > since + FORGOTTEN_AFTER) =>
                     {
@@ -474,7 +477,7 @@ impl World {
             for (service, held) in &sdk.subscribes {
                 let view = self.slots[n]
                     .node
-                    .as_ref()
+                    .as_deref()
                     .and_then(|x| x.registry().service(service))
                     .map(|s| s.view());
                 let rows: Vec<_> = view

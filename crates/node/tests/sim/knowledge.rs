@@ -120,27 +120,29 @@ impl World {
 
     /// True when a write of the row at this node may get a smaller stamp than an earlier write at another.
     pub(super) fn is_outstamped(&self, n: usize, (service, key): &Row) -> bool {
-        let Some(node) = self.slots[n].node.as_ref() else {
+        let Some(node) = self.slots[n].node.as_deref() else {
             return false;
         };
         let time = node.registry().clock().peek(self.clock(n));
         let unheard =
             (0..self.slots.len()).filter(|m| self.network.settled_until(n, *m, self.now) != self.now);
-        unheard.filter_map(|m| self.slots[m].node.as_ref()).any(|other| {
-            let registry = other.registry();
-            let versioned = registry.versioned(service, key, VersionedKind::Beat);
-            let publications = registry.publications_in(service).into_iter();
-            let published = publications
-                .filter(|p| p.instance.row_key() == *key)
-                .map(|p| p.stamp);
-            { published.chain(versioned.and_then(|op| op.version())) }
-                .any(|stamp| stamp.time + CLOCK_ERROR > time)
-        })
+        unheard
+            .filter_map(|m| self.slots[m].node.as_deref())
+            .any(|other| {
+                let registry = other.registry();
+                let versioned = registry.versioned(service, key, VersionedKind::Beat);
+                let publications = registry.publications_in(service).into_iter();
+                let published = publications
+                    .filter(|p| p.instance.row_key() == *key)
+                    .map(|p| p.stamp);
+                { published.chain(versioned.and_then(|op| op.version())) }
+                    .any(|stamp| stamp.time + CLOCK_ERROR > time)
+            })
     }
 
     /// Notes a registration at a node. True when the node is cut off, and its clock is behind that of an earlier registration.
     pub(super) fn note_registration(&mut self, n: usize, row: Row) -> bool {
-        let node = self.slots[n].node.as_ref();
+        let node = self.slots[n].node.as_deref();
         let time = node.map_or(0, |node| node.registry().clock().peek(self.clock(n)));
         let greatest = self.knowledge.registered.entry(row).or_default();
         *greatest = time.max(*greatest);
@@ -188,7 +190,7 @@ impl World {
                 let must_know = known_by
                     .get(&n)
                     .is_some_and(|(_, since)| *since > *at || *at + SETTLED <= now);
-                if must_know && self.slots[n].node.as_ref().is_some_and(|node| lists(node, row)) {
+                if must_know && self.slots[n].node.as_deref().is_some_and(|node| lists(node, row)) {
                     return Err(Broken {
                         invariant: "a node that could know of a deregistration does not list the row",
                         what: format!(

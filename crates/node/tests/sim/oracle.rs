@@ -1,7 +1,6 @@
 //! What clients were promised, row by row, and what each node has shown of it.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 use rollcall_core::{Instance, RowKey, ServiceKey, ServiceView};
 
@@ -27,9 +26,25 @@ pub(super) struct Promise {
     pub(super) shown_by: Vec<usize>,
     /// When every ready node showed it.
     pub(super) replicated_at: Option<u64>,
-    /// What each node's list had for it, by the list's version, the node's life and the node: most lists do not change from
-    /// one look to the next.
-    pub(super) looked_up: BTreeMap<usize, (u64, u64, Option<Arc<Instance>>)>,
+    /// What each node's list had for it: most lists do not change from one look to the next.
+    looked_up: Vec<Option<LookUp>>,
+}
+
+/// What a list has for a row.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Listed {
+    Not,
+    AsPromised,
+    OtherVersion,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct LookUp {
+    /// Of the node.
+    life: u64,
+    /// Of the list.
+    version: u64,
+    listed: Listed,
 }
 
 /// The node that hears of a row from its client.
@@ -45,19 +60,24 @@ pub(super) enum Home {
 
 impl Promise {
     /// What a node's list has for the row.
-    pub(super) fn look_up(
-        &mut self,
-        node: (usize, u64),
-        view: &ServiceView,
-        key: &RowKey,
-    ) -> Option<Arc<Instance>> {
-        let (n, life) = node;
-        let is_same = |seen: &&(u64, u64, _)| (seen.0, seen.1) == (view.version(), life);
-        if let Some(seen) = self.looked_up.get(&n).filter(is_same) {
-            return seen.2.clone();
+    pub(super) fn look_up(&mut self, (n, life): (usize, u64), view: &ServiceView, key: &RowKey) -> Listed {
+        let version = view.version();
+        if let Some(Some(seen)) = self.looked_up.get(n)
+            && (seen.life, seen.version) == (life, version)
+        {
+            return seen.listed;
         }
-        let listed = view.get(&key.ip, key.port, &key.cluster).cloned();
-        self.looked_up.insert(n, (view.version(), life, listed.clone()));
+        let listed = match view.get(&key.ip, key.port, &key.cluster) {
+            None => Listed::Not,
+            Some(instance) if **instance == self.instance => Listed::AsPromised,
+            Some(_) => Listed::OtherVersion,
+        };
+        self.looked_up.resize(self.looked_up.len().max(n + 1), None);
+        self.looked_up[n] = Some(LookUp {
+            life,
+            version,
+            listed,
+        });
         listed
     }
 }
@@ -135,13 +155,14 @@ impl Oracle {
             state,
             shown_by: Vec::new(),
             replicated_at: None,
-            looked_up: BTreeMap::new(),
+            looked_up: Vec::new(),
         });
         if promise.instance != *instance || !matches!(promise.state, State::Alive { .. }) {
             promise.shown_by.clear();
             promise.replicated_at = None;
         }
         promise.instance = instance.clone();
+        promise.looked_up.clear();
         promise.state = state;
         promise
     }

@@ -84,7 +84,10 @@ impl World {
     /// The events of each node that serves give its lists.
     pub(super) fn check_replays(&mut self) -> Result<(), Broken> {
         for (n, slot) in self.slots.iter().enumerate() {
-            let serving = slot.node.as_ref().filter(|x| x.registry().events().is_serving());
+            let serving = slot
+                .node
+                .as_deref()
+                .filter(|x| x.registry().events().is_serving());
             if let Some(lists) = serving.map(lists_of).filter(|lists| *lists != slot.replay.0) {
                 self.broken_replay.get_or_insert(Broken {
                     invariant: "replaying the events of a node gives its lists",

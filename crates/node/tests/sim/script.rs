@@ -130,7 +130,7 @@ impl Script {
     // === what callers see ===
 
     pub(crate) fn node(&self, n: usize) -> &Node {
-        self.0.slots[n].node.as_ref().expect("the node runs")
+        self.0.slots[n].node.as_deref().expect("the node runs")
     }
 
     /// The clients whose instances a node lists as healthy, sorted.

@@ -72,6 +72,9 @@ impl World {
     }
 
     pub(super) fn check_floors(&mut self) -> Result<(), Broken> {
+        if self.slots.iter().all(|slot| slot.floor.is_none()) {
+            return Ok(());
+        }
         let ready: Vec<usize> = self.ready().iter().map(|(n, _)| *n).collect();
         for n in 0..self.slots.len() {
             self.renew_floor(n, ready.contains(&n));

@@ -145,7 +145,8 @@ pub(super) struct DiskCopy {
 }
 
 pub(super) struct Slot {
-    pub(super) node: Option<Node>,
+    /// Boxed, since each call takes it out.
+    pub(super) node: Option<Box<Node>>,
     /// Number of the process: events of an earlier one are void.
     pub(super) life: u64,
     clocks: Clocks,
@@ -802,7 +803,7 @@ impl World {
 
     fn dial(&mut self, from: usize, to: usize, life: u64) {
         let id = MemberId::of(&self.addresses[to]);
-        let node = self.slots[from].node.as_ref();
+        let node = self.slots[from].node.as_deref();
         if !self.is_alive(from, life) || !node.is_some_and(|x| x.peers.all().iter().any(|p| p.0 == id)) {
             self.dialers.remove(&(from, to, life));
             return;
@@ -816,7 +817,7 @@ impl World {
         {
             let until = self.now + 2_000;
             self.dialing.insert((from, to), until);
-            if let Some(hello) = self.slots[from].node.as_ref().map(|node| node.peers.hello()) {
+            if let Some(hello) = self.slots[from].node.as_deref().map(|node| node.peers.hello()) {
                 let delay = self.latency();
                 self.after(delay, Event::Hello(from, to, life, hello, until));
             }
@@ -896,7 +897,7 @@ impl World {
             }
             let Some(frame) = self.slots[from]
                 .node
-                .as_ref()
+                .as_deref()
                 .and_then(|n| n.peers.poll_link(stream.out, now))
             else {
                 return;
@@ -928,7 +929,7 @@ impl World {
             };
             let Some(reply) = self.slots[to]
                 .node
-                .as_ref()
+                .as_deref()
                 .and_then(|n| n.peers.poll_reply(stream.inbound))
             else {
                 return;
@@ -1026,7 +1027,7 @@ impl World {
 
     /// Every member is ready and has been so for a while, and no list is being changed: the next fault is a single one.
     pub(super) fn is_quiet(&self) -> bool {
-        let is_ready = |n: &usize| self.slots[*n].node.as_ref().is_some_and(Node::is_ready);
+        let is_ready = |n: &usize| self.slots[*n].node.as_deref().is_some_and(Node::is_ready);
         self.wanted.iter().all(is_ready)
             && self.oracle.quiet_since_restart(self.now)
             && self.list_busy_until <= self.now
@@ -1151,7 +1152,7 @@ impl World {
         node.run(now, &mut Actions::default(), |turn| {
             node.records.restore(kept, turn)
         });
-        self.slots[n].node = Some(node);
+        self.slots[n].node = Some(Box::new(node));
         self.node_started(n);
         self.slots[n].tick_at = self.now;
         self.after(0, Event::Tick(n, life, false));
