@@ -317,16 +317,38 @@ impl Signs {
         self.note_probes(rollout, survey, now);
     }
 
-    fn note_returns(&mut self, rollout: &Rollout, survey: &Survey) {
+    /// True when what has deregistered at a host is healthy again, perhaps at another port.
+    fn is_back(&self, rollout: &Rollout, survey: &Survey, key: &str, troubles: &HostTroubles) -> bool {
+        let Some((before, host)) = rollout.hosts.get(key).zip(survey.hosts.get(key)) else {
+            return false;
+        };
         // A new leader must first match the ends of listeners with their deregistrations.
         let known_until = survey.began.min(self.traced_at);
-        let has_pending_end =
-            |key| address_at(rollout, key).is_some_and(|entry| self.ends.contains_key(&entry));
-        let back = self.troubles.hosts().filter(|(key, troubles)| {
-            let history = address_at(rollout, key).and_then(|entry| self.addresses.get(&entry));
-            let replaced = history.map(AddressHistory::last_end_or_fetch);
-            !has_pending_end(key.as_str()) && is_back(rollout, survey, (key, troubles), replaced, known_until)
-        });
+        let address = address_at(rollout, key);
+        let history = address.as_ref().and_then(|entry| self.addresses.get(entry));
+        let replaced = history.map(AddressHistory::last_end_or_fetch);
+        let has_as_many = host.n_healthy >= before.endpoints.len().max(1);
+        let is_replaced = |(source, trouble): (&Source, &Trouble)| {
+            let is_healthy =
+                matches!(source, Source::Instance(endpoint) if host.endpoints.get(endpoint) == Some(&true));
+            // The other instances may be enough at once, while the end of the listener is still to come.
+            let has_left = replaced >= Some(trouble.time) || trouble.noticed + DRAIN_TIME < known_until;
+            trouble.noticed < known_until && (is_healthy || (has_as_many && has_left))
+        };
+        troubles
+            .iter()
+            .filter(|(source, trouble)| is_departure(source, trouble))
+            .all(is_replaced)
+            && host.passing.len() >= before.passed.len()
+            && address
+                .is_none_or(|entry| !self.ends.contains_key(&entry) && has_content(rollout, survey, &entry))
+    }
+
+    fn note_returns(&mut self, rollout: &Rollout, survey: &Survey) {
+        let back = self
+            .troubles
+            .hosts()
+            .filter(|(key, troubles)| self.is_back(rollout, survey, key, troubles));
         let back: BTreeSet<_> = back.map(|(key, _)| key.clone()).collect();
         for host in &back {
             if let Some(entry) = address_at(rollout, host)
@@ -451,32 +473,4 @@ fn address_at(rollout: &Rollout, host: &str) -> Option<SmolStr> {
             .watched(entry)
             .is_some_and(|chosen| chosen.host(entry) == host)
     })
-}
-
-/// True when what has deregistered at a host is healthy again, perhaps at another port. Only what was noticed before
-/// `known_until` can be over. `replaced` is the last time at which the listener at the host has ended or started.
-fn is_back(
-    rollout: &Rollout,
-    survey: &Survey,
-    (key, troubles): (&str, &HostTroubles),
-    replaced: Option<Time>,
-    known_until: u64,
-) -> bool {
-    let Some((before, host)) = rollout.hosts.get(key).zip(survey.hosts.get(key)) else {
-        return false;
-    };
-    let has_as_many = host.n_healthy >= before.endpoints.len().max(1);
-    let is_replaced = |(source, trouble): (&Source, &Trouble)| {
-        let is_healthy =
-            matches!(source, Source::Instance(endpoint) if host.endpoints.get(endpoint) == Some(&true));
-        // The other instances may be enough at once, while the end of the listener is still to come.
-        let has_left = replaced >= Some(trouble.time) || trouble.noticed + DRAIN_TIME < known_until;
-        trouble.noticed < known_until && (is_healthy || (has_as_many && has_left))
-    };
-    troubles
-        .iter()
-        .filter(|(source, trouble)| is_departure(source, trouble))
-        .all(is_replaced)
-        && host.passing.len() >= before.passed.len()
-        && address_at(rollout, key).is_none_or(|entry| has_content(rollout, survey, &entry))
 }
