@@ -4,7 +4,7 @@
 #   scripts/kubernetes.sh            all steps, in less than 15 minutes
 #   scripts/kubernetes.sh STEP...    only these steps; an unknown name prints all names
 #
-# ROLLCALL_BIN names the program under test, and CLUSTER_TESTS_FORMER_PROGRAM that of the release 9b1b697. Without them,
+# ROLLCALL_BIN names the program under test, and CLUSTER_TESTS_PREVIOUS_PROGRAM that of the release 9b1b697. Without them,
 # the script builds the programs. After a failure, .cache/logs/kubernetes has the logs of all pods, clients and Kubernetes.
 # Needs root, cgroup v1 and micromamba, and installs the rest.
 # shellcheck source=scripts/lib.sh
@@ -32,7 +32,7 @@ helm=$(helm_program)
 python=$(venv client-grpc cluster-tests/clients/python/requirements-grpc.txt)/bin/python
 java=$(scripts/clients.sh java-application | sed -n 's/.*java-application=//p')
 program=${ROLLCALL_BIN:-$(optimised_program)}
-former_program=${CLUSTER_TESTS_FORMER_PROGRAM:-$(release_program $former)}
+former_program=${CLUSTER_TESTS_PREVIOUS_PROGRAM:-$(release_program $former)}
 
 dir=$(mktemp -d -t rollcall-kubernetes.XXXXXX)
 state=$dir/state
