@@ -766,6 +766,9 @@ impl World {
                 let is_whole = self.is_network_settled();
                 self.oracle
                     .registered(&service, &row, home, true, is_whole, self.now);
+                if by.is_some_and(|n| self.note_registration(n, (service.clone(), row.row_key()))) {
+                    self.oracle.contest(&service, &row);
+                }
                 // A node that is off the list takes writes until it has found out.
                 if let Some(n) = by.filter(|n| !self.wanted.contains(n)) {
                     self.slots[n].has_lone_writes = true;

@@ -110,7 +110,9 @@ impl World {
             }
             _ => false,
         };
-        self.network.is_steady_for(DELAY, self.now) && (self.knowledge.knows_deregistration(row) || is_closed)
+        self.network.is_steady_for(DELAY, self.now)
+            && (self.knowledge.knows_deregistration(row) || is_closed)
+            && !self.is_in_transit(row)
     }
 
     /// True when the node lists a row that it had hidden, and knows of no other that lives. One of the hidden rows may.

@@ -338,7 +338,7 @@ impl World {
                 {
                     // A node that has been without a majority may hold a row that it hides.
                     let row = (service.clone(), key.clone());
-                    *left = !ready.iter().any(|(_, node)| holds(node, &row));
+                    *left = !ready.iter().any(|(_, node)| holds(node, &row)) && !self.is_in_transit(&row);
                 }
                 _ => {}
             }

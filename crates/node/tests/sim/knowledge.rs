@@ -5,6 +5,7 @@
 //! | exception | reason |
 //! |---|---|
 //! | a write that no running node has | nobody can tell it |
+//! | a row in a frame that is late | its receiver cannot know that the sender has dropped the row since |
 //! | a write whose clock is behind the stamp of an earlier one | nodes that do not hear each other have no other order |
 //! | a node without a majority lists what it has hidden, when nothing else is left | an empty list would be worse, and one of them may live |
 //! | a node with a majority drops what it has not heard of for a grace | otherwise dead instances would stay for ever |
@@ -13,6 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rollcall_core::registry::VersionedKind;
 use rollcall_core::{RowKey, ServiceKey};
+use rollcall_distro::message::{Frame, Op, WireRow, WireService};
 
 use super::Broken;
 use super::names::OldAnswer;
@@ -78,6 +80,26 @@ impl World {
         is_settled(to, from)
             || network.has_flowed(from, to, now)
             || (network.is_steady_for(SETTLED, now) && self.wanted.iter().any(relays))
+    }
+
+    /// True when a frame with the row is on its way between two nodes that no cut separates.
+    pub(super) fn is_in_transit(&self, (service, key): &Row) -> bool {
+        let is_it = |op: &Op| {
+            matches!(op, Op::Publish { service: of, instance, .. }
+                if *of == WireService::from(service) && instance.row == WireRow::from(key))
+        };
+        self.sent_frames().any(|(stream, frame)| {
+            let ops = match frame {
+                Frame::Ops { ops, .. } | Frame::TracedOps { ops, .. } => ops.as_slice(),
+                Frame::SnapshotRows { rows, .. }
+                | Frame::Orphans { rows, .. }
+                | Frame::Rows { rows }
+                | Frame::RowsOf { rows, .. } => rows,
+                _ => &[],
+            };
+            let stream = self.streams.get(&stream);
+            stream.is_some_and(|s| self.network.is_pair_whole(s.from, s.to)) && ops.iter().any(is_it)
+        })
     }
 
     /// True when the data of a majority cannot flow to the node, however many pass them on.

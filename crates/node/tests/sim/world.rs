@@ -358,6 +358,14 @@ impl World {
         self.at(self.now + delay, event);
     }
 
+    /// The frames that are sent and have not arrived, each with the number of its stream.
+    pub(super) fn sent_frames(&self) -> impl Iterator<Item = (u64, &Frame)> {
+        self.events.values().filter_map(|event| match event {
+            Event::Frame(stream, frame) => Some((*stream, frame)),
+            _ => None,
+        })
+    }
+
     pub(super) fn run(mut self) -> Result<Report, Broken> {
         self.run_until(self.busy_until() + QUIET)?;
         self.check_at_rest()?;
