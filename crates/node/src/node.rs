@@ -243,7 +243,7 @@ impl Node {
         match effect {
             Effect::Left(member) => self.writes.forward_elsewhere(member, turn),
             Effect::Report(Report::Unlisted) => self.moves.send_all_away(turn),
-            Effect::Report(Report::Listed) => self.departures.let_all_go(turn),
+            Effect::Report(Report::Listed) => self.departures.let_moved_go(turn),
             _ => {}
         }
         if matches!(effect, Effect::Report(_)) {

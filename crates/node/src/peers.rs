@@ -90,7 +90,7 @@ impl Peers {
     pub fn link_up(&self, to: MemberId, format: u8, welcome: Welcome, turn: &mut Turn<'_>) -> LinkId {
         if self.base.engine.is_unlisted() {
             // This member is the first that lists this node again. It must not get rows that have ended meanwhile.
-            self.departures.let_all_go(turn);
+            self.departures.let_moved_go(turn);
         }
         self.base.engine.link_up(to, format, &welcome, turn)
     }

@@ -1,7 +1,7 @@
 //! The rows that each connection publishes, of this member and of all others.
 
 use std::cmp::Reverse;
-use std::collections::{BinaryHeap, VecDeque};
+use std::collections::{BTreeSet, BinaryHeap, VecDeque};
 use std::sync::Arc;
 
 use dashmap::DashMap;
@@ -189,6 +189,11 @@ impl Clients {
 
     pub(crate) fn remove(&self, id: ClientId) -> Option<Arc<Mutex<Published>>> {
         self.table.remove(&id).map(|(_, client)| client)
+    }
+
+    /// The members of all clients.
+    pub(crate) fn origins(&self) -> BTreeSet<MemberId> {
+        self.table.iter().map(|entry| entry.key().origin).collect()
     }
 
     /// The clients of one member, sorted by number.

@@ -1,7 +1,7 @@
 //! Orphans: rows of connections whose member is not alive. An orphan stays for a while, or until its client has
 //! registered elsewhere.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 
 use crate::events::{Cause, Provenance};
 use crate::member_id::MemberId;
@@ -224,6 +224,11 @@ impl Registry {
             edit.rows.set(hash, publication);
         }
         true
+    }
+
+    /// The members of all known connections, those of orphans included.
+    pub fn connection_origins(&self) -> BTreeSet<MemberId> {
+        self.clients.origins()
     }
 
     /// All known connections of one member.

@@ -123,7 +123,7 @@ impl Engine {
         self.this.registry.events().set_serving(false, time);
         // In one go, as nobody is served here until it is done.
         self.orphans.mark_all(turn);
-        for origin in self.this.registry.digests().origins() {
+        for origin in self.this.registry.connection_origins() {
             let is_other = origin != self.this.registry.me();
             let n_dropped = self.orphans.drop_all(origin, is_other, turn);
             if n_dropped > 0

@@ -186,7 +186,7 @@ impl Departures {
         if ending.cause == Cause::ConnectionClosed && connection.is_moving(now.mono) {
             ending.cause = Cause::MoveFailed;
         }
-        if self.base.engine.is_unlisted() || !self.keep(connection, &ending, now) {
+        if !self.keep(connection, &ending, now) {
             self.leaving.lock().push_back((connection.client, ending));
         }
     }
@@ -257,16 +257,22 @@ impl Departures {
         }
     }
 
-    /// Removes all rows at once. Called when other members list this node again: the clients have registered elsewhere
-    /// long ago, and may have deregistered there.
-    pub(crate) fn let_all_go(&self, turn: &mut Turn<'_>) {
-        let staying = std::mem::take(&mut self.staying.lock().clients);
+    /// Removes at once the rows of all clients but those that are still on their way. Called when other members list this
+    /// node again: the clients have registered elsewhere, and may have deregistered there.
+    pub(crate) fn let_moved_go(&self, turn: &mut Turn<'_>) {
+        let is_on_its_way = |departed: &Departed| {
+            matches!(departed.reason, Reason::Moves) && turn.now.mono.since(departed.ended) < LATE_RETURN
+        };
+        let mut staying = self.staying.lock();
+        let (kept, moved): (VecDeque<_>, _) = staying.clients.drain(..).partition(is_on_its_way);
+        staying.clients = kept;
+        drop(staying);
         let leaving = std::mem::take(&mut *self.leaving.lock());
-        let staying = staying
+        let moved = moved
             .into_iter()
             .map(|departed| (departed.client, departed.ending));
-        // Remove all rows now, before other members get them. This node serves nobody yet, so the work may take long.
-        for (client, Ending { cause, by }) in leaving.into_iter().chain(staying) {
+        // Remove the rows now, before other members get them. This node serves nobody yet, so the work may take long.
+        for (client, Ending { cause, by }) in leaving.into_iter().chain(moved) {
             let outer = std::mem::replace(&mut turn.by, by);
             self.base.registry.close_client(client, cause, turn);
             turn.by = outer;
