@@ -32,6 +32,8 @@ struct Relayed {
     at: Millis,
     /// It holds the same rows of the silent member as this one.
     agrees: bool,
+    /// No relay has answered before, since the member fell silent.
+    is_first: bool,
 }
 
 impl Arrivals {
@@ -78,7 +80,12 @@ impl Arrivals {
 
     /// Notes the answer of a relay.
     pub(super) fn note_relayed(&mut self, by: MemberId, agrees: bool, now: Millis) {
-        self.relayed = Some(Relayed { by, at: now, agrees });
+        self.relayed = Some(Relayed {
+            by,
+            at: now,
+            agrees,
+            is_first: self.relayed.is_none(),
+        });
     }
 
     /// Counts silence from now on, or from the first call unless `anew`.
@@ -116,6 +123,12 @@ impl Arrivals {
     pub(crate) fn has_relay_agreed(&self, now: Millis, within: Millis) -> bool {
         self.relayed
             .is_some_and(|relayed| relayed.agrees && now.since(relayed.at) <= within)
+    }
+
+    /// True when the first answer of a relay came within this time, and has shown that rows are missing or left over.
+    pub(super) fn awaits_first_relayed(&self, now: Millis, within: Millis) -> bool {
+        self.relayed
+            .is_some_and(|relayed| relayed.is_first && !relayed.agrees && now.since(relayed.at) <= within)
     }
 
     fn last(&self) -> Option<Millis> {

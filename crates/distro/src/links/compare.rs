@@ -111,8 +111,8 @@ impl Links {
             .collect();
         wanted.sort_unstable();
         wanted.truncate(MAX_WANTED);
-        let is_replaced_later = !wanted.is_empty();
-        if is_replaced_later {
+        let wants_rows = !wanted.is_empty();
+        if wants_rows {
             inbound.reply(Reply::WantRows {
                 origin,
                 bucket,
@@ -129,6 +129,7 @@ impl Links {
         let speaks_for_it = id == peer.id || is_relayed;
         // Rows that are asked for may be the same instances, published by another connection. No list may lack them
         // meanwhile, so the next digest removes these.
+        let is_replaced_later = wants_rows || (is_relayed && self.awaits_relayed_beside(id, turn.now.mono));
         if speaks_for_it && !is_replaced_later && !self.config.faults.has(Fault::LostRemoval) {
             let n_forgotten = self.registry.forget_rows(at, id, &extra, turn);
             self.repairs.rows.add_many(n_forgotten);

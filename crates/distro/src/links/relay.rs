@@ -64,6 +64,13 @@ impl Links {
         peer.is_some_and(|peer| peer.arrivals.lock().relay() == Some(relay)) && self.members.has_alive(origin)
     }
 
+    /// True while a relay brings what another member than `origin` has written in its silence. A client may have moved there.
+    pub(super) fn awaits_relayed_beside(&self, origin: MemberId, now: Millis) -> bool {
+        let peers = self.peers.all();
+        let mut others = peers.values().filter(|peer| peer.id != origin);
+        others.any(|peer| peer.arrivals.lock().awaits_first_relayed(now, self.recent()))
+    }
+
     /// True when this member knows the rows of that process of another one, and they differ from `root`.
     pub(super) fn can_correct(&self, origin: MemberId, boot: u64, root: u64, now: Now) -> bool {
         let is_followed = self
