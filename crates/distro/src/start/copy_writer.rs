@@ -14,6 +14,7 @@ use crate::config::DistroConfig;
 use crate::disk_format::CopyPart;
 use crate::life::{Basis, Life};
 use crate::members::Members;
+use crate::members::member::Member;
 use crate::members::sides::Sides;
 use crate::start::unheard::Unheard;
 use crate::this_member::ThisMember;
@@ -31,7 +32,8 @@ pub(super) const LONGEST_REST: Millis = Millis::secs(5);
 /// When a copy was begun.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct CopyTime {
-    /// By the wall clock, from which its age counts.
+    /// By the wall clock, from which its age counts. It is later than `hybrid` if the copy may have rows that no other member
+    /// has heard of, also where the hybrid clock is ahead.
     pub wall: Millis,
     /// The *rank* of the copy: the hybrid time up to which it has what the cluster held. That is its begin, unless the
     /// member had no contact to the others since a cold start. Then it is earlier than `wall`: the rank of the copy from
@@ -64,6 +66,8 @@ struct Progress {
     is_writing: bool,
     /// The hybrid time since which this member is in a minority.
     in_minority_since: Option<Millis>,
+    /// There are other members, and none is heard. They may run even if their addresses refuse connections.
+    is_alone: bool,
     last: Option<Last>,
 }
 
@@ -95,7 +99,11 @@ impl CopyWriter {
         if self.config.copy_period == Millis(0) || !self.life.is_serving() {
             return;
         }
-        let is_in_minority = Sides::of(&self.config.address, self.members.table().peers()).is_minority_here();
+        let table = self.members.table();
+        let is_in_minority = Sides::of(&self.config.address, table.peers()).is_minority_here();
+        let is_unheard = |member: &Member| !member.is_reachable() || member.is_silent;
+        let is_alone = !table.peers().is_empty() && table.peers().iter().all(is_unheard);
+        drop(table);
         let mut progress = self.progress.lock();
         let since = || {
             progress
@@ -103,6 +111,7 @@ impl CopyWriter {
                 .unwrap_or_else(|| self.registry.clock().wall(turn.now))
         };
         progress.in_minority_since = is_in_minority.then(since);
+        progress.is_alone = is_alone;
         if progress.is_writing {
             return;
         }
@@ -125,19 +134,7 @@ impl CopyWriter {
             return None;
         }
         let basis = self.life.basis();
-        let in_minority_since = self.progress.lock().in_minority_since;
-        let hybrid = match basis {
-            Basis::Cluster => in_minority_since.unwrap_or_else(|| self.registry.clock().wall(now)),
-            Basis::Copy | Basis::Nothing => self
-                .unheard
-                .copy_rank()
-                .unwrap_or_default()
-                .min(now.wall - Millis(1)),
-        };
-        let time = CopyTime {
-            wall: now.wall,
-            hybrid,
-        };
+        let time = self.time_of_copy(basis, now);
         let changes = self.registry.changes();
         let former = self.progress.lock().last.take();
         let changed = former.and_then(|former| self.registry.changed_since(&former.changes));
@@ -157,6 +154,27 @@ impl CopyWriter {
         });
         let changed = changed.map(|changed| changed.iter().map(|service| service.key.clone()).collect());
         Some(CopyBegun { time, changed })
+    }
+
+    fn time_of_copy(&self, basis: Basis, now: Now) -> CopyTime {
+        let Progress {
+            in_minority_since,
+            is_alone,
+            ..
+        } = *self.progress.lock();
+        let hybrid = match basis {
+            Basis::Cluster => in_minority_since.unwrap_or_else(|| self.registry.clock().wall(now)),
+            Basis::Copy | Basis::Nothing => self
+                .unheard
+                .copy_rank()
+                .unwrap_or_default()
+                .min(now.wall - Millis(1)),
+        };
+        let wall = match in_minority_since.is_some() || is_alone {
+            true => now.wall.max(hybrid + Millis(1)),
+            false => now.wall,
+        };
+        CopyTime { wall, hybrid }
     }
 
     /// Notes that the copy that was asked for is written, or could not be written.
