@@ -187,7 +187,7 @@ impl Start {
     /// Ends the load over a link. `followed`: how far its source had followed the logs of all members.
     pub(crate) fn end_load(&self, over: &Inbound, followed: Vec<Followed>, turn: &mut Turn<'_>) {
         if let Some(link) = over.link().filter(|_| self.life.is_complete()) {
-            self.unheard.note_loaded(link, over.cold());
+            self.unheard.note_loaded(link, over.cold(), followed);
             return turn.wake();
         }
         let now = turn.now.mono;
@@ -315,6 +315,13 @@ impl Start {
             (None, Some(_)) => Contact::Loading,
         };
         let has_agreed = peer.outbound.lock().is_up();
+        let here = peer.followed();
+        let is_behind = self
+            .loading
+            .lock()
+            .must_follow
+            .iter()
+            .any(|needed| here.is_behind(needed));
         let (is_current, cold, last_part) = {
             let inbound = peer.inbound.lock();
             (inbound.is_current(), inbound.cold(), inbound.snapshot_heard())
@@ -322,19 +329,10 @@ impl Start {
         Some(PeerProgress {
             id: member.id,
             contact,
-            is_loaded: has_agreed && is_current && self.has_followed(&peer),
+            is_loaded: has_agreed && is_current && !is_behind,
             has_sent_lately: last_part.is_some_and(|at| now.since(at) < gate::SNAPSHOT_SILENCE),
             cold,
         })
-    }
-
-    /// True when the log of a member's process is followed as far as the source of the load had followed it.
-    fn has_followed(&self, peer: &Peer) -> bool {
-        let here = peer.followed();
-        let is_same = |f: &&Followed| f.member == here.member && f.boot == here.boot;
-        let loading = self.loading.lock();
-        let needed = loading.must_follow.iter().find(is_same);
-        needed.is_none_or(|needed| needed.seq <= here.seq)
     }
 
     /// Notes that rows with a later time are written by this process, and not by an earlier one of the same member.

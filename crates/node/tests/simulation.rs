@@ -15,7 +15,7 @@ const DEFAULT_SEEDS: u64 = 6;
 
 /// Seeds that once failed; each stays.
 const FAILED_ONCE: &[u64] = &[
-    90, 97, 123, 159, 168, 306, 329, 358, 477, 149, 1080, 3084, 3305, 3437, 3868, 4132, 1664, 3896,
+    90, 97, 123, 159, 168, 306, 329, 358, 477, 149, 1080, 3084, 3305, 3437, 3868, 4132, 1664, 3896, 3001,
 ];
 
 /// The same, of seeds in which the member list changes.
@@ -30,7 +30,7 @@ const DEFAULT_CHANGING: u64 = 2;
 const DISTURBED_FAILED_ONCE: &[u64] = &[
     5, 41, 56, 70, 108, 137, 149, 168, 174, 182, 221, 383, 477, 583, 719, 756, 1071, 1241, 1296, 1319, 1414,
     1730, 1898, 1948, 2012, 2167, 3130, 742, 3481, 4160, 4425, 4621, 4711, 10008, 10092, 10115, 10291, 10325,
-    10476, 3496, 2140, 2021,
+    10476, 3496, 2140, 2021, 2443, 2757, 2920,
 ];
 
 const DEFAULT_DISTURBED: u64 = 2;
@@ -45,16 +45,16 @@ const DEFAULT_PARTITIONED: u64 = 6;
 
 /// The same, of seeds with a long partition.
 const LONG_FAILED_ONCE: &[u64] = &[
-    1, 3, 7, 19, 5012, 5035, 5097, 5121, 5148, 5158, 5240, 5278, 6064, 179,
+    1, 3, 7, 19, 5012, 5035, 5097, 5121, 5148, 5158, 5240, 5278, 6064, 179, 2442,
 ];
 const DEFAULT_LONG: u64 = 0;
 /// The same, of seeds in which nodes cannot be dialled.
-const FILTERED_FAILED_ONCE: &[u64] = &[43, 2061, 5112, 5143];
+const FILTERED_FAILED_ONCE: &[u64] = &[43, 2061, 5112, 5143, 3050];
 const DEFAULT_FILTERED: u64 = 6;
 /// The same, of seeds in which all nodes lose power.
 const DARK_FAILED_ONCE: &[u64] = &[
     2, 4, 21, 46, 74, 10284, 10290, 10403, 10537, 258, 312, 936, 1110, 1382, 2465, 2582, 212, 449, 497, 582,
-    1457, 1774, 1986, 1982, 2048,
+    1457, 1774, 1986, 1982, 2048, 2994,
 ];
 
 const DEFAULT_DARK: u64 = 2;
@@ -62,7 +62,7 @@ const DEFAULT_DARK: u64 = 2;
 /// The same, of seeds in which faults overlap.
 const STORMY_FAILED_ONCE: &[u64] = &[
     66, 106, 177, 179, 295, 298, 48, 244, 433, 229, 249, 1515, 1524, 1730, 3389, 176, 2100, 2218, 3055, 2008,
-    6214, 6254, 8159,
+    6214, 6254, 8159, 1896, 2559, 2821, 3090, 3715, 6259,
 ];
 
 const DEFAULT_STORMY: u64 = 5;

@@ -34,6 +34,13 @@ pub struct Followed {
     pub seq: u64,
 }
 
+impl Followed {
+    /// True when `other` is a later position in the log of the same process.
+    pub(crate) fn is_behind(&self, other: &Followed) -> bool {
+        (self.member, self.boot) == (other.member, other.boot) && self.seq < other.seq
+    }
+}
+
 /// What a starting member says of the copy of all rows on its disk. A member that serves says [`ColdStart::Read`] to those
 /// whose data its cold start went without.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Encode, Decode)]

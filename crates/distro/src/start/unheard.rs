@@ -20,7 +20,7 @@ use crate::links::peers::Peers;
 use crate::members::Members;
 use crate::members::member::Member;
 use crate::members::watch::Death;
-use crate::message::ColdStart;
+use crate::message::{ColdStart, Followed};
 use crate::orphans::Orphans;
 use crate::start::gate::{Contact, PeerProgress, UNHEARD_LIMIT};
 use crate::this_member::ThisMember;
@@ -50,6 +50,8 @@ struct Awaited {
     copy_rank: Option<Millis>,
     /// Members that have served all along and have sent all that they hold. What they lack of their own connections is gone.
     compared: Vec<MemberId>,
+    /// How far these had followed the logs of all members. What they lack may have moved to another member until there.
+    must_follow: Vec<Followed>,
     /// When this member began to serve.
     since: Millis,
     /// By then all clients that live have registered again, so that the copies of others add only dead instances.
@@ -117,6 +119,7 @@ impl Unheard {
             members: peers.iter().filter_map(await_member).collect(),
             starting: others.iter().filter_map(starting_process).collect(),
             compared: Vec::new(),
+            must_follow: Vec::new(),
             copy_rank,
             since: turn.now.mono,
             until: turn.now.mono + self.config.longest_grace(),
@@ -154,7 +157,7 @@ impl Unheard {
     }
 
     /// Notes that a member has sent all that it holds over this link. `told`: what it has said of its own start.
-    pub(super) fn note_loaded(&self, link: LinkId, told: ColdStart) {
+    pub(super) fn note_loaded(&self, link: LinkId, told: ColdStart, followed: Vec<Followed>) {
         let mut awaited = self.awaited.lock();
         if awaited
             .members
@@ -162,7 +165,10 @@ impl Unheard {
             .is_some_and(|member| member.asked == Some(link))
         {
             awaited.members.remove(&link.member);
-            awaited.compared.extend((!told.is_read()).then_some(link.member));
+            if !told.is_read() {
+                awaited.compared.push(link.member);
+                awaited.must_follow.extend(followed);
+            }
             awaited.copy_rank = awaited.copy_rank.max(told.copy_rank());
         }
     }
@@ -200,13 +206,15 @@ impl Unheard {
         }
     }
 
-    /// Drops the orphans of the copy that their own members no longer know. That waits until the lists are confirmed, as a client
-    /// may have moved to a member whose rows are not here yet.
+    /// Drops the orphans of the copy that their own members no longer know. That waits until the lists are confirmed and the
+    /// logs are followed as far as there, as a client may have moved to a member whose rows are not here yet.
     fn compare_copy(&self, turn: &mut Turn<'_>) {
         if !self.life.is_complete() || !self.life.is_confirmed() {
             return;
         }
-        let mut compared = std::mem::take(&mut self.awaited.lock().compared);
+        let Some(mut compared) = self.take_compared() else {
+            return;
+        };
         compared.retain(|id| self.members.has_alive(*id));
         if !compared.is_empty() {
             self.orphans
@@ -215,6 +223,24 @@ impl Unheard {
         if !self.awaits_any() {
             self.orphans.end_copy();
         }
+    }
+
+    /// The members with which the copy can be compared. `None` while the log of a living member is behind here.
+    fn take_compared(&self) -> Option<Vec<MemberId>> {
+        let must_follow = self.awaited.lock().must_follow.clone();
+        let is_behind = |needed: &Followed| {
+            let peer = self.peers.get(MemberId(needed.member));
+            peer.is_some_and(|peer| peer.followed().is_behind(needed) && self.members.has_alive(peer.id))
+        };
+        if must_follow.iter().any(is_behind) {
+            return None;
+        }
+        let mut awaited = self.awaited.lock();
+        // Another load may have ended meanwhile.
+        (awaited.must_follow == must_follow).then(|| {
+            awaited.must_follow.clear();
+            std::mem::take(&mut awaited.compared)
+        })
     }
 
     /// Notes that a member serves, and returns it if it is awaited.
