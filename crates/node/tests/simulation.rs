@@ -45,7 +45,7 @@ const DEFAULT_PARTITIONED: u64 = 6;
 
 /// The same, of seeds with a long partition.
 const LONG_FAILED_ONCE: &[u64] = &[
-    1, 3, 7, 19, 5012, 5035, 5097, 5121, 5148, 5158, 5240, 5278, 6064, 179, 2442,
+    1, 3, 7, 19, 5012, 5035, 5097, 5121, 5148, 5158, 5240, 5278, 6064, 179, 1297, 2442,
 ];
 const DEFAULT_LONG: u64 = 0;
 /// The same, of seeds in which nodes cannot be dialled.

@@ -205,7 +205,7 @@ impl Links {
             let Some(stamp) = offered.version() else {
                 continue;
             };
-            let ours = self.registry.known(&offered);
+            let ours = self.known_since(&offered);
             let is_unknown = ours.is_none();
             if let Some(ours) = ours.filter(|ours| ours.replaces(&offered)) {
                 back.push(ours);

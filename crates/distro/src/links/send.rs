@@ -168,7 +168,7 @@ impl Links {
     /// member may have removed the row since. Its log may come later, and until then the member would list an instance
     /// that is gone.
     fn renewed<'a>(&self, op: &'a RowOp) -> Cow<'a, RowOp> {
-        match (self.registry.known(op), op) {
+        match (self.known_since(op), op) {
             (Some(known), _) if known.replaces(op) => Cow::Owned(known),
             // The row was removed so long ago that the removal is forgotten.
             (
@@ -191,6 +191,12 @@ impl Links {
             }
             _ => Cow::Borrowed(op),
         }
+    }
+
+    /// What this member holds of a row, unless that is older than the version in `op`. After a removal is forgotten, the
+    /// backlog of another member may bring an older one.
+    pub(super) fn known_since(&self, op: &RowOp) -> Option<RowOp> {
+        self.registry.known(op).filter(|known| !op.replaces(known))
     }
 
     fn wire_op(&self, op: &RowOp) -> Op {
