@@ -163,6 +163,16 @@ fn a_list_without_the_node_itself_is_refused() {
 
 #[test]
 fn a_node_that_nobody_lists_reads_and_sends_its_clients_away() {
+    assert_eq!(n_rows_when_listed_again(5_000), 0);
+}
+
+#[test]
+fn a_node_that_is_listed_again_soon_keeps_the_rows_of_clients_on_their_way() {
+    assert_eq!(n_rows_when_listed_again(4_999), 1);
+}
+
+/// A node is dropped from all lists, its client leaves, and so many milliseconds later a member lists the node again.
+fn n_rows_when_listed_again(after: u64) -> usize {
     let node = node_among_three();
     let info = ConnectionInfo {
         is_sdk: true,
@@ -222,9 +232,9 @@ fn a_node_that_nobody_lists_reads_and_sends_its_clients_away() {
         node.close_connection(id, turn)
     });
     assert_eq!(node.lists.query(&service, clock(5)).view.len(), 1);
-    answer_probe(&node, ADDRESSES[1], clock(6));
+    answer_probe(&node, ADDRESSES[1], clock(5 + after));
     assert!(!node.is_unlisted());
-    assert_eq!(node.registry().n_rows(), 0);
+    node.registry().n_rows()
 }
 
 #[test]
