@@ -3,6 +3,7 @@
 import asyncio
 import contextlib
 import functools
+import re
 import tempfile
 import threading
 
@@ -147,12 +148,19 @@ def survives_its_containers():
         eventually("all nodes are ready after a full stop", all_ready)
 
 
+def link_formats():
+    """The formats of the links that the last node has opened."""
+    log = run("docker", "logs", container("rollcall3"))
+    return {int(number) for number in re.findall(r"link is up .* format=(\d+)", log)}
+
+
 def is_updated_node_by_node():
     """Updates the nodes to a version that speaks a newer format to members, and takes them back."""
     with cluster(), Load():
-        for version, files, format_number in [("next", NEXT, 2), ("former", NEXT[:1], 1)]:
+        (present,) = link_formats()
+        for version, files, format_number in [("next", NEXT, present + 1), ("former", NEXT[:1], present)]:
             for node in NODES:
                 compose("up", "-d", "--no-deps", node, files=files)
                 eventually(f"{node} is ready in the {version} version", all_ready)
-            log = run("docker", "logs", container("rollcall3"))
-            assert f"format={format_number}" in log, f"no link has the format of the {version} version:\n{log[-3000:]}"
+            formats = link_formats()
+            assert formats == {format_number}, f"links of the {version} version have the formats {formats}"
