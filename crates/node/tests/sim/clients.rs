@@ -333,15 +333,13 @@ impl World {
         }
         let is_whole = self.is_network_settled();
         let done = self.with(n, |node, turn| {
-            let done = node
-                .clients
-                .register_batch(id, service, instances, turn)
-                .map(drop);
-            let view = can_read(node, turn.now).map(|()| node.lists.query(service, turn.now).view);
-            (done, view)
+            // A node that loads its data takes no writes either.
+            can_read(node, turn.now)?;
+            node.clients.register_batch(id, service, instances, turn)?;
+            Ok(node.lists.query(service, turn.now).view)
         });
         match done {
-            Some((Ok(()), Ok(view))) => {
+            Some(Ok(view)) => {
                 for row in rows {
                     let is_listed = view
                         .get(&row.ip, row.port, &row.cluster)
@@ -364,11 +362,11 @@ impl World {
                     }
                 }
             }
-            Some((Err(error), _)) => {
+            Some(Err(error)) => {
                 self.refused(n, &error);
                 self.connection_lost(client);
             }
-            _ => self.connection_lost(client),
+            None => self.connection_lost(client),
         }
     }
 
