@@ -162,9 +162,9 @@ impl Orphans {
         let rest = rest.min(self.config.longest_grace());
         self.graces.grant_rest(origin, rest, turn.now.mono);
         let peer = self.peers.get(origin);
-        let is_known = |stamp: Stamp| {
+        let is_known = |client: ClientId, stamp: Stamp| {
             peer.as_ref()
-                .is_some_and(|peer| peer.registration_times.lock().covers(stamp.time))
+                .is_some_and(|peer| peer.registration_times.lock().covers(client, stamp.time))
         };
         for op in rows {
             if let RowOp::Publish {
@@ -175,7 +175,7 @@ impl Orphans {
             } = row_op(op, origin)
                 // A member that has lost sight of the origin may still show what the origin has withdrawn meanwhile.
                 && !self.has_opened(client)
-                && !is_known(stamp)
+                && !is_known(client, stamp)
             {
                 self.note_shown(by, client, &service, &instance.row_key(), stamp);
                 turn.with_provenance(Provenance::at(origin, Cause::Repair), |turn| {

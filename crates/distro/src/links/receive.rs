@@ -48,9 +48,10 @@ impl Links {
         };
         let known = inbound.known();
         if known.is_some_and(|known| known.boot == process.boot) {
-            // A member that is cut off may get its hello through, and nothing more. Its first frame is awaited.
-            let is_cut_off = self.members.table().peer(peer.id).is_some_and(Member::is_cut_off);
-            if !is_cut_off {
+            // A member that seems dead or is cut off may get its hello through, and nothing more. Its first frame is awaited.
+            let is_away = |member: &Member| member.death.is_some() || member.is_cut_off();
+            let awaits_frame = self.members.table().peer(peer.id).is_some_and(is_away);
+            if !awaits_frame {
                 self.end_orphans(&peer, &mut inbound, turn);
             }
         } else if let Some(known) = known
@@ -191,7 +192,8 @@ impl Links {
             Frame::SnapshotBegin { seq } => {
                 peer.follow(inbound, seq);
                 inbound.begin_snapshot();
-                peer.registration_times.lock().begin_snapshot();
+                let epoch = inbound.known().map_or(0, |process| process.epoch);
+                peer.registration_times.lock().begin_snapshot(epoch);
                 self.start.note_process(peer.followed(), turn.now.mono);
             }
             Frame::SnapshotRows {

@@ -3,6 +3,8 @@
 //! A member that was cut off shows orphans that their living member has withdrawn since. A closed connection leaves no
 //! tombstone, so only the time of a registration tells that its absence here is no gap.
 
+use rollcall_core::registry::ClientId;
+
 use crate::message::Op;
 
 /// The earliest and the latest of some hybrid times.
@@ -15,6 +17,8 @@ struct Span {
 /// The times of the registrations that the followed process of a member has sent itself.
 #[derive(Debug, Default)]
 pub(crate) struct RegistrationTimes {
+    /// The epoch of the process. Its hybrid clock, which numbers its connections, begins there.
+    epoch: u64,
     received: Option<Span>,
     /// `received`, when a digest last agreed. A registration in this span that is not held here has ended.
     verified: Option<Span>,
@@ -40,9 +44,12 @@ impl RegistrationTimes {
         self.verified = self.received;
     }
 
-    /// A snapshot begins, which may be that of another process.
-    pub(super) fn begin_snapshot(&mut self) {
-        *self = Self::default();
+    /// A snapshot of the process with this epoch begins, which may be another one than before.
+    pub(super) fn begin_snapshot(&mut self, epoch: u64) {
+        *self = RegistrationTimes {
+            epoch,
+            ..Self::default()
+        };
     }
 
     /// The member counts as dead, so its rows may be dropped here while other members still hold them.
@@ -50,9 +57,36 @@ impl RegistrationTimes {
         self.verified = None;
     }
 
-    /// True when the process itself has told what became of a registration with this hybrid time.
-    pub(crate) fn covers(&self, time: u64) -> bool {
-        self.verified
-            .is_some_and(|span| (span.first..=span.last).contains(&time))
+    /// True when the process itself has told what became of a client's registration with this hybrid time. After a clock was
+    /// set back, an earlier process may have used the same times.
+    pub(crate) fn covers(&self, client: ClientId, time: u64) -> bool {
+        let is_within = |span: Span| (span.first..=span.last).contains(&time);
+        client.number >> 16 >= self.epoch && self.verified.is_some_and(is_within)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use rollcall_core::MemberId;
+
+    use super::*;
+
+    #[test]
+    fn a_verified_span_says_nothing_of_a_connection_to_an_earlier_process() {
+        let mut times = RegistrationTimes::default();
+        times.begin_snapshot(100);
+        times.received = Some(Span {
+            first: 110 << 16,
+            last: 130 << 16,
+        });
+        times.note_agreed();
+        let opened_at = |time: u64| ClientId {
+            origin: MemberId(1),
+            number: time << 16,
+            returns_slowly: false,
+        };
+        assert!(times.covers(opened_at(100), 120 << 16));
+        assert!(!times.covers(opened_at(99), 120 << 16));
+        assert!(!times.covers(opened_at(100), 131 << 16));
     }
 }

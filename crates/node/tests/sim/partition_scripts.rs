@@ -286,3 +286,17 @@ fn a_deregistration_is_remembered_through_a_cut_that_outlasts_the_life_of_tombst
     script.run(6);
     (0..12).for_each(|n| script.assert_everywhere(n, &[]));
 }
+
+#[test]
+fn the_hello_of_a_node_that_seems_gone_and_hears_nobody_revives_none_of_its_clients() {
+    let mut script = Script::of(3);
+    script.register(0, 2, 0);
+    script.run(15);
+    script.misdirect(&[0, 1], 2);
+    script.run(1);
+    script.deafen(&[0, 1], 2);
+    script.run(12);
+    script.kill_client(0, 0);
+    script.run(60);
+    assert_eq!([script.list(0, 0), script.list(1, 0)], [[]; 2]);
+}

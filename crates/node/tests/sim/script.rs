@@ -7,6 +7,7 @@ use rollcall_node::{Node, Unconfirmed};
 use super::Plan;
 use super::blackout::COPY_PERIOD;
 use super::clients::service;
+use super::names::OldAnswer;
 use super::network::Cuts;
 use super::world::{Event, World};
 
@@ -101,6 +102,18 @@ impl Script {
             .iter()
             .flat_map(|a| others().flat_map(|b| [(*a, *b), (*b, *a)]));
         self.0.set_cuts(cuts.collect());
+    }
+
+    /// No packet of these nodes arrives at that one.
+    pub(crate) fn deafen(&mut self, from: &[usize], to: usize) {
+        self.0.set_cuts(from.iter().map(|from| (*from, to)).collect());
+    }
+
+    /// For these nodes, the name of that one leads to an address that refuses connections.
+    pub(crate) fn misdirect(&mut self, from: &[usize], to: usize) {
+        for from in from {
+            self.0.set_answer(*from, to, Some(OldAnswer::Refuses));
+        }
     }
 
     /// These nodes cannot dial that one.
