@@ -315,13 +315,11 @@ impl Start {
             (None, Some(_)) => Contact::Loading,
         };
         let has_agreed = peer.outbound.lock().is_up();
-        let here = peer.followed();
-        let is_behind = self
-            .loading
-            .lock()
-            .must_follow
-            .iter()
-            .any(|needed| here.is_behind(needed));
+        let is_behind = || {
+            let here = peer.followed();
+            let loading = self.loading.lock();
+            loading.must_follow.iter().any(|needed| here.is_behind(needed))
+        };
         let (is_current, cold, last_part) = {
             let inbound = peer.inbound.lock();
             (inbound.is_current(), inbound.cold(), inbound.snapshot_heard())
@@ -329,7 +327,7 @@ impl Start {
         Some(PeerProgress {
             id: member.id,
             contact,
-            is_loaded: has_agreed && is_current && !is_behind,
+            is_loaded: has_agreed && is_current && !is_behind(),
             has_sent_lately: last_part.is_some_and(|at| now.since(at) < gate::SNAPSHOT_SILENCE),
             cold,
         })

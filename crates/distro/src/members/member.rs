@@ -146,6 +146,11 @@ impl Member {
         self.counts_for_majority() && (self.death == Some(Death::Unreachable) || self.is_silent)
     }
 
+    /// It is reachable, and its data arrive.
+    pub(crate) fn is_heard(&self) -> bool {
+        self.is_reachable() && !self.is_silent
+    }
+
     /// Clients may be sent to it, also when it does not list this member.
     pub fn takes_clients(&self) -> bool {
         self.death.is_none() && self.said.as_ref().is_some_and(|s| s.ready && !s.leaving)

@@ -18,7 +18,7 @@ impl<'a> Sides<'a> {
     pub fn of(me: &'a SmolStr, members: &'a [Member]) -> Self {
         let listed = || members.iter().filter(|m| m.counts_for_majority());
         let is_cut_off = |m: &&Member| m.is_cut_off();
-        let reached = listed().filter(|m| m.is_reachable() && !m.is_silent);
+        let reached = listed().filter(|m| m.is_heard());
         Sides {
             here: reached.map(|m| &m.address).chain([me]).collect(),
             beyond: listed().filter(is_cut_off).map(|m| &m.address).collect(),

@@ -36,8 +36,9 @@ pub struct CopyTime {
     /// has heard of, also where the hybrid clock is ahead.
     pub wall: Millis,
     /// The *rank* of the copy: the hybrid time up to which it has what the cluster held. That is its begin, unless the
-    /// member had no contact to the others since a cold start. Then it is earlier than `wall`: the rank of the copy from
-    /// which the member started, or 0 without one. In a minority it is the time at which the member noticed the cut.
+    /// member had no contact to the others since a cold start, or awaits a better copy. Then it is earlier than `wall`: the
+    /// rank of the copy from which the member started, or 0 without one. In a minority it is the time at which the member
+    /// noticed the cut.
     pub hybrid: Millis,
 }
 
@@ -66,8 +67,6 @@ struct Progress {
     is_writing: bool,
     /// The hybrid time since which this member is in a minority.
     in_minority_since: Option<Millis>,
-    /// There are other members, and none is heard. They may run even if their addresses refuse connections.
-    is_alone: bool,
     last: Option<Last>,
 }
 
@@ -99,11 +98,7 @@ impl CopyWriter {
         if self.config.copy_period == Millis(0) || !self.life.is_serving() {
             return;
         }
-        let table = self.members.table();
-        let is_in_minority = Sides::of(&self.config.address, table.peers()).is_minority_here();
-        let is_unheard = |member: &Member| !member.is_reachable() || member.is_silent;
-        let is_alone = !table.peers().is_empty() && table.peers().iter().all(is_unheard);
-        drop(table);
+        let is_in_minority = Sides::of(&self.config.address, self.members.table().peers()).is_minority_here();
         let mut progress = self.progress.lock();
         let since = || {
             progress
@@ -111,7 +106,6 @@ impl CopyWriter {
                 .unwrap_or_else(|| self.registry.clock().wall(turn.now))
         };
         progress.in_minority_since = is_in_minority.then(since);
-        progress.is_alone = is_alone;
         if progress.is_writing {
             return;
         }
@@ -119,7 +113,7 @@ impl CopyWriter {
             let since = turn.now.mono.since(last.at.mono);
             // After a step of the wall clock, the time in the copy would make it look older or younger than it is.
             let age = Millis(turn.now.wall.0.abs_diff(last.at.wall.0)).max(since);
-            let is_same = || last.basis == self.life.basis() && last.changes == self.registry.changes();
+            let is_same = || last.basis == self.basis() && last.changes == self.registry.changes();
             if since < last.rest || (age < RENEW && is_same()) {
                 return;
             }
@@ -133,7 +127,7 @@ impl CopyWriter {
         if !self.life.is_complete() || self.life.is_unlisted() {
             return None;
         }
-        let basis = self.life.basis();
+        let basis = self.basis();
         let time = self.time_of_copy(basis, now);
         let changes = self.registry.changes();
         let former = self.progress.lock().last.take();
@@ -156,12 +150,19 @@ impl CopyWriter {
         Some(CopyBegun { time, changed })
     }
 
+    /// What a copy rests on. A majority may confirm the lists before the best copy of the cluster is loaded.
+    fn basis(&self) -> Basis {
+        match self.life.basis() {
+            Basis::Cluster if self.unheard.awaits_better_copy() => Basis::Copy,
+            basis => basis,
+        }
+    }
+
     fn time_of_copy(&self, basis: Basis, now: Now) -> CopyTime {
-        let Progress {
-            in_minority_since,
-            is_alone,
-            ..
-        } = *self.progress.lock();
+        let in_minority_since = self.progress.lock().in_minority_since;
+        // Members that are not heard may run even if their addresses refuse connections.
+        let others = self.members.others();
+        let is_alone = !others.is_empty() && !others.iter().any(Member::is_heard);
         let hybrid = match basis {
             Basis::Cluster => in_minority_since.unwrap_or_else(|| self.registry.clock().wall(now)),
             Basis::Copy | Basis::Nothing => self

@@ -63,6 +63,8 @@ struct Awaited {
 struct AwaitedMember {
     /// Its own rows were here at the start, and it has no better copy. So it counts for the majority.
     is_heard: bool,
+    /// It has told of a better copy than those whose rows were here at the start.
+    has_better_copy: bool,
     /// When it was first seen serving.
     serves_since: Option<Millis>,
     /// The link over which its data was asked for.
@@ -97,10 +99,11 @@ impl Unheard {
     ) {
         let copy_rank = own_rank.max(source.and_then(PeerProgress::copy_rank));
         let await_member = |peer: &PeerProgress| {
+            let has_better_copy = peer.copy_rank() > copy_rank;
             let is_heard = matches!(peer.contact, Contact::Loading | Contact::Ready)
                 && peer.is_loaded
                 && peer.cold != ColdStart::Reading
-                && peer.copy_rank() <= copy_rank;
+                && !has_better_copy;
             let has_no_more = match peer.contact {
                 Contact::Loading => is_heard,
                 _ => source.is_some_and(|source| source.id == peer.id),
@@ -109,6 +112,7 @@ impl Unheard {
                 peer.id,
                 AwaitedMember {
                     is_heard,
+                    has_better_copy,
                     serves_since: None,
                     asked: None,
                 },
@@ -138,6 +142,12 @@ impl Unheard {
     /// True while a member may still bring rows.
     fn awaits_any(&self) -> bool {
         !self.awaited.lock().members.is_empty()
+    }
+
+    /// True while the rows of a better copy are still to come.
+    pub(super) fn awaits_better_copy(&self) -> bool {
+        let awaited = self.awaited.lock();
+        awaited.members.values().any(|member| member.has_better_copy)
     }
 
     /// The rank of the newest copy whose rows are here.
@@ -227,7 +237,13 @@ impl Unheard {
 
     /// The members with which the copy can be compared. `None` while the log of a living member is behind here.
     fn take_compared(&self) -> Option<Vec<MemberId>> {
-        let must_follow = self.awaited.lock().must_follow.clone();
+        let must_follow = {
+            let awaited = self.awaited.lock();
+            if awaited.compared.is_empty() {
+                return Some(Vec::new());
+            }
+            awaited.must_follow.clone()
+        };
         let is_behind = |needed: &Followed| {
             let peer = self.peers.get(MemberId(needed.member));
             peer.is_some_and(|peer| peer.followed().is_behind(needed) && self.members.has_alive(peer.id))
