@@ -21,7 +21,7 @@ const FAILED_ONCE: &[u64] = &[
 /// The same, of seeds in which the member list changes.
 const CHANGING_FAILED_ONCE: &[u64] = &[
     16, 30, 52, 57, 73, 91, 102, 114, 181, 191, 62, 82, 95, 824, 982, 1089, 1096, 1224, 1233, 1613, 1989,
-    2336, 957,
+    2336, 957, 2797,
 ];
 
 const DEFAULT_CHANGING: u64 = 2;
@@ -62,7 +62,7 @@ const DEFAULT_DARK: u64 = 2;
 /// The same, of seeds in which faults overlap.
 const STORMY_FAILED_ONCE: &[u64] = &[
     66, 106, 177, 179, 295, 298, 48, 244, 433, 229, 249, 1515, 1524, 1730, 3389, 176, 2100, 2218, 3055, 2008,
-    6214, 6254, 8159, 1896, 2559, 2821, 3090, 3715, 6259,
+    6214, 6254, 8159, 1896, 2559, 2821, 3090, 3715, 6259, 511, 1208, 3221, 247, 2051, 3110,
 ];
 
 const DEFAULT_STORMY: u64 = 5;

@@ -110,8 +110,10 @@ impl MemberTable {
         // A member that counts as dead here may answer others. Ask one of them, for one such member in each period.
         let dead = self.peers.iter().enumerate().filter(|(_, m)| m.death.is_some());
         let dead = dead.min_by_key(|(_, m)| (m.watch.asked.as_ref().map(|a| a.at), mix(m.id.0 ^ now.0)));
-        if let Some(at) = dead.map(|(at, _)| at) {
-            self.ask_for(at, 1, now);
+        if let Some((at, member)) = dead {
+            // Its name leads to an old address here, and may do so at the one that is asked.
+            let is_misaddressed = member.said.is_none() && member.watch.is_told_alive;
+            self.ask_for(at, if is_misaddressed { HELPERS } else { 1 }, now);
         }
     }
 
@@ -214,11 +216,12 @@ impl MemberTable {
         let id = member.id;
         member.disowns = false;
         member.differs = false;
-        member.misses = 0;
+        let was_missed = std::mem::take(&mut member.misses) > 0;
         member.last_seen = Some(now);
         member.watch.sent = None;
         let was_cut = member.watch.relay.take().is_some();
-        let was_suspected = member.watch.is_suspected();
+        // What only others suspect says nothing of the way from here.
+        let was_suspected = was_missed && member.watch.is_suspected();
         member.watch.clear_doubts();
         let was_dead = member.death.take().is_some();
         if was_cut || was_suspected || was_dead {
@@ -273,8 +276,9 @@ impl MemberTable {
     fn ask_for(&mut self, at: usize, n_helpers: usize, now: Millis) {
         let Some(member) = self.peers.get(at) else { return };
         let (id, relay) = (member.id, member.watch.relay);
+        let is_undoubted = |m: &Member| m.misses == 0 && !m.watch.is_suspected();
         let can_help =
-            |m: &&Member| m.id != id && m.is_reachable() && m.misses == 0 && !m.watch.is_suspected();
+            |m: &&Member| m.id != id && m.is_reachable() && (is_undoubted(m) || Some(m.id) == relay);
         let mut helpers: Vec<_> = self.peers.iter().filter(can_help).map(|m| m.id).collect();
         // Ask first the one that has reached it before.
         helpers.sort_by_key(|helper| (Some(*helper) != relay, mix(helper.0 ^ id.0 ^ now.0)));
@@ -346,13 +350,18 @@ impl MemberTable {
         }
         let is_refused = std::mem::take(&mut watch.is_refused);
         watch.has_failed = false;
-        let relay = watch.asked.take().and_then(|asked| asked.reached_by);
-        let was_cut = std::mem::replace(&mut watch.relay, relay).is_some();
+        let asked = watch.asked.take();
+        let relay = asked.as_ref().and_then(|asked| asked.reached_by);
+        let former_relay = std::mem::replace(&mut watch.relay, relay);
+        // Its name may lead to an old address here, and one message to or from its relay may be lost.
+        let is_relay_silent = former_relay
+            .zip(asked)
+            .is_some_and(|(id, asked)| asked.waiting.contains(&id));
         if relay.is_some() {
-            if !was_cut {
+            if former_relay.is_none() {
                 self.detector.steps.cut.push(member.id);
             }
-        } else if is_refused {
+        } else if is_refused && (is_plain || !is_relay_silent) {
             self.declare_dead(at, Death::Gone);
         } else if member.death.is_none() && watch.suspected.is_none() {
             watch.suspected = Some(now);

@@ -184,6 +184,7 @@ impl MemberTable {
         let Some(member) = self.peers.get_mut(at) else {
             return;
         };
+        member.watch.is_told_alive = news.word == Word::Alive;
         let is_current =
             |said: State| said.boot == news.state.boot && said.incarnation <= news.state.incarnation;
         let is_open = member.death.is_none() && !member.disowns;

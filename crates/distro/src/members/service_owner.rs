@@ -15,6 +15,7 @@ use crate::members::table::MemberTable;
 /// All members rank each service in the same order. Beats go to the first two members of the rank that serve: the
 /// *owner* judges by them, and the *deputy* owns the service after the owner's death. So the beat history of a member
 /// is complete from the moment at which it became one of the two. It gives every row a full time-out from then on.
+#[derive(Clone)]
 pub struct OwnershipView {
     me: MemberId,
     mapper: Arc<dyn Mapper>,
@@ -32,6 +33,8 @@ pub struct OwnershipView {
     is_confirmed: bool,
     /// The last period in which lists differed, so that all members got all beats.
     differed: Option<Period>,
+    /// The last view of each list with which this member has served without a break before this one, the newest first.
+    earlier: Vec<OwnershipView>,
 }
 
 /// How this member takes part.
@@ -69,6 +72,8 @@ enum Served {
 
 /// Members that get all beats of a service: its owner and the deputy.
 const N_HEARERS: usize = 2;
+/// Changes of the list that a beat history outlasts. One that is older counts from the oldest of these lists.
+const N_EARLIER_LISTS: usize = 4;
 
 impl fmt::Debug for OwnershipView {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -81,7 +86,7 @@ impl fmt::Debug for OwnershipView {
 
 impl OwnershipView {
     /// The view of this member. `former` is the view until now: it tells since when this member has got all beats of a
-    /// service. After a change of the list nothing of that counts.
+    /// service.
     pub(crate) fn new(
         me: Participant,
         table: &MemberTable,
@@ -90,6 +95,8 @@ impl OwnershipView {
         now: Millis,
     ) -> Self {
         let ids: Vec<_> = table.list().iter().map(|address| MemberId::of(address)).collect();
+        let earlier = former.filter(|_| me.serves && !me.is_impaired);
+        let earlier = earlier.map_or_else(Vec::new, |former| former.earlier_than(&ids));
         let former = former.filter(|former| former.ids == ids);
         let listed = ids.iter().zip(table.list()).enumerate();
         let listed: Vec<_> = listed
@@ -138,8 +145,23 @@ impl OwnershipView {
             guests: guests.map(|m| (m.id, m.address.clone())).collect(),
             is_confirmed: me.is_confirmed,
             differed,
+            earlier,
             ids,
         }
+    }
+
+    /// The views of earlier lists for the view that follows this one with the list `ids`.
+    fn earlier_than(&self, ids: &[MemberId]) -> Vec<OwnershipView> {
+        let mut earlier = self.earlier.clone();
+        if self.ids != ids && self.serves_since.is_some() {
+            let last = OwnershipView {
+                earlier: Vec::new(),
+                ..self.clone()
+            };
+            earlier.insert(0, last);
+            earlier.truncate(N_EARLIER_LISTS);
+        }
+        earlier
     }
 
     /// True when every member that is reached has the same list.
@@ -150,15 +172,10 @@ impl OwnershipView {
     /// The same view with no beat history: silence from before `now` says nothing.
     pub(crate) fn renewed(&self, now: Millis) -> Self {
         OwnershipView {
-            me: self.me,
-            mapper: self.mapper.clone(),
-            ids: self.ids.clone(),
-            listed: self.listed.clone(),
-            guests: self.guests.clone(),
             serves_since: self.serves_since.map(|_| now),
             alone_since: self.alone_since.map(|_| now),
-            differed: self.differed,
-            is_confirmed: self.is_confirmed,
+            earlier: Vec::new(),
+            ..self.clone()
         }
     }
 
@@ -200,37 +217,47 @@ impl OwnershipView {
     /// How this member judges the beats of `service`. While lists differ, two members may each take the other for the
     /// owner. So all members judge then, as all get every beat.
     pub fn judge(&self, service: &ServiceKey) -> Judge {
-        let Some(serves_since) = self.serves_since else {
+        if self.serves_since.is_none() {
             return match self.alone_since {
                 Some(since) if self.owner(service) == Some(self.me) => Judge::Since(since),
                 _ => Judge::Elsewhere,
             };
-        };
+        }
         let [last, last_but_one] = self.served_before_me(service);
+        let judges = last != Served::Still || !self.lists_agree();
+        let Some(mut since) = self.heard_since(last_but_one).filter(|_| judges) else {
+            return Judge::Elsewhere;
+        };
+        let mut list_since = self.serves_since;
+        for view in &self.earlier {
+            if list_since != Some(since) {
+                break;
+            }
+            let [_, last_but_one] = view.served_before_me(service);
+            let Some(before) = view.heard_since(last_but_one) else {
+                break;
+            };
+            (since, list_since) = (before, view.serves_since);
+        }
+        Judge::Since(since)
+    }
+
+    /// Since when this member has got all beats of a service with this list, if it gets them. `last_but_one`: see
+    /// [`Self::served_before_me`].
+    fn heard_since(&self, last_but_one: Served) -> Option<Millis> {
+        let serves_since = self.serves_since?;
         let as_one_of_two = match last_but_one {
             Served::Never => Some(serves_since),
-            Served::Until(end) => Some(end.max(serves_since)),
+            Served::Until(end) => Some(end),
             Served::Still => None,
         };
-        let is_owner = last != Served::Still;
-        match (self.differed, as_one_of_two) {
-            (
-                Some(Period {
-                    since: all,
-                    end: None,
-                }),
-                since,
-            ) => Judge::Since(since.map_or(all, |since| since.min(all)).max(serves_since)),
-            (
-                Some(Period {
-                    since: all,
-                    end: Some(end),
-                }),
-                Some(since),
-            ) if is_owner && since <= end => Judge::Since(since.min(all).max(serves_since)),
-            (_, Some(since)) if is_owner => Judge::Since(since),
-            _ => Judge::Elsewhere,
-        }
+        let is_unbroken = |period: &Period| match (period.end, as_one_of_two) {
+            (None, _) => true,
+            (Some(end), since) => since.is_some_and(|since| since.max(serves_since) <= end),
+        };
+        let as_one_of_all = self.differed.filter(is_unbroken).map(|period| period.since);
+        let since = as_one_of_two.into_iter().chain(as_one_of_all).min()?;
+        Some(since.max(serves_since))
     }
 
     /// Looks at the members that rank before this one for `service`. Returns until when the two served that served

@@ -13,7 +13,7 @@ use super::service_owner::{OwnershipView, Participant};
 use super::table::MemberTable;
 use super::watch::{Death, Pace};
 use crate::codec::OLDEST_FORMAT;
-use crate::message::{Found, Probe, State, hash_of};
+use crate::message::{Found, News, Probe, State, Word, hash_of};
 
 fn said(address: &str, ready: bool) -> Probe {
     saying(address, &["a:1", "b:1", "c:1"], |state| state.ready = ready)
@@ -150,10 +150,7 @@ fn a_dead_host_has_no_guests() {
 #[test]
 fn while_lists_differ_all_hear_and_judge_from_then_on() {
     let (a, c) = (MemberId::of("a:1"), MemberId::of("c:1"));
-    let mut table = table(&["a:1", "b:1", "c:1"]);
-    for (id, address) in [(a, "a:1"), (c, "c:1")] {
-        table.note(id, &answer(said(address, true)), Millis(0));
-    }
+    let mut table = table_of_three();
     let before = view(&table, None, 10);
     let services: Vec<_> = (0..50)
         .map(|n| ServiceKey::new("", "", &format!("s{n}")))
@@ -180,11 +177,66 @@ fn while_lists_differ_all_hear_and_judge_from_then_on() {
     assert!(after.lists_agree());
     for service in &services {
         assert_eq!(after.hearers(service).count(), 2);
-        let judge = after.judge(service);
-        assert!(
-            judge == Judge::Elsewhere || judge == Judge::Since(Millis(30)),
-            "nothing that was heard by another list counts: {judge:?}"
-        );
+        let b = MemberId::of("b:1");
+        let expected = match after.owner(service) == Some(b) {
+            true if before.hearers(service).any(|id| id == b) => Judge::Since(Millis(10)),
+            true => Judge::Since(Millis(20)),
+            false => Judge::Elsewhere,
+        };
+        assert_eq!(after.judge(service), expected, "{service}");
+    }
+}
+
+/// The view of `b:1` when all members of a list have taken it at once.
+fn view_of_list(list: &[&str], me: Participant, former: Option<&OwnershipView>, now: u64) -> OwnershipView {
+    let mut table = table(list);
+    for address in list.iter().filter(|address| **address != "b:1") {
+        table.note(MemberId::of(address), &lists(address, list), Millis(now));
+    }
+    OwnershipView::new(me, &table, Arc::new(ModuloMapper), former, Millis(now))
+}
+
+#[test]
+fn a_beat_history_outlasts_changes_of_the_list_while_the_member_gets_the_beats() {
+    let mut views: Vec<OwnershipView> = Vec::new();
+    for (n_members, now) in [(3, 10), (4, 20), (5, 30), (3, 40)] {
+        views.push(view_of_list(
+            &FIVE[..n_members],
+            me(true, false),
+            views.last(),
+            now,
+        ));
+    }
+    let (b, last) = (MemberId::of("b:1"), views.last().expect("some"));
+    let services = (0..200).map(|n| ServiceKey::new("", "", &format!("s{n}")));
+    let mut seen = Vec::new();
+    for service in services.filter(|service| last.owner(service) == Some(b)) {
+        let hears = |view: &&OwnershipView| view.hearers(&service).any(|id| id == b);
+        let since = 50 - 10 * views.iter().rev().take_while(hears).count() as u64;
+        assert_eq!(last.judge(&service), Judge::Since(Millis(since)), "{service}");
+        seen.push(since);
+    }
+    assert!([10, 30, 40].iter().all(|since| seen.contains(since)), "{seen:?}");
+}
+
+#[test]
+fn a_beat_history_of_earlier_lists_is_bounded_and_ends_with_any_break() {
+    let service = ServiceKey::new("", "", "s");
+    let serving = me(true, false);
+    let change = |former: &OwnershipView, now: u64| {
+        let pair = view_of_list(&["a:1", "b:1"], serving, Some(former), now);
+        view_of_list(&["b:1"], serving, Some(&pair), now + 10)
+    };
+    let at_30 = change(&view_of_list(&["b:1"], serving, None, 10), 20);
+    let at_50 = change(&at_30, 40);
+    assert_eq!(at_50.judge(&service), Judge::Since(Millis(10)));
+    assert_eq!(change(&at_50, 60).judge(&service), Judge::Since(Millis(30)));
+
+    let stalled = at_30.renewed(Millis(35));
+    assert_eq!(change(&stalled, 40).judge(&service), Judge::Since(Millis(35)));
+    for absent in [me(false, false), me(true, true)] {
+        let broken = view_of_list(&["b:1"], absent, Some(&at_30), 35);
+        assert_eq!(change(&broken, 40).judge(&service), Judge::Since(Millis(40)));
     }
 }
 
@@ -208,10 +260,7 @@ fn what_was_said_earlier_and_comes_later_changes_nothing() {
 #[test]
 fn a_member_is_unlisted_when_whoever_answers_disowns_it() {
     let (a, c) = (MemberId::of("a:1"), MemberId::of("c:1"));
-    let mut table = table(&["a:1", "b:1", "c:1"]);
-    for (id, address) in [(a, "a:1"), (c, "c:1")] {
-        table.note(id, &answer(said(address, true)), Millis(0));
-    }
+    let mut table = table_of_three();
     assert!(table.note_disowned(a) && !table.note_disowned(a));
     table.note(a, &ProbeResult::Missed, Millis(0));
     table.tick(Millis(9_000));
@@ -243,10 +292,7 @@ fn members_that_are_dropped_together_are_unlisted_though_they_know_each_other() 
 #[test]
 fn a_deputy_judges_from_the_first_moment_by_what_it_has_heard_before() {
     let (a, c) = (MemberId::of("a:1"), MemberId::of("c:1"));
-    let mut table = table(&["a:1", "b:1", "c:1"]);
-    for (id, address) in [(a, "a:1"), (c, "c:1")] {
-        table.note(id, &answer(said(address, true)), Millis(0));
-    }
+    let mut table = table_of_three();
     let before = view(&table, None, 10);
     // In the order of ranks, b comes right after a, and after c only when a is gone too.
     let owned_by = |id| {
@@ -282,10 +328,7 @@ fn a_member_that_leaves_is_down_although_it_answers() {
 #[test]
 fn a_death_moves_only_that_members_share() {
     let (a, c) = (MemberId::of("a:1"), MemberId::of("c:1"));
-    let mut table = table(&["a:1", "b:1", "c:1"]);
-    for (id, address) in [(a, "a:1"), (c, "c:1")] {
-        table.note(id, &answer(said(address, true)), Millis(0));
-    }
+    let mut table = table_of_three();
     let before = view(&table, None, 10);
     table.note(c, &ProbeResult::Missed, Millis(1));
     assert_eq!(table.peer(c).map(Member::state), Some(MemberState::Suspicious));
@@ -322,10 +365,7 @@ fn a_death_moves_only_that_members_share() {
 #[test]
 fn an_impaired_member_comes_last_in_every_rank_and_is_never_out() {
     let (a, c) = (MemberId::of("a:1"), MemberId::of("c:1"));
-    let mut table = table(&["a:1", "b:1", "c:1"]);
-    for (id, address) in [(a, "a:1"), (c, "c:1")] {
-        table.note(id, &answer(said(address, true)), Millis(0));
-    }
+    let mut table = table_of_three();
     let before = view(&table, None, 10);
     let services: Vec<_> = (0..50)
         .map(|n| ServiceKey::new("", "", &format!("s{n}")))
@@ -366,6 +406,109 @@ fn one_refused_connection_is_a_death_and_one_answer_a_return() {
     table.note(a, &answer(said("a:1", false)), Millis(2));
     assert!(table.take_steps().reached.is_empty(), "it was not in doubt");
     assert_eq!(table.peer(a).map(Member::state), Some(MemberState::Starting));
+}
+
+/// The table of `b:1`, which `a:1` and `c:1` have answered.
+fn table_of_three() -> MemberTable {
+    let mut table = table(&["a:1", "b:1", "c:1"]);
+    for address in ["a:1", "c:1"] {
+        table.note(MemberId::of(address), &answer(said(address, true)), Millis(0));
+    }
+    table
+}
+
+#[test]
+fn a_link_is_not_dialed_anew_because_another_member_suspects_its_receiver() {
+    let c = MemberId::of("c:1");
+    for is_missed_here in [false, true] {
+        let mut table = table_of_three();
+        let news = vec![News {
+            member: c.0,
+            word: Word::Suspect,
+            state: said("c:1", true).state,
+        }];
+        table.note_said(
+            &Probe {
+                news,
+                ..said("a:1", true)
+            },
+            Millis(1),
+        );
+        assert_eq!(table.peer(c).map(Member::state), Some(MemberState::Suspicious));
+        if is_missed_here {
+            table.note(c, &ProbeResult::Missed, Millis(2));
+        }
+        table.note(c, &answer(said("c:1", true)), Millis(3));
+        assert_eq!(table.take_steps().reached.contains(&c), is_missed_here);
+    }
+}
+
+/// The name of `c:1` leads to an old address here, and `a:1` reaches it.
+fn table_with_relay() -> MemberTable {
+    let (mut table, c) = (table_of_three(), MemberId::of("c:1"));
+    table.note(c, &ProbeResult::Refused, Millis(1));
+    let found = vec![Found {
+        member: c.0,
+        state: Some(said("c:1", true).state),
+    }];
+    table.note_said(
+        &Probe {
+            found,
+            ..said("a:1", true)
+        },
+        Millis(2),
+    );
+    assert_eq!(table.peer(c).and_then(Member::relay), Some(MemberId::of("a:1")));
+    table
+}
+
+#[test]
+fn a_member_behind_a_relay_is_not_gone_because_the_relay_is_silent_once() {
+    let c = MemberId::of("c:1");
+    for is_relay_doubted in [false, true] {
+        let mut table = table_with_relay();
+        if is_relay_doubted {
+            table.note(MemberId::of("a:1"), &ProbeResult::Missed, Millis(900));
+        }
+        refuse(&mut table, c, 1_000);
+        assert_eq!(table.take_steps().died, []);
+        refuse(&mut table, c, 2_000);
+        assert_eq!(table.take_steps().died, [(c, Death::Gone)]);
+    }
+}
+
+#[test]
+fn a_member_behind_a_relay_is_gone_as_soon_as_the_relay_is_refused_too() {
+    let (mut table, c) = (table_with_relay(), MemberId::of("c:1"));
+    table.note(c, &ProbeResult::Refused, Millis(1_000));
+    note_refused(&mut table, "a:1", c, 1_001);
+    assert_eq!(table.take_steps().died, [(c, Death::Gone)]);
+}
+
+#[test]
+fn all_helpers_are_asked_for_a_member_that_never_answered_here_while_it_is_said_to_live() {
+    let c = MemberId::of("c:1");
+    for (word, n_expected) in [(Word::Alive, 3), (Word::Gone, 1)] {
+        let (mut table, helpers) = (table(&FIVE), ["a:1", "d:1", "e:1"]);
+        table.note(c, &ProbeResult::Refused, Millis(0));
+        let mut probe = saying("a:1", &FIVE, |_| {});
+        let n_asked = |table: &mut MemberTable, probe: &Probe| {
+            let sent = helpers.map(|helper| table.add_news(MemberId::of(helper), probe.clone()));
+            sent.iter().filter(|probe| probe.ask.contains(&c.0)).count()
+        };
+        for helper in helpers {
+            table.note(MemberId::of(helper), &lists(helper, &FIVE), Millis(1));
+        }
+        assert_eq!(n_asked(&mut table, &probe), 1, "the first that has answered");
+        probe.news.push(News {
+            member: c.0,
+            word,
+            state: probe.state,
+        });
+        table.note_said(&probe, Millis(2));
+        table.tick(Millis(1_000));
+        assert_eq!(n_asked(&mut table, &probe), n_expected);
+    }
 }
 
 /// A start at the same moment: the first probe is refused because the other process does not listen yet, and the next

@@ -73,6 +73,8 @@ pub(super) struct Watch {
     pub(super) suspected: Option<Millis>,
     /// Another member says that the same process refused its connection too.
     pub(super) is_told_gone: bool,
+    /// The last news of it was that it lives.
+    pub(super) is_told_alive: bool,
     /// The member that reached it when this one did not.
     pub(super) relay: Option<MemberId>,
     /// Members that want to know whether it answers.
@@ -122,7 +124,7 @@ pub(crate) struct Steps {
     pub(crate) back: Vec<MemberId>,
     /// Members that from now on only others reach.
     pub(crate) cut: Vec<MemberId>,
-    /// Members that were in doubt, dead or out of reach, and have answered this member.
+    /// Members that this member had missed and suspected, or that were dead or out of reach, and have answered it.
     pub(crate) reached: Vec<MemberId>,
     /// A member has said something of itself that others act upon.
     pub(crate) is_news: bool,

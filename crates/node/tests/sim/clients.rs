@@ -332,9 +332,7 @@ impl World {
             }
         }
         let is_whole = self.is_network_settled();
-        let done = self.with(n, |node, turn| {
-            // A node that loads its data takes no writes either.
-            can_read(node, turn.now)?;
+        let done = self.ask(n, Who::Connection, Verb::Write, |node, turn| {
             node.clients.register_batch(id, service, instances, turn)?;
             Ok(node.lists.query(service, turn.now).view)
         });
