@@ -2,7 +2,8 @@
 //!
 //! After the request (`ConnectResetRequest`), the connection stays open until the client closes it. If a client does
 //! not answer within [`ACK_WAIT`], the node asks another client instead, as in Nacos 2.5.1. A node that no other member
-//! lists closes the connection then: the official Python client ignores the request, and nobody would see its instances.
+//! lists closes the connection after that time in any case: the official Python client ignores the request, and nobody would
+//! see its instances.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -328,6 +329,19 @@ impl MoveRequests {
         n_asked
     }
 
+    /// Closes the connections whose clients have had their time to move, whether they have answered or not.
+    fn close_lingering(&self, turn: &mut Turn<'_>) {
+        let now = turn.now.mono;
+        for connection in self.connections.all() {
+            if connection
+                .asked_to_move()
+                .is_some_and(|asked| asked + ACK_WAIT <= now)
+            {
+                turn.close(connection.id, CloseReason::Unlisted);
+            }
+        }
+    }
+
     /// Removes one request that was not answered in time. Returns its connection and its id.
     fn take_silent(&self, now: Millis) -> Option<(ConnectionId, u64)> {
         let mut round = self.round.lock();
@@ -347,10 +361,10 @@ impl Room for MoveRequests {
             is_any_silent = true;
             if let Some(connection) = self.connections.get(id) {
                 connection.answered(request_id);
-                if self.base.engine.is_unlisted() {
-                    turn.close(id, CloseReason::Unlisted);
-                }
             }
+        }
+        if self.base.engine.is_unlisted() {
+            self.close_lingering(turn);
         }
         if is_any_silent {
             self.ask_more(turn);
