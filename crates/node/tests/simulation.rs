@@ -21,7 +21,7 @@ const FAILED_ONCE: &[u64] = &[
 /// The same, of seeds in which the member list changes.
 const CHANGING_FAILED_ONCE: &[u64] = &[
     16, 30, 52, 57, 73, 91, 102, 114, 181, 191, 62, 82, 95, 824, 982, 1089, 1096, 1224, 1233, 1613, 1989,
-    2336, 957, 2797,
+    2336, 957, 2797, 210, 2534,
 ];
 
 const DEFAULT_CHANGING: u64 = 2;

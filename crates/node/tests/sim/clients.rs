@@ -264,7 +264,7 @@ impl World {
         let others = self.slots.iter().enumerate().filter(|(m, _)| *m != n);
         !self.wanted.contains(&n)
             && others
-                .filter(|(_, s)| s.node.is_some())
+                .filter(|(_, s)| s.node.as_deref().is_some_and(|node| !node.is_unlisted()))
                 .all(|(_, s)| !s.list.contains(&n))
     }
 
