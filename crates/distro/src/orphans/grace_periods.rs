@@ -78,6 +78,14 @@ impl Orphaned {
     fn is_over(&self) -> bool {
         self.marking.is_none() && self.grace.is_none() && self.dropping.is_none()
     }
+
+    /// Gives the orphans the grace with which rows become orphans.
+    fn grant(&mut self, begun: Grace, slow_extra: Millis) {
+        grant(&mut self.grace, &mut self.dropping, begun.until, slow_extra);
+        if let Some(grace) = &mut self.grace {
+            grace.has_former |= begun.has_former;
+        }
+    }
 }
 
 /// Lets orphans stay until then, those of slow clients `slow_extra` longer. Orphans that were there before stay as
@@ -146,6 +154,10 @@ impl Graces {
             };
             grace.until = grace.until.max(until);
             grace.has_former |= former;
+            if let Some(Marking::Living(_)) = orphaned.marking {
+                // Rows that have not lived again yet will not change, and their grace has ended.
+                orphaned.grant(grace, self.slow_extra);
+            }
             orphaned.marking = Some(Marking::Orphans(fleet, grace));
         });
     }
@@ -166,19 +178,10 @@ impl Graces {
             return;
         };
         let id = *id;
-        let Orphaned {
-            marking,
-            grace: granted,
-            dropping,
-        } = orphaned;
-        let is_done = match marking {
+        let mut begun = None;
+        let is_done = match &mut orphaned.marking {
             Some(Marking::Orphans(fleet, grace)) => {
-                if set_orphans(fleet, true) > 0 {
-                    grant(granted, dropping, grace.until, self.slow_extra);
-                    if let Some(granted) = granted {
-                        granted.has_former |= grace.has_former;
-                    }
-                }
+                begun = (set_orphans(fleet, true) > 0).then_some(*grace);
                 fleet.is_empty()
             }
             Some(Marking::Living(fleet)) => {
@@ -187,8 +190,11 @@ impl Graces {
             }
             None => true,
         };
+        if let Some(begun) = begun {
+            orphaned.grant(begun, self.slow_extra);
+        }
         if is_done {
-            *marking = None;
+            orphaned.marking = None;
         }
         if orphaned.is_over() {
             members.remove(&id);
@@ -455,6 +461,22 @@ mod tests {
             finish(fleet)
         });
         assert!(!graces.is_any_marking());
+    }
+
+    #[test]
+    fn orphans_have_a_grace_if_their_member_dies_again_before_any_of_them_lives() {
+        let graces = Graces::new(Millis(25));
+        graces.begin_orphans(A, fleet(), Millis(15), false);
+        graces.step_marking(|fleet, _| finish(fleet));
+        assert!(graces.end(A));
+        graces.begin_living(A, fleet());
+        graces.begin_orphans(A, fleet(), Millis(20), false);
+        graces.step_marking(|fleet, _| {
+            finish(fleet);
+            0
+        });
+        assert_eq!(graces.next_due(), Some(Millis(20)));
+        assert!(graces.end(A), "and live when it is back");
     }
 
     #[test]
