@@ -311,6 +311,14 @@ impl Engine {
         self.members.table().peer(id).is_some_and(Member::is_trusted)
     }
 
+    /// True when the member counts as dead.
+    pub fn is_dead(&self, id: MemberId) -> bool {
+        self.members
+            .table()
+            .peer(id)
+            .is_some_and(|member| member.death.is_some())
+    }
+
     /// True when some member serves and answered its last probe, and so could soon have a copy of a write.
     pub fn has_trusted_peer(&self) -> bool {
         self.members.table().peers().iter().any(Member::is_trusted)

@@ -209,7 +209,7 @@ impl Node {
     /// Tells the rooms about all changes of a turn so far.
     fn settle(&self, turn: &mut Turn<'_>) {
         loop {
-            self.deregistrations.check_own_connections(turn);
+            self.deregistrations.check_connections(turn);
             self.base.engine.signal_writes(turn);
             self.base.registry.bound_tombstones(turn);
             self.watches.names_changed(turn);

@@ -395,7 +395,7 @@ impl Registry {
         is_live
     }
 
-    /// Removes the deregistered orphans of a row, and notes the connections of this member that still publish it.
+    /// Removes the deregistered orphans of a row, and notes the living connections that still publish it.
     fn heed_deregistration(&self, edit: &mut Edit<'_>, hash: u64) {
         let publications = edit.rows.find(hash).into_iter().flat_map(|row| &row.publications);
         let deregistered: Vec<_> = publications
@@ -405,7 +405,7 @@ impl Registry {
         for (client, is_orphan) in deregistered {
             if is_orphan {
                 edit.remove(hash, Publisher::Connection(client));
-            } else if client.origin == self.me {
+            } else {
                 self.deregistered.lock().push((client, edit.service.key.clone()));
             }
         }

@@ -10,6 +10,7 @@
 //! | an orphan, or it becomes one | every member removes it |
 //! | its connection has ended | its origin withdraws it |
 //! | its client answers | its origin publishes it again, with a newer stamp |
+//! | its origin counts as dead, though its link still brings rows | every member removes it |
 //! | its origin does not answer | the member that took the deregistration *evicts* it at every member |
 
 use crate::events::Cause;
@@ -168,9 +169,7 @@ impl Registry {
         dropped.into_iter().filter_map(key_of).collect()
     }
 
-    // === at the origin ===
-
-    /// Takes the connections of this member that publish a row which was deregistered since the last call, each with the
+    /// Takes the connections of all members that publish a row which was deregistered since the last call, each with the
     /// service of the row.
     pub fn take_deregistered(&self) -> Vec<(ClientId, ServiceKey)> {
         let mut taken = std::mem::take(&mut *self.deregistered.lock());
@@ -178,6 +177,8 @@ impl Registry {
         taken.dedup();
         taken
     }
+
+    // === at the origin ===
 
     /// Withdraws the deregistered rows that a connection of this member publishes for a service.
     pub fn withdraw_deregistered(&self, client: ClientId, service: &ServiceKey, turn: &mut Turn<'_>) {
@@ -234,6 +235,16 @@ impl Registry {
             row: row.clone(),
         };
         turn.journal.record(op, provenance, &self.digests, 0, 0);
+    }
+
+    /// Removes the deregistered rows that a connection of another member publishes for a service, at this member only.
+    pub fn drop_deregistered(&self, client: ClientId, service: &ServiceKey, turn: &mut Turn<'_>) {
+        let hashes = self.clients.get(client).map(|rows| rows.lock().rows(service));
+        turn.with_provenance(self.provenance(Cause::Deregistered, turn), |turn| {
+            for hash in hashes.into_iter().flatten() {
+                self.apply_eviction(client.origin, service, hash, turn);
+            }
+        });
     }
 
     /// Applies an eviction. The origin itself knows better whether its connections live.

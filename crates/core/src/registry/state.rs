@@ -79,7 +79,7 @@ pub struct Registry {
     pub(super) to_clean: Vec<Mutex<BTreeSet<ServiceKey>>>,
     /// Changes of operator data since the last call of [`Registry::take_durable`].
     pub(super) durable: Mutex<Vec<RowOp>>,
-    /// Connections of this member whose rows were deregistered since the last call of [`Registry::take_deregistered`].
+    /// Connections whose living rows were deregistered since the last call of [`Registry::take_deregistered`].
     pub(super) deregistered: Mutex<Vec<(ClientId, ServiceKey)>>,
 }
 

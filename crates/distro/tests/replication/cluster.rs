@@ -231,8 +231,10 @@ impl Cluster {
         let doubted = self.engine(n).map(|_| self.registry(n).take_deregistered());
         for (client, _) in doubted.into_iter().flatten() {
             let registry = self.slots[n].process.as_ref().expect("a process").1.clone();
-            let (_, effects) = self.call(n, |_, turn| registry.confirm_rows(client, turn));
-            self.perform(n, effects);
+            if client.origin == registry.me() {
+                let (_, effects) = self.call(n, |_, turn| registry.confirm_rows(client, turn));
+                self.perform(n, effects);
+            }
         }
         result
     }

@@ -106,7 +106,7 @@ impl Deregistrations {
             deadline: turn.now.mono + ORIGIN_WAIT,
             ticket: None,
         };
-        self.check_own_connections(turn);
+        self.check_connections(turn);
         if self.advance(&mut waiting, turn) {
             return None;
         }
@@ -187,11 +187,17 @@ impl Deregistrations {
     // === at the node with the connection ===
 
     /// Withdraws the deregistered rows of connections that have ended, and asks the clients of open ones whether they
-    /// live. The connections of a node that leaves count as ended.
-    pub(crate) fn check_own_connections(&self, turn: &mut Turn<'_>) {
-        for (client, service) in self.base.registry.take_deregistered() {
-            if self.base.engine.is_leaving() || !self.ask_client(client, turn) {
-                self.base.registry.withdraw_deregistered(client, &service, turn);
+    /// live. The connections of a node that leaves count as ended. So do those of a member that nobody reaches, since the
+    /// tombstone will not reach it either.
+    pub(crate) fn check_connections(&self, turn: &mut Turn<'_>) {
+        let Base { registry, engine, .. } = &*self.base;
+        for (client, service) in registry.take_deregistered() {
+            if client.origin != engine.me() {
+                if engine.is_dead(client.origin) {
+                    registry.drop_deregistered(client, &service, turn);
+                }
+            } else if engine.is_leaving() || !self.ask_client(client, turn) {
+                registry.withdraw_deregistered(client, &service, turn);
             }
         }
     }
