@@ -351,6 +351,10 @@ impl Start {
             let loading = self.loading.lock();
             peers.iter().any(|peer| loading.may_lack_rows_of(peer))
         };
+        // The source may hear such a member through a relay only. Then it has not named the member, nor sent its rows.
+        let is_any_unwitnessed = self.members.others().iter().any(Member::is_death_unwitnessed);
+        let lacks_rows =
+            lacks_rows || (is_any_unwitnessed && source.is_some_and(PeerProgress::has_started_cold));
         let copy_rank = self.copies.begin_serving(lacks_rows, source, turn);
         if source.is_some_and(|source| !source.has_started_cold()) {
             self.unheard.end(turn);

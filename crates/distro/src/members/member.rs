@@ -132,6 +132,11 @@ impl Member {
         self.death.is_some() && self.said.is_none() && self.watch.witnessed.is_none_or(|since| now < since)
     }
 
+    /// It has never answered and counts as dead, and no other member has said that its connections were refused too.
+    pub(crate) fn is_death_unwitnessed(&self) -> bool {
+        self.is_death_unconfirmed(Millis(0))
+    }
+
     /// It is listed, and may have clients. One whose address refuses connections has none, nor has one that has said that it
     /// leaves.
     pub(crate) fn counts_for_majority(&self) -> bool {

@@ -60,7 +60,8 @@ struct Progress {
     asked: Option<Millis>,
     /// The rank of the copy that is used: see [`CopyTime::hybrid`].
     begun: Option<Millis>,
-    /// The copy was written without contact to a majority, so it may have rows that no newer one has.
+    /// The copy was written without contact to a majority, or beside a member that was cut off. So it may have live rows that no
+    /// newer one has.
     is_apart: bool,
     /// All of the copy was read, or none is used.
     is_read: bool,

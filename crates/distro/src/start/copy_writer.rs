@@ -32,8 +32,8 @@ pub(super) const LONGEST_REST: Millis = Millis::secs(5);
 /// When a copy was begun.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct CopyTime {
-    /// By the wall clock, from which its age counts. It is later than `hybrid` if the copy may have rows that no other member
-    /// has heard of, also where the hybrid clock is ahead.
+    /// By the wall clock, from which its age counts. It is later than `hybrid` if the copy may have live rows that newer copies
+    /// lack, also where the hybrid clock is ahead.
     pub wall: Millis,
     /// The *rank* of the copy: the hybrid time up to which it has what the cluster held. That is its begin, unless the
     /// member had no contact to the others since a cold start, or awaits a better copy. Then it is earlier than `wall`: the
@@ -160,9 +160,6 @@ impl CopyWriter {
 
     fn time_of_copy(&self, basis: Basis, now: Now) -> CopyTime {
         let in_minority_since = self.progress.lock().in_minority_since;
-        // Members that are not heard may run even if their addresses refuse connections.
-        let others = self.members.others();
-        let is_alone = !others.is_empty() && !others.iter().any(Member::is_heard);
         let hybrid = match basis {
             Basis::Cluster => in_minority_since.unwrap_or_else(|| self.registry.clock().wall(now)),
             Basis::Copy | Basis::Nothing => self
@@ -171,7 +168,7 @@ impl CopyWriter {
                 .unwrap_or_default()
                 .min(now.wall - Millis(1)),
         };
-        let wall = match in_minority_since.is_some() || is_alone {
+        let wall = match in_minority_since.is_some() || is_apart(&self.members.others()) {
             true => now.wall.max(hybrid + Millis(1)),
             false => now.wall,
         };
@@ -199,6 +196,13 @@ impl CopyWriter {
             parts(&services.collect::<Vec<_>>())
         })
     }
+}
+
+/// True when a newer copy of one of the `others` may lack live rows of this member's copy: no majority has heard of them, or
+/// their clients have moved to a member that is cut off. Members may run even if their addresses refuse connections.
+fn is_apart(others: &[Member]) -> bool {
+    let n_unheard = others.iter().filter(|member| !member.is_heard()).count();
+    2 * n_unheard > others.len() || others.iter().any(Member::is_cut_off)
 }
 
 /// What the copy holds of some services. Makes one part at a time.
