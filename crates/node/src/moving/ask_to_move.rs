@@ -70,6 +70,8 @@ struct Round {
     /// The clients that have not answered yet, by id of the request.
     asked: BTreeMap<u64, Asked>,
     deadlines: BTreeSet<(Millis, u64)>,
+    /// While no other member lists this one: the clients that have answered, each with the time by which it must have left.
+    leaving: BTreeSet<(Millis, ConnectionId)>,
     /// While this member is drained: the time of the next round.
     next_drain: Millis,
 }
@@ -305,9 +307,13 @@ impl MoveRequests {
     /// Notes that a client has answered a request to move.
     pub(crate) fn answered(&self, request_id: u64, turn: &mut Turn<'_>) {
         self.answered.add();
-        if self.round.lock().answered(request_id).is_some() {
-            self.ask_more(turn);
+        let Some(asked) = self.round.lock().answered(request_id) else {
+            return;
+        };
+        if self.base.engine.is_unlisted() {
+            self.round.lock().leaving.insert((asked.deadline, asked.id));
         }
+        self.ask_more(turn);
     }
 
     /// Asks all SDK clients to move because this node is about to end. Prefers members that have answered since
@@ -329,16 +335,17 @@ impl MoveRequests {
         n_asked
     }
 
-    /// Closes the connections whose clients have had their time to move, whether they have answered or not.
-    fn close_lingering(&self, turn: &mut Turn<'_>) {
-        let now = turn.now.mono;
-        for connection in self.connections.all() {
-            if connection
-                .asked_to_move()
-                .is_some_and(|asked| asked + ACK_WAIT <= now)
-            {
-                turn.close(connection.id, CloseReason::Unlisted);
-            }
+    /// Removes one client that has agreed to move, and should have left by now.
+    fn take_lingering(&self, now: Millis) -> Option<ConnectionId> {
+        let mut round = self.round.lock();
+        round.leaving.first().filter(|due| due.0 <= now)?;
+        round.leaving.pop_first().map(|(_, id)| id)
+    }
+
+    /// Closes a connection whose client has had its time to move, if nobody would see its instances.
+    fn close_if_unlisted(&self, id: ConnectionId, turn: &mut Turn<'_>) {
+        if self.base.engine.is_unlisted() && self.connections.get(id).is_some() {
+            turn.close(id, CloseReason::Unlisted);
         }
     }
 
@@ -362,9 +369,10 @@ impl Room for MoveRequests {
             if let Some(connection) = self.connections.get(id) {
                 connection.answered(request_id);
             }
+            self.close_if_unlisted(id, turn);
         }
-        if self.base.engine.is_unlisted() {
-            self.close_lingering(turn);
+        while let Some(id) = self.take_lingering(turn.now.mono) {
+            self.close_if_unlisted(id, turn);
         }
         if is_any_silent {
             self.ask_more(turn);
