@@ -14,7 +14,7 @@ use crate::registry::operation::{RowOp, Versioned, VersionedKind, VersionedValue
 use crate::registry::overrides::OverrideEdit;
 use crate::registry::row::{Heard, MirroredRow, Publication, Publisher, overlaid};
 use crate::registry::service::{OverrideRow, Rows};
-use crate::registry::state::Registry;
+use crate::registry::state::{DeregisteredHolder, Registry};
 use crate::registry::tombstones::Tombstone;
 use crate::registry::turn::Turn;
 use crate::registry::write_rules::{Refusal, WriteRules};
@@ -406,7 +406,11 @@ impl Registry {
             if is_orphan {
                 edit.remove(hash, Publisher::Connection(client));
             } else {
-                self.deregistered.lock().push((client, edit.service.key.clone()));
+                self.deregistered.lock().push(DeregisteredHolder {
+                    client,
+                    service: edit.service.key.clone(),
+                    is_deferred: edit.defers,
+                });
             }
         }
     }

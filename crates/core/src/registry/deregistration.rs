@@ -23,7 +23,7 @@ use crate::registry::clients::RowHashes;
 use crate::registry::edit::Edit;
 use crate::registry::operation::{RowOp, VersionedKind, VersionedValue};
 use crate::registry::row::Publisher;
-use crate::registry::state::Registry;
+use crate::registry::state::{DeregisteredHolder, Registry};
 use crate::registry::tombstones::Tombstone;
 use crate::registry::turn::Turn;
 
@@ -169,9 +169,8 @@ impl Registry {
         dropped.into_iter().filter_map(key_of).collect()
     }
 
-    /// Takes the connections of all members that publish a row which was deregistered since the last call, each with the
-    /// service of the row.
-    pub fn take_deregistered(&self) -> Vec<(ClientId, ServiceKey)> {
+    /// Takes the connections of all members that publish a row which was deregistered since the last call.
+    pub fn take_deregistered(&self) -> Vec<DeregisteredHolder> {
         let mut taken = std::mem::take(&mut *self.deregistered.lock());
         taken.sort_unstable();
         taken.dedup();
@@ -238,13 +237,20 @@ impl Registry {
     }
 
     /// Removes the deregistered rows that a connection of another member publishes for a service, at this member only.
-    pub fn drop_deregistered(&self, client: ClientId, service: &ServiceKey, turn: &mut Turn<'_>) {
-        let hashes = self.clients.get(client).map(|rows| rows.lock().rows(service));
+    pub fn drop_deregistered(&self, holder: &DeregisteredHolder, turn: &mut Turn<'_>) {
+        let DeregisteredHolder {
+            client,
+            service,
+            is_deferred,
+        } = holder;
+        let hashes = self.clients.get(*client).map(|rows| rows.lock().rows(service));
+        let outer = std::mem::replace(&mut turn.defers, *is_deferred);
         turn.with_provenance(self.provenance(Cause::Deregistered, turn), |turn| {
             for hash in hashes.into_iter().flatten() {
                 self.apply_eviction(client.origin, service, hash, turn);
             }
         });
+        turn.defers = outer;
     }
 
     /// Applies an eviction. The origin itself knows better whether its connections live.

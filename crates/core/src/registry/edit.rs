@@ -47,7 +47,7 @@ pub(crate) struct Edit<'a> {
     /// Entries for the list whose masks this edit has begun or ended.
     pub(crate) relisted: Vec<(RowKey, Option<Arc<Instance>>)>,
     /// See [`Turn::defers`].
-    defers: bool,
+    pub(crate) defers: bool,
     /// True when a client or an operator has asked for this change, for example to deregister or hide rows. Then
     /// readers see the new list at once, even with a guard against empty lists.
     pub(crate) is_wanted: bool,

@@ -96,7 +96,7 @@ pub use row_counts::RowCounts;
 pub use rows_by_origin::{Scope, versioned_rows};
 pub use selection::{ClusterFilter, Selected, Selection};
 pub use service::Service;
-pub use state::Registry;
+pub use state::{DeregisteredHolder, Registry};
 pub use turn::{Changes, Journal, Turn};
 pub use view::{AnswerBudget, EncodedHosts, HostEncoder, ServiceView};
 pub use write_rules::{Refusal, WriteRules};

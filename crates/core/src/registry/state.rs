@@ -80,7 +80,18 @@ pub struct Registry {
     /// Changes of operator data since the last call of [`Registry::take_durable`].
     pub(super) durable: Mutex<Vec<RowOp>>,
     /// Connections whose living rows were deregistered since the last call of [`Registry::take_deregistered`].
-    pub(super) deregistered: Mutex<Vec<(ClientId, ServiceKey)>>,
+    pub(super) deregistered: Mutex<Vec<DeregisteredHolder>>,
+}
+
+/// A connection that still publishes a deregistered row.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub struct DeregisteredHolder {
+    /// The connection.
+    pub client: ClientId,
+    /// The service of the row.
+    pub service: ServiceKey,
+    /// The deregistration came in a backlog, whose changes readers see later.
+    pub(super) is_deferred: bool,
 }
 
 impl Registry {

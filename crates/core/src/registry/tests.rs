@@ -1202,7 +1202,7 @@ fn carry_out(f: &Fixture, write: Write, next_client: &mut u64, clients: &mut BTr
         Write::Deregister(port) => {
             f.beat_deregister("10.0.0.1", port, None);
             // As a node does when the connections that publish the row too have answered.
-            for (client, _) in f.registry.take_deregistered() {
+            for DeregisteredHolder { client, .. } in f.registry.take_deregistered() {
                 if client.origin == f.registry.me() {
                     f.registry.confirm_rows(client, &mut f.turn());
                 }

@@ -229,7 +229,7 @@ impl Cluster {
         self.perform(n, effects);
         // In place of a node, which asks the clients of deregistered rows whether they live.
         let doubted = self.engine(n).map(|_| self.registry(n).take_deregistered());
-        for (client, _) in doubted.into_iter().flatten() {
+        for client in doubted.into_iter().flatten().map(|holder| holder.client) {
             let registry = self.slots[n].process.as_ref().expect("a process").1.clone();
             if client.origin == registry.me() {
                 let (_, effects) = self.call(n, |_, turn| registry.confirm_rows(client, turn));

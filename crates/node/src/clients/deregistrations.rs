@@ -191,13 +191,14 @@ impl Deregistrations {
     /// tombstone will not reach it either.
     pub(crate) fn check_connections(&self, turn: &mut Turn<'_>) {
         let Base { registry, engine, .. } = &*self.base;
-        for (client, service) in registry.take_deregistered() {
+        for holder in registry.take_deregistered() {
+            let client = holder.client;
             if client.origin != engine.me() {
                 if engine.is_dead(client.origin) {
-                    registry.drop_deregistered(client, &service, turn);
+                    registry.drop_deregistered(&holder, turn);
                 }
             } else if engine.is_leaving() || !self.ask_client(client, turn) {
-                registry.withdraw_deregistered(client, &service, turn);
+                registry.withdraw_deregistered(client, &holder.service, turn);
             }
         }
     }
