@@ -14,7 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rollcall_core::registry::VersionedKind;
 use rollcall_core::{RowKey, ServiceKey};
-use rollcall_distro::message::{Frame, Op, WireRow, WireService};
+use rollcall_distro::message::{Frame, Op, WireRow, WireService, WireValue};
 
 use super::Broken;
 use super::names::OldAnswer;
@@ -85,7 +85,7 @@ impl World {
     /// True when a frame with the row is on its way between two nodes that no cut separates.
     pub(super) fn is_in_transit(&self, (service, key): &Row) -> bool {
         let is_it = |op: &Op| {
-            matches!(op, Op::Publish { service: of, instance, .. }
+            matches!(op, Op::Publish { service: of, instance, .. } | Op::Versioned { service: of, value: WireValue::Beat(instance), .. }
                 if *of == WireService::from(service) && instance.row == WireRow::from(key))
         };
         self.sent_frames().any(|(stream, frame)| {
