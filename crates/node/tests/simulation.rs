@@ -49,7 +49,7 @@ const LONG_FAILED_ONCE: &[u64] = &[
 ];
 const DEFAULT_LONG: u64 = 0;
 /// The same, of seeds in which nodes cannot be dialled.
-const FILTERED_FAILED_ONCE: &[u64] = &[43, 2061, 5112, 5143, 3050, 1354];
+const FILTERED_FAILED_ONCE: &[u64] = &[43, 2061, 5112, 5143, 3050, 1354, 3946];
 const DEFAULT_FILTERED: u64 = 6;
 /// The same, of seeds in which all nodes lose power.
 const DARK_FAILED_ONCE: &[u64] = &[

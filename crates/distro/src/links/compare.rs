@@ -189,9 +189,10 @@ impl Links {
         turn: &mut Turn<'_>,
         take: impl FnOnce(&mut Turn<'_>) -> R,
     ) -> R {
-        turn.defers = is_backlog && self.life.is_complete() && !self.config.faults.has(Fault::NoDeferral);
+        let defers = is_backlog && self.life.is_complete() && !self.config.faults.has(Fault::NoDeferral);
+        let outer = std::mem::replace(&mut turn.defers, defers);
         let taken = take(turn);
-        turn.defers = false;
+        turn.defers = outer;
         taken
     }
 

@@ -297,11 +297,22 @@ impl Links {
             {
                 continue;
             }
-            turn.with_provenance(provenance, |turn| self.registry.apply(op, Source::Log, turn));
+            // The member has heard that the client has moved. The new row may be in a backlog that is still arriving here.
+            let has_moved =
+                matches!(op, RowOp::Withdraw { .. }) && provenance.cause == Cause::ConnectionClosed;
+            let defers = turn.defers || (has_moved && self.is_any_backlog_arriving(turn.now.mono));
+            self.defer_if(defers, turn, |turn| {
+                turn.with_provenance(provenance, |turn| self.registry.apply(op, Source::Log, turn));
+            });
         }
         inbound.is_ack_due = true;
         turn.progress.push(Progress::LogOf(peer.id, inbound.applied));
         Ok(())
+    }
+
+    fn is_any_backlog_arriving(&self, now: Millis) -> bool {
+        let peers = self.peers.all();
+        peers.values().any(|peer| peer.arrivals.lock().sends_backlog(now))
     }
 
     /// Applies rows of a snapshot of a member. They are events only if this member has served without them.
