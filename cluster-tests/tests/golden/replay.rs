@@ -28,6 +28,10 @@ const SETTLED_WITHIN: Duration = Duration::from_secs(2);
 /// In this case the recorder listened to A, and B was asked to move. So the whole time must pass.
 const LISTENED_WHOLE: &str = "A after count 2 without acks: both get a reset";
 
+/// In this file all waits count from one registration, and together end 1.7 s before its removal. So the time that the requests
+/// between them take must not add to them.
+const ON_ONE_SCHEDULE: &str = "http_v1_expiry";
+
 /// The first case of a file that was recorded on another server, and a flag of that server.
 const OTHER_SERVER: (&str, &str, [&str; 2]) = (
     "grpc_loader",
@@ -86,6 +90,7 @@ pub(crate) async fn replay(file: &'static str) -> Result<Vec<(Case, Comparison)>
         run.connection("B").await?;
     }
     let mut out = Vec::new();
+    let mut last_wait_end = None;
     for mut case in cases {
         if [file, case.name.as_str()] == BEFORE_OR_AFTER_CHECK[..2] {
             case.volatile.push(BEFORE_OR_AFTER_CHECK[2].into());
@@ -96,7 +101,12 @@ pub(crate) async fn replay(file: &'static str) -> Result<Vec<(Case, Comparison)>
             run.cluster = nodes(1).flag(flag, value).start().await;
             run.http = Replayer::new(run.cluster.nodes(), is_about_configurations)?;
         }
-        tokio::time::sleep(case.wait).await;
+        if !case.wait.is_zero() {
+            let scheduled = last_wait_end.filter(|_| run.file == ON_ONE_SCHEDULE);
+            let end: Instant = scheduled.unwrap_or_else(Instant::now) + case.wait;
+            tokio::time::sleep_until(end.into()).await;
+            last_wait_end = Some(end);
+        }
         let comparison = run.case(&case).await.unwrap_or_else(|error| {
             // A case that could not be finished differs, and the others still count.
             compare(&case, &json!({ "failed": format!("{error:#}") }))
