@@ -6,7 +6,7 @@ use std::sync::Arc;
 use rollcall_core::{MemberId, Millis};
 use smol_str::SmolStr;
 
-use crate::members::watch::{Death, Watch};
+use crate::members::watch::{Death, WITNESSED, Watch};
 use crate::message::{Probe, State, hash_of};
 
 /// State of a member, with the names that operators know from Nacos.
@@ -134,7 +134,7 @@ impl Member {
 
     /// It has never answered and counts as dead, and no other member has said that its connections were refused too.
     pub(crate) fn is_death_unwitnessed(&self) -> bool {
-        self.is_death_unconfirmed(Millis(0))
+        self.death.is_some() && self.said.is_none() && self.watch.witnessed != Some(WITNESSED)
     }
 
     /// It is listed, and may have clients. One whose address refuses connections has none, nor has one that has said that it

@@ -5,7 +5,7 @@ use rollcall_core::{MemberId, Millis};
 use crate::members::detector::{MAX_ASKED, PROBED};
 use crate::members::member::{Member, ProbeResult};
 use crate::members::table::MemberTable;
-use crate::members::watch::Death;
+use crate::members::watch::{Death, WITNESSED};
 use crate::message::{Found, News, Probe, State, Word};
 
 /// Members of which one message tells.
@@ -85,7 +85,7 @@ impl MemberTable {
         };
         let Some(state) = found.state else {
             if let Some(Member { watch, .. }) = self.peers.get_mut(at) {
-                watch.witnessed = Some(Millis(0));
+                watch.witnessed = Some(WITNESSED);
                 if let Some(asked) = &mut watch.asked {
                     asked.waiting.retain(|id| *id != helper);
                 }

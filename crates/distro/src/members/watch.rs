@@ -6,6 +6,9 @@ use rollcall_core::{Count, MemberId, Metrics, Millis};
 
 use crate::message::Found;
 
+/// [`Watch::witnessed`] once a helper has not reached the member either. No time is before it.
+pub(super) const WITNESSED: Millis = Millis(0);
+
 /// Why a member counts as dead.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Death {

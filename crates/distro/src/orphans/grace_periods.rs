@@ -81,21 +81,19 @@ impl Orphaned {
 
     /// Gives the orphans the grace with which rows become orphans.
     fn grant(&mut self, begun: Grace, slow_extra: Millis) {
-        grant(&mut self.grace, &mut self.dropping, begun.until, slow_extra);
-        if let Some(grace) = &mut self.grace {
-            grace.has_former |= begun.has_former;
-        }
+        self.hold(begun.until, slow_extra).has_former |= begun.has_former;
     }
-}
 
-/// Lets orphans stay until then, those of slow clients `slow_extra` longer. Orphans that were there before stay as
-/// long.
-fn grant(grace: &mut Option<Grace>, dropping: &mut Option<Fleet>, until: Millis, slow_extra: Millis) {
-    *dropping = None;
-    let grace = grace.get_or_insert_default();
-    grace.until = grace.until.max(until);
-    grace.slow_until = grace.slow_until.max(until + slow_extra);
-    grace.is_second_part = false;
+    /// Lets orphans stay until then, those of slow clients `slow_extra` longer. Orphans that were there before stay as
+    /// long.
+    fn hold(&mut self, until: Millis, slow_extra: Millis) -> &mut Grace {
+        self.dropping = None;
+        let grace = self.grace.get_or_insert_default();
+        grace.until = grace.until.max(until);
+        grace.slow_until = grace.slow_until.max(until + slow_extra);
+        grace.is_second_part = false;
+        grace
+    }
 }
 
 impl Graces {
@@ -287,9 +285,9 @@ impl Graces {
 
     /// Lets all orphans stay until then at least.
     pub(crate) fn hold_all(&self, until: Millis) {
-        for Orphaned { grace, dropping, .. } in self.members.lock().values_mut() {
-            if grace.is_some() {
-                grant(grace, dropping, until, self.slow_extra);
+        for orphaned in self.members.lock().values_mut() {
+            if orphaned.grace.is_some() {
+                orphaned.hold(until, self.slow_extra);
             }
         }
     }
@@ -492,8 +490,8 @@ mod tests {
 
     /// Lets some rows become orphans that stay until then.
     fn grant_to(graces: &Graces, until: Millis) {
-        graces.change(A, |Orphaned { grace, dropping, .. }| {
-            grant(grace, dropping, until, graces.slow_extra);
+        graces.change(A, |orphaned| {
+            orphaned.hold(until, graces.slow_extra);
         });
     }
 

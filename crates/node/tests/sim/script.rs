@@ -119,7 +119,7 @@ impl Script {
     /// These nodes cannot dial that one.
     pub(crate) fn filter(&mut self, from: &[usize], to: usize) {
         self.0.plan.filters_dials = true;
-        self.0.set_cuts(from.iter().map(|from| (*from, to)).collect());
+        self.deafen(from, to);
     }
 
     /// That node cannot dial these.
