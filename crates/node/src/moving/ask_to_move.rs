@@ -396,6 +396,11 @@ impl Room for MoveRequests {
             "Connections that this node will ask to move",
             self.n_waiting(),
         );
+        out.gauge(
+            "rollcall_resets_leaving",
+            "Connections that have agreed to leave this unlisted node; it closes those that remain 3 s after the request",
+            self.round.lock().leaving.len(),
+        );
         out.flag(
             "rollcall_drained",
             "1 while operators have drained this node",

@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use rollcall_core::{Instance, MemberId, Millis, ServiceKey};
+use rollcall_distro::message::LinkRefusal;
 use rollcall_node::{
     Action, Actions, ConnectionId, ConnectionInfo, Node, NodeConfig, NodeError, ProbeResult,
 };
@@ -136,6 +137,35 @@ fn no_more_than_a_thousand_are_asked_at_a_time() {
         });
     }
     assert_eq!(resets(actions.0).len(), 10);
+}
+
+#[test]
+fn an_unlisted_node_closes_a_connection_that_agrees_to_move_and_stays() {
+    let members = ["10.0.0.1:8848", "10.0.0.2:8848"];
+    let mut config = NodeConfig::new(members[0], &members, 1);
+    config.gate_limit = Millis(0);
+    let mut alone = Alone::of(config);
+    alone.connect_from("10.1.0.1", true).unwrap();
+    let refusal = LinkRefusal::NotAMember {
+        member: members[0].into(),
+    };
+    let other = MemberId::of(members[1]);
+    let asked = resets(
+        alone
+            .act(|node, turn| node.peers.link_refused(other, &refusal, turn))
+            .1,
+    );
+    alone.answer(asked[0].0, asked[0].1, true);
+    let counts = |alone: &Alone| {
+        (
+            alone.metric("rollcall_resets_leaving"),
+            alone.node.clients.n_connections(),
+        )
+    };
+    alone.run(2_900);
+    assert_eq!(counts(&alone), (1, 1));
+    alone.run(200);
+    assert_eq!(counts(&alone), (0, 0));
 }
 
 #[test]
