@@ -113,3 +113,45 @@ async fn a_listener_that_does_not_fetch_is_told_and_then_behind() -> Result<()> 
     );
     Ok(())
 }
+
+#[cfg(feature = "full")]
+#[tokio::test]
+async fn a_client_whose_polls_go_to_changing_nodes_is_one_listener() -> Result<()> {
+    let cluster = OPEN.get().await;
+    let ([a, b, c], name) = (callers(&cluster).await, "namespace=cfg-hops&group=G&name=a");
+    let version = publish(&a, name, "one", "0").await?;
+    applied(&b, name, &version).await?;
+    let found = applied(&c, name, &version).await?;
+    let md5 = found["md5"].as_str().context("no MD5")?;
+    let form = [(
+        "Listening-Configs",
+        format!("a\u{2}G\u{2}{md5}\u{2}cfg-hops\u{1}"),
+    )];
+    // The last part of the address of a client, the node, and whether the poll waits for its timeout.
+    let polls = [
+        (2, 0, true),
+        (2, 1, false),
+        (2, 1, false),
+        (3, 0, false),
+        (3, 1, false),
+        (3, 0, false),
+    ];
+    for (client, node, waits) in polls {
+        let poller = Http::from_address(
+            cluster.node(node).http_address(),
+            Some([127, 0, 0, client].into()),
+        );
+        let mut request = poller
+            .request(Method::POST, "/nacos/v1/cs/configs/listener")
+            .form(&form);
+        if waits {
+            request = request
+                .header("Long-Pulling-Timeout", "10000")
+                .timeout(std::time::Duration::from_secs(60));
+        }
+        poller.send(request).await?.with_status(200)?;
+    }
+    let listed = a.all(&format!("configuration/listeners?{name}")).await?;
+    assert_eq!(each(&listed, "ip"), json!(["127.0.0.2", "127.0.0.3"]));
+    Ok(())
+}

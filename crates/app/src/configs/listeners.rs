@@ -21,14 +21,17 @@ use smol_str::SmolStr;
 
 use super::Configurations;
 use super::api_values::{key_of, name_of};
+use super::poll_succession::{Poll, are_succeeded};
 use super::request_error::RequestError;
 use crate::application::Application;
-use crate::member_questions::{Question, ask_all};
+use crate::member_questions::{Answers, Question, ask_all};
 use crate::secrets::vault::Vault;
 use crate::sender::Sender;
 
 /// Time in which a client fetches a change, in milliseconds. Afterwards it is behind.
 const FETCH_TIME: u64 = 10_000;
+/// By how many milliseconds the rounding of times can shift two ages against each other.
+const AGE_ROUNDING: u64 = 3;
 
 /// Asks a member for its listeners to a configuration.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -58,14 +61,6 @@ pub struct Listening {
     /// True when it may get the secrets of the configuration.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) receives_secrets: bool,
-}
-
-/// See [`rollcall_node::configurations::PollAges`].
-#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-struct Poll {
-    began: u64,
-    answered: Option<u64>,
-    continued: bool,
 }
 
 impl Question for ListenersQuestion {
@@ -113,11 +108,7 @@ impl Listening {
             connection: progress.channel.connection(),
             remote: progress.remote_ip,
             keys: progress.listens_to,
-            poll: progress.poll.map(|ages| Poll {
-                began: ages.began.0,
-                answered: ages.answered.map(|age| age.0),
-                continued: ages.is_continued,
-            }),
+            poll: progress.poll.map(Poll::from),
         }
     }
 
@@ -175,15 +166,14 @@ pub async fn page(
 ) -> Result<ListenersPage, RequestError> {
     let key = key_of(&query.name)?;
     query.paging.after::<(String, String, String)>()?;
-    let asked = ask_all(app, sender, ListenersQuestion(query.name.clone())).await;
+    let told = Told::ask(app, sender, query.name.clone()).await;
     let (releases, now) = (app.configurations().table.releases(&key), app.executor().now());
     let (app_of_scan, query) = (app.clone(), query.clone());
     let merge = move |_: &Node, _| {
-        let answers = asked.answers.into_iter();
-        let all = answers.flat_map(|(node, found)| found.into_iter().map(move |one| (node.clone(), one)));
+        let (all, missing) = told.merged();
         let (mut counts, mut items) = (ListenerCounts::default(), Vec::new());
         let configurations = app_of_scan.configurations();
-        for (node, mut listening) in without_former_polls(all.collect()) {
+        for (node, mut listening) in all {
             let state = listening.state(configurations.vault(), &key, &releases, now);
             let md5 = listening.md5.and_then(|md5| u128::from_str_radix(&md5, 16).ok());
             listening.md5 = md5.map(|md5| hex(&configurations.shown_md5(&key, md5.to_be_bytes())));
@@ -202,10 +192,7 @@ pub async fn page(
             (one.ip.clone(), one.node.clone(), one.id.clone())
         })?;
         Ok(ListenersPage {
-            page: Page {
-                missing: asked.missing,
-                ..page
-            },
+            page: Page { missing, ..page },
             counts,
             version: U64(releases.formal().map_or(0, |formal| formal.version)),
         })
@@ -219,44 +206,54 @@ pub(crate) async fn present(
     sender: &Sender,
     key: &ConfigurationKey,
 ) -> (Vec<Listening>, Vec<MissingMember>) {
-    let asked = ask_all(app, sender, ListenersQuestion(name_of(key))).await;
-    let all = asked
-        .answers
-        .into_iter()
-        .flat_map(|(_, found)| found)
-        .map(|one| ((), one));
-    let all = without_former_polls(all.collect())
-        .into_iter()
-        .map(|((), one)| one);
+    let (all, missing) = Told::ask(app, sender, name_of(key)).await.merged();
+    let all = all.into_iter().map(|(_, one)| one);
     let is_present = |one: &Listening| {
         one.poll
             .and_then(|poll| poll.answered)
             .is_none_or(|age| age < FETCH_TIME)
     };
-    (all.filter(is_present).collect(), asked.missing)
+    (all.filter(is_present).collect(), missing)
 }
 
-/// Removes each answered poll whose client has polled again elsewhere, as behind a load balancer. Polls do not name their
-/// client, so the next poll from the same address counts, unless it has followed another one already.
-fn without_former_polls<N>(mut all: Vec<(N, Listening)>) -> Vec<(N, Listening)> {
-    let mut successors = BTreeMap::<SmolStr, BTreeSet<(u64, usize)>>::new();
-    for (index, (_, one)) in all.iter().enumerate() {
-        if let Some(poll) = one.poll.filter(|poll| !poll.continued) {
-            successors
-                .entry(one.ip.clone())
-                .or_default()
-                .insert((poll.began, index));
-        }
+/// What all members have told of their listeners.
+struct Told {
+    asked: Answers<Vec<Listening>>,
+    /// The members have measured their ages at most so many milliseconds apart.
+    skew: u64,
+}
+
+impl Told {
+    async fn ask(app: &Application, sender: &Sender, name: Name) -> Self {
+        let began = app.executor().now().mono;
+        let asked = ask_all(app, sender, ListenersQuestion(name)).await;
+        let skew = app.executor().now().mono.since(began).0 + AGE_ROUNDING;
+        Told { asked, skew }
     }
-    all.retain(|(_, one)| {
-        let mut follow = || {
-            let (answered, later) = (one.poll?.answered?, successors.get_mut(&one.ip)?);
-            let next = *later.range(..(answered, 0)).next_back()?;
-            later.take(&next)
-        };
-        follow().is_none()
-    });
-    all
+
+    /// The listeners with their members, without answered polls whose clients have polled again, and the missing members.
+    fn merged(self) -> (Vec<(SmolStr, Listening)>, Vec<MissingMember>) {
+        let answers = self.asked.answers.into_iter();
+        let all = Vec::from_iter(
+            answers.flat_map(|(node, found)| found.into_iter().map(move |one| (node.clone(), one))),
+        );
+        let mut at_addresses = BTreeMap::<&str, (Vec<usize>, Vec<(&str, Poll)>)>::new();
+        for (index, (node, one)) in all.iter().enumerate() {
+            if let Some(poll) = one.poll {
+                let (indexes, polls) = at_addresses.entry(&one.ip).or_default();
+                indexes.push(index);
+                polls.push((node, poll));
+            }
+        }
+        let mut is_former = vec![false; all.len()];
+        for (indexes, polls) in at_addresses.into_values() {
+            for (index, is_succeeded) in indexes.into_iter().zip(are_succeeded(&polls, self.skew)) {
+                is_former[index] = is_succeeded;
+            }
+        }
+        let kept = all.into_iter().zip(is_former).filter(|(_, is_former)| !is_former);
+        (kept.map(|(one, _)| one).collect(), self.asked.missing)
+    }
 }
 
 impl Configurations {
@@ -286,35 +283,5 @@ impl Configurations {
             }
         }
         found
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_client_that_polls_at_one_member_after_another_is_listed_once() {
-        let poll = |name, ip: &str, began, answered, continued| {
-            let listening = Listening {
-                ip: ip.into(),
-                poll: Some(Poll {
-                    began,
-                    answered,
-                    continued,
-                }),
-                ..Listening::default()
-            };
-            (name, listening)
-        };
-        let kept = without_former_polls(vec![
-            poll("second", "a", 40, Some(11), false),
-            poll("first", "a", 70, Some(41), false),
-            poll("third", "a", 10, None, false),
-            poll("stuck", "b", 70, Some(41), false),
-            poll("its neighbour", "b", 10, None, true),
-        ]);
-        let names: Vec<_> = kept.into_iter().map(|(name, _)| name).collect();
-        assert_eq!(names, ["third", "stuck", "its neighbour"]);
     }
 }

@@ -17,6 +17,7 @@
 //! | [`edit`], `versions.rs` | native API: changes on a base version; reads a configuration and its versions |
 //! | [`list`], `filter.rs` | native API: pages, filters, the search in contents, removed configurations |
 //! | [`listeners`], [`compare`], [`take_over`], [`transfer`] | native API: listeners at all members; differences; chosen keys of another content; export, import and copies |
+//! | `poll_succession.rs` | which long polls at several members belong to one client |
 //! | `api_values.rs`, [`request_error`] | native API: its types from those of the store; its errors |
 
 pub(crate) mod api_values;
@@ -38,6 +39,7 @@ pub mod list;
 pub(crate) mod listener_census;
 pub mod listeners;
 pub mod metadata;
+mod poll_succession;
 mod promote;
 pub mod request_error;
 pub(crate) mod rollout_releases;

@@ -29,7 +29,7 @@ use crate::clients::connection::Awaited;
 use crate::clients::connections::Connections;
 pub use crate::configurations::listener::{Heard, Md5};
 use crate::configurations::listener::{Listener, Message};
-pub use crate::configurations::polls::ListeningClient;
+pub use crate::configurations::polls::{ListeningClient, POLL_SERIES_GAP};
 pub use crate::configurations::progress::{ListenerProgress, PollAges};
 use crate::configurations::state::{State, Who};
 pub use crate::configurations::traces::{Trace, TraceCursor, TraceKind, TracedContent};

@@ -17,8 +17,8 @@ const WEIGHT: usize = 100_000;
 const OWN_WEIGHT: usize = 10;
 /// Number of the newest answered polls from an address among which a new poll looks for the one before it.
 const SEARCHED: usize = 64;
-/// A poll that comes within this time after the one before it shows that its client stays with this node.
-const PROMPT: Millis = Millis(5_000);
+/// A poll that comes within this time after the one before it at this node continues its series.
+pub const POLL_SERIES_GAP: Millis = Millis(5_000);
 
 /// What a client that listens says about itself.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -43,8 +43,8 @@ pub(super) struct Poll {
     pub(super) began: Millis,
     /// When the client was told of a change, or else first said that it has these contents.
     pub(super) since: Millis,
-    /// True when the poll has promptly taken the place of an answered one at this node.
-    pub(super) is_continued: bool,
+    /// When the first poll of its series began, unless this is the first.
+    pub(super) series_began: Option<Millis>,
 }
 
 /// Polls that are answered, until their clients poll again.
@@ -70,9 +70,12 @@ impl AnsweredPolls {
         let last = alike.max_by_key(|(_, (at, _))| *at).map(|(id, _)| id.clone());
         let former = last.and_then(|id| self.remove(&id));
         let unchanged = former.as_ref().filter(|(_, former)| former.heard == heard);
+        let continued = former
+            .as_ref()
+            .filter(|(at, _)| now.since(*at) <= POLL_SERIES_GAP);
         Poll {
             since: unchanged.map_or(now, |(_, former)| former.since),
-            is_continued: former.is_some_and(|(at, _)| now.since(at) <= PROMPT),
+            series_began: continued.map(|(_, former)| former.series_began.unwrap_or(former.began)),
             began: now,
             client,
             heard,

@@ -39,8 +39,8 @@ pub struct PollAges {
     pub began: Millis,
     /// Time since its answer; `None` while it waits.
     pub answered: Option<Millis>,
-    /// True when it has promptly followed a poll of its client at this node.
-    pub is_continued: bool,
+    /// If it has promptly followed a poll of its client at this node: the time since the first such poll began.
+    pub series_began: Option<Millis>,
 }
 
 impl ListenerProgress {
@@ -86,7 +86,7 @@ impl ListenerProgress {
             poll: Some(PollAges {
                 began: now.since(poll.began),
                 answered: answered.map(|at| now.since(at)),
-                is_continued: poll.is_continued,
+                series_began: poll.series_began.map(|at| now.since(at)),
             }),
         })
     }
