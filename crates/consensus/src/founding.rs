@@ -114,16 +114,21 @@ async fn introduce(group: &Group) {
     group.peers.forget_others(|address| addresses.contains(address));
     addresses.extend(group.peers.seen().into_keys());
     addresses.remove(&group.address);
-    let asked = addresses.iter().map(|address| async {
-        let hello = Question::Hello(group.hello());
-        if let Ok(Answer::Hello(hello)) = group.peers.ask_at(address, None, hello, LIMIT).await {
-            group.peers.note_answer(Hello {
-                address: address.clone(),
-                ..hello
-            });
-        }
-    });
-    join_all(asked).await;
+    join_all(addresses.iter().map(|address| greet(group, address, LIMIT))).await;
+}
+
+/// Introduces this node at one address. Returns the answer, and notes it.
+async fn greet(group: &Group, address: &str, limit: Duration) -> Option<Hello> {
+    let question = Question::Hello(group.hello());
+    let Ok(Answer::Hello(hello)) = group.peers.ask_at(address, None, question, limit).await else {
+        return None;
+    };
+    let hello = Hello {
+        address: address.to_owned(),
+        ..hello
+    };
+    group.peers.note_answer(hello.clone());
+    Some(hello)
 }
 
 /// The other listed members that answer.
@@ -219,22 +224,30 @@ pub(crate) async fn promise(group: &Group, new: GroupId) -> Result<bool, Promise
         return Err(PromiseError::HasGroup);
     }
     let earlier = group.identity.group().filter(|earlier| *earlier != new);
-    if earlier.is_some_and(|earlier| is_open(group, earlier)) {
+    if let Some(earlier) = earlier
+        && is_open(group, earlier, new).await
+    {
         return Ok(false);
     }
     let kept = group.identity.set_group(Some(new)).await;
     kept.map(|()| true).map_err(PromiseError::NotStored)
 }
 
-/// True when the founder of this group may still begin it.
-fn is_open(group: &Group, earlier: GroupId) -> bool {
+/// True when the founder of the `earlier` group may still count on the promise of this node.
+async fn is_open(group: &Group, earlier: GroupId, new: GroupId) -> bool {
     if earlier.founder == group.id() {
         return true;
     }
-    let seen = group.peers.seen();
-    match seen.values().find(|seen| seen.hello.id == earlier.founder) {
-        Some(founder) => founder.hello.group == Some(earlier),
+    let Some(address) = group.peers.address_of(earlier.founder) else {
         // If all members are here, the disk of the founder was wiped, or it is off the list.
-        None => present(group).len() + 1 < group.listed.borrow().members.len(),
+        return present(group).len() + 1 < group.listed.borrow().members.len();
+    };
+    // Its last introduction may be older than the promise, so only a new one can tell that it has given up.
+    match greet(group, &address, LIMIT / 2).await {
+        Some(founder) if founder.id == earlier.founder => founder
+            .group
+            .is_some_and(|begun| begun.founder == founder.id && begun != new),
+        // A founder begins one group at a time.
+        _ => earlier.founder != new.founder,
     }
 }

@@ -1,6 +1,9 @@
 //! Who belongs to the group.
 
+use std::time::Duration;
+
 use rollcall_consensus::Role;
+use tokio::time::sleep;
 
 use crate::net::{Cluster, put, read};
 
@@ -36,6 +39,62 @@ async fn five_nodes_found_one_group() {
     put(&cluster.store(4), "a", b"1").await;
     for node in 0..5 {
         cluster.until_equal(node, &[("a", b"1")]).await;
+    }
+}
+
+/// Starts three or five new nodes under the faults of `disturb`, and ends these after some time. All must be in one group then.
+async fn found_under_faults(seed: u64, disturb: impl Fn(&Cluster, &mut fastrand::Rng, usize)) {
+    let (mut random, n_nodes) = (fastrand::Rng::with_seed(seed), [5, 3][seed as usize % 2]);
+    let dir = tempfile::tempdir_in("/dev/shm").or_else(|_| tempfile::tempdir());
+    let mut cluster = Cluster::stopped(n_nodes, seed, dir.unwrap());
+    *cluster.net.random.lock() = Some(random.fork());
+    println!("seed {seed}");
+    disturb(&cluster, &mut random, n_nodes);
+    let all = Vec::from_iter(0..n_nodes);
+    for node in all.iter().rev() {
+        cluster.run(*node).await;
+    }
+    sleep(Duration::from_secs(5)).await;
+    cluster.net.heal();
+    cluster.settled(&all).await;
+    for node in all {
+        cluster.kill(node).await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn two_nodes_that_cannot_reach_each_other_found_one_group() {
+    for seed in 0..8 {
+        found_under_faults(seed, |cluster, _, _| {
+            cluster.cut_one_way(0, 1, true);
+            cluster.cut_one_way(1, 0, true);
+        })
+        .await;
+    }
+}
+
+async fn found_in_a_bad_network(seed: u64) {
+    found_under_faults(seed, |cluster, random, n_nodes| {
+        *cluster.net.unlucky.lock() = random.u8(..15);
+        for pair in (0..n_nodes * n_nodes).filter(|_| random.bool()) {
+            cluster.block(pair / n_nodes, pair % n_nodes);
+        }
+    })
+    .await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn one_group_is_founded_in_a_bad_network() {
+    for seed in 0..8 {
+        found_in_a_bad_network(seed).await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+#[ignore = "run by scripts/test.sh sim"]
+async fn one_group_is_founded_in_a_thousand_bad_networks() {
+    for seed in 0..1_000 {
+        found_in_a_bad_network(seed).await;
     }
 }
 
