@@ -32,6 +32,8 @@ pub struct Listener {
     pub configurations: u64,
     /// True when it has the content of the rollout.
     pub has_content: bool,
+    /// True for a long poll that was answered. Its client may be another of the listeners by now.
+    pub is_answered: bool,
 }
 
 /// A connection that registers instances. Members send this to each other as JSON.
@@ -188,6 +190,7 @@ impl<'a> Join<'a> {
         };
         let unit = self.survey.units.entry(entry).or_default();
         unit.listeners += 1;
+        unit.answered += usize::from(listener.is_answered);
         unit.is_behind |= !listener.has_content;
         unit.host = host;
     }

@@ -69,10 +69,19 @@ pub struct Survey {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Unit {
     pub(crate) listeners: usize,
+    /// Those of them that are answered long polls.
+    pub(crate) answered: usize,
     /// True when one of them lacks the content of the rollout.
     pub(crate) is_behind: bool,
     pub(crate) host: SmolStr,
     pub(crate) group: u64,
+}
+
+impl Unit {
+    /// The number of clients that it has for certain, and so must keep.
+    pub(crate) fn certain_listeners(&self) -> usize {
+        (self.listeners - self.answered).max(1)
+    }
 }
 
 /// The units of one application.

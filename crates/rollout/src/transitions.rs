@@ -68,7 +68,8 @@ impl Rollout {
         if n_listeners == 0 {
             return Err(Obstacle::NoListeners);
         }
-        if n_listeners > 1 && first.n_watched() == n_listeners && !self.plan.is_at_once() {
+        let reaches_all = survey.units.keys().all(|entry| first.watched(entry).is_some());
+        if n_listeners > 1 && reaches_all && !self.plan.is_at_once() {
             return Err(match survey.units.first_key_value() {
                 Some((entry, _)) if survey.units.len() == 1 => {
                     Obstacle::SharedAddress(n_listeners, address_of(entry).into())
@@ -135,7 +136,9 @@ impl Rollout {
             let unit = survey.units.get(entry);
             chosen.stuck = cause == Some(Cause::Behind) && unit.is_some_and(|unit| unit.is_behind);
             chosen.excused = chosen.stuck || unit.is_none();
-            chosen.listeners = unit.map_or(chosen.listeners, |unit| unit.listeners.min(chosen.listeners));
+            chosen.listeners = unit.map_or(chosen.listeners, |unit| {
+                unit.certain_listeners().min(chosen.listeners)
+            });
         }
         next.refilled(&[], survey, now)
     }
@@ -246,7 +249,7 @@ impl Rollout {
                 passed: BTreeSet::new(),
                 excused: false,
                 stuck: false,
-                listeners: unit.listeners,
+                listeners: unit.certain_listeners(),
                 group: unit.group,
                 host: Some(unit.host.clone()).filter(|host| host != entry),
             };

@@ -116,6 +116,11 @@ impl Listening {
         self.connection.map_or(Channel::Http, Channel::Connection)
     }
 
+    /// The time since the answer to a long poll.
+    pub(crate) fn answered(&self) -> Option<u64> {
+        self.poll?.answered
+    }
+
     fn state(&self, vault: &Vault, key: &ConfigurationKey, releases: &Releases, now: Now) -> ListenerState {
         let reader = Reader {
             ip: self.ip.clone(),
@@ -208,11 +213,7 @@ pub(crate) async fn present(
 ) -> (Vec<Listening>, Vec<MissingMember>) {
     let (all, missing) = Told::ask(app, sender, name_of(key)).await.merged();
     let all = all.into_iter().map(|(_, one)| one);
-    let is_present = |one: &Listening| {
-        one.poll
-            .and_then(|poll| poll.answered)
-            .is_none_or(|age| age < FETCH_TIME)
-    };
+    let is_present = |one: &Listening| one.answered().is_none_or(|age| age < FETCH_TIME);
     (all.filter(is_present).collect(), missing)
 }
 

@@ -142,6 +142,7 @@ pub(super) async fn take(
 fn listener(one: Listening, md5: &str) -> Listener {
     Listener {
         channel: one.channel(),
+        is_answered: one.answered().is_some(),
         has_content: one.md5.as_deref() == Some(md5),
         ip: one.ip,
         remote_ip: one.remote,

@@ -63,8 +63,15 @@ impl World {
             configurations: self.apps[process.app].configurations
                 * u64::from(!self.has(Planted::ApplicationsLookAlike)),
             has_content: process.has_content,
+            is_answered: false,
         };
-        let listeners: Vec<_> = listening.map(listener).collect();
+        let has_former_poll =
+            |process: &&Process| self.apps[process.app].polls && self.now < self.former_polls_end;
+        let former_polls = listening.clone().filter(has_former_poll).map(|process| Listener {
+            is_answered: true,
+            ..listener(process)
+        });
+        let listeners: Vec<_> = listening.map(listener).chain(former_polls).collect();
         let services = services();
         let mut join = Join::new(&self.rollout, &services, &listeners, self.missing());
         let registered = self

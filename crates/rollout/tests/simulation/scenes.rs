@@ -264,6 +264,26 @@ fn a_plan_that_cannot_work_is_refused() {
 }
 
 #[test]
+fn an_answered_poll_beside_a_waiting_one_is_not_missed_when_it_goes() {
+    let polling = [App {
+        polls: true,
+        ..App::web(9, Harm::None)
+    }];
+    let with_former_polls = |layout| {
+        let mut world = World::new(1, layout, &polling, json!({}));
+        world.former_polls_end = world.now + 1000;
+        world
+    };
+    for layout in [Layout::OwnAddresses, Layout::MixedHosts] {
+        let mut world = with_former_polls(layout);
+        world.start().unwrap();
+        assert_eq!(end(&mut world), (State::Promoted, None), "{layout:?}");
+    }
+    let shared = with_former_polls(Layout::Proxy).start();
+    assert!(matches!(shared, Err(Obstacle::SharedAddress(..))), "{shared:?}");
+}
+
+#[test]
 fn a_check_must_fail_three_times_in_a_row() {
     for (millis, state) in [(1000, State::Promoted), (1500, State::Withdrawn)] {
         let (mut path, mut url) = (world(), world());

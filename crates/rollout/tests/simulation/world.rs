@@ -52,6 +52,8 @@ pub(crate) struct World {
     pub(crate) traces: Vec<(usize, Option<Trace>)>,
     /// The journal loses all events until this time.
     pub(crate) gap_ends: u64,
+    /// Until this time, the members also tell of an answered poll of each client that polls.
+    pub(crate) former_polls_end: u64,
     pub(crate) rollout: Rollout,
     audience: BTreeSet<String>,
     pub(crate) revision: u64,
@@ -100,6 +102,7 @@ impl World {
             events: Vec::new(),
             traces: Vec::new(),
             gap_ends: 0,
+            former_polls_end: 0,
             rollout: Rollout::new(
                 Plan::new(&serde_json::from_value(plan).unwrap()).unwrap(),
                 Time(now),
