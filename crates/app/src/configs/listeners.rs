@@ -3,7 +3,7 @@
 //! Members only say what their listeners have. The member that asks judges all of them by its own releases, so that the
 //! counts refer to one version.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use rollcall_api_types::configurations::{
     ConfigurationListener, ListenerCounts, ListenerProtocol, ListenerState, ListenersPage, ListenersQuery,
@@ -21,7 +21,7 @@ use smol_str::SmolStr;
 
 use super::Configurations;
 use super::api_values::{key_of, name_of};
-use super::poll_succession::{Poll, are_succeeded};
+use super::poll_succession::{Poll, remove_succeeded};
 use super::request_error::RequestError;
 use crate::application::Application;
 use crate::member_questions::{Answers, Question, ask_all};
@@ -235,25 +235,15 @@ impl Told {
     /// The listeners with their members, without answered polls whose clients have polled again, and the missing members.
     fn merged(self) -> (Vec<(SmolStr, Listening)>, Vec<MissingMember>) {
         let answers = self.asked.answers.into_iter();
-        let all = Vec::from_iter(
+        let mut all = Vec::from_iter(
             answers.flat_map(|(node, found)| found.into_iter().map(move |one| (node.clone(), one))),
         );
-        let mut at_addresses = BTreeMap::<&str, (Vec<usize>, Vec<(&str, Poll)>)>::new();
-        for (index, (node, one)) in all.iter().enumerate() {
-            if let Some(poll) = one.poll {
-                let (indexes, polls) = at_addresses.entry(&one.ip).or_default();
-                indexes.push(index);
-                polls.push((node, poll));
-            }
-        }
-        let mut is_former = vec![false; all.len()];
-        for (indexes, polls) in at_addresses.into_values() {
-            for (index, is_succeeded) in indexes.into_iter().zip(are_succeeded(&polls, self.skew)) {
-                is_former[index] = is_succeeded;
-            }
-        }
-        let kept = all.into_iter().zip(is_former).filter(|(_, is_former)| !is_former);
-        (kept.map(|(one, _)| one).collect(), self.asked.missing)
+        remove_succeeded(
+            &mut all,
+            |(node, one)| Some((&one.ip, node, one.poll?)),
+            self.skew,
+        );
+        (all, self.asked.missing)
     }
 }
 

@@ -37,9 +37,29 @@ impl Poll {
     }
 }
 
-/// For each of the polls from one address, given with their members: whether another one has taken its place. Members have
-/// measured their ages at most `skew` apart.
-pub(super) fn are_succeeded(polls: &[(&str, Poll)], skew: u64) -> Vec<bool> {
+/// Removes the listeners whose clients have polled again. `poll_of` gives the address, the member and the poll of a listener
+/// that polls. Members have measured their ages at most `skew` apart.
+pub(super) fn remove_succeeded<T>(
+    listeners: &mut Vec<T>,
+    poll_of: impl Fn(&T) -> Option<(&str, &str, Poll)>,
+    skew: u64,
+) {
+    let mut at_addresses = BTreeMap::<&str, Vec<(&str, Poll)>>::new();
+    for (ip, member, poll) in listeners.iter().filter_map(&poll_of) {
+        at_addresses.entry(ip).or_default().push((member, poll));
+    }
+    let mut verdicts: BTreeMap<_, _> = at_addresses
+        .into_iter()
+        .map(|(ip, polls)| (ip.to_owned(), are_succeeded(&polls, skew).into_iter()))
+        .collect();
+    listeners.retain(|listener| {
+        let is_succeeded = poll_of(listener).and_then(|(ip, ..)| verdicts.get_mut(ip)?.next());
+        is_succeeded != Some(true)
+    });
+}
+
+/// For each of the polls from one address, given with their members: whether another one has taken its place.
+fn are_succeeded(polls: &[(&str, Poll)], skew: u64) -> Vec<bool> {
     // Only a poll of a lower rank takes the place of another, so that one always stays.
     let rank = |index: usize| (polls[index].1.answered.is_some(), polls[index].1.began, index);
     let mut unmatched_series = BTreeSet::new();
@@ -57,13 +77,9 @@ pub(super) fn are_succeeded(polls: &[(&str, Poll)], skew: u64) -> Vec<bool> {
         };
         let latest = answered.saturating_add(skew);
         let follows = |(began, next): &(u64, usize)| {
-            *began
-                <= if polls[*next].0 == *member {
-                    answered
-                } else {
-                    latest
-                }
-                && rank(*next) < rank(index)
+            let is_same_member = polls[*next].0 == *member;
+            let oldest = if is_same_member { answered } else { latest };
+            *began <= oldest && rank(*next) < rank(index)
         };
         // A client may have sent a short poll here between two of a series elsewhere.
         let is_short = poll.began.saturating_sub(answered) <= POLL_SERIES_GAP.0;
@@ -143,6 +159,30 @@ mod tests {
                 );
             }
         }
+    }
+
+    #[test]
+    fn a_client_that_polls_at_one_member_after_another_is_listed_once() {
+        let mut listeners = vec![
+            ("second", "10.0.0.1", "b", Some(poll(40, Some(11), None))),
+            ("stuck", "10.0.0.2", "a", Some(poll(70, Some(41), None))),
+            ("first", "10.0.0.1", "a", Some(poll(70, Some(41), None))),
+            ("connected", "10.0.0.1", "a", None),
+            ("third", "10.0.0.1", "c", Some(poll(10, None, None))),
+            (
+                "its neighbour",
+                "10.0.0.2",
+                "a",
+                Some(poll(10, None, Some(90_000))),
+            ),
+        ];
+        remove_succeeded(
+            &mut listeners,
+            |(_, ip, member, poll)| Some((ip, member, (*poll)?)),
+            0,
+        );
+        let names = Vec::from_iter(listeners.into_iter().map(|(name, ..)| name));
+        assert_eq!(names, ["stuck", "connected", "third", "its neighbour"]);
     }
 
     #[test]
