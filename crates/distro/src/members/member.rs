@@ -134,7 +134,7 @@ impl Member {
 
     /// It has never answered and counts as dead, and no other member has said that its connections were refused too.
     pub(crate) fn is_death_unwitnessed(&self) -> bool {
-        self.death.is_some() && self.said.is_none() && self.watch.witnessed != Some(WITNESSED)
+        self.is_death_unconfirmed(WITNESSED)
     }
 
     /// It is listed, and may have clients. One whose address refuses connections has none, nor has one that has said that it
