@@ -45,8 +45,7 @@ async fn five_nodes_found_one_group() {
 /// Starts three or five new nodes under the faults of `disturb`, and ends these after some time. All must be in one group then.
 async fn found_under_faults(seed: u64, disturb: impl Fn(&Cluster, &mut fastrand::Rng, usize)) {
     let (mut random, n_nodes) = (fastrand::Rng::with_seed(seed), [5, 3][seed as usize % 2]);
-    let dir = tempfile::tempdir_in("/dev/shm").or_else(|_| tempfile::tempdir());
-    let mut cluster = Cluster::stopped(n_nodes, seed, dir.unwrap());
+    let mut cluster = Cluster::stopped_in_memory(n_nodes, seed);
     *cluster.net.random.lock() = Some(random.fork());
     println!("seed {seed}");
     disturb(&cluster, &mut random, n_nodes);

@@ -169,6 +169,13 @@ impl Cluster {
         cluster
     }
 
+    /// Nodes that do not run yet, with their files in memory if possible. Syncs take no time there, and `tests/disk_faults` is
+    /// about what a disk keeps.
+    pub(crate) fn stopped_in_memory(n_nodes: usize, seed: u64) -> Cluster {
+        let dir = tempfile::tempdir_in("/dev/shm").or_else(|_| tempfile::tempdir());
+        Cluster::stopped(n_nodes, seed, dir.unwrap())
+    }
+
     /// Nodes that do not run yet, with their files in `dir`.
     pub(crate) fn stopped(n_nodes: usize, seed: u64, dir: TempDir) -> Cluster {
         let addresses: Vec<String> = (0..n_nodes).map(|node| format!("node{node}:1")).collect();

@@ -60,9 +60,7 @@ pub(super) struct World {
 impl World {
     pub(super) async fn start(n_nodes: usize, seed: u64) -> World {
         let mut random = fastrand::Rng::with_seed(seed);
-        // Syncs take no time in memory. `tests/disk_faults` is about what a disk keeps.
-        let dir = tempfile::tempdir_in("/dev/shm").or_else(|_| tempfile::tempdir());
-        let mut cluster = Cluster::stopped(n_nodes, random.u64(..), dir.unwrap());
+        let mut cluster = Cluster::stopped_in_memory(n_nodes, random.u64(..));
         cluster.log_growth = 40_000;
         *cluster.net.random.lock() = Some(random.fork());
         let mut world = World {
