@@ -196,6 +196,34 @@ fn a_member_that_stood_still_does_not_bring_a_deregistered_row_back() {
     }
 }
 
+/// The member that starts gets the rows as orphans, and then a snapshot of their origin. A snapshot tells no ends, so the grace
+/// is the only bound there.
+#[test]
+fn a_connection_that_ends_as_its_member_hangs_is_gone_within_the_grace_at_a_member_that_starts() {
+    let (mut trio, provider) = Trio::with_provider();
+    // Five seconds for the detection, and the grace.
+    let deadline = trio.now + 35 * SECOND;
+    trio.close(0, provider);
+    trio.dead = Some(0);
+    trio.run(5 * SECOND);
+    trio.cut = Some((1, 2));
+    trio.step();
+    trio.nodes[1] = trio.start(1, 9, trio.clock());
+    trio.cut = None;
+    while !trio.nodes[1].is_ready() {
+        assert!(trio.now < deadline, "the member does not serve");
+        trio.step();
+    }
+    trio.assert_ports(&[1, 2], "while the member hangs");
+    trio.dead = None;
+    trio.run(4 * SECOND);
+    for n in [0, 2] {
+        assert_eq!(trio.ports(n, &service()), [0; 0], "node {n} has the end in a log");
+    }
+    trio.run(deadline - trio.now);
+    trio.assert_ports(&[], "after the grace");
+}
+
 #[test]
 fn the_row_of_a_member_that_stops_goes_with_its_deregistration() {
     for (way, is_closed) in WAYS.into_iter().flat_map(|way| [(way, false), (way, true)]) {
