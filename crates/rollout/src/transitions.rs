@@ -319,11 +319,29 @@ impl Rollout {
         groups.retain(|key, units| {
             judged.contains(key) && self.plan.needs_person(survey.signal_of(units.iter().copied()))
         });
-        let had_signal = |key: &u64| self.groups.get(key).is_some_and(|group| group.had_signal);
-        let (key, units) = groups.iter().min_by_key(|(key, _)| had_signal(key))?;
-        Some(BlindUnit {
-            entry: (*units.first()?).clone(),
-            had_signal: had_signal(key),
+        let blind = groups.into_values().filter_map(|units| {
+            let mut chosen = units.iter().filter_map(|entry| self.watched(entry));
+            Some(BlindUnit {
+                entry: (*units.first()?).clone(),
+                had_signal: chosen.any(|chosen| self.has_had_signal(chosen)),
+            })
+        });
+        blind.min_by_key(|unit| unit.had_signal)
+    }
+
+    /// True when the group of a unit has had a signal, or that of one which it may replace. A node that is lost can take along
+    /// all that ties an application to its services, and then the replacement is chosen in another group.
+    fn has_had_signal(&self, unit: &Chosen) -> bool {
+        let began = self.began.get(unit.step.saturating_sub(1)).copied().flatten();
+        let is_replacement = began.is_some_and(|began| unit.since > began.0);
+        let replaced = self
+            .chosen
+            .values()
+            .filter(|other| is_replacement && other.excused);
+        replaced.chain([unit]).any(|chosen| {
+            self.groups
+                .get(&chosen.group)
+                .is_some_and(|group| group.had_signal)
         })
     }
 

@@ -189,6 +189,24 @@ fn a_signal_that_is_lost_with_a_connection_gets_time_to_return() {
 }
 
 #[test]
+fn a_replacement_that_is_chosen_while_no_listener_is_tied_to_an_instance_gets_that_time_too() {
+    for (away, expected) in [
+        (3 * WAIT, (State::Promoted, None)),
+        (100 * WAIT, (State::Paused, Some(Cause::NoSignal))),
+    ] {
+        let mut world = started(Layout::Containers, &[App::web(4, Harm::None)], json!({}));
+        for process in &mut world.processes {
+            process.publisher_away_until = world.now + away;
+        }
+        world.reconnect(0);
+        world.pass(5 * WAIT / 2);
+        assert_eq!((world.rollout.state, world.rollout.step()), (State::Running, 1));
+        assert_eq!((world.rollout.n_chosen(), world.holders().len()), (2, 1));
+        assert_eq!(end(&mut world), expected);
+    }
+}
+
+#[test]
 fn the_preview_has_the_real_steps_and_the_signal_that_answers() {
     let single = App::web(1, Harm::None);
     let apps = [

@@ -198,7 +198,7 @@ impl World {
     }
 
     /// Gives a process a new connection.
-    fn reconnect(&mut self, index: usize) {
+    pub(crate) fn reconnect(&mut self, index: usize) {
         self.n_made += 1;
         if let Channel::Connection(number) = &mut self.processes[index].channel {
             *number = self.n_made as u64;
