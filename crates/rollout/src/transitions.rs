@@ -319,30 +319,25 @@ impl Rollout {
         groups.retain(|key, units| {
             judged.contains(key) && self.plan.needs_person(survey.signal_of(units.iter().copied()))
         });
+        let had_signal = |unit: &Chosen| self.groups.get(&unit.group).is_some_and(|group| group.had_signal);
+        // A node that is lost can take along all that ties an application to its services. Then the replacement of a unit is
+        // chosen in another group.
+        let has_lost_signal = self.chosen.values().any(|unit| unit.excused && had_signal(unit));
         let blind = groups.into_values().filter_map(|units| {
             let mut chosen = units.iter().filter_map(|entry| self.watched(entry));
             Some(BlindUnit {
                 entry: (*units.first()?).clone(),
-                had_signal: chosen.any(|chosen| self.has_had_signal(chosen)),
+                had_signal: chosen
+                    .any(|unit| had_signal(unit) || (has_lost_signal && self.is_replacement(unit))),
             })
         });
         blind.min_by_key(|unit| unit.had_signal)
     }
 
-    /// True when the group of a unit has had a signal, or that of one which it may replace. A node that is lost can take along
-    /// all that ties an application to its services, and then the replacement is chosen in another group.
-    fn has_had_signal(&self, unit: &Chosen) -> bool {
+    /// True for a unit that was chosen after its step had begun.
+    fn is_replacement(&self, unit: &Chosen) -> bool {
         let began = self.began.get(unit.step.saturating_sub(1)).copied().flatten();
-        let is_replacement = began.is_some_and(|began| unit.since > began.0);
-        let replaced = self
-            .chosen
-            .values()
-            .filter(|other| is_replacement && other.excused);
-        replaced.chain([unit]).any(|chosen| {
-            self.groups
-                .get(&chosen.group)
-                .is_some_and(|group| group.had_signal)
-        })
+        began.is_some_and(|began| unit.since > began.0)
     }
 
     /// Where to ask the health path: at the chosen units, and if the survey looks ahead at those that may come next. A content
