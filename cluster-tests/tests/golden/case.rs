@@ -68,6 +68,19 @@ pub(crate) struct Case {
     pub(crate) is_heard_whole: bool,
 }
 
+impl Case {
+    /// The time that the recorder let pass in this case, without the time that it waited for a response.
+    pub(crate) fn waiting_time(&self) -> Duration {
+        let listened = match &self.call {
+            Call::Stream { waited, .. } => *waited,
+            Call::Udp { listened, .. } => *listened,
+            Call::LongPoll(meanwhile) => meanwhile.last().map_or(Duration::ZERO, |other| other.after),
+            Call::Http | Call::Unary { .. } | Call::Acks(_) => Duration::ZERO,
+        };
+        self.wait + listened
+    }
+}
+
 /// Known fields of a case, of its request and of its response. Any other field stops the replay.
 const KNOWN: [&str; 24] = [
     "name",

@@ -3,6 +3,7 @@
 //! | module | what it does |
 //! |---|---|
 //! | [`files`], [`case`] | the recorded files; a recorded case |
+//! | [`schedule`] | decides when each file is replayed |
 //! | [`replay`], [`http`], [`long_poll`], [`grpc`], [`udp`] | send the recorded requests to our nodes |
 //! | [`recorder`], [`answers`] | what the recorder did to its connections, and what it answered to the server |
 //! | [`form`], [`zip_file`], [`placeholders`], [`logins`] | the content of requests |
@@ -31,6 +32,7 @@ mod pushes;
 mod recorder;
 mod replay;
 mod report;
+mod schedule;
 mod udp;
 mod zip_file;
 
@@ -38,13 +40,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use files::FILES;
-use futures_util::future::join_all;
 use known_differences::{KnownDifferences, Outcome};
 
 /// KF-107, KF-111: answers are as recorded, except for listed differences. Calls of dashboards are answered, or refused
 /// with a clear text.
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn every_recorded_case_is_answered_as_recorded_or_as_listed() {
+#[test]
+fn every_recorded_case_is_answered_as_recorded_or_as_listed() {
     let differences = KnownDifferences::load().unwrap();
     let only = std::env::var("ROLLCALL_GOLDEN").unwrap_or_default();
     let files = || {
@@ -52,21 +53,16 @@ async fn every_recorded_case_is_answered_as_recorded_or_as_listed() {
             .into_iter()
             .filter(|file| only.is_empty() || only.split(',').any(|name| name == *file))
     };
-    // Each file has its own nodes and mostly waits, so all files run at the same time.
-    let replayed = join_all(files().map(|file| tokio::spawn(replay::replay(file)))).await;
+    let replayed = schedule::replay_all(files()).unwrap();
 
     let (mut wrong, mut counts, mut n_mutations) = (Vec::new(), BTreeMap::new(), 0);
     let mut missing: BTreeMap<&str, usize> = BTreeMap::new();
     let mut differing = Vec::new();
-    for (file, result) in files().zip(replayed) {
+    for (file, result) in replayed {
         let cases = match result {
-            Ok(Ok(cases)) => cases,
-            Ok(Err(error)) => {
-                wrong.push(format!("{error:#}"));
-                continue;
-            }
+            Ok(cases) => cases,
             Err(error) => {
-                wrong.push(format!("{file}: {error}"));
+                wrong.push(format!("{file}: {error:#}"));
                 continue;
             }
         };

@@ -54,12 +54,15 @@ fn nodes(n_nodes: usize) -> ClusterBuilder {
     Cluster::builder(n_nodes).flag("--busy-after", "0s")
 }
 
-/// Returns the answers to all cases of a file, with the recorded ones.
+/// Returns the answers to all cases of a file, with the recorded ones. Calls `before_wait` before each case that waits.
 ///
 /// # Errors
-/// The recordings cannot be read, or datagrams are left over.
-pub(crate) async fn replay(file: &'static str) -> Result<Vec<(Case, Comparison)>> {
-    let cases = files::load(file)?;
+/// A client cannot be set up, or datagrams are left over.
+pub(crate) async fn replay(
+    file: &'static str,
+    cases: Vec<Case>,
+    before_wait: impl Fn(),
+) -> Result<Vec<(Case, Comparison)>> {
     let is_about_configurations = files::is_about_configurations(file);
     let mut cluster = nodes(if file == "http_cluster_of_three" { 3 } else { 1 });
     if is_about_configurations {
@@ -101,6 +104,9 @@ pub(crate) async fn replay(file: &'static str) -> Result<Vec<(Case, Comparison)>
             run.cluster = nodes(1).flag(flag, value).start().await;
             run.http = Replayer::new(run.cluster.nodes(), is_about_configurations)?;
         }
+        if !case.waiting_time().is_zero() {
+            before_wait();
+        }
         if !case.wait.is_zero() {
             let scheduled = last_wait_end.filter(|_| run.file == ON_ONE_SCHEDULE);
             let end: Instant = scheduled.unwrap_or_else(Instant::now) + case.wait;
@@ -114,7 +120,7 @@ pub(crate) async fn replay(file: &'static str) -> Result<Vec<(Case, Comparison)>
         out.push((case, comparison));
     }
     let left_over = run.ports.left_over();
-    ensure!(left_over.is_empty(), "{file}: too many datagrams: {left_over:?}");
+    ensure!(left_over.is_empty(), "too many datagrams: {left_over:?}");
     Ok(out)
 }
 
