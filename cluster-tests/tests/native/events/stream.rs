@@ -88,6 +88,26 @@ async fn a_stream_shows_a_change_at_another_node_with_its_cause() -> Result<()> 
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_reader_that_loses_its_connection_before_a_reset_still_gets_one() -> Result<()> {
+    let cluster = Cluster::start(1).await;
+    let api = Api::of(cluster.node(0));
+    let query = "name=missed";
+    let before_reset = Stream::open(&api, query, Some("of-another-process")).await?;
+    let mut resumed = Stream::open(&api, query, Some(&before_reset.last_id)).await?;
+    let client = cluster.node(0).client().await?;
+    let service = Service::new("missed");
+    client.register(&service, &Instance::at("10.7.3.2", 80)).await?;
+    let message = resumed.next().await?;
+    ensure!(message["type"] == "reset", "{message}");
+
+    client.register(&service, &Instance::at("10.7.3.2", 81)).await?;
+    let mut after_reset = Stream::open(&api, query, Some(&resumed.last_id)).await?;
+    let message = after_reset.next().await?;
+    ensure!(message["type"] == "event", "{message}");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn streams_resume_are_limited_leave_slow_readers_behind_and_end_with_the_node() -> Result<()> {
     let cluster = Cluster::builder(1).flag("--data-dir", "none").start().await;
     let (node, api) = (cluster.node(0), Api::of(cluster.node(0)));

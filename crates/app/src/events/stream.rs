@@ -17,6 +17,10 @@ use crate::events::event_journal::{EventJournal, MAX_STREAMS};
 /// Largest number of messages that are made at a time, so that a reader that stops holds little memory.
 const BATCH: usize = 32;
 
+/// The position of a reader whose id is not of this process. The journal never has it, so the reader gets `reset`, also if it
+/// loses the connection after `open` and comes back with the id of that message.
+const UNKNOWN_POSITION: u64 = u64::MAX;
+
 /// A [`StreamMessage`] that is ready to be sent.
 pub struct EncodedMessage {
     /// The name of its server-sent event.
@@ -75,12 +79,12 @@ impl Subscription {
                 .ok()
                 .filter(|_| u64::from_str_radix(boot, 16) == Ok(journal.boot()))
         });
-        let position = resumed.unwrap_or_else(|| journal.live().head());
+        let position = match last_id {
+            Some(_) => resumed.unwrap_or(UNKNOWN_POSITION),
+            None => journal.live().head(),
+        };
         let node = app.executor().node().address().to_owned();
-        let mut ready = VecDeque::from([(position, EncodedMessage::of(&StreamMessage::Open { node }))]);
-        if last_id.is_some() && resumed.is_none() {
-            ready.push_back((position, EncodedMessage::of(&StreamMessage::Reset)));
-        }
+        let ready = VecDeque::from([(position, EncodedMessage::of(&StreamMessage::Open { node }))]);
         Ok(Subscription {
             news: journal.subscribe_stream(),
             journal,
