@@ -1,11 +1,15 @@
 //! Who belongs to the group.
 
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use rollcall_consensus::Role;
 use tokio::time::sleep;
 
-use crate::net::{Cluster, put, read};
+use crate::net::{Cluster, HELLO, put, question, read, refusal};
+
+/// The number of the question for a promise.
+const FOUND: u8 = 1;
 
 #[tokio::test(start_paused = true)]
 async fn one_node_grows_to_three_and_back_and_loses_nothing() {
@@ -72,6 +76,38 @@ async fn two_nodes_that_cannot_reach_each_other_found_one_group() {
     }
 }
 
+#[tokio::test(start_paused = true)]
+async fn a_promise_outlasts_a_restart_while_its_founder_is_down() {
+    static N_REQUESTS: AtomicUsize = AtomicUsize::new(0);
+    let mut cluster = Cluster::stopped_in_memory(3, 1);
+    // Without an election the log of node 2 stays empty, so only its promise binds it.
+    *cluster.net.forger.lock() = Some(|message| match question(message) {
+        HELLO => None,
+        FOUND => {
+            N_REQUESTS.fetch_add(1, Ordering::Relaxed);
+            None
+        }
+        _ => Some(refusal("no election")),
+    });
+    cluster.run(0).await;
+    cluster.run(2).await;
+    cluster.until(|| cluster.status(0).members.len() == 2).await;
+    cluster.kill(0).await;
+    cluster.kill(2).await;
+
+    N_REQUESTS.store(0, Ordering::Relaxed);
+    cluster.run(1).await;
+    cluster.run(2).await;
+    let has_founded = || !cluster.status(1).members.is_empty();
+    let has_asked_again = || N_REQUESTS.load(Ordering::Relaxed) > 1;
+    cluster.until(|| has_founded() || has_asked_again()).await;
+    assert!(!has_founded(), "a second group: {:#?}", cluster.status(1));
+
+    *cluster.net.forger.lock() = None;
+    cluster.run(0).await;
+    cluster.settled(&[0, 1, 2]).await;
+}
+
 async fn found_in_a_bad_network(seed: u64) {
     found_under_faults(seed, |cluster, random, n_nodes| {
         *cluster.net.unlucky.lock() = random.u8(..15);
@@ -84,7 +120,8 @@ async fn found_in_a_bad_network(seed: u64) {
 
 #[tokio::test(start_paused = true)]
 async fn one_group_is_founded_in_a_bad_network() {
-    for seed in 0..8 {
+    // In these networks two founders ask the same node for its promise. Most others have one founder.
+    for seed in [17, 47, 53, 94, 95, 101, 128, 184] {
         found_in_a_bad_network(seed).await;
     }
 }

@@ -19,7 +19,7 @@ use tokio::time::{Instant, sleep};
 const PATIENCE: Duration = Duration::from_secs(60);
 
 /// The number of an introduction, as a question and as an answer.
-const HELLO: u8 = 0;
+pub(crate) const HELLO: u8 = 0;
 
 /// Changes a message on its way, or answers it in place of its receiver.
 pub(crate) type Forger = fn(&mut Bytes) -> Option<Bytes>;
@@ -30,6 +30,11 @@ pub(crate) type Head = (u8, u64, Option<u64>, Option<(u64, u64)>, u8);
 /// The number of the question in a message.
 pub(crate) fn question(message: &[u8]) -> u8 {
     postcard::from_bytes::<Head>(message).unwrap().4
+}
+
+/// The answer that refuses a question.
+pub(crate) fn refusal(reason: &str) -> Bytes {
+    postcard::to_stdvec(&(1_u8, 8_u8, reason)).unwrap().into()
 }
 
 /// Nodes by address, and what happens to their messages.

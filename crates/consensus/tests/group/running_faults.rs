@@ -3,21 +3,16 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use bytes::Bytes;
 use rollcall_consensus::{Failure, Role, Store};
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::damaged_files::flip;
-use crate::net::{Cluster, put, put_once, question, read};
+use crate::net::{Cluster, put, put_once, question, read, refusal};
 use crate::snapshots::with_snapshot;
 
 /// Numbers of questions. `src/formats.txt` has the bytes of the messages.
 const APPEND: u8 = 4;
 const SNAPSHOT: u8 = 5;
-
-fn refusal(reason: &str) -> Bytes {
-    postcard::to_stdvec(&(1_u8, 8_u8, reason)).unwrap().into()
-}
 
 fn has_problem(cluster: &Cluster, node: usize, text: &str) -> bool {
     let problems = cluster.status(node).problems;
