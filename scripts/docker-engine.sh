@@ -19,10 +19,10 @@ pretended_cargo() {
   printf 'FROM debian:bookworm-slim\nCOPY rollcall /tested/\nCOPY cargo /usr/local/bin/\n' >"$1/Dockerfile"
 }
 
-# real_cargo DIR: makes a base with the toolchain of this machine, a C compiler, make and all crates, as the build has no network
+# real_cargo DIR: makes a base with the toolchain of this machine, a C compiler, make, git and all crates, as the build has no network
 real_cargo() {
   mkdir -p "$1/toolchain" "$1/home"
-  mmdebstrap --variant=apt --include=gcc,libc6-dev,make,ca-certificates bookworm "$1/linker" >"$1/log" 2>&1 || {
+  mmdebstrap --variant=apt --include=gcc,libc6-dev,make,git,ca-certificates bookworm "$1/linker" >"$1/log" 2>&1 || {
     tail -n 20 "$1/log" >&2
     die "mmdebstrap could not make a base image"
   }

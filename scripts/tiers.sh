@@ -289,7 +289,7 @@ tier_image() {
   git clone --quiet . "$on_disk/rollcall"
   ln -s "$cache" "$on_disk/rollcall/.cache"
   cd "$on_disk/rollcall"
-  in_docker - "$target/next-format/debug/rollcall" compose image manifests
+  in_docker - "$target/next-format/debug/rollcall" build compose image manifests
 }
 
 tier_release() {

@@ -15,6 +15,12 @@ def is_small():
     assert len(packed) < SIZE_LIMIT
 
 
+def names_its_commit():
+    commit = run("git", "rev-parse", "--short=12", "HEAD").strip()
+    version = run("docker", "run", "--rm", "rollcall", "--version")
+    assert f"(commit {commit})" in version, f"the clone is at {commit}, and the program says {version}"
+
+
 def has_the_public_authorities(image="rollcall"):
     run("docker", "create", "--name", f"authorities-{Place.project}", "--label", Place.label(), image)
     archive = run("docker", "cp", f"authorities-{Place.project}:/etc/ssl/certs/ca-certificates.crt", "-")

@@ -2,7 +2,7 @@
 
     scripts/test.sh deploy
 
-The arguments name groups of tests: compose, image, manifests, release.
+The arguments name groups of tests: build, compose, image, manifests, release.
 """
 
 import concurrent.futures
@@ -20,6 +20,10 @@ from engine import Place, clean, compose, run
 
 # Most of the time a test waits for a node, so several run at a time, each in a process of its own.
 WORKERS = 3
+
+
+def of_build():
+    yield "a program that the Dockerfile builds names the commit of the clone", image.names_its_commit
 
 
 def of_compose():
@@ -49,8 +53,9 @@ def of_release():
 
 def tests():
     """Names the tests of the wanted groups, the longest ones of each first."""
+    groups = {"build": of_build, "compose": of_compose, "image": of_image, "manifests": of_manifests, "release": of_release}
     for group in sys.argv[1:]:
-        yield from {"compose": of_compose, "image": of_image, "manifests": of_manifests, "release": of_release}[group]()
+        yield from groups[group]()
 
 
 def passes(name, test):
