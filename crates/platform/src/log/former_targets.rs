@@ -1,15 +1,18 @@
 //! Keeps filters of the log working that name `rollcall_server`, `rollcall_app` or those of their modules that are now crates.
 
-/// The target that stands for the whole program, without `core`, `distro`, `node` and `consensus`.
+/// The target that stands for the whole program, without `core`, `distro`, `node`, `consensus` and `client`.
 pub(crate) const PROGRAM: &str = "rollcall_server";
 
 /// The crates that [`PROGRAM`] covers beside itself.
-const CRATES: [&str; 12] = [
+const CRATES: [&str; 15] = [
     "rollcall_api",
     "rollcall_app",
     "rollcall_bridge",
     "rollcall_cli",
+    "rollcall_dns",
     "rollcall_domain",
+    "rollcall_journal",
+    "rollcall_logins",
     "rollcall_net",
     "rollcall_outbound",
     "rollcall_peer",
@@ -160,6 +163,21 @@ mod tests {
             ),
         ] {
             assert!(shows(filter, shown) && !shows(filter, hidden), "{filter}");
+        }
+    }
+
+    #[test]
+    fn the_program_stands_for_each_crate_that_logs() {
+        let crates = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
+        for folder in crates.read_dir().unwrap().map(Result::unwrap) {
+            let manifest = std::fs::read_to_string(folder.path().join("Cargo.toml")).unwrap_or_default();
+            let name = folder.file_name().to_string_lossy().replace('-', "_");
+            if manifest.contains("\ntracing") && !["consensus", "client"].contains(&name.as_str()) {
+                assert!(
+                    shows("rollcall_server=debug", &format!("rollcall_{name}")),
+                    "{name}"
+                );
+            }
         }
     }
 
