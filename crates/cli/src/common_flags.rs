@@ -86,7 +86,7 @@ pub(crate) fn settings() -> impl Iterator<Item = Arg> {
     let keys = KEYS.iter().map(|key| {
         let help = format!(
             "{} [default: {}] [env: {}]",
-            key.help,
+            key.help(),
             key.default,
             key.variable()
         );

@@ -3,10 +3,6 @@
 use std::net::SocketAddr;
 use std::path::Path;
 
-use rollcall_consensus::parts::users::Secret;
-use rollcall_core::Millis;
-use rollcall_domain::users::jwt::TokenKey;
-use rollcall_domain::users::rules;
 use rollcall_node::Login;
 
 use crate::config::TokenPlace;
@@ -14,6 +10,8 @@ use crate::data_dir_names::FileNames;
 use crate::draft::Draft;
 use crate::error::{ConfigError, ValueError};
 use crate::features::{AuditPlace, UserSettings};
+use crate::keys::access::{password, token_keys};
+use crate::keys::{Key, KeyKind, Setting};
 use crate::providers::{self, LdapSettings, MEMBER_FILTER, OidcCredentials, OidcSettings};
 use crate::tls::File;
 use crate::{cluster_secret, values};
@@ -21,60 +19,15 @@ use crate::{cluster_secret, values};
 /// Name of the file in `data_dir` with the token of operators.
 pub const TOKEN_FILE: &str = "operator.token";
 
-/// Reads the value of `auth`.
-pub(super) fn login(text: &str) -> Result<Login, ValueError> {
-    match text {
-        "off" | "false" => Ok(Login::Off),
-        "warn" => Ok(Login::Warn),
-        "on" | "true" => Ok(Login::On),
-        _ => Err(ValueError::NoneOf(text.into(), "off, warn and on".into())),
-    }
-}
-
-/// Reads the value of `token_keys`.
-pub(super) fn token_keys(text: &str) -> Result<Vec<TokenKey>, ValueError> {
-    let keys = match values::list(&text.replace('\n', ",")).as_slice() {
-        keys @ ([_] | [_, _]) => keys.iter().map(|key| Ok(TokenKey::read(key)?)).collect(),
-        keys => Err(ValueError::KeyCount(keys.len())),
-    };
-    // The widths at which `openssl` and `base64` wrap their output.
-    let is_wrapped = text
-        .split_once('\n')
-        .is_some_and(|(first, _)| [64, 76].contains(&first.trim().len()));
-    keys.map_err(|rule| match is_wrapped {
-        true => ValueError::WrappedKey(Box::new(rule)),
-        false => rule,
-    })
-}
-
-/// Reads the value of `token_life`. Clients count in seconds.
-pub(super) fn token_life(text: &str) -> Result<Millis, ValueError> {
-    Some(values::time(text)?)
-        .filter(|life| *life >= Millis::secs(1))
-        .ok_or(ValueError::OutOfBounds("at least 1s"))
-}
-
-/// Reads the value of `admin_password`.
-pub(super) fn password(text: &str) -> Result<Secret, ValueError> {
-    rules::password(text).map_err(|_| ValueError::PasswordLength)
-}
-
-/// Reads the value of `audit_size`.
-pub(super) fn audit_size(text: &str) -> Result<usize, ValueError> {
-    Some(values::size(text)?)
-        .filter(|size| *size >= 1 << 20)
-        .ok_or(ValueError::OutOfBounds("at least 1MiB"))
-}
-
 /// The beginnings of paths that need a login even if clients need none.
 fn closed_paths(draft: &Draft) -> Vec<&'static str> {
     let paths = [
-        ("/v3/admin/", draft.auth_admin_api),
-        ("/v3/console/", draft.auth_console_api),
+        ("/v3/admin/", draft.access.auth_admin_api),
+        ("/v3/console/", draft.access.auth_console_api),
     ];
     paths
         .into_iter()
-        .filter(|(_, is_closed)| *is_closed == Some(true))
+        .filter(|(_, is_closed)| *is_closed)
         .map(|(path, _)| path)
         .collect()
 }
@@ -83,14 +36,14 @@ fn closed_paths(draft: &Draft) -> Vec<&'static str> {
 /// leaves all open, so they cannot switch the logins on.
 pub(super) fn lost_logins(draft: &Draft) -> Option<String> {
     let unset = [
-        ("NACOS_AUTH_CONSOLE_ENABLE", draft.auth_console_api),
-        ("NACOS_AUTH_ADMIN_ENABLE", draft.auth_admin_api),
+        ("NACOS_AUTH_CONSOLE_ENABLE", "auth_console_api"),
+        ("NACOS_AUTH_ADMIN_ENABLE", "auth_admin_api"),
     ];
     let unset: Vec<_> = unset
         .into_iter()
-        .filter_map(|(variable, value)| value.is_none().then_some(variable))
+        .filter_map(|(variable, key)| draft.given(key).is_none().then_some(variable))
         .collect();
-    (draft.has_nacos_token_key && draft.auth != Some(Login::On) && !unset.is_empty()).then(|| {
+    (draft.has_nacos_token_key && draft.access.auth != Login::On && !unset.is_empty()).then(|| {
         format!(
             "with these settings Nacos 3 asks for a login at its console and its admin API, but this node does so only if \
              told. Set {} to true to keep the login, or to false to end this warning",
@@ -101,8 +54,8 @@ pub(super) fn lost_logins(draft: &Draft) -> Option<String> {
 
 /// Where the token of operators is. Where anybody must log in, operators on this machine need the token too.
 pub(super) fn operator_token(draft: &Draft, bound: SocketAddr, data_dir: Option<&Path>) -> TokenPlace {
-    let has_login = draft.auth == Some(Login::On) || !closed_paths(draft).is_empty();
-    match (&draft.operator_token_file, data_dir) {
+    let has_login = draft.access.auth == Login::On || !closed_paths(draft).is_empty();
+    match (&draft.access.operator_token_file, data_dir) {
         (Some(file), _) => TokenPlace::File(file.into()),
         (None, _) if bound.ip().is_loopback() && !has_login => TokenPlace::NotNeeded,
         (None, Some(dir)) => TokenPlace::File(dir.join(TOKEN_FILE)),
@@ -117,44 +70,52 @@ pub(super) fn users(
     data_dir: Option<&Path>,
 ) -> Result<UserSettings, ConfigError> {
     let need_users = [
-        ("auth", draft.auth.unwrap_or_default() != Login::Off),
-        ("auth_admin_api", draft.auth_admin_api == Some(true)),
-        ("auth_console_api", draft.auth_console_api == Some(true)),
-        ("admin_password", draft.admin_password.is_some()),
-        ("admin_password_file", draft.admin_password_file.is_some()),
-        ("ldap_urls", draft.ldap_urls.is_some()),
-        ("oidc_issuer", draft.oidc_issuer.is_some()),
+        ("auth", draft.access.auth != Login::Off),
+        ("auth_admin_api", draft.access.auth_admin_api),
+        ("auth_console_api", draft.access.auth_console_api),
+        ("admin_password", draft.access.admin_password.is_some()),
+        ("admin_password_file", draft.access.admin_password_file.is_some()),
+        ("ldap_urls", draft.ldap.ldap_urls.is_some()),
+        ("oidc_issuer", draft.oidc.oidc_issuer.is_some()),
     ];
     if let (None, Some((key, _))) = (data_dir, need_users.into_iter().find(|(_, is_set)| *is_set)) {
         return Err(draft.error(key, "needs a directory for the users, and data_dir is none"));
     }
     let is_open = operator_token(draft, bound, data_dir) == TokenPlace::NotNeeded;
-    let context_path = draft.context_path.as_deref().unwrap_or("/nacos");
+    let context_path = &draft.ports.context_path;
     Ok(UserSettings {
-        token_keys: or_file(draft, "token_keys", &draft.token_keys, token_keys)?.unwrap_or_default(),
-        token_life: draft.token_life.unwrap_or(Millis::secs(18_000)),
-        admin_password: or_file(draft, "admin_password", &draft.admin_password, password)?,
+        token_keys: or_file(draft, "token_keys", &draft.access.token_keys, token_keys)?.unwrap_or_default(),
+        token_life: draft.access.token_life,
+        admin_password: or_file(draft, "admin_password", &draft.access.admin_password, password)?,
         setup_path: (!is_open).then(|| format!("{context_path}/v3/auth/user/admin")),
         closed_paths: closed_paths(draft),
-        dns_roles: draft.dns_roles.iter().flatten().cloned().collect(),
+        dns_roles: draft.dns.dns_roles.iter().flatten().cloned().collect(),
         ldap: ldap(draft)?,
         oidc: oidc(draft)?,
     })
 }
 
-/// Refuses the settings of a provider that lacks its `main` one.
+/// Refuses the settings of a provider that lacks its `main` one. Defaults pass, because `rollcall settings` prints them.
 fn unused<T>(draft: &Draft, start: &str, main: &str) -> Result<Option<T>, ConfigError> {
-    match draft.given.iter().find(|given| given.key.starts_with(start)) {
+    let is_default = |given: &Setting| {
+        Key::named(&given.key)
+            .is_some_and(|key| key.kind == KeyKind::Value && key.default == given.text.trim())
+    };
+    match draft
+        .given
+        .iter()
+        .find(|given| given.key.starts_with(start) && !is_default(given))
+    {
         Some(given) => Err(draft.error(&given.key, format_args!("needs {main}"))),
         None => Ok(None),
     }
 }
 
 fn ldap(draft: &Draft) -> Result<Option<LdapSettings>, ConfigError> {
-    let Some(urls) = draft.ldap_urls.clone() else {
+    let Some(urls) = draft.ldap.ldap_urls.clone() else {
         return unused(draft, "ldap_", "ldap_urls");
     };
-    let base_dn = draft.ldap_base_dn.clone().ok_or_else(|| {
+    let base_dn = draft.ldap.ldap_base_dn.clone().ok_or_else(|| {
         let rule = "needs ldap_base_dn, and for most servers an account for searches in ldap_bind_dn and \
                         ldap_bind_password. In the settings of Nacos, these are basedc, userDn and password";
         draft.error("ldap_urls", rule)
@@ -162,52 +123,58 @@ fn ldap(draft: &Draft) -> Result<Option<LdapSettings>, ConfigError> {
     let password = or_file(
         draft,
         "ldap_bind_password",
-        &draft.ldap_bind_password,
+        &draft.ldap.ldap_bind_password,
         providers::secret,
     )?;
-    let bind = match (draft.ldap_bind_dn.clone(), password) {
+    let bind = match (draft.ldap.ldap_bind_dn.clone(), password) {
         (Some(_), None) => return Err(draft.error("ldap_bind_dn", "needs ldap_bind_password")),
         (None, Some(_)) => return unused(draft, "ldap_bind_", "ldap_bind_dn"),
         (dn, password) => dn.zip(password),
     };
-    let group_filter = draft.ldap_group_filter.as_deref().unwrap_or(MEMBER_FILTER);
+    let group_filter = draft.ldap.ldap_group_filter.as_deref().unwrap_or(MEMBER_FILTER);
     let key = "ldap_authority";
     Ok(Some(LdapSettings {
         urls,
-        start_tls: draft.ldap_start_tls.unwrap_or_default(),
-        authority: draft.ldap_authority.clone().map(|path| File { key, path }),
+        start_tls: draft.ldap.ldap_start_tls,
+        authority: draft.ldap.ldap_authority.clone().map(|path| File { key, path }),
         bind,
-        user_attribute: draft.ldap_user_attribute.as_deref().unwrap_or("uid").into(),
-        id_attribute: draft.ldap_id_attribute.clone(),
-        user_filter: draft.ldap_user_filter.clone().filter(|filter| filter != "none"),
-        group_base_dn: draft.ldap_group_base_dn.as_ref().unwrap_or(&base_dn).clone(),
+        user_attribute: draft.ldap.ldap_user_attribute.clone(),
+        id_attribute: draft.ldap.ldap_id_attribute.clone(),
+        user_filter: draft
+            .ldap
+            .ldap_user_filter
+            .clone()
+            .filter(|filter| filter != "none"),
+        group_base_dn: draft.ldap.ldap_group_base_dn.as_ref().unwrap_or(&base_dn).clone(),
         base_dn,
         group_filter: (group_filter != "none").then(|| group_filter.into()),
-        lower_case: draft.ldap_lower_case.unwrap_or_default(),
-        timeout: values::duration(draft.ldap_timeout.unwrap_or(Millis::secs(3))),
+        lower_case: draft.ldap.ldap_lower_case,
+        timeout: values::duration(draft.ldap.ldap_timeout),
     }))
 }
 
 fn oidc(draft: &Draft) -> Result<Option<OidcSettings>, ConfigError> {
-    let Some(issuer) = draft.oidc_issuer.clone() else {
+    let Some(issuer) = draft.oidc.oidc_issuer.clone() else {
         return unused(draft, "oidc_", "oidc_issuer");
     };
     let client_id = draft
+        .oidc
         .oidc_client_id
         .clone()
         .ok_or_else(|| draft.error("oidc_issuer", "needs oidc_client_id"))?;
-    let scope = draft.oidc_scope.as_deref().unwrap_or("profile email");
-    let further = scope
+    let further = draft
+        .oidc
+        .oidc_scope
         .split([' ', ','])
         .filter(|scope| !["", "openid"].contains(scope));
     let secret = |key, value| or_file(draft, key, value, providers::secret);
     let client = OidcCredentials {
         id: client_id.clone(),
-        secret: secret("oidc_client_secret", &draft.oidc_client_secret)?,
+        secret: secret("oidc_client_secret", &draft.oidc.oidc_client_secret)?,
     };
     let device_client = match (
-        draft.oidc_device_client_id.clone(),
-        secret("oidc_device_client_secret", &draft.oidc_device_client_secret)?,
+        draft.oidc.oidc_device_client_id.clone(),
+        secret("oidc_device_client_secret", &draft.oidc.oidc_device_client_secret)?,
     ) {
         (Some(id), secret) => OidcCredentials { id, secret },
         (None, Some(_)) => return unused(draft, "oidc_device_", "oidc_device_client_id"),
@@ -218,23 +185,24 @@ fn oidc(draft: &Draft) -> Result<Option<OidcSettings>, ConfigError> {
         issuer,
         client,
         device_client,
-        redirect_url: draft.oidc_redirect_url.clone(),
+        redirect_url: draft.oidc.oidc_redirect_url.clone(),
         scope: further.fold("openid".into(), |all, scope| all + " " + scope),
-        audiences: draft.oidc_audiences.clone().unwrap_or_else(|| vec![client_id]),
-        username_claim: draft
-            .oidc_username_claim
-            .as_deref()
-            .unwrap_or("preferred_username")
-            .into(),
-        groups_claims: draft
-            .oidc_groups_claims
+        audiences: draft
+            .oidc
+            .oidc_audiences
             .clone()
-            .unwrap_or_else(|| vec!["groups".into()]),
-        admin_group: draft.oidc_admin_group.clone().filter(|group| group != "none"),
-        keys_life: values::duration(draft.oidc_keys_life.unwrap_or(Millis::secs(3_600))),
-        authority: draft.oidc_authority.clone().map(|path| File { key, path }),
-        proxy: draft.oidc_proxy.clone(),
-        timeout: draft.oidc_timeout.unwrap_or(Millis::secs(5)),
+            .unwrap_or_else(|| vec![client_id]),
+        username_claim: draft.oidc.oidc_username_claim.clone(),
+        groups_claims: draft.oidc.oidc_groups_claims.clone(),
+        admin_group: draft
+            .oidc
+            .oidc_admin_group
+            .clone()
+            .filter(|group| group != "none"),
+        keys_life: values::duration(draft.oidc.oidc_keys_life),
+        authority: draft.oidc.oidc_authority.clone().map(|path| File { key, path }),
+        proxy: draft.oidc.oidc_proxy.clone(),
+        timeout: draft.oidc.oidc_timeout,
     }))
 }
 
@@ -259,8 +227,8 @@ pub(super) fn or_file<T: Clone>(
 
 /// Where the audit log goes.
 pub(super) fn audit(draft: &Draft, bound: SocketAddr, data_dir: Option<&Path>) -> AuditPlace {
-    let size = draft.audit_size.unwrap_or(256 << 20) as u64;
-    match (draft.audit_log.as_deref(), data_dir) {
+    let size = draft.access.audit_size as u64;
+    match (draft.access.audit_log.as_deref(), data_dir) {
         (Some("none"), _) | (None, None) => AuditPlace::Nowhere,
         (Some("stdout"), _) => AuditPlace::Output,
         (Some(dir), _) => AuditPlace::Directory(FileNames::new(Path::new(dir), bound).audit_log(), size),

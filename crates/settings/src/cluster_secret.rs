@@ -24,7 +24,7 @@ const VARIETY: usize = 8;
 /// # Errors
 /// There is no secret although one is needed, the secret can be guessed, or its file cannot be read.
 pub(crate) fn read(draft: &Draft, bind: IpAddr, is_cluster: bool) -> Result<(String, bool), ConfigError> {
-    let (key, secret) = match (&draft.cluster_secret, &draft.cluster_secret_file) {
+    let (key, secret) = match (&draft.cluster.cluster_secret, &draft.cluster.cluster_secret_file) {
         (Some(_), Some(_)) if !draft.has_nacos_secret => {
             let rule = "is given beside cluster_secret, want only one of the two";
             return Err(draft.error("cluster_secret_file", rule));
@@ -39,7 +39,7 @@ pub(crate) fn read(draft: &Draft, bind: IpAddr, is_cluster: bool) -> Result<(Str
         return Ok((secret, false));
     }
     // Without a secret, every process on this machine could pretend to be a member, and members need no token.
-    if is_cluster && secret.is_empty() && draft.operator_token_file.is_some() {
+    if is_cluster && secret.is_empty() && draft.access.operator_token_file.is_some() {
         let rule = "needs a cluster_secret when there are, or may be, other members";
         return Err(draft.error("operator_token_file", rule));
     }
@@ -48,7 +48,7 @@ pub(crate) fn read(draft: &Draft, bind: IpAddr, is_cluster: bool) -> Result<(Str
     }
     let rule = match weakness(&secret) {
         None => return Ok((secret, false)),
-        Some(_) if secret.is_empty() && draft.trust_listed_members == Some(true) => {
+        Some(_) if secret.is_empty() && draft.cluster.trust_listed_members => {
             return Ok((secret, true));
         }
         Some(_) if secret.is_empty() => format!(
@@ -68,10 +68,11 @@ pub(crate) fn read_second(draft: &Draft, bind: IpAddr, first: &str) -> Result<Op
     let (as_text, in_file) = ("second_cluster_secret", "second_cluster_secret_file");
     let error = |key: &str, rule: &str| Err(draft.error(key, rule));
     let text = draft
+        .cluster
         .second_cluster_secret
         .clone()
         .filter(|text| !text.is_empty());
-    let (key, secret) = match (text, &draft.second_cluster_secret_file) {
+    let (key, secret) = match (text, &draft.cluster.second_cluster_secret_file) {
         (None, None) => return Ok(None),
         (Some(secret), None) => (as_text, secret),
         (None, Some(path)) => (in_file, from_file(draft, in_file, path)?),
@@ -122,7 +123,7 @@ mod tests {
     const MEMBERS: (&str, &str) = ("members", "127.0.0.1:8848,127.0.0.1:8858");
 
     fn draft(settings: &[(&str, &str)]) -> Draft {
-        let mut draft = Draft::default();
+        let mut draft = Draft::defaults().unwrap();
         for (key, text) in settings {
             let setting = Setting {
                 key: (*key).into(),

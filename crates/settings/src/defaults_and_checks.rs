@@ -1,26 +1,23 @@
-//! Checks the given values against each other, and fills in defaults.
+//! Checks the given values against each other, and fills in the defaults that depend on others.
 
 use std::collections::HashMap;
 use std::fmt::Display;
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
 
-use jiff::tz::TimeZone;
 use rollcall_core::{Limit, Millis, limits};
 use rollcall_node::config::NodeConfig;
-use rollcall_os::memory_use::MemoryLimit;
 use rollcall_platform::destinations::Destinations;
 use smol_str::SmolStr;
 
 use crate::address::{address, join};
 use crate::cluster_conf::{self, Entry};
-use crate::config::{Config, Console, DEFAULT_PORT, MemberSource};
+use crate::config::{Config, Console, MemberSource};
 use crate::data_dir_names::FileNames;
 use crate::dns::DnsSettings;
 use crate::draft::Draft;
 use crate::error::ConfigError;
 use crate::features::{EventSettings, Rules};
-use crate::log_format::LogFormat;
 use crate::member_rules::MemberRules;
 use crate::setting::Setting;
 use crate::tls::{File, TlsSettings};
@@ -32,26 +29,22 @@ use crate::{auth, cluster_secret, encryption, nacos};
 const GRPC_OFFSET: u16 = 1000;
 /// Distance of the peer port from the main port.
 const PEER_OFFSET: u16 = 1001;
-/// Default for the largest message and body, in bytes.
-const MESSAGE_LIMIT: usize = 10 << 20;
-/// Default for the shortest time between two copies of ephemeral instances.
-const COPY_PERIOD: Millis = Millis::secs(1);
 
 /// Makes the settings of the process from the given values.
 ///
 /// # Errors
 /// The first setting that breaks a rule.
 pub fn config(draft: Draft) -> Result<Config, ConfigError> {
-    let bind = draft.bind.unwrap_or(IpAddr::V4(Ipv4Addr::LOCALHOST));
-    let port = draft.port.unwrap_or(DEFAULT_PORT);
-    let grpc_port = derived_port(&draft, "grpc_port", draft.grpc_port, port, GRPC_OFFSET)?;
-    let peer_port = derived_port(&draft, "peer_port", draft.peer_port, port, PEER_OFFSET)?;
+    let bind = draft.ports.bind;
+    let port = draft.ports.port;
+    let grpc_port = derived_port(&draft, "grpc_port", draft.ports.grpc_port, port, GRPC_OFFSET)?;
+    let peer_port = derived_port(&draft, "peer_port", draft.ports.peer_port, port, PEER_OFFSET)?;
     let ports = [("port", port), ("grpc_port", grpc_port), ("peer_port", peer_port)];
     own_ports_differ(&draft, &ports)?;
     let console = console(&draft, ports)?;
 
     let source = member_source(&draft, port)?;
-    let is_alone = draft.members.is_none() && source == MemberSource::Fixed;
+    let is_alone = draft.cluster.members.is_none() && source == MemberSource::Fixed;
     let rules = MemberRules {
         advertise: advertised(&draft, bind, port, is_alone)?,
         port,
@@ -74,6 +67,7 @@ pub fn config(draft: Draft) -> Result<Config, ConfigError> {
     let node = node(&draft, &rules.advertise, &members)?;
     let known = (source == MemberSource::Fixed).then_some(members.as_slice());
     let (bound, dir) = (SocketAddr::new(bind, port), data_dir.as_deref());
+    let tls = TlsSettings::read(&draft)?;
     Ok(Config {
         bind,
         port,
@@ -81,55 +75,52 @@ pub fn config(draft: Draft) -> Result<Config, ConfigError> {
         grpc_port,
         peer_port,
         console,
-        has_web_console: draft.console.unwrap_or(true),
+        has_web_console: draft.ports.console,
         dns: DnsSettings::read(&draft, bound, ports)?,
-        udp_port: draft.udp_port.unwrap_or(0),
+        udp_port: draft.ports.udp_port,
         peer_addresses: peer_addresses(&draft, known)?,
         member_source: source,
         member_rules: rules,
         second_cluster_secret: cluster_secret::read_second(&draft, bind, &cluster_secret)?,
         cluster_secret,
-        tls: TlsSettings::read(&draft)?,
         only_listed_members,
-        trusted_proxies: draft.trusted_proxies.clone().unwrap_or_default(),
-        health_check_networks: draft.health_check_networks.clone(),
-        allowed_origins: draft.allowed_origins.clone().unwrap_or_default(),
-        names_token_file: draft.operator_token_file.is_some(),
+        trusted_proxies: draft.ports.trusted_proxies.clone().unwrap_or_default(),
+        health_check_networks: draft.naming.health_check_networks.clone(),
+        allowed_origins: draft.ports.allowed_origins.clone().unwrap_or_default(),
+        names_token_file: draft.access.operator_token_file.is_some(),
         operator_token: auth::operator_token(&draft, bound, dir),
         users: auth::users(&draft, bound, dir)?,
         audit: auth::audit(&draft, bound, dir),
         events: events(&draft, dir.map(|dir| FileNames::new(dir, bound).event_journal())),
         webhooks: webhooks(&draft, bind, &node),
-        context_path: draft.context_path.clone().unwrap_or_else(|| "/nacos".into()),
+        context_path: draft.ports.context_path.clone(),
         data_dir,
-        log_level: draft.log_level.clone().unwrap_or_else(|| "info".into()),
-        log_format: draft.log_format.unwrap_or(LogFormat::Text),
+        log_level: draft.process.log_level.clone(),
+        log_format: draft.process.log_format,
         configurations: configurations(&draft)?,
-        time_zone: draft.time_zone.clone().unwrap_or(TimeZone::UTC),
-        message_limit: draft.message_limit.unwrap_or(MESSAGE_LIMIT),
-        queue_length: draft.queue_length.unwrap_or(4096),
-        newcomer_limit: draft.newcomer_limit.unwrap_or(512),
-        memory_limit: draft.memory_limit.unwrap_or(MemoryLimit::Share(75)),
-        drain_time: duration(draft.drain_time.unwrap_or(Millis::secs(3))),
-        worker_threads: draft.worker_threads.unwrap_or_else(n_cores),
+        time_zone: draft.process.time_zone.clone(),
+        message_limit: draft.connections.message_limit,
+        queue_length: draft.connections.queue_length,
+        newcomer_limit: draft.connections.newcomer_limit,
+        memory_limit: draft.process.memory_limit,
+        drain_time: duration(draft.process.drain_time),
+        worker_threads: draft.process.worker_threads.unwrap_or_else(n_cores),
         node,
         given: draft.given.iter().map(Setting::without_secret).collect(),
         has_nacos_home: draft.has_nacos_home,
         notes: Vec::new(),
-        warnings: warnings(&draft),
+        warnings: warnings(&draft, &tls),
+        tls,
     })
 }
 
-fn warnings(draft: &Draft) -> Vec<String> {
-    let all = [auth::lost_logins(draft), encryption::warning(draft)];
+fn warnings(draft: &Draft, tls: &TlsSettings) -> Vec<String> {
+    let all = [auth::lost_logins(draft), encryption::warning(draft, tls)];
     all.into_iter().flatten().collect()
 }
 
 fn data_dir(draft: &Draft) -> Option<PathBuf> {
-    match draft.data_dir.as_deref() {
-        Some("none") => None,
-        dir => Some(PathBuf::from(dir.unwrap_or("data"))),
-    }
+    (draft.storage.data_dir != "none").then(|| PathBuf::from(&draft.storage.data_dir))
 }
 
 fn n_cores() -> usize {
@@ -137,110 +128,100 @@ fn n_cores() -> usize {
 }
 
 fn events(draft: &Draft, dir: Option<PathBuf>) -> EventSettings {
-    let default = EventSettings::default();
     EventSettings {
         dir,
-        size: draft.events_size.unwrap_or(default.size),
-        life: draft.events_life.unwrap_or(default.life),
+        size: draft.storage.events_size,
+        life: draft.storage.events_life,
     }
 }
 
 fn webhooks(draft: &Draft, bind: IpAddr, node: &NodeConfig) -> WebhookSettings {
-    let (default, key) = (WebhookSettings::default(), "webhook_authority");
+    let key = "webhook_authority";
     WebhookSettings {
         cluster: node.cluster_name.to_string(),
-        destinations: Destinations::new(draft.webhook_networks.clone(), bind),
-        proxy: draft.webhook_proxy.clone(),
-        no_proxy: draft.webhook_no_proxy.clone().unwrap_or_default(),
-        authority: draft.webhook_authority.clone().map(|path| File { key, path }),
-        quiet: draft.webhook_quiet.unwrap_or(default.quiet),
-        retry: draft.webhook_retry.unwrap_or(default.retry),
-        timeout: draft.webhook_timeout.unwrap_or(default.timeout),
-        life: draft.webhook_life.unwrap_or(default.life),
+        destinations: Destinations::new(draft.webhooks.webhook_networks.clone(), bind),
+        proxy: draft.webhooks.webhook_proxy.clone(),
+        no_proxy: draft.webhooks.webhook_no_proxy.clone().unwrap_or_default(),
+        authority: draft
+            .webhooks
+            .webhook_authority
+            .clone()
+            .map(|path| File { key, path }),
+        quiet: draft.webhooks.webhook_quiet,
+        retry: draft.webhooks.webhook_retry,
+        timeout: draft.webhooks.webhook_timeout,
+        life: draft.webhooks.webhook_life,
     }
 }
 
 fn configurations(draft: &Draft) -> Result<Rules, ConfigError> {
-    if draft.initial_configurations.is_some() && data_dir(draft).is_none() {
+    if draft.storage.initial_configurations.is_some() && data_dir(draft).is_none() {
         let rule = "a node with data_dir = none has no configurations; give it a directory";
         return Err(draft.error("initial_configurations", rule));
     }
-    let default = Rules::default();
     Ok(Rules {
-        history_life: draft.history_life.map_or(default.history_life, duration),
-        history_bytes: draft
-            .history_size
-            .map_or(default.history_bytes, |size| size as u64),
-        cache_bytes: draft.configuration_cache.unwrap_or(default.cache_bytes),
-        awaits_import: draft.awaits_import.unwrap_or(default.awaits_import),
-        syntax: draft.configuration_syntax.clone().unwrap_or_default(),
-        initial: draft.initial_configurations.as_ref().map(PathBuf::from),
+        history_life: duration(draft.storage.history_life),
+        history_bytes: draft.storage.history_size as u64,
+        cache_bytes: draft.storage.configuration_cache,
+        awaits_import: draft.storage.awaits_import,
+        syntax: draft.storage.configuration_syntax.clone(),
+        initial: draft.storage.initial_configurations.as_ref().map(PathBuf::from),
         encryption_keys: encryption::keys(draft, data_dir(draft).as_deref())?,
     })
 }
 
 fn node(draft: &Draft, advertise: &str, members: &[SmolStr]) -> Result<NodeConfig, ConfigError> {
     let members: Vec<&str> = members.iter().map(SmolStr::as_str).collect();
-    let mut node = NodeConfig::new(advertise, &members, 0);
-    macro_rules! take {
-        ($($field:ident),*) => {$(
-            if let Some(value) = draft.$field.clone() {
-                node.$field = value;
-            }
-        )*};
-    }
-    take!(
-        detect_after,
-        drop_after,
-        expiry_brake,
-        push_timeout,
-        push_window_max,
-        udp_subscriptions,
-        connection_limit,
-        connection_limit_per_ip,
-        balance_per_minute,
-        balance_after,
-        balance_calm,
-        balance_rest,
-        gate_limit,
-        orphan_gone,
-        orphan_unreachable,
-        orphan_slow_extra,
-        unconfirmed_limit
-    );
-    take!(
-        probe_interval,
-        probe_timeout,
-        probe_misses,
-        verify_interval,
-        log_capacity,
-        tombstone_life
-    );
-    take!(
-        replicate_wait,
-        empty_service_life,
-        override_life,
-        metadata_limit,
-        beat_interval,
-        cluster_name,
-        mapper,
-        answer_budget
-    );
-    node.limits = draft.limits.clone();
+    let mut node = NodeConfig {
+        cluster_name: draft.cluster.cluster_name.clone(),
+        mapper: draft.cluster.mapper.clone(),
+        login: draft.access.auth,
+        answer_budget: draft.process.answer_budget,
+        busy_after: draft.process.busy_after,
+        detect_after: draft.connections.detect_after,
+        drop_after: draft.connections.drop_after,
+        connection_limit: draft.connections.connection_limit,
+        connection_limit_per_ip: draft.connections.connection_limit_per_ip,
+        balance_per_minute: draft.connections.balance_per_minute,
+        balance_after: draft.connections.balance_after,
+        balance_calm: draft.connections.balance_calm,
+        balance_rest: draft.connections.balance_rest,
+        expiry_brake: draft.naming.expiry_brake,
+        push_timeout: draft.naming.push_timeout,
+        push_window_max: draft.naming.push_window_max,
+        push_delay: draft.naming.push_delay,
+        udp_subscriptions: draft.naming.udp_subscriptions,
+        empty_service_life: draft.naming.empty_service_life,
+        override_life: draft.naming.override_life,
+        metadata_limit: draft.naming.metadata_limit,
+        beat_interval: draft.naming.beat_interval,
+        gate_limit: draft.distro.gate_limit,
+        orphan_gone: draft.distro.orphan_gone,
+        orphan_unreachable: draft.distro.orphan_unreachable,
+        orphan_slow_extra: draft.distro.orphan_slow_extra,
+        unconfirmed_limit: draft.distro.unconfirmed_limit,
+        probe_interval: draft.distro.probe_interval,
+        probe_timeout: draft.distro.probe_timeout,
+        probe_misses: draft.distro.probe_misses,
+        verify_interval: draft.distro.verify_interval,
+        log_capacity: draft.distro.log_capacity,
+        tombstone_life: draft.distro.tombstone_life,
+        replicate_wait: draft.distro.replicate_wait,
+        limits: draft.limits.0.clone(),
+        ..NodeConfig::new(advertise, &members, 0)
+    };
     node.limits.extend([
         (Limit::FormBytes, form_limit(node.metadata_limit)),
         (Limit::Metadata, node.metadata_limit),
-        (Limit::Message, draft.message_limit.unwrap_or(MESSAGE_LIMIT)),
+        (Limit::Message, draft.connections.message_limit),
     ]);
-    node.login = draft.auth.unwrap_or_default();
-    node.push_delay = draft.push_delay;
-    node.busy_after = draft.busy_after.unwrap_or(Millis(200));
     // Clients give up after 3 s.
-    node.request_wait = draft.busy_after.unwrap_or(Millis::secs(2));
-    let has_disk = draft.data_dir.as_deref() != Some("none");
-    let by_default = if has_disk { COPY_PERIOD } else { Millis(0) };
-    node.copy_period = draft.ephemeral_copy.unwrap_or(by_default);
-    if node.copy_period > Millis(0) && !has_disk {
+    node.request_wait = draft
+        .given("busy_after")
+        .map_or(Millis::secs(2), |_| node.busy_after);
+    if data_dir(draft).is_some() {
+        node.copy_period = draft.storage.ephemeral_copy;
+    } else if draft.given("ephemeral_copy").is_some() && draft.storage.ephemeral_copy > Millis(0) {
         let rule = "needs a directory to lie in, and data_dir is none";
         return Err(draft.error("ephemeral_copy", rule));
     }
@@ -290,8 +271,10 @@ fn order(draft: &Draft, node: &NodeConfig) -> Result<(), ConfigError> {
         "orphan_gone",
         node.orphan_gone,
     )?;
-    if let (Some(longest), Some(delay)) = (draft.push_window_max, draft.push_delay) {
-        at_least("push_window_max", longest, "push_delay", delay)?;
+    if let Some(delay) = node.push_delay
+        && draft.given("push_window_max").is_some()
+    {
+        at_least("push_window_max", node.push_window_max, "push_delay", delay)?;
     }
     let at_least = |key, value: usize, other, least: usize| {
         in_order(draft, (key, value), value >= least, (other, least))
@@ -306,7 +289,7 @@ fn order(draft: &Draft, node: &NodeConfig) -> Result<(), ConfigError> {
     }
     at_least(
         "message_limit",
-        draft.message_limit.unwrap_or(MESSAGE_LIMIT),
+        draft.connections.message_limit,
         "metadata_limit",
         node.metadata_limit,
     )
@@ -348,7 +331,7 @@ fn derived_port(
 
 /// The port for consoles. `ports` are the others.
 fn console(draft: &Draft, ports: [(&str, u16); 3]) -> Result<Option<Console>, ConfigError> {
-    let port = draft.console_port.unwrap_or(0);
+    let port = draft.ports.console_port;
     let is_optional = draft.source("console_port") == nacos::IMAGE_DEFAULT;
     let is_taken = ports.iter().any(|(_, taken)| *taken == port);
     if port == 0 || (is_taken && is_optional) {
@@ -357,7 +340,7 @@ fn console(draft: &Draft, ports: [(&str, u16); 3]) -> Result<Option<Console>, Co
     own_ports_differ(draft, &[ports.as_slice(), &[("console_port", port)]].concat())?;
     Ok(Some(Console {
         port,
-        context_path: draft.console_context_path.clone().unwrap_or_default(),
+        context_path: draft.ports.console_context_path.clone(),
         is_optional,
     }))
 }
@@ -374,26 +357,26 @@ fn own_ports_differ(draft: &Draft, ports: &[(&str, u16)]) -> Result<(), ConfigEr
 /// The source of the member list. Only one of the keys may be given. `port` is for members without a port.
 fn member_source(draft: &Draft, port: u16) -> Result<MemberSource, ConfigError> {
     let given = [
-        ("members", draft.members.is_some()),
-        ("member_file", draft.member_file.is_some()),
-        ("address_server", draft.address_server.is_some()),
-        ("member_dns", draft.member_dns.is_some()),
+        ("members", draft.cluster.members.is_some()),
+        ("member_file", draft.cluster.member_file.is_some()),
+        ("address_server", draft.cluster.address_server.is_some()),
+        ("member_dns", draft.cluster.member_dns.is_some()),
     ];
     let mut given = given.into_iter().filter(|key| key.1).map(|key| key.0);
     if let (Some(one), Some(other)) = (given.next(), given.next()) {
         let rule = format!("is given beside {one}, want only one of the two");
         return Err(draft.error(other, rule));
     }
-    if let Some(path) = &draft.member_file {
+    if let Some(path) = &draft.cluster.member_file {
         return Ok(MemberSource::File(path.clone()));
     }
-    if let Some(url) = &draft.address_server {
+    if let Some(url) = &draft.cluster.address_server {
         return Ok(MemberSource::AddressServer {
             url: url.clone(),
-            interval: duration(draft.address_server_interval.unwrap_or(Millis::secs(5))),
+            interval: duration(draft.cluster.address_server_interval),
         });
     }
-    if let Some(name) = &draft.member_dns {
+    if let Some(name) = &draft.cluster.member_dns {
         let error = |rule| draft.error("member_dns", rule);
         return Ok(MemberSource::Name(address(name, Some(port)).map_err(error)?));
     }
@@ -407,7 +390,7 @@ fn first_members(
     source: &MemberSource,
     rules: &MemberRules,
 ) -> Result<Vec<SmolStr>, ConfigError> {
-    let (key, entries) = match (source, &draft.members) {
+    let (key, entries) = match (source, &draft.cluster.members) {
         (MemberSource::File(path), _) => {
             let error = |rule| draft.error("member_file", rule);
             let text = cluster_conf::read(path).map_err(error)?;
@@ -451,7 +434,7 @@ fn first_members(
 }
 
 fn advertised(draft: &Draft, bind: IpAddr, port: u16, is_alone: bool) -> Result<SmolStr, ConfigError> {
-    match &draft.advertise {
+    match &draft.cluster.advertise {
         Some(text) => address(text, Some(port)).map_err(|rule| draft.error("advertise", rule)),
         None if !bind.is_unspecified() => Ok(join(&bind.to_string(), port)),
         None if is_alone => Ok(join("127.0.0.1", port)),
@@ -469,7 +452,7 @@ fn peer_addresses(
     let error = |rule: String| draft.error("peer_addresses", rule);
     let address = |text: &str| address(text.trim(), None).map_err(|rule| draft.error("peer_addresses", rule));
     let mut addresses: HashMap<SmolStr, SmolStr> = HashMap::new();
-    for entry in draft.peer_addresses.iter().flatten() {
+    for entry in draft.cluster.peer_addresses.iter().flatten() {
         let (member, target) = entry
             .split_once('=')
             .ok_or_else(|| error(format!("{entry:?} is not of the form member=host:port")))?;

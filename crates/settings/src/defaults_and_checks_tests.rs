@@ -1,11 +1,11 @@
 //! Tests with valid and invalid combinations of settings.
 
-use crate::keys::Setting;
+use crate::keys::{KEYS, KeyKind, Setting};
 
 use super::*;
 
 fn load(settings: &[(&str, &str)]) -> Result<Config, ConfigError> {
-    let mut draft = Draft::default();
+    let mut draft = Draft::defaults().unwrap();
     for (key, text) in settings {
         draft.set(&Setting {
             key: (*key).into(),
@@ -430,7 +430,7 @@ fn consoles_need_a_port_of_their_own() {
 /// Nobody has asked for the port that each image has, so a node whose main port is 8080 starts without it.
 #[test]
 fn the_port_of_the_image_for_consoles_gives_way() {
-    let mut draft = Draft::default();
+    let mut draft = Draft::defaults().unwrap();
     for (key, source_name) in [("port", "test"), ("console_port", nacos::IMAGE_DEFAULT)] {
         let (key, text, source_name) = (key.into(), "8080".into(), source_name.into());
         draft
@@ -442,4 +442,81 @@ fn the_port_of_the_image_for_consoles_gives_way() {
             .unwrap();
     }
     assert_eq!(config(draft).unwrap().console, None);
+}
+
+/// The keys whose printed default has another effect than no value, beside the settings of `base`.
+fn defaults_with_an_effect(base: &[(&str, &str)]) -> Vec<&'static str> {
+    let effect = |settings: &[(&str, &str)]| {
+        let given = Vec::new();
+        load(settings)
+            .ok()
+            .map(|config| format!("{:?}", Config { given, ..config }))
+    };
+    let plain = effect(base);
+    assert!(plain.is_some(), "{}", error(base));
+    KEYS.iter()
+        .filter(|key| key.kind == KeyKind::Value)
+        .filter(|key| effect(&[&[(key.name, key.default)], base].concat()) != plain)
+        .map(|key| key.name)
+        .collect()
+}
+
+#[test]
+fn giving_a_default_changes_nothing_but_for_busy_after() {
+    let all_features = [
+        ("console_port", "8080"),
+        ("dns_port", "5353"),
+        ("address_server", "http://127.0.0.1/members"),
+        ("tls_certificate", "node.pem"),
+        ("tls_key", "node.key"),
+        ("tls_client_authority", "ca.pem"),
+        ("ldap_urls", "ldap://127.0.0.1"),
+        ("ldap_base_dn", "dc=example"),
+        ("oidc_issuer", "http://127.0.0.1"),
+        ("oidc_client_id", "rollcall"),
+    ];
+    assert_eq!(defaults_with_an_effect(&all_features), ["busy_after"]);
+    // Whoever requires certificates without a CA must hear that none would be checked.
+    assert_eq!(
+        defaults_with_an_effect(&[]),
+        ["tls_client_certificates", "busy_after"]
+    );
+}
+
+/// Simulations and unit tests make their settings without the keys.
+#[test]
+fn tests_run_with_the_defaults_of_the_keys() {
+    let config = load(&[("dns_port", "53"), ("data_dir", "none"), ("busy_after", "0s")]).unwrap();
+    let address = config.address(crate::config::DEFAULT_PORT).to_string();
+    let node = NodeConfig {
+        limits: config.node.limits.clone(),
+        ..NodeConfig::new(&address, &[&address], 0)
+    };
+    assert_eq!(format!("{:?}", config.node), format!("{node:?}"));
+    assert_eq!(
+        format!("{:?}", config.configurations),
+        format!("{:?}", Rules::default())
+    );
+    assert_eq!(config.dns, Some(DnsSettings::at(config.address(53))));
+    assert_eq!(config.events, EventSettings::default());
+    let webhooks = WebhookSettings {
+        cluster: String::new(),
+        destinations: Destinations::default(),
+        ..config.webhooks
+    };
+    assert_eq!(webhooks, WebhookSettings::default());
+}
+
+#[test]
+fn secrets_get_no_warning_of_clear_text_when_a_certificate_requires_tls() {
+    let settings = [
+        ("auth", "on"),
+        ("encryption_keys", "q83vASNFZ4mrze8QMlR2mLrc/gECAwQFBgcICQoLDA0="),
+        ("tls_certificate", "node.pem"),
+        ("tls_key", "node.key"),
+        ("grpc_tls", "optional"),
+    ];
+    for (n_settings, n_warnings) in [(2, 1), (4, 0), (5, 1)] {
+        assert_eq!(load(&settings[..n_settings]).unwrap().warnings.len(), n_warnings);
+    }
 }

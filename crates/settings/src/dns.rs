@@ -3,22 +3,14 @@
 use std::net::SocketAddr;
 
 use rollcall_core::ServiceKey;
-use rollcall_core::limits::{MAX_GROUP, MAX_NAMESPACE};
 use rollcall_core::model::service_key::{DEFAULT_GROUP, DEFAULT_NAMESPACE};
-use rollcall_domain::users::rules;
 use rollcall_platform::ip_network::Network;
-use smol_str::SmolStr;
 
 use crate::draft::Draft;
-use crate::error::{ConfigError, ValueError};
-use crate::values::{list, number, size, time};
+use crate::error::ConfigError;
 
-/// Size of a response that every client takes over UDP, in bytes (RFC 1035).
-pub const MIN_UDP_SIZE: u16 = 512;
-/// Largest `dns_udp_size`, in bytes. HAProxy takes no more.
-const MAX_UDP_SIZE: u16 = 8192;
-/// Longest zone, in bytes. Three labels of the largest size fit before it.
-const MAX_ZONE: usize = 60;
+pub use crate::keys::dns::MIN_UDP_SIZE;
+
 /// Loopback, and the private networks of RFC 1918 and RFC 4193.
 const PRIVATE_NETWORKS: [&str; 6] = [
     "127.0.0.0/8",
@@ -72,107 +64,30 @@ impl DnsSettings {
         main: SocketAddr,
         ports: [(&str, u16); 3],
     ) -> Result<Option<Self>, ConfigError> {
-        let Some(port) = draft.dns_port.flatten() else {
+        let Some(port) = draft.dns.dns_port else {
             return Ok(None);
         };
-        let others = [("udp_port", draft.udp_port), ("console_port", draft.console_port)];
-        let mut taken = ports
-            .into_iter()
-            .chain(others.map(|(key, port)| (key, port.unwrap_or(0))));
+        let others = [
+            ("udp_port", draft.ports.udp_port),
+            ("console_port", draft.ports.console_port),
+        ];
+        let mut taken = ports.into_iter().chain(others);
         if let Some((other, _)) = taken.find(|(_, taken)| port != 0 && *taken == port) {
             return Err(draft.error("dns_port", format!("{port} is the same as {other}")));
         }
-        let default = Self::at(SocketAddr::new(draft.dns_bind.unwrap_or(main.ip()), port));
-        let [namespace, group] =
-            [&draft.dns_namespace, &draft.dns_group].map(|name| name.as_deref().unwrap_or_default());
-        let defaults = ServiceKey::new(namespace, group, "");
+        let default = Self::at(SocketAddr::new(draft.dns.dns_bind.unwrap_or(main.ip()), port));
+        let defaults = ServiceKey::new(&draft.dns.dns_namespace, &draft.dns.dns_group, "");
         Ok(Some(DnsSettings {
             address: default.address,
-            zone: draft.dns_zone.clone().unwrap_or(default.zone),
+            zone: draft.dns.dns_zone.clone(),
             namespace: defaults.namespace().into(),
             group: defaults.group().into(),
-            ttl: draft.dns_ttl.unwrap_or(default.ttl),
-            n_answers: draft.dns_answers.unwrap_or(default.n_answers),
-            udp_size: draft.dns_udp_size.unwrap_or(default.udp_size),
-            networks: draft.dns_networks.clone().unwrap_or(default.networks),
+            ttl: draft.dns.dns_ttl,
+            n_answers: draft.dns.dns_answers,
+            udp_size: draft.dns.dns_udp_size,
+            networks: draft.dns.dns_networks.clone().unwrap_or(default.networks),
         }))
     }
-}
-
-pub(crate) fn port(text: &str) -> Result<Option<u16>, ValueError> {
-    match text {
-        "none" => Ok(None),
-        _ => number(text, 0, 65_535).map(|port| Some(port as u16)),
-    }
-}
-
-pub(crate) fn zone(text: &str) -> Result<String, ValueError> {
-    let zone = text.trim_matches('.').to_ascii_lowercase();
-    let is_label = |label: &str| {
-        let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'-';
-        !label.is_empty() && label.bytes().all(is_allowed) && label.trim_matches('-') == label
-    };
-    match zone.len() <= MAX_ZONE && zone.split('.').all(is_label) {
-        true => Ok(zone),
-        false => Err(ValueError::Malformed(
-            text.into(),
-            "zone",
-            "at most 60 letters, digits, dots and inner hyphens, such as nacos or services.example.com",
-        )),
-    }
-}
-
-pub(crate) fn namespace(text: &str) -> Result<String, ValueError> {
-    let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_');
-    match text.len() <= MAX_NAMESPACE && text.bytes().all(is_allowed) {
-        true => Ok(text.into()),
-        false => Err(ValueError::Malformed(
-            text.into(),
-            "id of a namespace",
-            "at most 64 of A-Z a-z 0-9 - _",
-        )),
-    }
-}
-
-pub(crate) fn group(text: &str) -> Result<String, ValueError> {
-    let is_odd = |c: char| c.is_control() || c.is_whitespace();
-    match text.encode_utf16().count() <= MAX_GROUP && !text.contains(is_odd) {
-        true => Ok(text.into()),
-        false => Err(ValueError::Malformed(
-            text.into(),
-            "group",
-            "at most 128 characters without blanks",
-        )),
-    }
-}
-
-/// Reads a time to live, in seconds.
-pub(crate) fn ttl(text: &str) -> Result<u32, ValueError> {
-    match time(text)?.0 {
-        millis if millis % 1000 == 0 => Ok((millis / 1000) as u32),
-        _ => Err(ValueError::OutOfBounds("whole seconds")),
-    }
-}
-
-pub(crate) fn udp_size(text: &str) -> Result<u16, ValueError> {
-    let size = u16::try_from(size(text)?).ok();
-    size.filter(|size| (MIN_UDP_SIZE..=MAX_UDP_SIZE).contains(size))
-        .ok_or(ValueError::OutOfBounds("from 512 to 8192 bytes"))
-}
-
-pub(crate) fn networks(text: &str) -> Result<Vec<Network>, ValueError> {
-    let networks: Result<Vec<_>, _> = list(text).iter().map(|network| Network::read(network)).collect();
-    Some(networks?)
-        .filter(|all| !all.is_empty())
-        .ok_or(ValueError::Empty)
-}
-
-pub(crate) fn roles(text: &str) -> Result<Vec<SmolStr>, ValueError> {
-    let role = |role: String| {
-        let rule = "1 to 128 bytes without blanks, and commas between roles";
-        rules::name("role", &role).map_err(|_| ValueError::Malformed(role.clone(), "role", rule))
-    };
-    list(text).into_iter().map(role).collect()
 }
 
 #[cfg(test)]
@@ -182,7 +97,7 @@ mod tests {
     use crate::setting::Setting;
 
     fn read(settings: &[(&str, &str)]) -> Result<Option<DnsSettings>, String> {
-        let mut draft = Draft::default();
+        let mut draft = Draft::defaults().unwrap();
         for (key, text) in settings {
             let setting = Setting {
                 key: (*key).into(),

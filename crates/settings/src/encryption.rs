@@ -7,27 +7,24 @@ use rollcall_node::Login;
 
 use crate::auth::or_file;
 use crate::draft::Draft;
-use crate::error::{ConfigError, ValueError};
-use crate::tls::Mode;
+use crate::error::ConfigError;
+use crate::keys::access::encryption_keys;
+use crate::tls::{Mode, TlsSettings};
 
 const KEYS: &str = "encryption_keys";
 const KEYS_FILE: &str = "encryption_keys_file";
 
-/// Reads the value of `encryption_keys`.
-pub(super) fn read(text: &str) -> Result<EncryptionKeys, ValueError> {
-    Ok(EncryptionKeys::read(text)?)
-}
-
 /// The keys of the node; none unless they are given.
 pub(super) fn keys(draft: &Draft, data_dir: Option<&Path>) -> Result<EncryptionKeys, ConfigError> {
-    let Some(keys) = or_file(draft, KEYS, &draft.encryption_keys, read)? else {
+    let Some(keys) = or_file(draft, KEYS, &draft.access.encryption_keys, encryption_keys)? else {
         return Ok(EncryptionKeys::default());
     };
     let file = draft
+        .access
         .encryption_keys_file
         .as_deref()
         .map(|file| Path::new(file.trim()));
-    if draft.auth != Some(Login::On) {
+    if draft.access.auth != Login::On {
         let rule = "needs auth = \"on\", because only machine tokens get secrets";
         return Err(draft.error(file.map_or(KEYS, |_| KEYS_FILE), rule));
     }
@@ -43,10 +40,9 @@ pub(super) fn keys(draft: &Draft, data_dir: Option<&Path>) -> Result<EncryptionK
 }
 
 /// Warns when values may travel in clear text.
-pub(super) fn warning(draft: &Draft) -> Option<String> {
-    let has_keys = draft.encryption_keys.is_some() || draft.encryption_keys_file.is_some();
-    let allows_clear_text =
-        draft.tls != Some(Mode::Required) || draft.grpc_tls.is_some_and(|mode| mode != Mode::Required);
+pub(super) fn warning(draft: &Draft, tls: &TlsSettings) -> Option<String> {
+    let has_keys = draft.access.encryption_keys.is_some() || draft.access.encryption_keys_file.is_some();
+    let allows_clear_text = tls.main != Mode::Required || tls.grpc != Mode::Required;
     (has_keys && allows_clear_text).then(|| {
         "secrets can reach applications in clear text. Set tls = \"required\", also for gRPC".to_owned()
     })

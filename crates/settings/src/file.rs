@@ -7,7 +7,7 @@ use rollcall_platform::files::toml_error::syntax_error;
 use toml::{Table, Value};
 
 use crate::error::{ConfigError, ValueError};
-use crate::setting::{Setting, is_secret};
+use crate::keys::{Setting, is_secret};
 
 /// Reads the file at `path`.
 ///
@@ -114,7 +114,9 @@ mod tests {
             ),
         ] {
             let settings = parse(line, "f").unwrap_or_default();
-            let error = settings.first().and_then(|s| Draft::default().set(s).err());
+            let error = settings
+                .first()
+                .and_then(|s| Draft::defaults().unwrap().set(s).err());
             assert_eq!(error.map(|error| error.rule).as_deref(), Some(rule), "{line}");
         }
     }

@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `precedence.rs` | loads all sources, and says which one wins |
 //! | `nacos/`, `file.rs`, `environment.rs`, `flags.rs` | the sources; each has texts for keys |
-//! | `keys.rs`, `values.rs` | each key, and the reading of its text into a [`draft::Draft`] |
+//! | `keys/`, `values.rs` | each key with its default, and the reading of its text into a [`draft::Draft`] |
 //! | `defaults_and_checks.rs` | checks the values against each other, and makes a [`Config`] |
 
 pub mod address;

@@ -36,10 +36,9 @@ impl Config {
         let Some(draft) = &self.awaits_port else {
             return Ok(self.clone());
         };
-        let config = defaults_and_checks::config(Draft {
-            port: Some(port),
-            ..Draft::clone(draft)
-        })?;
+        let mut draft = Draft::clone(draft);
+        draft.values.ports.port = port;
+        let config = defaults_and_checks::config(draft)?;
         Ok(Config {
             notes: self.notes.clone(),
             ..config
@@ -72,7 +71,8 @@ pub fn given(
 ) -> Result<(Draft, Vec<String>), ConfigError> {
     let variables: BTreeMap<String, String> = environment.into_iter().collect();
     let environment = environment::settings(&variables)?;
-    let (mut draft, mut notes) = (Draft::default(), Vec::new());
+    let mut draft = Draft::defaults()?;
+    let mut notes = Vec::new();
     let (mut nacos_secret, mut lacks_members, machine) = (None, None, Machine::this());
     let mut own = match flags.config.as_ref().or(environment.config.as_ref()) {
         Some(path) => file::read(path)?,

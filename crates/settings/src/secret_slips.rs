@@ -5,7 +5,7 @@ use std::ffi::OsString;
 
 use clap::error::{ContextKind, ContextValue};
 
-use crate::setting::SECRETS;
+use crate::keys::{KEYS, KeyKind};
 
 /// Parts of the names of secrets, short enough to match misspelled ones.
 const WORDS: [&str; 3] = ["secr", "passw", "token"];
@@ -45,7 +45,8 @@ pub fn without_secrets(error: clap::Error, arguments: &[OsString]) -> clap::Erro
 }
 
 fn secret_flags() -> impl Iterator<Item = String> {
-    SECRETS.iter().map(|key| format!("--{}", key.replace('_', "-")))
+    let secrets = KEYS.iter().filter(|key| key.kind == KeyKind::Secret);
+    secrets.map(|key| format!("--{}", key.flag()))
 }
 
 /// True for a flag or an assignment whose value is a secret.

@@ -1,4 +1,6 @@
-//! A key with its text, as a source gives it, and the keys whose texts are secret.
+//! A key with its text, as a source gives it.
+
+use crate::keys::is_secret;
 
 /// A key with its text, from one source.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -20,23 +22,4 @@ impl Setting {
         }
         shown
     }
-}
-
-/// The keys whose values must never be shown.
-pub(super) const SECRETS: &[&str] = &[
-    "cluster_secret",
-    "second_cluster_secret",
-    "admin_password",
-    "ldap_bind_password",
-    "oidc_client_secret",
-    "oidc_device_client_secret",
-    "oidc_proxy",
-    "token_keys",
-    "encryption_keys",
-    "webhook_proxy",
-];
-
-/// True when the value of this key must never be shown.
-pub fn is_secret(key: &str) -> bool {
-    SECRETS.contains(&key)
 }

@@ -12,36 +12,38 @@ impl TlsSettings {
     pub fn read(draft: &Draft) -> Result<Self, ConfigError> {
         let file = |key, path: &Option<String>| path.clone().map(|path| File { key, path });
         let clients = Files {
-            certificate: file("tls_certificate", &draft.tls_certificate),
-            key: file("tls_key", &draft.tls_key),
-            authority: file("tls_client_authority", &draft.tls_client_authority),
+            certificate: file("tls_certificate", &draft.tls.tls_certificate),
+            key: file("tls_key", &draft.tls.tls_key),
+            authority: file("tls_client_authority", &draft.tls.tls_client_authority),
         };
         let main = draft
             .tls
-            .or(draft.tls_certificate.as_ref().map(|_| Mode::Required))
+            .tls
+            .or(draft.tls.tls_certificate.as_ref().map(|_| Mode::Required))
             .unwrap_or_default();
         let settings = TlsSettings {
             main,
-            grpc: draft.grpc_tls.unwrap_or(main),
+            grpc: draft.tls.grpc_tls.unwrap_or(main),
             peer: peer_mode_of(draft),
             commands: CommandTls {
                 files: Files {
-                    authority: file("tls_authority", &draft.tls_authority),
+                    authority: file("tls_authority", &draft.tls.tls_authority),
                     ..clients.clone()
                 },
                 trusts_any_server: false,
             },
             clients,
             members: Files {
-                certificate: file("peer_certificate", &draft.peer_certificate),
-                key: file("peer_key", &draft.peer_key),
-                authority: file("peer_authority", &draft.peer_authority),
+                certificate: file("peer_certificate", &draft.tls.peer_certificate),
+                key: file("peer_key", &draft.tls.peer_key),
+                authority: file("peer_authority", &draft.tls.peer_authority),
             },
-            requires_client_certificates: draft.tls_client_certificates.unwrap_or(true)
-                && draft.tls_client_authority.is_some(),
-            refuses_version_12: draft.tls_min_version.unwrap_or(false),
-            has_cluster_secret: draft.cluster_secret_file.is_some()
+            requires_client_certificates: draft.tls.tls_client_certificates
+                && draft.tls.tls_client_authority.is_some(),
+            refuses_version_12: draft.tls.tls_min_version,
+            has_cluster_secret: draft.cluster.cluster_secret_file.is_some()
                 || draft
+                    .cluster
                     .cluster_secret
                     .as_ref()
                     .is_some_and(|secret| !secret.is_empty()),
@@ -71,11 +73,11 @@ const NEEDS: [(&str, &str); 9] = [
 ];
 
 fn peer_mode_of(draft: &Draft) -> PeerMode {
-    let with_certificate = draft.peer_certificate.as_ref().map(|_| PeerMode::Required);
-    draft.peer_tls.or(with_certificate).unwrap_or_default()
+    let with_certificate = draft.tls.peer_certificate.as_ref().map(|_| PeerMode::Required);
+    draft.tls.peer_tls.or(with_certificate).unwrap_or_default()
 }
 
 /// True when nobody can use the peer port without a certificate of `peer_authority`.
 pub(super) fn certifies_members(draft: &Draft) -> bool {
-    peer_mode_of(draft) == PeerMode::Required && draft.peer_authority.is_some()
+    peer_mode_of(draft) == PeerMode::Required && draft.tls.peer_authority.is_some()
 }

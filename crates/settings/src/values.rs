@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use rollcall_core::Millis;
 use rollcall_os::memory_use::MemoryLimit;
+use rollcall_platform::ip_network::Network;
 
 use crate::error::ValueError;
 
@@ -209,6 +210,30 @@ pub(crate) fn filled(text: &str) -> Result<String, ValueError> {
 
 pub(crate) fn port(text: &str) -> Result<u16, ValueError> {
     number(text, 1, 65_535).map(|port| port as u16)
+}
+
+pub(crate) fn port_or_zero(text: &str) -> Result<u16, ValueError> {
+    number(text, 0, 65_535).map(|port| port as u16)
+}
+
+/// The reader of a count from `least` to `most`.
+pub(crate) fn count(least: u64, most: u64) -> impl Fn(&str) -> Result<usize, ValueError> {
+    move |text| number(text, least, most).map(|n| n as usize)
+}
+
+pub(crate) fn networks(text: &str) -> Result<Vec<Network>, ValueError> {
+    list(text).iter().map(|entry| Ok(Network::read(entry)?)).collect()
+}
+
+pub(crate) fn own_address(text: &str) -> Result<IpAddr, ValueError> {
+    match text.parse::<IpAddr>().map(|ip| ip.to_canonical()) {
+        Ok(ip) if ip.is_unspecified() || is_one_machine(ip) => Ok(ip),
+        Ok(_) => Err(ValueError::NotOneMachine(
+            text.into(),
+            "an address of this one, or 0.0.0.0 for all",
+        )),
+        Err(_) => Err(ValueError::NoIpAddress(text.into())),
+    }
 }
 
 #[cfg(test)]

@@ -30,7 +30,7 @@ impl Question for Settings {
                 default: key.default.to_owned(),
                 source: given.map(|given| given.source_name.clone()),
                 secret,
-                description: key.help.to_owned(),
+                description: key.help(),
             }
         };
         let mut all: Vec<_> = KEYS.iter().map(shown).collect();

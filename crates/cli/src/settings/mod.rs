@@ -75,7 +75,7 @@ fn list(
     for note in notes.into_iter().chain(warnings) {
         let _ = writeln!(list, "# {}", Printable(note));
     }
-    for key in KEYS {
+    for key in KEYS.iter() {
         let given = draft.given(key.name).map(|given| given.text.trim().to_owned());
         let value = given.or_else(|| derived(key.name, &config));
         list += &line(key.name, value, key.default, &draft.source(key.name));

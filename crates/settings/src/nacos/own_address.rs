@@ -12,7 +12,6 @@ use smol_str::SmolStr;
 
 use crate::address::{address, join, split};
 use crate::cluster_conf::Entry;
-use crate::config::DEFAULT_PORT;
 use crate::draft::Draft;
 use crate::setting::Setting;
 
@@ -155,14 +154,13 @@ pub(super) fn towards(host: &str, port: u16, machine: &Machine) -> Option<IpAddr
 /// # Errors
 /// The name has no address of this machine.
 pub(crate) fn in_dns(draft: &Draft, machine: &Machine) -> Result<Option<Setting>, ConfigError> {
-    let Some(name) = &draft.member_dns else {
+    let Some(name) = &draft.cluster.member_dns else {
         return Ok(None);
     };
-    if draft.advertise.is_some() || !draft.bind.is_some_and(|bind| bind.is_unspecified()) {
+    if draft.cluster.advertise.is_some() || !draft.ports.bind.is_unspecified() {
         return Ok(None);
     }
-    let member = address(name, Some(draft.port.unwrap_or(DEFAULT_PORT)))
-        .map_err(|rule| draft.error("member_dns", rule))?;
+    let member = address(name, Some(draft.ports.port)).map_err(|rule| draft.error("member_dns", rule))?;
     let (host, port) = member.rsplit_once(':').unwrap_or_default();
     for at in 0..machine.tries {
         if at > 0 {

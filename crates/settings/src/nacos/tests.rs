@@ -342,7 +342,7 @@ fn configurations_of_a_former_server_must_come_first() {
 #[test]
 fn a_node_finds_its_own_address_among_those_of_a_name() {
     let advertise = |settings: &[(&str, &str)]| {
-        let mut draft = Draft::default();
+        let mut draft = Draft::defaults().unwrap();
         for (key, text) in settings {
             let (key, text, source_name) = ((*key).into(), (*text).into(), "test".into());
             draft
