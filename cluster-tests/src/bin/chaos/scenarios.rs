@@ -115,7 +115,9 @@ impl Scenario {
             // The provider dies among others that come back.
             Scenario::Drop => 5,
             Scenario::Loss => 14,
-            Scenario::Rolling | Scenario::Kill | Scenario::Stop | Scenario::SlowStart => 15,
+            Scenario::Rolling | Scenario::Kill | Scenario::Stop => 15,
+            // A node that starts beside a frozen one gives its instances the grace of an unreachable member.
+            Scenario::SlowStart => 30,
             Scenario::Restart | Scenario::Partition | Scenario::OneWay | Scenario::Flapping => 30,
         })
     }
