@@ -4,7 +4,8 @@
 #   scripts/test.sh            the default run: `cargo test --workspace`, and the official Python client. Needs no root
 #   scripts/test.sh TIER...    these tiers instead. Each passes by itself
 #
-#   without root:  unit lint full interop console ecosystem upgrade rnacos migration platforms, and `sim K/N` for the K-th of N parts
+#   without root:  unit lint full interop console ecosystem upgrade rnacos migration platforms standalone,
+#                  and `sim K/N` for the K-th of N parts
 #   optimised:     build performance hostile soak console-scale
 #   as root:       smoke deploy chaos kubernetes image release arm64
 #
@@ -14,7 +15,7 @@
 source "$(dirname "$0")/lib.sh"
 
 all=(default lint full interop console ecosystem upgrade rnacos sim performance hostile soak console-scale deploy chaos
-  kubernetes image release platforms arm64)
+  kubernetes image release platforms standalone arm64)
 others=(unit compile build smoke migration renew-instructions)
 
 # tier_named NAME: prints the tier with this name, or the one that has the tests of a layer of 0.2.0

@@ -162,6 +162,15 @@ tier_platforms() {
   echo "platforms: 2 passed, 0 failed"
 }
 
+# These programs use our crates, but have workspaces of their own.
+tier_standalone() {
+  needs c++ g++
+  cp Cargo.lock fuzz/Cargo.lock
+  cargo check --manifest-path fuzz/Cargo.toml --target-dir "$target/standalone"
+  cargo check --locked --manifest-path bench/client/Cargo.toml --target-dir "$target/standalone"
+  echo "standalone: 2 passed, 0 failed"
+}
+
 # The simulation of whole nodes reads its range of seeds from SIM_PART. The shorter ones are dealt out to the parts.
 tier_sim() {
   local part=${SIM_PART:-1/1} number=0
