@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
 use rollcall_consensus::parts::configurations::Change as ConfigurationChange;
-use rollcall_consensus::{Change, Changes, Update};
+use rollcall_consensus::{Change, Changes, Readiness, Update};
 use rollcall_platform::supervision::SUPERVISOR;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, sleep};
@@ -15,7 +15,7 @@ use tracing::warn;
 use crate::application::Application;
 use crate::configs::initial::{self, InitialError};
 use crate::leader_wait::{LEADER, RETRY};
-use crate::{events, persistent_instances, review, secrets};
+use crate::{events, persistent_instances, review, secrets, store_gate};
 
 /// Passes on all changes of the store, beginning with everything that the store holds. Ends with the store.
 ///
@@ -105,6 +105,8 @@ pub fn follow(
 /// Tells the node whenever its copy of the store is old, and when it has caught up. The node begins to serve only
 /// then, so the initial configurations come before that.
 async fn keep_up(app: Application, failure: oneshot::Sender<InitialError>) {
+    let gate = store_gate::follow(app.executor().clone(), app.store().clone());
+    tokio::spawn(SUPERVISOR.job("the gate of the store", gate));
     catch_up(&app).await;
     if let Err(error) = initial::publish(&app).await {
         let _ = failure.send(error); // The process may be ending already.
@@ -130,6 +132,8 @@ async fn catch_up(app: &Application) {
             if store.catch_up().await.is_ok() {
                 break;
             }
+            heard = Instant::now();
+        } else if store.readiness() == Readiness::Withheld {
             heard = Instant::now();
         } else if !serves_old && heard.elapsed() > LEADER {
             warn!("the replicated store has no leader, so this node may serve old persistent data");

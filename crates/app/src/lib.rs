@@ -29,6 +29,7 @@ pub mod sender;
 mod serving_time;
 mod sorted_page;
 pub mod store_digests;
+mod store_gate;
 mod store_map;
 pub mod switches;
 pub mod webhooks;

@@ -7,21 +7,38 @@ use openraft::{LogIdOptionExt, ServerState};
 use crate::catching_up::committed_here;
 use crate::group::{Group, LEASE};
 use crate::messages::{Answer, Envelope, Question};
+use crate::peers::IsSender;
 use crate::raft_types::Position;
+use crate::rules::admission::{Rejection, check_cluster};
 use crate::writes::Writes;
-use crate::{founding, membership, newer_users};
+use crate::{founding, introductions, membership, newer_users};
 
 /// The answer to a question.
-pub(crate) async fn answer(group: &Group, writes: &Writes, envelope: Envelope) -> Answer {
+pub(crate) async fn answer(
+    group: &Group,
+    writes: &Writes,
+    envelope: Envelope,
+    is_sender: IsSender<'_>,
+) -> Answer {
     if let Some(stopped) = group.trouble.stopped() {
         return Answer::Refused(stopped);
     }
+    // Only an answer proves that another process has the id of this one. A question may be a late one of its predecessor.
+    if envelope.from == group.id() && envelope.cluster.is_some() {
+        return Answer::Hello(introductions::hello(group, None));
+    }
     if let Question::Hello(hello) = envelope.question {
-        group.peers.note_question(hello);
-        return Answer::Hello(group.hello());
+        return introductions::answer(group, hello);
     }
     if envelope.to.is_some_and(|to| to != group.id()) {
         return Answer::Refused("another member has this address now".into());
+    }
+    if let Err(reason) = check_sender(group, &envelope, is_sender) {
+        group.peers.count_rejection();
+        return Answer::Refused(format!("for {}, the sender {reason}", group.address));
+    }
+    if let Some(reason) = group.why_suspended() {
+        return Answer::Refused(reason);
     }
     if let Question::Found(new) = envelope.question {
         return match founding::promise(group, new).await {
@@ -96,19 +113,39 @@ async fn answer_in_group(group: &Group, writes: &Writes, question: Question) -> 
     }
 }
 
+/// Checks that a question comes from this cluster, and from the address at which its sender is accepted.
+fn check_sender(group: &Group, envelope: &Envelope, is_sender: IsSender<'_>) -> Result<(), Rejection> {
+    check_cluster(group.peers.cluster(), envelope.cluster.as_deref())?;
+    match group.address_of(envelope.from) {
+        Some(accepted) if is_sender(&accepted) => Ok(()),
+        Some(accepted) => Err(Rejection::SameId(accepted)),
+        None => Err(Rejection::Unlisted),
+    }
+}
+
 /// Reason why this node takes no questions from a sender.
 #[derive(Debug, thiserror::Error)]
 enum AdmitError {
     #[error("this member belongs to another group")]
     OtherGroup,
+    #[error("the sender is no member of the group")]
+    NoMember,
     #[error("cannot join the group: {0}")]
     CannotJoin(std::io::Error),
 }
 
-/// Checks that the sender belongs to the same group. A node that has never been in one joins the group that calls it.
+/// Checks that the sender belongs to the same group. A node that has never been in one joins the group of a listed leader.
 async fn admit(group: &Group, envelope: &Envelope) -> Result<(), AdmitError> {
     if envelope.group.is_none() && matches!(envelope.question, Question::Users { .. }) {
         return Ok(()); // A member with an empty disk cannot join without a leader.
+    }
+    // A node that is behind may not know its leader or a candidate yet, but a leader knows all members.
+    let is_write = matches!(
+        envelope.question,
+        Question::Writes(_) | Question::Piece(_) | Question::Remove(_)
+    );
+    if is_write && group.membership().membership().get_node(&envelope.from).is_none() {
+        return Err(AdmitError::NoMember);
     }
     let is_leader = matches!(envelope.question, Question::Append(_) | Question::Snapshot(_));
     if !is_leader && !matches!(envelope.question, Question::Vote(_)) {

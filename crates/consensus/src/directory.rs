@@ -27,7 +27,8 @@ pub(crate) async fn open(settings: &Settings, new_id: NodeId, trouble: &Trouble)
     let (settings, trouble) = (settings.clone(), trouble.clone());
     let open = move || {
         let (identity, log, state, levels) = open_files(&settings, new_id, &trouble)?;
-        if settings.listed.members.len() > 1 && log.is_unused(identity.id()) {
+        let is_cluster = settings.listed.members.len() > 1 || settings.expected_members > Some(1);
+        if is_cluster && log.is_unused(identity.id()) {
             match remove(&settings.dir) {
                 Ok(()) => {
                     info!("gave up the empty store of a single node, to join the store of the cluster");

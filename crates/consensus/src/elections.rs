@@ -3,7 +3,6 @@
 //! A node first asks all voters whether they would vote for it, and stands for election only if a majority would. So a node
 //! that was cut off disturbs nobody when it comes back, and a node that is alone does not count up its elections.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -11,11 +10,10 @@ use std::time::Duration;
 use futures_util::stream::{FuturesUnordered, StreamExt};
 use openraft::ServerState;
 use tokio::time::{Instant, sleep};
-use tracing::{debug, info, warn};
+use tracing::{debug, info};
 
 use crate::group::{Group, LEASE, is_quorum};
 use crate::messages::{Answer, Question};
-use crate::peers::Seen;
 use crate::raft_types::{Membership, NodeId};
 use crate::replication::HEARTBEAT;
 
@@ -25,16 +23,14 @@ const PULSE: Duration = Duration::from_millis(100);
 const PATIENCE: Duration = Duration::from_millis(700);
 /// Random time on top, so that two nodes do not stand at the same moment.
 const SPREAD_MS: u64 = 300;
-/// Time for which a member waits longer when others are in more lists.
+/// Time for which a member waits longer when others should lead.
 const COURTESY: Duration = Duration::from_secs(2);
 /// Longest time for the answer of a voter.
 const CANVASS_LIMIT: Duration = Duration::from_millis(300);
 /// Longest time in which a leader that leaves waits for the next one.
-const HANDOVER: Duration = Duration::from_secs(2);
-/// Time between two looks of a leader at who reaches it.
-const REACH_PAUSE: Duration = Duration::from_millis(500);
-/// Longest time for which a leader goes on when nobody has taken the lead from it. The pause doubles up to this.
-const REACH_PAUSE_MAX: Duration = Duration::from_secs(60);
+pub(crate) const HANDOVER: Duration = Duration::from_secs(2);
+/// Time after it has stepped aside for which a member lets the others stand first.
+const RESTRAINT: Duration = Duration::from_secs(60);
 
 /// Watches the leader as long as the store runs.
 pub(crate) async fn run(group: Arc<Group>, mut random: fastrand::Rng) {
@@ -51,7 +47,7 @@ pub(crate) async fn run(group: Arc<Group>, mut random: fastrand::Rng) {
                 "the leader of the store has changed"
             );
         }
-        if group.trouble.is_stuck() {
+        if group.trouble.is_stuck() || group.peers.is_suspended() {
             continue; // A node that cannot write must not lead. Without signs of life, the others elect another one.
         }
         let membership = metrics.membership_config.membership();
@@ -82,8 +78,7 @@ pub(crate) async fn run(group: Arc<Group>, mut random: fastrand::Rng) {
             }
             continue;
         }
-        // A member that others are dropping lets the others stand first.
-        if group.silence() < patience + COURTESY && better_listed(&group).next().is_some() {
+        if group.silence() < patience + COURTESY && !is_alone && should_stand_last(&group) {
             continue;
         }
         if is_alone || has_majority(&group, membership).await {
@@ -118,56 +113,16 @@ async fn has_majority(group: &Group, membership: &Membership) -> bool {
     is_quorum(membership, &willing)
 }
 
-/// Voters that answer and that more members list than this node. Lists differ while they are edited, and a member that is
-/// dropped must not lead.
-pub(crate) fn better_listed(group: &Group) -> impl Iterator<Item = String> + use<> {
-    let metrics = group.metrics();
-    let voters: BTreeSet<NodeId> = metrics.membership_config.voter_ids().collect();
-    let mut voting = group.peers.seen();
-    voting.retain(|_, seen| seen.is_present() && voters.contains(&seen.hello.id));
-    let own = group.listed.borrow().members.clone();
-    let n_lists = |address: &String| {
-        let others = voting.values().filter(|seen| seen.hello.listed.contains(address));
-        others.count() + usize::from(own.contains(address))
-    };
-    let n_own = n_lists(&group.address);
-    let better: Vec<String> = voting
-        .keys()
-        .filter(|address| n_lists(address) > n_own)
-        .cloned()
-        .collect();
-    better.into_iter()
-}
-
-/// Gives up the lead whenever most voters cannot reach this node, as long as the store runs. They still get its signs of
-/// life, so they would elect nobody, and none of their writes would arrive.
-pub(crate) async fn watch_reach(group: Arc<Group>) {
-    let (mut next_attempt, mut pause) = (Instant::now(), HANDOVER);
-    loop {
-        group.leading().await;
-        sleep(REACH_PAUSE).await;
-        if !group.is_leader() || !is_out_of_reach(&group) {
-            (next_attempt, pause) = (Instant::now(), HANDOVER);
-        } else if Instant::now() >= next_attempt {
-            warn!("gives up the lead, because most members cannot reach the peer port of this node");
-            step_aside(&group).await;
-            // The others may not reach each other either. Then this node is the only one that can take writes.
-            next_attempt = Instant::now() + pause;
-            pause = REACH_PAUSE_MAX.min(pause * 2);
-        }
-    }
-}
-
-/// True when the voters that run but cannot reach this node are enough to elect another leader.
-fn is_out_of_reach(group: &Group) -> bool {
-    let seen = group.peers.seen().into_values();
-    let unreaching = seen.filter(Seen::cannot_reach_this_node);
-    let ids: Vec<NodeId> = unreaching.map(|seen| seen.hello.id).collect();
-    is_quorum(group.metrics().membership_config.membership(), &ids)
+/// True when the lists have dropped this node, or it has just stepped aside. It may have the longest log, and would win.
+fn should_stand_last(group: &Group) -> bool {
+    let stepped_aside = *group.stepped_aside.lock();
+    stepped_aside.is_some_and(|at| at.elapsed() < RESTRAINT)
+        || group.voter_lists().successors_of(group.id()).next().is_some()
 }
 
 /// Lets another member take the lead. If none does, this node goes on.
 pub(crate) async fn step_aside(group: &Group) {
+    *group.stepped_aside.lock() = Some(Instant::now());
     group.leaving.fetch_add(1, Ordering::Relaxed);
     pass_on(group).await;
     group.leaving.fetch_sub(1, Ordering::Relaxed);
@@ -203,7 +158,8 @@ async fn pass_on(group: &Group) {
             .any(|seen| seen.hello.id == *id && seen.is_present())
     };
     let present = other_voters(group).into_iter().filter(is_present);
-    if let Some(successor) = present.max_by_key(|id| positions.get(id)) {
+    let lists = group.voter_lists();
+    if let Some(successor) = present.max_by_key(|id| (!lists.is_dropped(*id), positions.get(id))) {
         // Without the message, the members elect a leader as after a crash.
         let _ = group.peers.ask(successor, Question::Leaving, CANVASS_LIMIT).await;
     }

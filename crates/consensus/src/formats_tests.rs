@@ -11,7 +11,7 @@ use openraft::{BasicNode, CommittedLeaderId, EntryPayload};
 
 use crate::identity::GroupId;
 use crate::log::sample_records;
-use crate::messages::{Answer, Envelope, Hello, Question, decode, encode};
+use crate::messages::{Answer, Details, Envelope, Hello, Question, Standing, decode, encode};
 use crate::parts::instances::{Command as Instances, Key, Outcome as Done, Versioned};
 use crate::parts::{Command, Outcome, configurations, users, webhooks};
 use crate::raft_types::{
@@ -129,6 +129,7 @@ fn hello() -> Hello {
         members: vec![7, 8],
         listed: vec!["a:1".into()],
         level: 1,
+        details: None,
     }
 }
 
@@ -388,6 +389,40 @@ fn forms_of_level_2() -> Vec<(&'static str, Vec<u8>)> {
     forms
 }
 
+/// Introductions with the name of the cluster, and each standing.
+fn forms_with_details() -> [(&'static str, Vec<u8>); 5] {
+    let standings = [
+        Standing::Checking,
+        Standing::Original,
+        Standing::MovedFrom("b:1".into()),
+        Standing::CopyOf("b:1".into()),
+        Standing::RivalOf("b:1".into()),
+    ];
+    standings.map(|standing| {
+        let details = Details {
+            cluster: "c".into(),
+            standing,
+            leader: Some(8),
+            expects_at: Some("d:1".into()),
+            knows_predecessor: true,
+            n_lost_to_leader: 2,
+        };
+        let hello = Hello {
+            level: 6,
+            details: Some(Box::new(details)),
+            ..hello()
+        };
+        let envelope = Envelope {
+            from: 7,
+            to: None,
+            group: None,
+            question: Question::Hello(hello),
+            cluster: Some("c".into()),
+        };
+        ("question", encode(&envelope).unwrap().into())
+    })
+}
+
 /// The commands that skip an event of a webhook.
 fn forms_of_level_4() -> [(&'static str, Vec<u8>); 2] {
     [webhooks::Waiting::Message(2), webhooks::Waiting::Notice(3)].map(|event| {
@@ -510,6 +545,7 @@ fn forms() -> String {
             to: Some(8),
             group,
             question,
+            cluster: None,
         };
         add("question", &encode(&envelope).unwrap());
     }
@@ -544,6 +580,7 @@ fn forms() -> String {
         .chain(crate::parts::proposals::tests::forms())
         .chain(forms_of_providers())
         .chain([form_of_batch_with_instances()])
+        .chain(forms_with_details())
     {
         add(name, &bytes);
     }

@@ -4,9 +4,8 @@
 //! present member with the lowest address first asks all present members for a promise to join no other group. It begins
 //! only when all of them have promised. Two founders can never both have the promises of a majority.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use futures_util::future::join_all;
@@ -17,16 +16,17 @@ use tracing::{error, info, warn};
 
 use crate::group::Group;
 use crate::identity::GroupId;
+use crate::introductions::{Introductions, LIMIT, greet};
 use crate::messages::{Answer, Hello, Question};
 use crate::peers::Seen;
 use crate::raft_types::NodeId;
+use crate::rules::admission::Rejection;
+use crate::rules::founding_quorum::{self, LIST_WAIT};
 
 /// Time between two introductions.
 const PAUSE: Duration = Duration::from_millis(1_000);
-/// The same while this node belongs to no group.
+/// The same while this node belongs to no group, or a member is about to move.
 const SHORT_PAUSE: Duration = Duration::from_millis(200);
-/// Longest time for an answer.
-const LIMIT: Duration = Duration::from_millis(800);
 /// Number of introductions in a row with the same result, before a group is founded. Members that start at the same time
 /// thus begin with the same group.
 const CALM_ROUNDS: u32 = 3;
@@ -38,12 +38,13 @@ pub(crate) async fn run(group: Arc<Group>, mut random: fastrand::Rng) {
     let (mut before, mut n_calm) = (BTreeMap::new(), 0);
     let mut reported = Vec::new();
     give_up(&group).await; // An earlier process may have ended while it founded a group.
+    let mut introductions = Introductions::begin(&group).await;
     loop {
-        introduce(&group).await;
-        group.has_asked.store(true, Ordering::Relaxed);
+        introductions.round(&group).await;
         if !group.log.is_pristine() {
             group.trouble.clear(SUBJECT);
-            let others = group.members_of_other_groups();
+            let others = group.members_of_other_groups().into_iter();
+            let others: Vec<String> = others.map(|other| other.address).collect();
             for member in others.iter().filter(|member| !reported.contains(*member)) {
                 error!(
                     member,
@@ -51,7 +52,10 @@ pub(crate) async fn run(group: Arc<Group>, mut random: fastrand::Rng) {
                 );
             }
             reported = others;
-            sleep(PAUSE).await;
+            let mut rejected = group.peers.rejected().into_values();
+            let is_moving =
+                rejected.any(|(seen, reason)| seen.is_present() && reason == Rejection::Unchecked);
+            sleep(if is_moving { SHORT_PAUSE } else { PAUSE }).await;
             continue;
         }
         let present = present(&group);
@@ -62,7 +66,11 @@ pub(crate) async fn run(group: Arc<Group>, mut random: fastrand::Rng) {
                 found(&group, &before, &mut random).await
             }
             Ok(_) => {}
-            Err(reason) => drop(group.trouble.set(SUBJECT, reason.to_string())),
+            Err(reason) => {
+                if group.trouble.set(SUBJECT, reason.to_string()) {
+                    info!(%reason, "this node has no store yet");
+                }
+            }
         }
         sleep(SHORT_PAUSE).await;
     }
@@ -101,68 +109,64 @@ async fn give_up(group: &Group) {
     }
 }
 
-/// Tells all listed members, and all members of the group, who this node is.
-async fn introduce(group: &Group) {
-    let metrics = group.metrics();
-    let mut addresses: BTreeSet<String> = group.listed.borrow().members.clone();
-    addresses.extend(
-        metrics
-            .membership_config
-            .nodes()
-            .map(|(_, node)| node.addr.clone()),
-    );
-    group.peers.forget_others(|address| addresses.contains(address));
-    addresses.extend(group.peers.seen().into_keys());
-    addresses.remove(&group.address);
-    join_all(addresses.iter().map(|address| greet(group, address, LIMIT))).await;
-}
-
-/// Introduces this node at one address. Returns the answer, and notes it.
-async fn greet(group: &Group, address: &str, limit: Duration) -> Option<Hello> {
-    let question = Question::Hello(group.hello());
-    let Ok(Answer::Hello(hello)) = group.peers.ask_at(address, None, question, limit).await else {
-        return None;
-    };
-    let hello = Hello {
-        address: address.to_owned(),
-        ..hello
-    };
-    group.peers.note_answer(hello.clone());
-    Some(hello)
-}
-
-/// The other listed members that answer.
+/// The other listed members that answer, and that list this node. The others would refuse its request for a promise.
 fn present(group: &Group) -> BTreeMap<String, Hello> {
     let listed = group.listed.borrow().members.clone();
-    let seen = group.peers.seen().into_iter();
-    let seen = seen.filter(|(address, seen)| listed.contains(address) && seen.is_present());
-    seen.map(|(address, Seen { hello, .. })| (address, hello))
-        .collect()
+    let present = group.peers.present().into_iter();
+    let present = present.filter(|other| listed.contains(&other.address) && other.lists(&group.address));
+    present.map(|other| (other.address.clone(), other)).collect()
+}
+
+/// True while this node is empty, and counts on more members than its list has.
+pub(crate) fn awaits_list(group: &Group) -> bool {
+    group.log.is_pristine()
+        && founding_quorum::awaits_list(
+            &group.listed.borrow(),
+            group.expected_members,
+            group.began.elapsed(),
+        )
 }
 
 /// What a node waits for before it founds the group.
 #[derive(Debug, thiserror::Error)]
 enum FoundingWait {
     #[error(
-        "waits for the group of {0} to take in this node. The list of members there must name this node, and \
-         `rollcall store` there must show a leader"
+        "waits for the group of {0} to take in this node. `rollcall store` there must show a leader, and the member \
+         lists of that leader and of this node must name each other"
     )]
     GroupExists(String),
     #[error("waits for a majority of the listed members: {n_present} of {n_listed} are here")]
     NoQuorum { n_present: usize, n_listed: usize },
+    #[error("waits for a majority of the expected_members: {n_present} of {n_expected} are here")]
+    FewerThanExpected { n_present: usize, n_expected: usize },
+    #[error(
+        "finds only itself in a member list that may be incomplete, and waits {} s for other members before it creates a \
+         store. Set expected_members to the size of the cluster",
+        LIST_WAIT.as_secs()
+    )]
+    Alone,
     #[error("the store of the cluster is about to begin")]
     OtherFounder,
 }
 
 /// True when it is up to this node to found the group now.
 fn may_found(group: &Group, present: &BTreeMap<String, Hello>) -> Result<bool, FoundingWait> {
-    let n_listed = group.listed.borrow().members.len().max(1);
-    if let Some(member) = present.values().find(|member| !member.is_new) {
-        return Err(FoundingWait::GroupExists(member.address.clone()));
+    if let Some(member) = group.peers.with_store().find(Seen::is_present) {
+        return Err(FoundingWait::GroupExists(member.hello.address));
     }
-    if (present.len() + 1) * 2 <= n_listed {
-        let n_present = present.len() + 1;
-        return Err(FoundingWait::NoQuorum { n_present, n_listed });
+    let listed = group.listed.borrow().clone();
+    let n_listed = listed.members.len();
+    let n_members = founding_quorum::n_members(&listed, group.expected_members, group.began.elapsed());
+    let n_present = present.len() + 1;
+    if n_present * 2 <= n_members {
+        return Err(match group.expected_members {
+            _ if n_members == n_listed => FoundingWait::NoQuorum { n_present, n_listed },
+            Some(n_expected) => FoundingWait::FewerThanExpected {
+                n_present,
+                n_expected,
+            },
+            None => FoundingWait::Alone,
+        });
     }
     let is_first = present.keys().all(|address| *address > group.address);
     match is_first {

@@ -1,8 +1,7 @@
 //! This node as a member of the group: what all tasks of the store share.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU32, Ordering};
 use std::time::Duration;
 
 use openraft::{Config, ServerState, SnapshotPolicy};
@@ -13,12 +12,16 @@ use tokio::time::Instant;
 use crate::command_levels::{self, Levels, SavedLevels};
 use crate::error::StoreError;
 use crate::identity::Identity;
+use crate::listed::Listed;
 use crate::log::RaftLog;
-use crate::messages::{Answer, Hello, Question};
-use crate::peers::{AskError, Peers, Seen};
+use crate::messages::{Answer, Hello, Question, Standing};
+use crate::peers::{AskError, Peers};
 use crate::progress::Progress;
-use crate::raft_types::{Membership, Metrics, NodeId, Raft};
+use crate::raft_types::{Membership, Metrics, NodeId, Raft, StoredMembership, address_in};
 use crate::replication::Replication;
+use crate::rules::admission::Receiver;
+use crate::rules::dropped_voters::{Voter, VoterLists};
+use crate::settings::Settings;
 use crate::snapshots_in::SnapshotsIn;
 use crate::state::RaftState;
 use crate::trouble::Trouble;
@@ -35,16 +38,6 @@ const INSTALL_LIMIT: u64 = 120_000;
 const SNAPSHOT_PIECE: u64 = 256 << 10;
 /// Entries that stay in the log although a snapshot has them, for members that are a little behind.
 const KEPT_ENTRIES: u64 = 200;
-
-/// The members that the settings name.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Listed {
-    /// Advertised addresses, with the one of this node.
-    pub members: BTreeSet<String>,
-    /// True when a file or a setting has this list. A member that is not in such a list is removed from the group; a name
-    /// server that forgets a member never removes it.
-    pub is_binding: bool,
-}
 
 /// Reason why one request to the leader has failed.
 #[derive(Debug, thiserror::Error)]
@@ -71,6 +64,12 @@ pub(crate) struct Group {
     pub(crate) log: RaftLog,
     /// Number of entries in the log when this process began.
     pub(crate) n_at_start: u64,
+    /// The membership in the files when this process began.
+    membership_at_start: Arc<StoredMembership>,
+    /// When this process has opened its files.
+    pub(crate) began: Instant,
+    /// See [`Settings::expected_members`].
+    pub(crate) expected_members: Option<usize>,
     pub(crate) state: RaftState,
     pub(crate) peers: Peers,
     pub(crate) saved_levels: SavedLevels,
@@ -88,6 +87,10 @@ pub(crate) struct Group {
     pub(crate) leaving: Arc<AtomicU32>,
     /// True when the leader has told this node that it leaves, and was not heard since.
     pub(crate) is_successor: AtomicBool,
+    /// When this node has last stepped aside as the leader.
+    pub(crate) stepped_aside: Mutex<Option<Instant>>,
+    /// Number of writes and probes in a row that the leader has not answered.
+    pub(crate) n_lost_to_leader: AtomicU8,
     /// The progress of the other members, while this node leads.
     pub(crate) progress: Progress,
     /// The largest number of committed entries that a leader has told this node.
@@ -117,16 +120,20 @@ pub(crate) fn raft_config() -> Config {
 
 impl Group {
     pub(crate) fn new(
-        (address, listed): (String, Arc<watch::Sender<Listed>>),
+        (settings, listed): (&Settings, Arc<watch::Sender<Listed>>),
         (identity, raft, log): (Arc<Identity>, Raft, RaftLog),
         replication: Replication,
         saved_levels: SavedLevels,
+        membership_at_start: StoredMembership,
     ) -> Group {
         Group {
-            address,
+            address: settings.address.clone(),
             identity,
             raft,
             n_at_start: log.last().map_or(0, |last| last.index + 1),
+            membership_at_start: Arc::new(membership_at_start),
+            began: Instant::now(),
+            expected_members: settings.expected_members,
             log,
             state: replication.state,
             peers: replication.peers,
@@ -139,6 +146,8 @@ impl Group {
             has_asked: AtomicBool::new(false),
             leaving: replication.leaving,
             is_successor: AtomicBool::new(false),
+            stepped_aside: Mutex::new(None),
+            n_lost_to_leader: AtomicU8::new(0),
             progress: replication.progress,
             n_committed: watch::Sender::new(0),
             is_behind: watch::Sender::new(false),
@@ -153,6 +162,65 @@ impl Group {
     /// The current state of the library.
     pub(crate) fn metrics(&self) -> Metrics {
         self.raft.metrics().borrow().clone()
+    }
+
+    /// The newest membership in the log. Right after the start, the library has not reported it yet.
+    pub(crate) fn membership(&self) -> Arc<StoredMembership> {
+        let reported = self.raft.metrics().borrow().membership_config.clone();
+        match reported.log_id() {
+            Some(_) => reported,
+            None => self.membership_at_start.clone(),
+        }
+    }
+
+    /// Calls `judge` with what this node needs to decide who belongs.
+    pub(crate) fn as_receiver(&self, judge: impl FnOnce(Receiver<'_>)) {
+        let listed = self.listed.borrow().members.clone();
+        judge(Receiver {
+            id: self.id(),
+            address: &self.address,
+            cluster: self.peers.cluster(),
+            listed: &listed,
+            membership: self.membership().membership(),
+            has_asked: self.has_asked.load(Ordering::Relaxed),
+        });
+    }
+
+    /// The member lists of all voters, as far as they answer.
+    pub(crate) fn voter_lists(&self) -> VoterLists {
+        let present = self.peers.present();
+        let voter = |id: NodeId| match id == self.id() {
+            true => Voter {
+                address: self.address.clone(),
+                list: Some(self.listed.borrow().newest().clone()),
+            },
+            false => Voter {
+                address: self.address_of(id).unwrap_or_default(),
+                list: (present.iter().find(|hello| hello.id == id))
+                    .map(|hello| hello.listed.iter().cloned().collect()),
+            },
+        };
+        VoterLists(self.membership().voter_ids().map(|id| (id, voter(id))).collect())
+    }
+
+    /// Why this process neither votes, leads nor writes, with the remedy. `None`: it takes part.
+    pub(crate) fn why_suspended(&self) -> Option<String> {
+        let own = &self.address;
+        let dir = self.state.dir().display();
+        match self.peers.standing() {
+            Standing::Original | Standing::MovedFrom(_) => None,
+            Standing::Checking => Some(format!("{own} has a new address, and checks that it is no copy")),
+            Standing::CopyOf(original) => Some(format!(
+                "{own} runs on a copy of the data directory of {original}, so it neither votes nor takes writes. Stop it, move \
+                 its folder {dir} away, and start it. If it is to replace {original}, stop that node for good and restart \
+                 {own} instead"
+            )),
+            Standing::RivalOf(rival) => Some(format!(
+                "{own} and {rival} run on copies of one data directory, so both refuse writes. Decide whose data stay. At the \
+                 other one, run `rollcall backup --with-hashes FILE`, stop the node, move its folder of the store away (at \
+                 {own}: {dir}), and start it"
+            )),
+        }
     }
 
     pub(crate) fn is_leader(&self) -> bool {
@@ -173,6 +241,12 @@ impl Group {
             .await;
     }
 
+    /// False while another process may have the id of this one. A sole voter needs nobody's consent to a new entry, so it asks
+    /// the listed nodes first.
+    pub(crate) fn may_append(&self) -> bool {
+        self.has_asked.load(Ordering::Relaxed) && !self.peers.is_suspended()
+    }
+
     /// True while this node must not lead.
     pub(crate) fn is_leaving(&self) -> bool {
         self.leaving.load(Ordering::Relaxed) > 0
@@ -181,7 +255,9 @@ impl Group {
     /// The leader, if this node hears one that a majority follows. The library remembers a dead one for ever.
     pub(crate) fn leader(&self) -> Option<NodeId> {
         let leader = self.raft.metrics().borrow().current_leader;
-        leader.filter(|_| self.silence() < LOST && self.trouble.stopped().is_none())
+        leader.filter(|_| {
+            self.silence() < LOST && self.trouble.stopped().is_none() && !self.peers.is_suspended()
+        })
     }
 
     /// Asks the leader. Stops waiting when another member leads, because the former leader may never answer.
@@ -201,22 +277,30 @@ impl Group {
 
     /// True when a majority of the voters has answered a moment ago.
     pub(crate) fn sees_majority(&self) -> bool {
-        let seen = self.peers.seen().into_values();
-        let here = seen.filter(Seen::is_present).map(|seen| seen.hello.id);
+        let here = self.peers.present().into_iter().map(|hello| hello.id);
         let here: Vec<NodeId> = here.chain([self.id()]).collect();
         is_quorum(self.metrics().membership_config.membership(), &here)
     }
 
-    /// The addresses of the members that answer, but belong to another group than this node.
-    pub(crate) fn members_of_other_groups(&self) -> Vec<String> {
-        if self.log.is_pristine() {
-            return Vec::new();
-        }
-        let mut seen = self.peers.seen();
-        seen.retain(|_, seen| {
-            seen.is_present() && !seen.hello.is_new && seen.hello.group != self.identity.group()
-        });
-        seen.into_keys().collect()
+    /// The listed nodes that answer, but belong to another group than this node.
+    pub(crate) fn members_of_other_groups(&self) -> Vec<Hello> {
+        let mut present = self.peers.present();
+        present.retain(|other| self.is_of_other_group(other));
+        present
+    }
+
+    /// True when this node and the other one have each a store of their own.
+    pub(crate) fn is_of_other_group(&self, other: &Hello) -> bool {
+        !self.log.is_pristine() && !other.is_new && other.group != self.identity.group()
+    }
+
+    /// True when a node has got the address of a member, and does not list this node. Its data were never this cluster's.
+    pub(crate) fn has_reused_address(&self, other: &Hello) -> bool {
+        !other.lists(&self.address)
+            && self
+                .membership()
+                .nodes()
+                .any(|(_, node)| node.addr == other.address)
     }
 
     /// True when this node hears no leader and no majority of the members. Then waiting does not help.
@@ -226,7 +310,9 @@ impl Group {
 
     /// The error for what needs a leader, with the reason why there is none.
     pub(crate) fn no_leader(&self) -> StoreError {
-        let reason = self.trouble.all().into_iter().next();
+        let reason = self
+            .why_suspended()
+            .or_else(|| self.trouble.all().into_iter().next());
         let reason = reason.unwrap_or_else(|| match self.sees_majority() {
             true => "the members have not elected one, or it is too slow".into(),
             false => "a majority of the members does not answer".into(),
@@ -234,13 +320,9 @@ impl Group {
         StoreError::NoLeader(reason)
     }
 
-    /// The last known address of a member.
+    /// The accepted address of a member.
     pub(crate) fn address_of(&self, id: NodeId) -> Option<String> {
-        let in_log = || {
-            let metrics = self.metrics();
-            let node = metrics.membership_config.membership().get_node(&id).cloned();
-            node.map(|node| node.addr)
-        };
+        let in_log = || address_in(self.membership().membership(), id).map(String::from);
         self.peers.address_of(id).or_else(in_log)
     }
 
@@ -253,27 +335,6 @@ impl Group {
     /// Time since the last sign of life of the leader.
     pub(crate) fn silence(&self) -> Duration {
         self.heard.lock().elapsed()
-    }
-
-    /// What this node says about itself.
-    pub(crate) fn hello(&self) -> Hello {
-        let metrics = self.raft.metrics();
-        let members = metrics
-            .borrow()
-            .membership_config
-            .nodes()
-            .map(|(id, _)| *id)
-            .collect();
-        Hello {
-            id: self.id(),
-            address: self.address.clone(),
-            // Read in this order: the group of a node that is not new never changes.
-            is_new: self.log.is_pristine(),
-            group: self.identity.group(),
-            members,
-            listed: self.listed.borrow().members.iter().cloned().collect(),
-            level: command_levels::KNOWN,
-        }
     }
 
     /// The level of commands that each other member of the group has said last. Lacks members that were never heard.
@@ -292,7 +353,8 @@ impl Group {
             return Ok(());
         }
         let (members, levels) = (self.metrics().membership_config, self.levels());
-        if members.membership().get_node(&self.id()).is_none() {
+        let is_copy = matches!(self.peers.standing(), Standing::CopyOf(_) | Standing::RivalOf(_));
+        if is_copy || members.membership().get_node(&self.id()).is_none() {
             return Err(self.no_leader());
         }
         let older: Vec<_> = members
@@ -315,7 +377,7 @@ pub(crate) fn is_quorum(membership: &Membership, members: &[NodeId]) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeMap;
+    use std::collections::{BTreeMap, BTreeSet};
 
     use super::*;
 

@@ -39,21 +39,25 @@ pub(crate) struct Identity {
 
 impl Identity {
     /// Reads the file, or makes one with the number `new_id`. Without a number, the file must exist.
+    ///
+    /// A number that no group counts on is replaced, so that clones of an empty node differ.
     pub(crate) fn open(dir: &Path, new_id: Option<NodeId>) -> Result<Identity, OpenError> {
         let path = dir.join("identity");
-        let kept = match std::fs::read(&path) {
+        let found: Option<Kept> = match std::fs::read(&path) {
             Ok(bytes) => {
-                read_framed(&bytes).ok_or_else(|| OpenError::damaged(&path, "the checksum is wrong"))?
+                Some(read_framed(&bytes).ok_or_else(|| OpenError::damaged(&path, "the checksum is wrong"))?)
             }
-            Err(error) if error.kind() == io::ErrorKind::NotFound => {
-                let kept = Kept {
-                    id: new_id.ok_or_else(|| OpenError::damaged(&path, "the file is missing"))?,
-                    group: None,
-                };
+            Err(error) if error.kind() == io::ErrorKind::NotFound => None,
+            Err(error) => return Err(OpenError::io(&path, error)),
+        };
+        let kept = match (found, new_id) {
+            (None | Some(Kept { group: None, .. }), Some(id)) => {
+                let kept = Kept { id, group: None };
                 write_framed(&path, &kept).map_err(|error| OpenError::io(&path, error))?;
                 kept
             }
-            Err(error) => return Err(OpenError::io(&path, error)),
+            (Some(kept), _) => kept,
+            (None, None) => return Err(OpenError::damaged(&path, "the file is missing")),
         };
         let kept = Mutex::new(kept);
         Ok(Identity { path, kept })

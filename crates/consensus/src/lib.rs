@@ -7,6 +7,7 @@
 //! |---|---|
 //! | [`store`](Store) | what the rest of the program calls: write, follow changes, see the status |
 //! | [`parts`] | the kinds of data: their commands, and what each command changes. Pure: no I/O, clock or randomness |
+//! | `rules` | who belongs to the group, whatever happens to disks, addresses and member lists. Pure too |
 //! | [`tables`] | the rows that commands read and change |
 //!
 //! To add a kind of data, add a file to `parts`, its tables to `parts/table_numbers.rs`, and a line to each list of
@@ -14,6 +15,7 @@
 
 mod answers;
 mod any_bytes;
+mod appendix;
 mod as_bytes;
 mod catching_up;
 mod changes;
@@ -29,6 +31,10 @@ mod founding;
 mod frames;
 mod group;
 mod identity;
+mod identity_problems;
+mod introductions;
+mod leader_reach;
+mod listed;
 mod log;
 mod membership;
 mod messages;
@@ -39,6 +45,7 @@ mod peers;
 mod progress;
 mod raft_types;
 mod replication;
+mod rules;
 mod settings;
 mod snapshots_in;
 mod state;
@@ -46,6 +53,7 @@ mod status;
 mod store;
 mod supervision;
 pub mod tables;
+mod tasks;
 mod trouble;
 mod writes;
 
@@ -53,10 +61,11 @@ pub use self::any_bytes::read_any_bytes;
 pub use self::changes::Changes;
 pub use self::damage::OpenError;
 pub use self::error::{Failure, ReadError, StoreError};
-pub use self::group::Listed;
+pub use self::listed::Listed;
 pub use self::membership::MembershipError;
 pub use self::parts::{Change, Command, Outcome, PartCommand};
-pub use self::peers::{AskError, SendError, Sending, Transport};
+pub use self::peers::{AskError, IsSender, SendError, Sending, Transport};
+pub use self::rules::readiness::Readiness;
 pub use self::settings::{LOG_GROWTH, Settings};
 pub use self::state::{Contents, Update};
 pub use self::status::{Figures, MemberStatus, Role, Status};

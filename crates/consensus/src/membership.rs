@@ -1,8 +1,8 @@
 //! Who votes. The leader changes the group to fit the list of members, one step at a time.
 //!
 //! A new member first receives all data, and votes when it is up to date. It replaces a member at the same address whose disk
-//! was wiped. A member is removed when a binding list drops it, never because it is down. A leader never removes itself: it
-//! gives up the lead when another member is in more lists.
+//! was wiped. A voter is removed when the leader's binding list and most other voters have dropped it, never because it is
+//! down. A leader never removes itself: it gives up the lead when it is dropped.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -15,10 +15,11 @@ use tracing::{info, warn};
 
 use crate::elections;
 use crate::error::StoreError;
-use crate::group::{Group, Listed};
-use crate::identity::GroupId;
+use crate::group::Group;
+use crate::listed::Listed;
 use crate::peers::AskError;
 use crate::raft_types::{Membership, Metrics, NodeId};
+use crate::rules::dropped_voters::VoterLists;
 
 /// Pause between two looks at the members.
 const PAUSE: Duration = Duration::from_millis(500);
@@ -46,7 +47,7 @@ pub(crate) enum Step {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Here {
     pub(crate) id: NodeId,
-    /// True when the member has no group yet, or belongs to this one.
+    /// True when the member lists the leader, and has no group yet or belongs to this one.
     pub(crate) fits: bool,
 }
 
@@ -56,6 +57,7 @@ pub(crate) struct View {
     pub(crate) own: NodeId,
     pub(crate) membership: Membership,
     pub(crate) listed: Listed,
+    pub(crate) lists: VoterLists,
     /// Members that answer, by address.
     pub(crate) here: BTreeMap<String, Here>,
     /// Members that take what the leader sends, and hold all entries that it had at its last look.
@@ -91,14 +93,15 @@ pub(crate) fn next_step(view: &View) -> Option<Step> {
     if let Some((address, here)) = new.next() {
         return Some(Step::Add(here.id, address.clone()));
     }
-    // Members that must go: another one has their place, or a binding list has dropped them.
+    // Members that must go: another one has their place, or the lists have dropped them.
     let is_over = |id: NodeId| {
         id != view.own && address_now(id).is_none_or(|address| !listed(address)) && {
             let place = view.membership.get_node(&id).map(|node| &node.addr);
             let is_replaced = place.and_then(|place| view.here.get(place)).is_some_and(|here| {
                 here.id != id && view.up_to_date.contains(&here.id) && is_member(here.id)
             });
-            is_replaced || (place.is_some_and(|place| !listed(place)) && is_complete(view))
+            let is_agreed = !voters.contains(&id) || view.lists.may_remove(view.own, id);
+            is_replaced || (place.is_some_and(|place| !listed(place)) && is_complete(view) && is_agreed)
         }
     };
     let is_ready = |id: NodeId| view.up_to_date.contains(&id) && address_now(id).is_some_and(listed);
@@ -161,14 +164,18 @@ pub(crate) async fn run(group: Arc<Group>) {
         sleep(PAUSE).await;
         let metrics = group.metrics();
         // Without a majority, a new member would wait for ever for the end of the change.
-        if !group.is_leader() || group.is_leaving() || !group.sees_majority() {
+        if !group.is_leader() || group.is_leaving() || !group.may_append() || !group.sees_majority() {
             group.trouble.clear(SUBJECT);
             group.leading().await;
             continue;
         }
         let view = view(&group, &metrics, last);
-        if let Some(address) = elections::better_listed(&group).find(|address| view.is_up_to_date(address)) {
-            info!(%address, "gives up the lead, because more members list the other one");
+        if view
+            .lists
+            .successors_of(view.own)
+            .any(|id| view.up_to_date.contains(&id))
+        {
+            info!("gives up the lead, because most other voters have dropped this node from their lists");
             elections::step_aside(&group).await;
             continue;
         }
@@ -194,29 +201,14 @@ pub(crate) async fn run(group: Arc<Group>) {
     }
 }
 
-impl View {
-    fn is_up_to_date(&self, address: &str) -> bool {
-        self.here
-            .get(address)
-            .is_some_and(|here| self.up_to_date.contains(&here.id))
-    }
-}
-
 /// `last` is the index of the entry that a member must hold to be up to date.
 fn view(group: &Group, metrics: &Metrics, last: Option<u64>) -> View {
-    let own_group = group.identity.group();
-    let fits = |is_new: bool, other: Option<GroupId>| is_new || other == own_group;
-    let seen = group
-        .peers
-        .seen()
-        .into_iter()
-        .filter(|(_, seen)| seen.is_present());
-    let others = seen.map(|(address, seen)| {
+    let others = group.peers.present().into_iter().map(|other| {
         let here = Here {
-            id: seen.hello.id,
-            fits: fits(seen.hello.is_new, seen.hello.group),
+            id: other.id,
+            fits: other.lists(&group.address) && !group.is_of_other_group(&other),
         };
-        (address, here)
+        (other.address, here)
     });
     let own = Here {
         id: group.id(),
@@ -224,10 +216,12 @@ fn view(group: &Group, metrics: &Metrics, last: Option<u64>) -> View {
     };
     let positions = metrics.replication.iter().flatten();
     let up_to_date = positions.filter(|(id, at)| at.index() >= last && group.progress.is_accepting(**id));
+    let lists = group.voter_lists();
     View {
         own: group.id(),
         membership: metrics.membership_config.membership().clone(),
         listed: group.listed.borrow().clone(),
+        lists,
         here: others.chain([(group.address.clone(), own)]).collect(),
         up_to_date: up_to_date.map(|(id, _)| *id).chain([group.id()]).collect(),
     }

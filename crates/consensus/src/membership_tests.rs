@@ -1,6 +1,7 @@
 //! Which step follows from what the leader knows.
 
 use super::*;
+use crate::rules::dropped_voters::Voter;
 
 fn ids(ids: &[NodeId]) -> BTreeSet<NodeId> {
     ids.iter().copied().collect()
@@ -27,7 +28,9 @@ impl Group {
             listed: Listed {
                 members: all.clone().map(address).collect(),
                 is_binding: true,
+                without_self: None,
             },
+            lists: VoterLists::default(),
             here,
             up_to_date: all.collect(),
         };
@@ -60,7 +63,22 @@ impl Group {
     }
 
     fn next(&self) -> Option<Step> {
-        next_step(&self.view)
+        self.next_if_others_list(&self.view.listed.members)
+    }
+
+    fn next_if_others_list(&self, others: &BTreeSet<String>) -> Option<Step> {
+        let mut view = self.view.clone();
+        for id in view.membership.voter_ids() {
+            let address = view.membership.get_node(&id).unwrap().addr.clone();
+            let list = if id == view.own {
+                &view.listed.members
+            } else {
+                others
+            };
+            let list = view.here.contains_key(&address).then(|| list.clone());
+            view.lists.0.insert(id, Voter { address, list });
+        }
+        next_step(&view)
     }
 }
 
@@ -131,6 +149,14 @@ fn a_member_is_removed_only_by_a_binding_list_of_members_that_are_all_here() {
     assert_eq!(dropped().listed(&["a", "b", "x"]).next(), None);
     let moved = dropped().listed(&["a", "b", "x"]).here("x", 3, true);
     assert_eq!(moved.next(), Some(Step::Move(3, "x".into())));
+}
+
+#[test]
+fn the_list_of_the_leader_alone_removes_no_voter() {
+    let all = ["a", "b", "c"].map(String::from).into();
+    let truncated = Group::of(&[1, 2, 3], &[]).listed(&["a"]);
+    assert_eq!(truncated.next_if_others_list(&all), None);
+    assert_eq!(truncated.down("c").next_if_others_list(&all), None);
 }
 
 #[test]

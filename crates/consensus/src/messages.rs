@@ -23,6 +23,9 @@ pub(crate) struct Envelope {
     pub(crate) to: Option<NodeId>,
     pub(crate) group: Option<GroupId>,
     pub(crate) question: Question,
+    /// The name of the sender's cluster. Versions up to 0.3.0 name none.
+    #[serde(with = "crate::appendix", skip_serializing_if = "Option::is_none")]
+    pub(crate) cluster: Option<String>,
 }
 
 /// What a member asks another one.
@@ -96,10 +99,65 @@ pub(crate) struct Hello {
     pub(crate) members: Vec<NodeId>,
     /// The addresses in the sender's list of members.
     pub(crate) listed: Vec<String>,
-    /// The highest level of commands that the sender can apply. It ends the message, because the first versions neither
-    /// send nor read it.
+    /// The highest level of commands that the sender can apply. The first versions neither send nor read it.
     #[serde(deserialize_with = "level_or_first", skip_serializing_if = "is_first_level")]
     pub(crate) level: u8,
+    /// `None` from versions up to 0.3.0.
+    #[serde(with = "crate::appendix", skip_serializing_if = "Option::is_none")]
+    pub(crate) details: Option<Box<Details>>,
+}
+
+impl Hello {
+    /// True when the sender's list has this address.
+    pub(crate) fn lists(&self, address: &str) -> bool {
+        self.listed.iter().any(|listed| listed == address)
+    }
+
+    pub(crate) fn cluster(&self) -> Option<&str> {
+        self.details.as_ref().map(|details| details.cluster.as_str())
+    }
+
+    pub(crate) fn standing(&self) -> Option<&Standing> {
+        self.details.as_ref().map(|details| &details.standing)
+    }
+}
+
+/// What a member says about its identity, its leader and the receiver.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Details {
+    /// The name of the sender's cluster.
+    pub(crate) cluster: String,
+    pub(crate) standing: Standing,
+    /// The leader that the sender hears.
+    pub(crate) leader: Option<NodeId>,
+    /// The address at which the sender accepts the receiver's id, if that is not the receiver's.
+    pub(crate) expects_at: Option<String>,
+    /// True when the sender's membership has another id at the receiver's address.
+    pub(crate) knows_predecessor: bool,
+    /// Number of the sender's writes and probes in a row that its leader has not answered.
+    pub(crate) n_lost_to_leader: u8,
+}
+
+/// Whether a process is the member that its data directory names. The texts are addresses.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Standing {
+    /// It has a new address, and looks for an original at the old one.
+    Checking,
+    /// Its membership has no other address for it.
+    Original,
+    /// It has found no original at its old address.
+    MovedFrom(String),
+    /// It has found its original.
+    CopyOf(String),
+    /// It lists another process that claims its id, and that one lists it.
+    RivalOf(String),
+}
+
+impl Standing {
+    /// True when the process must neither vote, lead nor write.
+    pub(crate) fn is_suspended(&self) -> bool {
+        !matches!(self, Standing::Original | Standing::MovedFrom(_))
+    }
 }
 
 fn level_or_first<'de, D: Deserializer<'de>>(rest: D) -> Result<u8, D::Error> {

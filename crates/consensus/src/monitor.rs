@@ -44,7 +44,10 @@ pub(crate) async fn watch_members(group: Arc<Group>) {
     loop {
         sleep(PAUSE).await;
         let (metrics, seen) = (group.metrics(), group.peers.seen());
-        let leads = group.leader() == Some(group.id()) && !group.is_leaving();
+        let leads = group.leader() == Some(group.id());
+        if leads && group.is_leaving() {
+            continue; // It sends nothing now. If nobody takes over, stalled members are still stalled.
+        }
         let mut positions = metrics.replication.filter(|_| leads).unwrap_or_default();
         positions.remove(&group.id());
         group.progress.retain(|id| positions.contains_key(&id));

@@ -1,23 +1,31 @@
-//! Questions to other members. Members are known by their numbers; this file knows at which address each one answers now.
+//! Questions to other members. Members are known by their numbers; this file knows at which address each one is accepted now.
 
 use std::collections::BTreeMap;
 use std::pin::Pin;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
-use parking_lot::RwLock;
+use parking_lot::{Mutex, RwLock};
 use tokio::sync::Notify;
 use tokio::time::{Instant, timeout};
+use tracing::warn;
 
 use crate::identity::Identity;
-use crate::messages::{Answer, Envelope, Hello, Question, decode, encode};
+use crate::messages::{Answer, Envelope, Hello, Question, Standing, decode, encode};
 use crate::raft_types::NodeId;
+use crate::rules::admission::{Receiver, Rejection};
 
 /// Time for which a member counts as there after its last answer.
 pub(crate) const PRESENT: Duration = Duration::from_millis(2_500);
 /// Time after which a member that only answers cannot reach this node. Members introduce themselves at least every 1.8 s.
 const ONE_WAY: Duration = Duration::from_secs(4);
+/// Shortest time between two lines of the log about unlisted nodes.
+const WARNING_PAUSE: Duration = Duration::from_secs(60);
+
+/// Tells whether a message has come from the node with this advertised address.
+pub type IsSender<'a> = &'a (dyn Fn(&str) -> bool + Sync);
 
 /// The answer of another member, or why there is none.
 pub type Sending = Pin<Box<dyn Future<Output = Result<Bytes, SendError>> + Send>>;
@@ -34,7 +42,7 @@ impl SendError {
     }
 }
 
-/// Carries messages between members. Both sides have proven to be members.
+/// Carries messages between members. Both sides have proven to know the cluster secret.
 pub trait Transport: Send + Sync + 'static {
     /// Sends `message` to the member at `address`, and gives back its answer: what [`Store::receive`] of that member has
     /// returned. The caller gives up after its own time limit by dropping the future.
@@ -89,42 +97,126 @@ pub(crate) struct Peers(Arc<Shared>);
 struct Shared {
     transport: Arc<dyn Transport>,
     identity: Arc<Identity>,
-    /// By address, because only one member can be there.
-    seen: RwLock<BTreeMap<String, Seen>>,
+    cluster: String,
+    standing: RwLock<Standing>,
+    known: RwLock<Known>,
     introduced: Notify,
+    n_rejected: AtomicU64,
+    next_warning: Mutex<Instant>,
+}
+
+/// Listed nodes and members, by address, because only one node can be there.
+#[derive(Default)]
+struct Known {
+    /// Has each id once.
+    accepted: BTreeMap<String, Seen>,
+    rejected: BTreeMap<String, (Seen, Rejection)>,
+}
+
+impl Known {
+    fn at(&self, address: &str) -> Option<&Seen> {
+        let rejected = || self.rejected.get(address).map(|(seen, _)| seen);
+        self.accepted.get(address).or_else(rejected)
+    }
+
+    fn accepted_as(&self, id: NodeId) -> Option<&Seen> {
+        self.accepted.values().find(|seen| seen.hello.id == id)
+    }
 }
 
 impl Peers {
-    pub(crate) fn new(transport: Arc<dyn Transport>, identity: Arc<Identity>) -> Peers {
+    pub(crate) fn new(
+        transport: Arc<dyn Transport>,
+        identity: Arc<Identity>,
+        cluster: String,
+        standing: Standing,
+    ) -> Peers {
         Peers(Arc::new(Shared {
             transport,
             identity,
-            seen: RwLock::default(),
+            cluster,
+            standing: RwLock::new(standing),
+            known: RwLock::default(),
             introduced: Notify::new(),
+            n_rejected: AtomicU64::new(0),
+            next_warning: Mutex::new(Instant::now()),
         }))
     }
 
-    /// Notes where a member is that has introduced itself in a question.
-    pub(crate) fn note_question(&self, hello: Hello) {
-        self.note(hello, |_| None);
+    /// The name of this node's cluster.
+    pub(crate) fn cluster(&self) -> &str {
+        &self.0.cluster
     }
 
-    /// Notes where a member is that has answered an introduction.
-    pub(crate) fn note_answer(&self, hello: Hello) {
-        self.note(hello, |since| since.or(Some(Instant::now())));
+    /// The standing of this process.
+    pub(crate) fn standing(&self) -> Standing {
+        self.0.standing.read().clone()
     }
 
-    fn note(&self, hello: Hello, only_answers_since: impl FnOnce(Option<Instant>) -> Option<Instant>) {
-        let mut seen = self.0.seen.write();
-        seen.retain(|address, other| other.hello.id != hello.id || *address == hello.address);
-        let before = seen.get(&hello.address).filter(|before| before.is_present());
+    pub(crate) fn set_standing(&self, standing: Standing) {
+        *self.0.standing.write() = standing;
+    }
+
+    /// True when this process must neither vote, lead nor write.
+    pub(crate) fn is_suspended(&self) -> bool {
+        self.0.standing.read().is_suspended()
+    }
+
+    /// Notes a node that has introduced itself in a question.
+    pub(crate) fn note_question(&self, hello: Hello, receiver: Receiver<'_>) {
+        self.note(hello, receiver, |_| None);
+    }
+
+    /// Notes a node that has answered an introduction.
+    pub(crate) fn note_answer(&self, hello: Hello, receiver: Receiver<'_>) {
+        self.note(hello, receiver, |since| since.or(Some(Instant::now())));
+    }
+
+    fn note(
+        &self,
+        hello: Hello,
+        receiver: Receiver<'_>,
+        only_answers_since: impl FnOnce(Option<Instant>) -> Option<Instant>,
+    ) {
+        let mut known = self.0.known.write();
+        let same_id = known.accepted_as(hello.id).filter(|seen| seen.is_present());
+        let verdict = receiver.accept(&hello, same_id.map(|seen| seen.hello.address.as_str()));
+        let address = hello.address.clone();
+        known.rejected.remove(&address);
+        let before = known.accepted.remove(&address).filter(Seen::is_present);
         let now = Seen {
             only_answers_since: only_answers_since(before.and_then(|before| before.only_answers_since)),
             at: Instant::now(),
             hello,
         };
-        seen.insert(now.hello.address.clone(), now);
-        self.0.introduced.notify_one();
+        let Err(reason) = verdict else {
+            known.accepted.retain(|_, other| other.hello.id != now.hello.id);
+            known.accepted.insert(address, now);
+            return self.0.introduced.notify_one();
+        };
+        self.count_rejection();
+        if reason != Rejection::Unlisted {
+            known.rejected.insert(address, (now, reason));
+            return;
+        }
+        let mut next_warning = self.0.next_warning.lock();
+        if now.at >= *next_warning {
+            *next_warning = now.at + WARNING_PAUSE;
+            warn!(
+                address,
+                "the store ignores a node that {reason}. List it, or give each cluster its own secret"
+            );
+        }
+    }
+
+    /// Counts a message whose sender is not accepted.
+    pub(crate) fn count_rejection(&self) {
+        self.0.n_rejected.fetch_add(1, Ordering::Relaxed);
+    }
+
+    /// Number of such messages since the start.
+    pub(crate) fn n_rejected(&self) -> u64 {
+        self.0.n_rejected.load(Ordering::Relaxed)
     }
 
     /// Completes when a member has introduced itself since the last call. For one task only.
@@ -132,24 +224,45 @@ impl Peers {
         self.0.introduced.notified().await;
     }
 
-    /// All members that have introduced themselves, by address.
+    /// All accepted nodes, by address.
     pub(crate) fn seen(&self) -> BTreeMap<String, Seen> {
-        self.0.seen.read().clone()
+        self.0.known.read().accepted.clone()
     }
 
-    /// Forgets members that are neither at one of these addresses nor present.
-    pub(crate) fn forget_others(&self, is_needed: impl Fn(&str) -> bool) {
-        self.0
-            .seen
-            .write()
-            .retain(|address, seen| is_needed(address) || seen.is_present());
+    /// The accepted nodes that have answered a moment ago.
+    pub(crate) fn present(&self) -> Vec<Hello> {
+        let present = self.seen().into_values().filter(Seen::is_present);
+        present.map(|seen| seen.hello).collect()
     }
 
-    /// Where a member is, if it has introduced itself.
+    /// Listed nodes and members that are not accepted, by address.
+    pub(crate) fn rejected(&self) -> BTreeMap<String, (Seen, Rejection)> {
+        self.0.known.read().rejected.clone()
+    }
+
+    /// The nodes of this cluster that have a store, be they accepted or not.
+    pub(crate) fn with_store(&self) -> impl Iterator<Item = Seen> + use<> {
+        let rejected = self.rejected().into_values();
+        let rejected = rejected.filter(|(_, reason)| !matches!(reason, Rejection::OtherCluster(_)));
+        let all = self.seen().into_values().chain(rejected.map(|(seen, _)| seen));
+        all.filter(|seen| !seen.hello.is_new)
+    }
+
+    /// Forgets nodes that are neither listed nor members.
+    pub(crate) fn forget_unknown(&self, receiver: Receiver<'_>) {
+        let mut known = self.0.known.write();
+        known.accepted.retain(|_, seen| receiver.knows(&seen.hello));
+        known.rejected.retain(|_, (seen, _)| receiver.knows(&seen.hello));
+    }
+
+    /// Where a node is accepted, if it has introduced itself.
     pub(crate) fn address_of(&self, id: NodeId) -> Option<String> {
-        let seen = self.0.seen.read();
-        let found = seen.values().find(|seen| seen.hello.id == id);
-        found.map(|seen| seen.hello.address.clone())
+        Some(self.0.known.read().accepted_as(id)?.hello.address.clone())
+    }
+
+    /// Who has last introduced itself at this address.
+    pub(crate) fn id_at(&self, address: &str) -> Option<NodeId> {
+        Some(self.0.known.read().at(address)?.hello.id)
     }
 
     /// Asks whoever has this address.
@@ -160,13 +273,36 @@ impl Peers {
         question: Question,
         limit: Duration,
     ) -> Result<Answer, AskError> {
+        self.send(address, self.message(to, question)?, limit).await
+    }
+
+    /// Sends a member a message of more than `size` bytes that changes nothing.
+    pub(crate) async fn probe(&self, id: NodeId, size: usize, limit: Duration) -> Result<Answer, AskError> {
+        let address = self.address_of(id).ok_or(AskError::Nowhere)?;
+        let mut message = Vec::from(self.message(Some(id), Question::Canvass(None))?);
+        message.resize(message.len() + size, 0); // No version reads what follows a message.
+        self.send(&address, message.into(), limit).await
+    }
+
+    fn message(&self, to: Option<NodeId>, question: Question) -> Result<Bytes, AskError> {
+        let from = self.0.identity.id();
+        let is_about_identity = matches!(question, Question::Hello(_)) || to == Some(from);
+        if self.is_suspended() && !is_about_identity {
+            return Err(AskError::Unreachable(
+                "this node may be a copy of another one".into(),
+            ));
+        }
         let envelope = Envelope {
-            from: self.0.identity.id(),
+            from,
             to,
             group: self.0.identity.group(),
             question,
+            cluster: Some(self.0.cluster.clone()),
         };
-        let message = encode(&envelope).map_err(|error| AskError::Refused(error.to_string()))?;
+        encode(&envelope).map_err(|error| AskError::Refused(error.to_string()))
+    }
+
+    async fn send(&self, address: &str, message: Bytes, limit: Duration) -> Result<Answer, AskError> {
         match timeout(limit, self.0.transport.send(address, message)).await {
             Err(_) => Err(AskError::Late),
             Ok(Err(error)) => Err(AskError::Unreachable(error.to_string())),

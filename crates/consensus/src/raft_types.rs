@@ -31,6 +31,11 @@ pub(crate) type StorageError = openraft::StorageError<NodeId>;
 pub(crate) type Raft = openraft::Raft<Types>;
 pub(crate) type Metrics = openraft::RaftMetrics<NodeId, BasicNode>;
 
+/// The address that the membership has for a member.
+pub(crate) fn address_in(membership: &Membership, id: NodeId) -> Option<&str> {
+    membership.get_node(&id).map(|node| node.addr.as_str())
+}
+
 /// Names one write for ever: the random number of the process that has taken it from a client, and a counter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) struct WriteId {

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use crate::group::Listed;
+use crate::listed::Listed;
 
 /// Default of [`Settings::log_growth`].
 pub const LOG_GROWTH: u64 = 64 << 20;
@@ -14,8 +14,12 @@ pub struct Settings {
     pub dir: PathBuf,
     /// The advertised address of this node. May be another one after each start.
     pub address: String,
+    /// The name of the cluster. It is not stored, so all members may come back with another one.
+    pub cluster: String,
     /// The members that the settings name.
     pub listed: Listed,
+    /// The number of members of which a majority must be here to found the store, if the list is shorter.
+    pub expected_members: Option<usize>,
     /// Growth of the log after which a snapshot is written and old entries go, in bytes. Default [`LOG_GROWTH`].
     /// Texts move to a file of their own when they have an eighth of this size.
     pub log_growth: u64,

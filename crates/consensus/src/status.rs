@@ -8,6 +8,8 @@ use serde::Serialize;
 use crate::group::{Group, is_quorum};
 use crate::peers::Seen;
 use crate::raft_types::{Membership, NodeId};
+use crate::rules::readiness::{self, Readiness, Starting};
+use crate::{founding, identity_problems, leader_reach};
 
 /// The state of the store, as this node sees it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -29,6 +31,8 @@ pub struct Status {
     pub behind: bool,
     /// Entries, heartbeats and pieces of snapshots that this node has sent as the leader and a member has not taken.
     pub failed_messages: u64,
+    /// Messages whose sender this node has not accepted: an unlisted node, one of another cluster, or a copy.
+    pub rejected_messages: u64,
     /// All members of the group.
     pub members: Vec<MemberStatus>,
     /// Size of the log on disk, in bytes.
@@ -69,7 +73,7 @@ pub enum Role {
     /// This node has no store.
     #[default]
     Off,
-    /// Belongs to no group yet.
+    /// Belongs to no group yet, or may be a copy of a member.
     Waiting,
     /// Receives all data, but has no vote yet.
     Learner,
@@ -125,8 +129,13 @@ pub(crate) fn of(group: &Group, writes: Figures) -> Status {
     let leader = members.iter().find(|member| Some(&member.id) == leader.as_ref());
     let leader = leader.map(|leader| leader.address.clone());
     let role = role(group, metrics.state, &voters);
-    let mut problems = group.trouble.all();
-    problems.extend(problems_of_members(group, membership, &members, &seen));
+    let mut problems = identity_problems::all(group);
+    problems.extend(group.trouble.all());
+    if !group.peers.is_suspended() {
+        problems.extend(problems_of_members(group, membership, &members, &seen));
+        problems.extend(identity_problems::of_lists(group));
+    }
+    problems.extend(leader_reach::problem(group));
     problems.extend(membership.nodes().filter_map(|(id, _)| {
         let (address, reason) = (group.address_of(*id)?, group.progress.stall(*id)?);
         Some(format!(
@@ -142,7 +151,7 @@ pub(crate) fn of(group: &Group, writes: Figures) -> Status {
     if !group.log.is_pristine() && !is_known && metrics.last_applied.is_some() {
         problems.push("this node is no member of the group any more".into());
     }
-    if leader.is_none() && role != Role::Waiting {
+    if leader.is_none() && !group.log.is_pristine() {
         problems.push("this node hears no leader, so it cannot change persistent data".into());
     } else if leader.is_some() && !group.sees_majority() {
         problems.push(
@@ -159,11 +168,27 @@ pub(crate) fn of(group: &Group, writes: Figures) -> Status {
         applied: metrics.last_applied.map_or(0, |last| last.index),
         behind: is_behind || group.trouble.stopped().is_some(),
         failed_messages: group.progress.n_failed(),
+        rejected_messages: group.peers.n_rejected(),
         members,
         log_bytes: group.log.size(),
         writes,
         problems,
     }
+}
+
+/// What the store says about this node while that is not ready.
+pub(crate) fn readiness_of(group: &Group) -> Readiness {
+    let mut present = group.peers.present();
+    present.retain(|other| !group.is_of_other_group(other));
+    readiness::readiness(Starting {
+        id: group.id(),
+        address: &group.address,
+        standing: &group.peers.standing(),
+        membership: group.membership().membership(),
+        hears_leader: group.leader().is_some(),
+        awaits_list: founding::awaits_list(group),
+        present: &present,
+    })
 }
 
 /// What is wrong with the other members.
@@ -179,7 +204,7 @@ fn problems_of_members(
         let here = match member.address == group.address {
             true => Some(group.id()),
             false => { seen.get(&member.address) }
-                .filter(|seen| seen.is_present())
+                .filter(|seen| seen.is_present() && !group.has_reused_address(&seen.hello))
                 .map(|seen| seen.hello.id),
         };
         !member.answers && here.is_some_and(|here| membership.voter_ids().all(|id| id != here))
@@ -219,7 +244,15 @@ fn problems_of_members(
             ),
         });
     }
-    for address in group.members_of_other_groups() {
+    for other in group.members_of_other_groups() {
+        let address = &other.address;
+        if group.has_reused_address(&other) {
+            problems.push(format!(
+                "{address} is a member's address, but the node there has a store and a member list of its own. If another \
+                 cluster has got the address, take it off the member lists of this one. Otherwise correct the list there"
+            ));
+            continue;
+        }
         problems.push(format!(
             "{address} belongs to another group, and has other persistent data. Decide which group stays. At each node \
              of the other one, run `rollcall backup --with-hashes FILE`, stop the node, move its directory of the store away, and \
@@ -231,7 +264,7 @@ fn problems_of_members(
 
 fn role(group: &Group, state: ServerState, voters: &[NodeId]) -> Role {
     match state {
-        _ if group.log.is_pristine() => Role::Waiting,
+        _ if group.log.is_pristine() || group.peers.is_suspended() => Role::Waiting,
         ServerState::Leader if group.leader().is_some() => Role::Leader,
         ServerState::Leader | ServerState::Candidate => Role::Candidate,
         _ if voters.contains(&group.id()) => Role::Follower,

@@ -8,6 +8,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
+use openraft::StorageHelper;
 use parking_lot::Mutex;
 use tokio::sync::{SetOnce, watch};
 use tokio::task::JoinSet;
@@ -17,22 +18,23 @@ use tracing::info;
 use crate::catching_up::CatchingUp;
 use crate::damage::OpenError;
 use crate::error::{Failure, ReadError, StoreError};
-use crate::group::{Group, Listed, raft_config};
+use crate::group::{Group, raft_config};
+use crate::listed::Listed;
 use crate::membership::MembershipError;
-use crate::messages::{Answer, Question, decode, encode};
+use crate::messages::{Answer, Question, Standing, decode, encode};
 use crate::parts::{Command, Outcome, PartCommand, bridge, secrets, users};
-use crate::peers::{Peers, Transport};
+use crate::peers::{IsSender, Peers, Transport};
 use crate::progress::Progress;
-use crate::raft_types::{NodeId, Raft};
+use crate::raft_types::{NodeId, Raft, StoredMembership, address_in};
 use crate::replication::Replication;
+use crate::rules::readiness::Readiness;
 use crate::settings::Settings;
 use crate::state::{Contents, Reader};
 use crate::status::{self, Status};
-use crate::supervision::{supervise, watch_raft};
 use crate::tables::{ReadRows, RowsError};
 use crate::trouble::Trouble;
 use crate::writes::Writes;
-use crate::{answers, compaction, directory, elections, founding, membership, monitor, newer_users};
+use crate::{answers, directory, elections, founding, membership, newer_users, tasks};
 
 /// Longest time for the leader to remove a member.
 const REMOVE_LIMIT: Duration = Duration::from_secs(20);
@@ -107,10 +109,19 @@ impl Store {
             let trouble = Trouble::default();
             let opened = directory::open(&settings, new_id, &trouble).await;
             *self.0.open_error.lock() = opened.as_ref().err().map(OpenError::to_string);
-            let (identity, log, state, levels) = opened?;
+            let (identity, mut log, mut state, levels) = opened?;
+            let stored = StorageHelper::new(&mut log, &mut state).get_membership().await;
+            let stored = stored.map_err(|error| OpenError::Raft(error.to_string()))?;
+            let newest = stored.effective();
+            let membership = StoredMembership::new(*newest.log_id(), newest.membership().clone());
+            // The library lets a former leader send entries at once.
+            let standing = match address_in(membership.membership(), identity.id()) {
+                Some(former) if former != settings.address => Standing::Checking,
+                _ => Standing::Original,
+            };
             let identity = Arc::new(identity);
             let replication = Replication {
-                peers: Peers::new(transport, identity.clone()),
+                peers: Peers::new(transport, identity.clone(), settings.cluster.clone(), standing),
                 state: state.clone(),
                 trouble,
                 progress: Progress::default(),
@@ -121,49 +132,16 @@ impl Store {
             let raft = raft.map_err(|error| OpenError::Raft(error.to_string()))?;
             replication.state.note_started();
             info!(id = format!("{:016x}", identity.id()), dir = %settings.dir.display(), "store");
-            self.set_first_listed(settings.listed);
+            self.set_first_listed(settings.listed.clone());
             let group = Arc::new(Group::new(
-                (settings.address, self.0.listed.clone()),
+                (&settings, self.0.listed.clone()),
                 (identity, raft, log),
                 replication,
                 levels,
+                membership,
             ));
             let (writes, writing) = Writes::start(group.clone(), random.u64(..));
-            let mut tasks = JoinSet::new();
-            let check_texts = group.state.clone().check_texts();
-            for (name, task) in [
-                ("writes", writing.boxed()),
-                ("elections", elections::run(group.clone(), random.fork()).boxed()),
-                (
-                    "the reach of the leader",
-                    elections::watch_reach(group.clone()).boxed(),
-                ),
-                (
-                    "introductions",
-                    founding::run(group.clone(), random.fork()).boxed(),
-                ),
-                ("command levels", founding::save_levels(group.clone()).boxed()),
-                ("membership", membership::run(group.clone()).boxed()),
-                (
-                    "compaction",
-                    compaction::run(group.clone(), settings.log_growth).boxed(),
-                ),
-                ("its own progress", monitor::watch_self(group.clone()).boxed()),
-                (
-                    "the progress of members",
-                    monitor::watch_members(group.clone()).boxed(),
-                ),
-                ("syncing the state", group.state.clone().sync_backlog().boxed()),
-                ("moving texts", group.state.clone().move_texts().boxed()),
-                (
-                    "checking texts",
-                    check_texts.then(|()| std::future::pending()).boxed(),
-                ),
-            ] {
-                tasks.spawn(supervise(name, task, group.trouble.clone()));
-            }
-            tasks.spawn(watch_raft(group.raft.clone(), group.trouble.clone()));
-            let tasks = Mutex::new(tasks);
+            let tasks = Mutex::new(tasks::spawn(&group, writing.boxed(), settings.log_growth, random));
             let set = self.0.running.set(Some(Running {
                 group,
                 catching_up: CatchingUp::default(),
@@ -328,19 +306,28 @@ impl Store {
         })
     }
 
-    /// False when nobody has data that this node lacks: it was never in a group, and no member that answers is in one.
+    /// False when nobody has data that this node lacks: it was never in a group, no member that answers is in one, and it
+    /// expects no further ones.
     pub fn may_lack_data(&self) -> bool {
         let Some(running) = self.running() else {
             return false;
         };
         let group = &running.group;
-        let others_have = || group.peers.seen().values().any(|seen| !seen.hello.is_new);
+        let others_have = || group.peers.with_store().next().is_some() || founding::awaits_list(group);
         !group.log.is_pristine() || !group.has_asked.load(Ordering::Relaxed) || others_have()
     }
 
     /// The address of a member that belongs to another group. That member may have data that this node never gets.
     pub fn member_of_other_group(&self) -> Option<String> {
-        self.running()?.group.members_of_other_groups().pop()
+        let group = &self.running()?.group;
+        let mut others = group.members_of_other_groups().into_iter();
+        Some(others.rfind(|other| !group.has_reused_address(other))?.address)
+    }
+
+    /// Whether a starting node may become ready.
+    pub fn readiness(&self) -> Readiness {
+        self.running()
+            .map_or(Readiness::Granted, |running| status::readiness_of(&running.group))
     }
 
     /// All rows about users of another member, if one has a newer version than `known`. Needs no leader.
@@ -385,11 +372,11 @@ impl Store {
 
     /// Answers a message of another member. See [`Transport::send`].
     #[inline(never)]
-    pub fn receive<'a>(&'a self, message: &'a [u8]) -> BoxFuture<'a, Bytes> {
+    pub fn receive<'a>(&'a self, message: &'a [u8], is_sender: IsSender<'a>) -> BoxFuture<'a, Bytes> {
         Box::pin(async move {
             let answer = match (self.running(), decode(message)) {
                 (Some(running), Ok(envelope)) => {
-                    answers::answer(&running.group, &running.writes, envelope).await
+                    answers::answer(&running.group, &running.writes, envelope, is_sender).await
                 }
                 (None, _) => Answer::Refused("this member has no store, or is still opening it".into()),
                 (_, Err(reason)) => Answer::refused(reason),

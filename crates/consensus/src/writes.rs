@@ -19,6 +19,7 @@ use crate::error::StoreError;
 use crate::group::{Group, LeaderError};
 use crate::messages::{Answer, Question};
 use crate::parts::{Command, Outcome};
+use crate::peers::AskError;
 use crate::raft_types::{Piece, Proposal, Write, WriteId};
 use crate::status::Figures;
 
@@ -342,8 +343,16 @@ async fn propose(group: &Group, proposal: Proposal) -> Result<(u64, Vec<Outcome>
         return match group.ask_leader(leader, question, ATTEMPT).await {
             Ok(Answer::Written(n_entries, outcomes)) => Ok((n_entries, outcomes)),
             Ok(_) => Err(LeaderError::Changed),
-            Err(error) => Err(LeaderError::Unanswered(error)),
+            Err(error) => {
+                if matches!(error, AskError::Late) {
+                    group.n_lost_to_leader.fetch_max(1, Ordering::Relaxed);
+                }
+                Err(LeaderError::Unanswered(error))
+            }
         };
+    }
+    if !group.may_append() {
+        return Err(LeaderError::Unknown);
     }
     if group.is_leaving() {
         return Err(LeaderError::Leaving);

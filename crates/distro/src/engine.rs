@@ -43,6 +43,7 @@ use crate::replication_log::Log;
 use crate::start::Start;
 use crate::start::copies::Copies;
 use crate::start::copy_writer::{CopyBegun, CopyTime, CopyWriter};
+use crate::start::gate::StoreGate;
 use crate::start::unheard::Unheard;
 use crate::this_member::ThisMember;
 use crate::turn::{Effect, Report, Turn};
@@ -444,6 +445,12 @@ impl Engine {
     /// Notes that the server has read the data of this member.
     pub fn disk_read(&self, turn: &mut Turn<'_>) {
         self.start.note_reading(false);
+        self.start.step(turn);
+    }
+
+    /// Notes what the replicated store says about a member that has not served yet.
+    pub fn note_store(&self, gate: StoreGate, turn: &mut Turn<'_>) {
+        self.start.note_store(gate);
         self.start.step(turn);
     }
 

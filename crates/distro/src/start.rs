@@ -28,7 +28,7 @@ use crate::members::member::Member;
 use crate::members::watch::Death;
 use crate::message::{ColdStart, Followed};
 use crate::start::copies::Copies;
-use crate::start::gate::{Contact, PeerProgress, Verdict};
+use crate::start::gate::{Contact, PeerProgress, StoreGate, Verdict};
 use crate::start::unheard::Unheard;
 use crate::this_member::ThisMember;
 use crate::turn::{Effect, Report, Turn};
@@ -46,6 +46,7 @@ pub(crate) struct Start {
     is_limit_reached: AtomicBool,
     /// True while the server still reads data of this member from its disk.
     reads_disk: AtomicBool,
+    store_gate: Mutex<StoreGate>,
 }
 
 /// Progress of the *load*: all versioned rows and all orphans, which one member that serves sends.
@@ -128,6 +129,7 @@ impl Start {
             }),
             is_limit_reached: AtomicBool::new(false),
             reads_disk: AtomicBool::new(false),
+            store_gate: Mutex::default(),
         }
     }
 
@@ -135,6 +137,11 @@ impl Start {
     /// begin to serve, but waits for the limit of the gate at most.
     pub(crate) fn note_reading(&self, reads_disk: bool) {
         self.reads_disk.store(reads_disk, Ordering::Release);
+    }
+
+    /// Notes what the replicated store says.
+    pub(crate) fn note_store(&self, gate: StoreGate) {
+        *self.store_gate.lock() = gate;
     }
 
     // === the load ===
@@ -273,7 +280,11 @@ impl Start {
         }
         self.loading.lock().restart_if_due(now);
         let members = self.members.others();
-        let progress: Vec<_> = members.iter().filter_map(|m| self.progress(m, now)).collect();
+        let store_gate = *self.store_gate.lock();
+        let mut progress: Vec<_> = members.iter().filter_map(|m| self.progress(m, now)).collect();
+        if store_gate == StoreGate::OpenAlone {
+            progress.retain(|peer| !matches!(peer.contact, Contact::Refused | Contact::Lost));
+        }
         let limit = self.config.gate_limit;
         let (verdict, waited, source) = {
             let mut loading = self.loading.lock();
@@ -292,6 +303,7 @@ impl Start {
         match verdict {
             Verdict::Closed => {}
             Verdict::LoadAllFrom(source) => self.load_from(source, turn),
+            _ if store_gate == StoreGate::Closed => {}
             Verdict::Open if (may_lack_rows || self.reads_disk.load(Ordering::Acquire)) && waited < limit => {
             }
             Verdict::Open | Verdict::OpenByLimit => {

@@ -48,6 +48,8 @@ pub struct Config {
     pub peer_addresses: HashMap<SmolStr, SmolStr>,
     /// Source of the member list.
     pub member_source: MemberSource,
+    /// The number of members of which a majority must answer before empty nodes create a store.
+    pub expected_members: Option<usize>,
     /// The rules for member lists.
     pub member_rules: MemberRules,
     /// Secret that all members share; empty for none.

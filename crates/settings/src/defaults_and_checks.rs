@@ -80,6 +80,7 @@ pub fn config(draft: Draft) -> Result<Config, ConfigError> {
         udp_port: draft.ports.udp_port,
         peer_addresses: peer_addresses(&draft, known)?,
         member_source: source,
+        expected_members: draft.cluster.expected_members,
         member_rules: rules,
         second_cluster_secret: cluster_secret::read_second(&draft, bind, &cluster_secret)?,
         cluster_secret,

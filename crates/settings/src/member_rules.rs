@@ -17,6 +17,8 @@ pub struct ListError {
     pub rule: String,
     /// True when the only fault is that this node is missing.
     pub lacks_self: bool,
+    /// The members of such a list. Empty after any other fault.
+    pub others: Vec<SmolStr>,
 }
 
 /// Data for the checks.
@@ -40,11 +42,13 @@ impl MemberRules {
             line: entry.line,
             rule,
             lacks_self: false,
+            others: Vec::new(),
         };
         let whole = |rule: String| ListError {
             line: None,
             rule,
             lacks_self: false,
+            others: Vec::new(),
         };
         let mut members: Vec<SmolStr> = Vec::new();
         for entry in entries {
@@ -92,6 +96,7 @@ impl MemberRules {
             );
             return Err(ListError {
                 lacks_self: true,
+                others: members,
                 ..whole(rule)
             });
         }

@@ -27,7 +27,12 @@ struct Net(Arc<Mutex<BTreeMap<String, Store>>>);
 impl Transport for Net {
     fn send(&self, address: &str, message: bytes::Bytes) -> Sending {
         let store = self.0.lock().get(address).cloned();
-        Box::pin(async move { Ok(store.ok_or(SendError::new("nobody"))?.receive(&message).await) })
+        Box::pin(async move {
+            Ok(store
+                .ok_or(SendError::new("nobody"))?
+                .receive(&message, &|_| true)
+                .await)
+        })
     }
 }
 
@@ -39,7 +44,10 @@ impl Net {
             listed: Listed {
                 members: members.iter().map(ToString::to_string).collect(),
                 is_binding: true,
+                without_self: None,
             },
+            cluster: "production".into(),
+            expected_members: None,
             log_growth: 100_000,
             seed: address.len() as u64,
         };

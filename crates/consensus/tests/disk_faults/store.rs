@@ -54,8 +54,11 @@ async fn open(dir: &Path) -> Result<Store, OpenError> {
         listed: Listed {
             members: BTreeSet::from([address.clone()]),
             is_binding: true,
+            without_self: None,
         },
         address,
+        cluster: "production".into(),
+        expected_members: None,
         log_growth: 3 << 20,
         seed: 1,
     };

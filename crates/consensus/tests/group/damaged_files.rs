@@ -22,6 +22,8 @@ pub(crate) async fn open(cluster: &Cluster) -> Result<Store, OpenError> {
         dir: cluster.dir(0),
         address: "node0:1".into(),
         listed: cluster.listed(),
+        cluster: "production".into(),
+        expected_members: None,
         log_growth: LOG_GROWTH,
         seed: 1,
     };

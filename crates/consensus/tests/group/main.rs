@@ -3,6 +3,7 @@
 
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
+mod accidents;
 mod command_levels;
 mod damaged_files;
 mod founding_and_growth;

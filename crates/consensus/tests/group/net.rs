@@ -12,6 +12,7 @@ use rollcall_consensus::{
     Change, Command, Listed, Outcome, Role, SendError, Sending, Settings, Status, Store, StoreError,
     Transport, Update,
 };
+use serde::de::DeserializeOwned;
 use tempfile::TempDir;
 use tokio::time::{Instant, sleep};
 
@@ -30,6 +31,13 @@ pub(crate) type Head = (u8, u64, Option<u64>, Option<(u64, u64)>, u8);
 /// The number of the question in a message.
 pub(crate) fn question(message: &[u8]) -> u8 {
     postcard::from_bytes::<Head>(message).unwrap().4
+}
+
+/// Cuts an introduction that follows `H` down to the fields of the first versions.
+fn as_first_version<H: DeserializeOwned>(message: &mut Bytes) {
+    type Hello = (u64, String, Option<(u64, u64)>, bool, Vec<u64>, Vec<String>);
+    let (_, rest) = postcard::take_from_bytes::<(H, Hello)>(message).unwrap();
+    message.truncate(message.len() - rest.len());
 }
 
 /// The answer that refuses a question.
@@ -51,6 +59,8 @@ pub(crate) struct Net {
     pub(crate) unlucky: Mutex<u8>,
     /// Time that each message needs for each kibibyte.
     pub(crate) slowness: Mutex<Duration>,
+    /// The node that loses questions above 1,400 bytes in both directions, as with a wrong MTU.
+    pub(crate) wrong_mtu: Mutex<Option<String>>,
     pub(crate) forger: Mutex<Option<Forger>>,
     /// Nodes that introduce themselves as the first versions do, without a level of commands.
     pub(crate) older: Mutex<BTreeSet<String>>,
@@ -97,7 +107,7 @@ impl Net {
         mut message: Bytes,
     ) -> Option<Result<Bytes, SendError>> {
         if self.older.lock().contains(&from) && question(&message) == HELLO {
-            message.truncate(message.len() - 1);
+            as_first_version::<Head>(&mut message);
         }
         let forged = self.forger.lock().and_then(|forge| forge(&mut message));
         let sending = *self.slowness.lock() * (message.len() >> 10) as u32;
@@ -105,18 +115,25 @@ impl Net {
             sleep(sending).await;
         }
         self.travel(&from, &to).await?;
-        if self.blocked.lock().contains(&(from.clone(), to.clone())) {
+        let has_wrong_mtu = self
+            .wrong_mtu
+            .lock()
+            .as_ref()
+            .is_some_and(|node| [&from, &to].contains(&node));
+        if (has_wrong_mtu && message.len() > 1_400)
+            || self.blocked.lock().contains(&(from.clone(), to.clone()))
+        {
             return None;
         }
         let target = self.nodes.lock().get(&to).cloned();
         let answer = match (forged, target) {
             (Some(forged), _) => Ok(forged),
-            (None, Some(target)) => Ok(target.receive(&message).await),
+            (None, Some(target)) => Ok(target.receive(&message, &|address| address == from).await),
             (None, None) => Err(SendError::new("connection refused")),
         };
         let answer = answer.map(|mut answer| {
             if self.older.lock().contains(&to) && answer.get(1) == Some(&HELLO) {
-                answer.truncate(answer.len() - 1);
+                as_first_version::<(u8, u8)>(&mut answer);
             }
             answer
         });
@@ -143,6 +160,7 @@ impl Net {
     pub(crate) fn heal(&self) {
         self.cut.lock().clear();
         self.blocked.lock().clear();
+        *self.wrong_mtu.lock() = None;
         *self.unlucky.lock() = 0;
     }
 }
@@ -151,12 +169,18 @@ impl Net {
 pub(crate) struct Cluster {
     pub(crate) net: Arc<Net>,
     dir: TempDir,
+    name: &'static str,
     listed: Vec<String>,
+    /// Nodes with another list than the others.
+    own_lists: BTreeMap<usize, Listed>,
+    /// See [`Settings::expected_members`].
+    pub(crate) expected_members: Option<usize>,
+    running: Mutex<BTreeMap<usize, Store>>,
     /// See [`Settings::log_growth`].
     pub(crate) log_growth: u64,
     random: Mutex<fastrand::Rng>,
     /// Addresses of nodes by number; a node keeps its directory when its address changes.
-    addresses: Vec<String>,
+    pub(crate) addresses: Vec<String>,
 }
 
 impl Cluster {
@@ -187,10 +211,25 @@ impl Cluster {
         Cluster {
             net: Arc::default(),
             dir,
+            name: "production",
             listed: addresses.clone(),
+            own_lists: BTreeMap::new(),
+            expected_members: None,
+            running: Mutex::default(),
             log_growth: rollcall_consensus::LOG_GROWTH,
             random: Mutex::new(fastrand::Rng::with_seed(seed)),
             addresses,
+        }
+    }
+
+    /// Further nodes in the same network and with the same secret, which list each other and do not run yet.
+    pub(crate) fn neighbour(&self, name: &'static str, addresses: &[String]) -> Cluster {
+        Cluster {
+            net: self.net.clone(),
+            name,
+            listed: addresses.to_vec(),
+            addresses: addresses.to_vec(),
+            ..Cluster::stopped_in_memory(0, self.seed())
         }
     }
 
@@ -206,7 +245,19 @@ impl Cluster {
         Listed {
             members: self.listed.iter().cloned().collect(),
             is_binding: true,
+            without_self: None,
         }
+    }
+
+    /// The list of one node. If the common one lacks the node, it keeps itself.
+    fn listed_at(&self, node: usize) -> Listed {
+        let mut listed = self
+            .own_lists
+            .get(&node)
+            .cloned()
+            .unwrap_or_else(|| self.listed());
+        listed.members.insert(self.addresses[node].clone());
+        listed
     }
 
     /// Starts the node with this number, again or for the first time.
@@ -219,40 +270,72 @@ impl Cluster {
             net: self.net.clone(),
             own: address.clone(),
         };
-        let mut listed = self.listed();
-        listed.members.insert(address.clone());
         let settings = Settings {
             dir: self.dir(node),
             address: address.clone(),
-            listed,
+            cluster: self.name.into(),
+            listed: self.listed_at(node),
+            expected_members: self.expected_members,
             log_growth: self.log_growth,
             seed: self.seed(),
         };
         let store = Store::unopened();
         store.start(settings, Arc::new(wire)).await.unwrap();
+        self.running.lock().insert(node, store.clone());
         self.net.nodes.lock().insert(address, store);
     }
 
     /// Ends a node without a word.
     pub(crate) async fn kill(&self, node: usize) {
-        let store = self.net.nodes.lock().remove(&self.addresses[node]);
+        self.net.nodes.lock().remove(&self.addresses[node]);
+        let store = self.running.lock().remove(&node);
         store.unwrap().stop().await;
     }
 
-    /// Gives a node another address at its next start.
+    /// Empties the disk of a node that does not run.
+    pub(crate) fn wipe(&self, node: usize) {
+        std::fs::remove_dir_all(self.dir(node)).unwrap();
+    }
+
+    /// Gives a node another address at its next start, and lets all nodes list all.
     pub(crate) fn rename(&mut self, node: usize, address: &str) {
-        let before = std::mem::replace(&mut self.addresses[node], address.into());
-        self.listed.retain(|listed| *listed != before);
-        self.listed.push(address.into());
+        self.addresses[node] = address.into();
+        self.list_addresses(self.addresses.clone());
     }
 
     /// Changes the list of members, at all nodes.
     pub(crate) fn list(&mut self, nodes: &[usize]) {
-        self.listed = nodes.iter().map(|node| format!("node{node}:1")).collect();
-        for (address, store) in self.net.nodes.lock().iter() {
-            let mut listed = self.listed();
-            listed.members.insert(address.clone());
-            store.set_listed(listed);
+        self.list_addresses(nodes.iter().map(|node| format!("node{node}:1")).collect());
+    }
+
+    /// The same by addresses.
+    pub(crate) fn list_addresses(&mut self, addresses: Vec<String>) {
+        self.listed = addresses;
+        self.own_lists.clear();
+        self.tell_lists();
+    }
+
+    /// Lets one node read a list of these nodes. It goes on with its former list if the new one lacks it.
+    pub(crate) fn list_at(&mut self, node: usize, nodes: &[usize], is_binding: bool) {
+        let members = nodes.iter().map(|node| self.addresses[*node].clone()).collect();
+        let listed = match nodes.contains(&node) {
+            true => Listed {
+                members,
+                is_binding,
+                without_self: None,
+            },
+            false => Listed {
+                without_self: Some(members),
+                ..self.listed_at(node)
+            },
+        };
+        self.own_lists.insert(node, listed);
+        self.tell_lists();
+    }
+
+    fn tell_lists(&self) {
+        for (node, store) in self.running.lock().iter() {
+            store.set_listed(self.listed_at(*node));
         }
     }
 
@@ -280,11 +363,11 @@ impl Cluster {
     }
 
     pub(crate) fn is_up(&self, node: usize) -> bool {
-        self.net.nodes.lock().contains_key(&self.addresses[node])
+        self.running.lock().contains_key(&node)
     }
 
     pub(crate) fn store(&self, node: usize) -> Store {
-        self.net.nodes.lock()[&self.addresses[node]].clone()
+        self.running.lock()[&node].clone()
     }
 
     pub(crate) fn status(&self, node: usize) -> Status {
@@ -327,12 +410,22 @@ impl Cluster {
 
     /// The number of the node that leads.
     pub(crate) fn leader(&self) -> Option<usize> {
-        let nodes = self.net.nodes.lock();
-        let leader = nodes
+        let running = self.running.lock();
+        let leader = running
             .iter()
             .find(|(_, store)| store.status().role == Role::Leader);
-        let address = leader.map(|(address, _)| address)?;
-        self.addresses.iter().position(|known| known == address)
+        leader.map(|(node, _)| *node)
+    }
+
+    /// Waits until a node reports a problem with this text.
+    pub(crate) async fn reports(&self, node: usize, text: &str) {
+        self.until(|| {
+            self.status(node)
+                .problems
+                .iter()
+                .any(|problem| problem.contains(text))
+        })
+        .await;
     }
 }
 

@@ -87,3 +87,37 @@ async fn a_leader_goes_on_when_nobody_can_take_its_place() {
     assert!(waited < Duration::from_secs(5), "{waited:?}");
     assert_eq!(cluster.status(leader).role, Role::Leader);
 }
+
+/// GF-4: whether the large write waits at the leader, or never gets there.
+#[tokio::test(start_paused = true)]
+async fn a_leader_that_loses_large_messages_gives_up_the_lead() {
+    for (n_nodes, is_at_leader) in [(3, true), (3, false), (5, true), (5, false)] {
+        let (cluster, leader, others) = group_of(n_nodes, 1).await;
+        *cluster.net.wrong_mtu.lock() = Some(cluster.addresses[leader].clone());
+        let began = Instant::now();
+        if is_at_leader {
+            put_once(&cluster.store(leader), "stuck", &[0; 3_000])
+                .await
+                .unwrap_err();
+            put(&cluster.store(others[0]), "small", b"1").await;
+        }
+        put(&cluster.store(others[0]), "large", &[0; 3_000]).await;
+        assert!(began.elapsed() < 2 * RESUMED, "{:?}", began.elapsed());
+
+        let term = cluster.status(others[0]).term;
+        put_once(&cluster.store(leader), "lost", &[0; 3_000])
+            .await
+            .unwrap_err();
+        cluster.reports(leader, "large messages to it are lost").await;
+        sleep(3 * RESUMED).await;
+        assert_eq!(
+            cluster.status(others[0]).term,
+            term,
+            "a sick follower unseats the leader"
+        );
+        cluster.net.heal();
+        cluster
+            .until(|| (0..n_nodes).all(|node| cluster.status(node).problems.is_empty()))
+            .await;
+    }
+}

@@ -59,7 +59,10 @@ pub(crate) async fn run(dir: &Path) {
         listed: Listed {
             members,
             is_binding: true,
+            without_self: None,
         },
+        cluster: "production".into(),
+        expected_members: None,
         log_growth: LOG_GROWTH,
         seed: fastrand::u64(..),
     };
@@ -85,7 +88,7 @@ async fn serve(store: Store, newest: Option<u64>, mut stream: UnixStream) -> std
         return Ok(());
     };
     let answer = match *kind {
-        MEMBER => store.receive(body).await.to_vec(),
+        MEMBER => store.receive(body, &|_| true).await.to_vec(),
         WRITE => write(&store, body).await,
         NEWEST => newest.map_or(Vec::new(), |version| version.to_le_bytes().into()),
         LEADER => store

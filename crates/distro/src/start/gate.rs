@@ -68,6 +68,18 @@ pub(crate) enum Contact {
     Disowns,
 }
 
+/// What the replicated store says about the first opening of the gate.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub enum StoreGate {
+    /// The gate stays closed, also after its limit.
+    Closed,
+    /// The store has no objection.
+    #[default]
+    Open,
+    /// This member has run alone so far, so a peer that does not run has nothing to wait for.
+    OpenAlone,
+}
+
 /// Whether the member may serve.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Verdict {

@@ -14,6 +14,7 @@ use rollcall_core::events::Cause;
 use rollcall_core::metrics::Value;
 use rollcall_core::registry::{Kind, Record, RecordKey};
 use rollcall_core::{Instance, Limit, Metrics, Millis, Now, RowKey, ServiceKey};
+use rollcall_distro::StoreGate;
 use smol_str::SmolStr;
 
 use crate::base::Base;
@@ -190,6 +191,11 @@ impl Persistent {
             self.remove(&service, &ip, port, turn);
         }
         self.base.registry.persistent_complete();
+    }
+
+    /// Notes whether the store lets the node begin to serve.
+    pub fn set_gate(&self, gate: StoreGate, turn: &mut Turn<'_>) {
+        self.base.engine.note_store(gate, turn);
     }
 
     /// Lets the node serve although its copy of the store may lack the newest instances.

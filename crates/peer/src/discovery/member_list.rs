@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
-use rollcall_consensus::Store;
+use rollcall_consensus::{Listed, Store};
 use rollcall_net::sockets::Dialer;
 use rollcall_node::{MemberState, MemberStatus};
 use rollcall_outbound::address_server::{AddressServer, AskError};
@@ -251,12 +251,18 @@ impl MemberList {
                     Err(error) => Err(error),
                 };
                 counts.is_stale.store(read.is_err(), Ordering::Relaxed);
+                let without_self = match &read {
+                    Err(ReadError::List { error, .. }) if error.lacks_self => {
+                        Some(error.others.iter().map(SmolStr::to_string).collect())
+                    }
+                    _ => None,
+                };
                 match read {
                     Ok(members) => {
                         if trouble.take().is_some() {
                             info!(place = %self.place, "the member list can be used again");
                         }
-                        if self.take(members, &exec, &store) {
+                        if self.take(members, &exec) {
                             counts.counts.changes.add();
                             self.keep().await;
                         }
@@ -270,6 +276,10 @@ impl MemberList {
                         }
                     }
                 }
+                store.set_listed(Listed {
+                    without_self,
+                    ..listed(&self.members, &self.source)
+                });
             }
         })
     }
@@ -281,7 +291,7 @@ impl MemberList {
     }
 
     /// Passes a new list to the node. Returns false when the list has not changed.
-    fn take(&mut self, members: Vec<SmolStr>, exec: &Executor, store: &Store) -> bool {
+    fn take(&mut self, members: Vec<SmolStr>, exec: &Executor) -> bool {
         let members = match self.place {
             ListSource::Name { .. } => {
                 with_living(members, &self.members, &exec.node().reports.members(exec.now()))
@@ -293,7 +303,6 @@ impl MemberList {
         }
         let taken = exec.with_node(|node, turn| node.peers.set_members(&members, turn));
         if taken.is_ok() {
-            store.set_listed(listed(&members, &self.source));
             info!(members = %members.join(", "), place = %self.place, "member list changed");
             self.members = members;
         }

@@ -2,7 +2,6 @@
 //!
 //! The node does not wait for the store: the files are opened while the node begins to serve.
 
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -90,12 +89,18 @@ impl ReplicatedStore {
             Some(peers) => Arc::new(peers.clone()),
             None => Arc::new(Alone),
         };
-        let dir = FileNames::new(dir, config.address(config.port)).replicated_store();
-        let address = config.node.self_address.to_string();
-        let listed = listed(members, &config.member_source);
+        let settings = Settings {
+            dir: FileNames::new(dir, config.address(config.port)).replicated_store(),
+            address: config.node.self_address.to_string(),
+            cluster: config.node.cluster_name.to_string(),
+            listed: listed(members, &config.member_source),
+            expected_members: config.expected_members,
+            log_growth: LOG_GROWTH,
+            seed,
+        };
         let opening = store.clone();
         runtime.spawn(SUPERVISOR.job("opening the store", async move {
-            let opened = open(&opening, dir, (address, listed, seed), transport).await;
+            let opened = open(&opening, settings, transport).await;
             if let Err(error) = opened {
                 let _ = report.send(error); // The process ends already.
             }
@@ -138,17 +143,9 @@ impl ReplicatedStore {
 /// Opens the files. Tries again while the disk is full or does not work, because the node serves already.
 async fn open(
     store: &Store,
-    dir: PathBuf,
-    (address, listed, seed): (String, Listed, u64),
+    settings: Settings,
     transport: Arc<dyn Transport>,
 ) -> Result<(), StoreStartError> {
-    let settings = Settings {
-        dir,
-        address,
-        listed,
-        log_growth: LOG_GROWTH,
-        seed,
-    };
     let mut is_told = false;
     loop {
         let error = match store.start(settings.clone(), transport.clone()).await {
@@ -169,6 +166,7 @@ pub(crate) fn listed(members: &[SmolStr], source: &MemberSource) -> Listed {
     Listed {
         members: members.iter().map(SmolStr::to_string).collect(),
         is_binding: matches!(source, MemberSource::Fixed | MemberSource::File(_)),
+        without_self: None,
     }
 }
 
@@ -198,6 +196,11 @@ fn add_metrics(status: &Status, out: &mut rollcall_core::Metrics) {
         "rollcall_replicated_messages_failed",
         "Entries, heartbeats and pieces of snapshots that this node has sent as the leader and a member has not taken",
         &Count::of(size(status.failed_messages)),
+    );
+    out.counter(
+        "rollcall_replicated_messages_rejected",
+        "Messages of the store from an unlisted node, from another cluster, or from a copy of a member",
+        &Count::of(size(status.rejected_messages)),
     );
     out.gauge(
         "rollcall_replicated_problems",

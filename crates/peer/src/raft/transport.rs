@@ -3,7 +3,8 @@
 //! Uses HTTP/1.1 with several connections, so that a large message delays no sign of life. A message is sealed with the
 //! cluster secret and has the time, and its answer has a proof for just this message. It needs no session, because the
 //! members of the store must reach each other before the links are up, and after a member is off the list. A recorded
-//! message that comes again within a minute changes nothing: the store takes each write once.
+//! message that comes again within a minute changes nothing: the store takes each write once. The seal names the sender's
+//! advertised address, by which the store decides whether the sender belongs.
 
 use std::sync::Arc;
 
@@ -76,7 +77,8 @@ pub(crate) async fn receive(peering: Arc<Peering>, headers: HeaderMap, body: Bod
         return StatusCode::UNAUTHORIZED.into_response();
     }
     peering.metrics.store_messages_received.add();
-    let answer = peering.store.receive(&message).await;
+    let is_sender = |address: &str| MemberId::of(address).0 == seal.from;
+    let answer = peering.store.receive(&message, &is_sender).await;
     let Sealed { mac, body } = cluster_secret::seal_answer(&peering.secret, &seal, answer.to_vec());
     [&mac[..], &body].concat().into_response()
 }

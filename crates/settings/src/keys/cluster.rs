@@ -4,11 +4,12 @@ use std::sync::Arc;
 
 use rollcall_core::Millis;
 use rollcall_core::member_ranking::Mapper;
+use rollcall_distro::MAX_MEMBERS;
 
 use crate::error::ValueError;
 use crate::keys::topic::topic;
 use crate::tls;
-use crate::values::{any_list, any_text, positive_time, truth};
+use crate::values::{any_list, any_text, count, positive_time, truth};
 
 topic! {
     "Members";
@@ -29,6 +30,9 @@ topic! {
     member_dns: String = optional "none", "host or host:port", any_text,
         "DNS name with the addresses of all members, instead of `members`. The port of the members is the port given \
          here, or the main port of this node";
+    expected_members: usize = optional "none", "number", count(1, MAX_MEMBERS as u64),
+        "size of the cluster. Empty nodes [create a store](../operate/members.md#who-belongs-to-the-store) only when a \
+         majority of this number answers. Set it with `member_dns` or `address_server`";
     peer_addresses: Vec<String> = optional "none", "list of member=host:port", any_list,
         "peer ports at other places than `peer_port` says, for relays between members";
     cluster_name: String = value "rollcall", "text", cluster_name, "name of the cluster, the same at all members";

@@ -6,12 +6,17 @@
 //! 4. Of the writes with the same condition, one wins at most.
 //! 5. Each request is answered within 2.5 s.
 //! 6. After the faults all nodes have the same rows, with all that was acknowledged, and all nodes take writes.
+//! 7. No write crosses between two clusters, and a copy of a running node acknowledges none.
+//! 8. No accident of one list or of another node costs a member its vote, or stops the writes of a majority.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// The name of the row that all clients write with a condition. Each other row is written once.
 pub(super) const CONTESTED: &str = "contested";
+
+/// The name of the row that is written at copies and at other clusters.
+pub(super) const FOREIGN: &str = "foreign";
 
 /// The version of each row, by name.
 pub(super) type Rows = BTreeMap<String, u64>;
@@ -28,6 +33,8 @@ pub(super) enum Broken {
     Unequal,
     Lost,
     NoWrites,
+    Crossed,
+    Expelled,
 }
 
 /// The first case of each kind.
@@ -79,6 +86,7 @@ impl Seen {
     /// Notes a row that a node shows from now on.
     pub(super) fn applied(&mut self, node: usize, name: &str, version: u64) {
         let what = || format!("node {node} has {name} with version {version}");
+        self.check(name != FOREIGN, Broken::Crossed, what);
         let is_same = self.order.entry(version).or_insert_with(|| name.into()) == name;
         self.check(is_same, Broken::OtherOrder, what);
         let first = *self.done.entry(name.into()).or_insert(version);

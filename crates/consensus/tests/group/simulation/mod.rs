@@ -4,25 +4,22 @@
 //! `STORE_SEED=n` runs one seed. A seed decides faults, delays and what clients do. Files are written on threads, so two runs
 //! of a seed may differ in the order of events within one millisecond, and in all that follows from it.
 
+mod accidents;
 mod clients;
 mod invariants;
 mod planted;
 mod world;
 
+use self::accidents::ACCIDENTS;
 use self::world::{FAULTS, World};
 
-/// Runs each kind of fault once, in a random order. Even seeds have five nodes, the others three.
-fn run(seed: u64) {
+/// Lets a cluster go through `events`, and checks it. Even seeds have five nodes, the others three.
+fn simulate(seed: u64, events: impl AsyncFnOnce(&mut World)) {
     let mut runtime = tokio::runtime::Builder::new_current_thread();
     let runtime = runtime.enable_all().start_paused(true).build().unwrap();
     runtime.block_on(async {
         let mut world = World::start(if seed.is_multiple_of(2) { 5 } else { 3 }, seed).await;
-        let mut faults = FAULTS;
-        fastrand::Rng::with_seed(seed).shuffle(&mut faults);
-        println!("seed {seed}: {faults:?}");
-        for fault in faults {
-            world.suffer(fault).await;
-        }
+        events(&mut world).await;
         let counts = world
             .finish()
             .await
@@ -30,6 +27,44 @@ fn run(seed: u64) {
         println!("seed {seed}: {counts:?}");
         assert!(counts.acknowledged > 50, "seed {seed} has tested too little");
     });
+}
+
+/// Runs each kind of fault once, in a random order.
+fn run(seed: u64) {
+    let mut faults = FAULTS;
+    fastrand::Rng::with_seed(seed).shuffle(&mut faults);
+    println!("seed {seed}: {faults:?}");
+    simulate(seed, async |world| {
+        for fault in faults {
+            world.suffer(fault).await;
+        }
+    });
+}
+
+/// Runs two accidents. Consecutive seeds begin with each kind in turn.
+fn run_accidents(seed: u64) {
+    let second = fastrand::Rng::with_seed(seed).usize(..);
+    let accidents = [seed as usize, second].map(|number| ACCIDENTS[number % ACCIDENTS.len()]);
+    println!("seed {seed}: {accidents:?}");
+    simulate(seed, async |world| {
+        for accident in accidents {
+            world.have_accident(accident).await;
+        }
+    });
+}
+
+#[test]
+fn the_invariants_hold_under_all_kinds_of_accidents() {
+    match std::env::var("STORE_SEED") {
+        Ok(seed) => run_accidents(seed.parse().unwrap()),
+        Err(_) => (0..ACCIDENTS.len() as u64).for_each(run_accidents),
+    }
+}
+
+#[test]
+#[ignore = "run by scripts/test.sh sim"]
+fn the_invariants_hold_for_a_thousand_seeds_of_accidents() {
+    (0..1_000).for_each(run_accidents);
 }
 
 #[test]

@@ -52,7 +52,7 @@ pub(super) const FAULTS: [Fault; 11] = [
 pub(super) struct World {
     pub(super) cluster: Cluster,
     pub(super) seen: Arc<Mutex<Seen>>,
-    random: fastrand::Rng,
+    pub(super) random: fastrand::Rng,
     /// The client and the reader of each node.
     tasks: Vec<(JoinSet<()>, JoinSet<()>)>,
 }
@@ -75,7 +75,7 @@ impl World {
         world
     }
 
-    fn nodes(&self) -> std::ops::Range<usize> {
+    pub(super) fn nodes(&self) -> std::ops::Range<usize> {
         0..self.tasks.len()
     }
 
@@ -92,22 +92,47 @@ impl World {
         }
     }
 
+    /// Stops a node, and empties its disk.
+    pub(super) async fn wipe(&mut self, node: usize) {
+        self.stop(node).await;
+        self.cluster.wipe(node);
+        self.seen.lock().nodes[node].clear();
+    }
+
+    pub(super) async fn run(&mut self, node: usize) {
+        if !self.cluster.is_up(node) {
+            self.cluster.run(node).await;
+            let client = self.client(node);
+            let (clients, readers) = &mut self.tasks[node];
+            readers.spawn(follow(node, client.store.changes(), self.seen.clone()));
+            clients.spawn(client.work(self.random.fork()));
+        }
+    }
+
     /// Ends all faults.
     pub(super) async fn heal(&mut self) {
         self.cluster.net.heal();
         for node in self.nodes() {
-            if !self.cluster.is_up(node) {
-                self.cluster.run(node).await;
-                let client = self.client(node);
-                let (clients, readers) = &mut self.tasks[node];
-                readers.spawn(follow(node, client.store.changes(), self.seen.clone()));
-                clients.spawn(client.work(self.random.fork()));
+            self.run(node).await;
+        }
+    }
+
+    /// Checks that each running node takes a write.
+    pub(super) async fn check_writes(&mut self) {
+        let deadline = Instant::now() + HEALED;
+        for node in self.nodes().filter(|node| self.cluster.is_up(*node)) {
+            let mut is_written = false;
+            while !is_written && Instant::now() < deadline {
+                let name = self.random.u64(..).to_string();
+                is_written = self.client(node).register(&name).await.is_some();
             }
+            let what = || format!("{:?}", self.cluster.status(node));
+            self.seen.lock().check(is_written, Broken::NoWrites, what);
         }
     }
 
     /// Waits until no former disk counts as a member.
-    async fn all_vote(&self) {
+    pub(super) async fn all_vote(&self) {
         let all_vote = |node| {
             let members = self.cluster.status(node).members;
             let votes = |id: String| members.iter().any(|member| member.votes && member.id == id);
@@ -155,8 +180,7 @@ impl World {
             }
             self.stop(node).await;
             if matches!(fault, Fault::LostDisk | Fault::LostDiskOfLeader) {
-                std::fs::remove_dir_all(self.cluster.dir(node)).unwrap();
-                self.seen.lock().nodes[node].clear();
+                self.wipe(node).await;
             }
         }
         for (from, to) in nodes
@@ -191,16 +215,7 @@ impl World {
         for (clients, _) in &mut self.tasks {
             clients.shutdown().await;
         }
-        let deadline = Instant::now() + HEALED;
-        for node in self.nodes() {
-            let mut is_written = false;
-            while !is_written && Instant::now() < deadline {
-                let name = self.random.u64(..).to_string();
-                is_written = self.client(node).register(&name).await.is_some();
-            }
-            let what = || format!("{:?}", self.cluster.status(node));
-            self.seen.lock().check(is_written, Broken::NoWrites, what);
-        }
+        self.check_writes().await;
         let deadline = Instant::now() + Duration::from_secs(5);
         let is_equal = || self.seen.lock().nodes.windows(2).all(|two| two[0] == two[1]);
         while !is_equal() && Instant::now() < deadline {

@@ -1,0 +1,68 @@
+//! The receiver decides who belongs: at which address it accepts a node.
+
+use std::collections::BTreeSet;
+
+use crate::messages::{Hello, Standing};
+use crate::raft_types::{Membership, NodeId, address_in};
+
+/// What the node knows that gets an introduction.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Receiver<'a> {
+    pub(crate) id: NodeId,
+    pub(crate) address: &'a str,
+    pub(crate) cluster: &'a str,
+    pub(crate) listed: &'a BTreeSet<String>,
+    pub(crate) membership: &'a Membership,
+    /// True when it has once asked at all addresses of the membership.
+    pub(crate) has_asked: bool,
+}
+
+/// Reason why a node is not accepted at its address.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub(crate) enum Rejection {
+    #[error("is neither listed nor a member at this address")]
+    Unlisted,
+    #[error("belongs to the cluster {0:?}")]
+    OtherCluster(String),
+    #[error("has a new address, and its old one has not been checked yet")]
+    Unchecked,
+    #[error("has the same id as {0}")]
+    SameId(String),
+}
+
+/// Refuses the name of another cluster. Versions up to 0.3.0 name none.
+pub(crate) fn check_cluster(own: &str, named: Option<&str>) -> Result<(), Rejection> {
+    match named {
+        Some(other) if other != own => Err(Rejection::OtherCluster(other.into())),
+        _ => Ok(()),
+    }
+}
+
+impl Receiver<'_> {
+    /// True when the list has the address of this node, or the membership has this node at that address.
+    pub(crate) fn knows(&self, hello: &Hello) -> bool {
+        self.listed.contains(&hello.address) || address_in(self.membership, hello.id) == Some(&hello.address)
+    }
+
+    /// Accepts a node at its address. `answers_at` is the accepted address at which its id has answered a moment ago.
+    pub(crate) fn accept(&self, hello: &Hello, answers_at: Option<&str>) -> Result<(), Rejection> {
+        if !self.knows(hello) {
+            return Err(Rejection::Unlisted);
+        }
+        check_cluster(self.cluster, hello.cluster())?;
+        match hello.standing() {
+            Some(Standing::Checking) => return Err(Rejection::Unchecked),
+            Some(Standing::CopyOf(other) | Standing::RivalOf(other)) => {
+                return Err(Rejection::SameId(other.clone()));
+            }
+            _ if hello.id == self.id => return Err(Rejection::SameId(self.address.into())),
+            _ => {}
+        }
+        match (address_in(self.membership, hello.id), answers_at) {
+            (Some(recorded), _) if recorded == hello.address => Ok(()),
+            (_, Some(other)) if other != hello.address => Err(Rejection::SameId(other.into())),
+            (Some(_), _) if !self.has_asked => Err(Rejection::Unchecked),
+            _ => Ok(()),
+        }
+    }
+}

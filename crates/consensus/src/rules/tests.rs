@@ -1,0 +1,193 @@
+//! The edges of each rule. `tests/group/accidents.rs` has the rules at work.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use openraft::BasicNode;
+
+use super::admission::{Receiver, Rejection};
+use super::copies::{Findings, standing};
+use super::dropped_voters::{Voter, VoterLists};
+use super::founding_quorum::{awaits_list, n_members};
+use super::readiness::{Readiness, Starting, readiness};
+use crate::listed::Listed;
+use crate::messages::{Details, Hello, Standing};
+use crate::raft_types::{Membership, NodeId};
+
+/// Each letter is an address.
+fn addresses(letters: &str) -> BTreeSet<String> {
+    letters.chars().map(String::from).collect()
+}
+
+/// Member 1 is at `a`, and so on.
+fn membership(voters: &[&[NodeId]]) -> Membership {
+    let nodes = (1..).zip(addresses("abcde").into_iter().map(BasicNode::new));
+    let nodes: BTreeMap<NodeId, _> = nodes.filter(|(id, _)| voters.concat().contains(id)).collect();
+    Membership::new(
+        voters.iter().map(|ids| ids.iter().copied().collect()).collect(),
+        nodes,
+    )
+}
+
+fn hello(id: NodeId, address: &str, change: impl FnOnce(&mut Details)) -> Hello {
+    let mut details = Details {
+        cluster: "production".into(),
+        standing: Standing::Original,
+        leader: None,
+        expects_at: None,
+        knows_predecessor: false,
+        n_lost_to_leader: 0,
+    };
+    change(&mut details);
+    Hello {
+        id,
+        address: address.into(),
+        group: None,
+        is_new: false,
+        members: Vec::new(),
+        listed: addresses("abcd").into_iter().collect(),
+        level: 6,
+        details: Some(Box::new(details)),
+    }
+}
+
+#[test]
+fn a_node_is_accepted_where_the_membership_has_it_or_moves_to_a_listed_address() {
+    let receiver = Receiver {
+        id: 1,
+        address: "a",
+        cluster: "production",
+        listed: &addresses("abd"),
+        membership: &membership(&[&[1, 2, 3]]),
+        has_asked: true,
+    };
+    for (id, address, answers_at, expected) in [
+        (3, "c", None, Ok(())),
+        (2, "b", Some("d"), Ok(())),
+        (2, "d", None, Ok(())),
+        (9, "d", None, Ok(())),
+        (2, "d", Some("b"), Err(Rejection::SameId("b".into()))),
+        (1, "d", None, Err(Rejection::SameId("a".into()))),
+        (2, "x", None, Err(Rejection::Unlisted)),
+        (9, "c", None, Err(Rejection::Unlisted)),
+    ] {
+        let new = hello(id, address, |_| {});
+        assert_eq!(receiver.accept(&new, answers_at), expected, "{id} at {address}");
+        let old = Hello { details: None, ..new };
+        assert_eq!(receiver.accept(&old, answers_at), expected, "{id} at {address}");
+    }
+    let staging = hello(2, "b", |details| details.cluster = "staging".into());
+    assert_eq!(
+        receiver.accept(&staging, None),
+        Err(Rejection::OtherCluster("staging".into()))
+    );
+    let starting = Receiver {
+        has_asked: false,
+        ..receiver
+    };
+    assert_eq!(
+        starting.accept(&hello(2, "d", |_| {}), None),
+        Err(Rejection::Unchecked)
+    );
+}
+
+#[test]
+fn an_original_stops_only_for_a_process_that_claims_its_id_and_lists_it() {
+    let rival = Standing::RivalOf("d".into());
+    for (address, other, expected) in [
+        ("a", Standing::Original, &rival),
+        ("a", Standing::MovedFrom("x".into()), &rival),
+        ("a", Standing::MovedFrom("a".into()), &Standing::Original),
+        ("a", Standing::CopyOf("a".into()), &Standing::Original),
+        ("unlisted", Standing::Original, &Standing::Original),
+    ] {
+        let found = Findings {
+            address,
+            former: None,
+            original_answers: false,
+            namesakes: &[hello(1, "d", |details| details.standing = other)],
+        };
+        assert_eq!(standing(&Standing::Original, found), *expected, "{found:?}");
+    }
+}
+
+#[test]
+fn a_voter_goes_when_most_of_the_others_have_dropped_it() {
+    // The lists of `a`, `b` and so on. Those with a dash are silent, and `a` leads.
+    for (all, removed, successors) in [
+        ("a abc abc", &[][..], &[][..]),
+        ("abc b abc", &[], &[]),
+        ("ab ab -", &[3], &[]),
+        ("ab - ab", &[], &[]),
+        ("a a a", &[2, 3], &[]),
+        ("b b b", &[], &[2]),
+        ("a b c", &[], &[]),
+        ("a ab", &[2], &[]),
+        ("ab ab abcde abcde abcde", &[], &[]),
+        ("abc abc abc - -", &[4, 5], &[]),
+    ] {
+        let voters = addresses("abcde")
+            .into_iter()
+            .zip(all.split(' '))
+            .map(|(address, list)| Voter {
+                address,
+                list: (list != "-").then(|| addresses(list)),
+            });
+        let lists = VoterLists((1..).zip(voters).collect());
+        assert_eq!(
+            Vec::from_iter((1..=5).filter(|id| lists.may_remove(1, *id))),
+            removed,
+            "{all}"
+        );
+        assert_eq!(Vec::from_iter(lists.successors_of(1)), successors, "{all}");
+    }
+}
+
+#[test]
+fn a_list_that_may_be_incomplete_counts_as_longer() {
+    for (members, is_binding, expected, seconds, result) in [
+        ("a", true, None, 0, (1, false)),
+        ("a", false, None, 29, (2, true)),
+        ("a", false, None, 30, (1, false)),
+        ("a", false, Some(1), 0, (1, false)),
+        ("a", true, Some(3), 0, (3, true)),
+        ("ab", false, Some(5), 30, (5, false)),
+        ("abcde", false, Some(3), 0, (5, false)),
+    ] {
+        let listed = Listed {
+            members: addresses(members),
+            is_binding,
+            without_self: None,
+        };
+        let age = Duration::from_secs(seconds);
+        let found = (
+            n_members(&listed, expected, age),
+            awaits_list(&listed, expected, age),
+        );
+        assert_eq!(found, result, "{listed:?} {expected:?} {age:?}");
+    }
+}
+
+#[test]
+fn a_wiped_member_waits_for_its_vote_only_while_there_is_a_leader() {
+    let judge = |voters: &[&[NodeId]], leader| {
+        let follower = hello(2, "b", |details| {
+            details.leader = leader;
+            details.knows_predecessor = true;
+        });
+        readiness(Starting {
+            id: 4,
+            address: "c",
+            standing: &Standing::Original,
+            membership: &membership(voters),
+            hears_leader: false,
+            awaits_list: false,
+            present: &[follower],
+        })
+    };
+    assert_eq!(judge(&[], Some(1)), Readiness::Withheld);
+    assert_eq!(judge(&[&[1, 2, 3], &[1, 2, 4]], Some(1)), Readiness::Withheld);
+    assert_eq!(judge(&[&[1, 2, 4]], Some(1)), Readiness::Granted);
+    assert_eq!(judge(&[], None), Readiness::Granted);
+    assert_eq!(judge(&[&[4]], None), Readiness::SoleMember);
+}
