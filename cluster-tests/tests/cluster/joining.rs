@@ -90,6 +90,7 @@ async fn a_dns_name_may_tell_the_members() -> Result<()> {
     let cluster = Cluster::builder(1)
         .on_host("127.0.0.1")
         .member_dns("localhost")
+        .flag("--expected-members", "1")
         .start()
         .await;
     let own = cluster.node(0).address();

@@ -42,6 +42,7 @@ mod security;
 mod service_names;
 mod settings;
 mod store;
+mod store_accidents;
 mod switches;
 mod tls;
 mod tools;

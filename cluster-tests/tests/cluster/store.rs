@@ -13,14 +13,14 @@ use reqwest::Method;
 use serde_json::Value;
 
 /// Time for changes of the members. Nodes read a changed list after some seconds.
-const AGREED: Duration = Duration::from_secs(60);
+pub(crate) const AGREED: Duration = Duration::from_secs(60);
 
-async fn store(node: &Node) -> Result<Value> {
+pub(crate) async fn store(node: &Node) -> Result<Value> {
     node.http().get_json("/rollcall/store").await
 }
 
 /// Waits until these nodes agree on a leader among them and on these voters. Returns the number of the leader.
-async fn settled(cluster: &Cluster, nodes: &[usize]) -> usize {
+pub(crate) async fn settled(cluster: &Cluster, nodes: &[usize]) -> usize {
     let addresses: Vec<String> = nodes.iter().map(|i| cluster.node(*i).address()).collect();
     eventually("the store has a leader and these members", AGREED, || async {
         let mut leaders = Vec::new();
@@ -193,7 +193,7 @@ async fn an_operator_removes_a_member_that_is_gone_for_ever() -> Result<()> {
 }
 
 /// The folder with the files of the store.
-fn store_folder(node: &Node) -> Result<PathBuf> {
+pub(crate) fn store_folder(node: &Node) -> Result<PathBuf> {
     let entries = fs::read_dir(node.dir().join("data"))?;
     let mut folders = entries.flatten().map(|entry| entry.path());
     folders

@@ -41,7 +41,10 @@ async fn the_address_server_of_nacos_is_taken_over() -> Result<()> {
 #[tokio::test]
 async fn a_node_starts_with_its_last_list_while_the_address_server_is_down() -> Result<()> {
     let server = AddressServer::start().await?;
-    let builder = Cluster::builder(2).address_server(&server).hold_back(1);
+    let builder = Cluster::builder(2)
+        .address_server(&server)
+        .hold_back(1)
+        .flag("--expected-members", "1");
     let cluster = builder.flag("--address-server-interval", "200ms").start().await;
     let (node, both) = (cluster.node(0), cluster.member_text(&[0, 1]));
     let becomes = |n_members: usize, stale: f64| {
