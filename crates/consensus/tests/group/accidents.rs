@@ -138,3 +138,21 @@ async fn a_node_that_finds_only_itself_by_dns_founds_late_or_as_expected() {
         assert_eq!(cluster.status(0).role, role);
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_member_that_moves_with_an_old_copy_of_its_disk_catches_up() {
+    let mut cluster = production(3).await;
+    let leader = cluster.leader().unwrap();
+    let moving = (leader + 1) % 3;
+    cluster.kill(moving).await;
+    copy(&cluster.dir(moving), &cluster.dir(3));
+    cluster.run(moving).await;
+    put(&cluster.store(moving), "a", b"new").await;
+    cluster.kill(moving).await;
+    let members = [leader, (leader + 2) % 3, 3];
+    cluster.list(&members);
+    cluster.run(3).await;
+    cluster.settled(&members).await;
+    cluster.until_equal(3, &[("a", b"new")]).await;
+    put(&cluster.store(leader), "a", b"newer").await;
+}
