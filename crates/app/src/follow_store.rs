@@ -15,7 +15,7 @@ use tracing::warn;
 use crate::application::Application;
 use crate::configs::initial::{self, InitialError};
 use crate::leader_wait::{LEADER, RETRY};
-use crate::{events, persistent_instances, review, secrets, store_gate};
+use crate::{events, persistent_instances, review, rules, secrets, store_gate};
 
 /// Passes on all changes of the store, beginning with everything that the store holds. Ends with the store.
 ///
@@ -28,7 +28,7 @@ pub fn follow(
 ) -> BoxFuture<'static, ()> {
     Box::pin(async move {
         let (exec, configurations, users) = (app.executor(), app.configurations(), app.users());
-        configurations.set_census(Arc::new(review::census::Census(app.clone())));
+        configurations.set_census(Arc::new(rules::census::Census(app.clone())));
         let (mut until_caught_up, mut last_update) = (Some(failure), 0);
         while let Some(update) = changes.next().await {
             let if_first = until_caught_up.take_if(|_| update == Update::Complete);

@@ -6,9 +6,9 @@ use rollcall_peer::Peers;
 use crate::application::Application;
 use crate::cluster;
 use crate::events::history::EventSearch;
-use crate::events::why::refusals::RefusalsHere;
 use crate::member_questions::{Question, answer};
 use crate::naming;
+use crate::why::refusals::RefusalsHere;
 
 /// The name of a question, and the function that answers its argument.
 pub type Row = (
@@ -33,10 +33,10 @@ const QUESTIONS: &[Row] = &[
     // Events.
     row::<EventSearch>(),
     row::<RefusalsHere>(),
-    row::<crate::events::why::fetched::FetchesHere>(),
+    row::<crate::why::fetched::FetchesHere>(),
     // Configurations.
     row::<crate::configs::listeners::ListenersQuestion>(),
-    row::<crate::review::census::ServedFor>(),
+    row::<crate::rules::census::ServedFor>(),
     row::<crate::secrets::administration::KeyIds>(),
     row::<crate::rollouts::status::ProgressQuestion>(),
     row::<crate::rollouts::survey::PublishersHere>(),

@@ -11,7 +11,7 @@ use rollcall_node::operators::services_and_namespaces::NOTES_GROUP;
 use rollcall_runtime::executor::Executor;
 use serde_json::json;
 
-use crate::naming::notes::digest;
+use crate::record_digest::digest;
 
 pub(crate) fn is_set(exec: &Executor, namespace: &str) -> bool {
     exec.node().registry().record(&record_key(namespace)).is_some()

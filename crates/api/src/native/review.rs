@@ -7,7 +7,7 @@ use rollcall_api_types::review::{
     Requirements, RulePreview, SetRule, WithdrawProposal,
 };
 use rollcall_app::review::proposals::Proposals;
-use rollcall_app::review::{recent_writers, rules};
+use rollcall_app::rules::{administration as rules, recent_writers};
 use rollcall_app::sender::Sender;
 use rollcall_node::{Subject, Verb};
 

@@ -9,8 +9,8 @@ use rollcall_core::ServiceKey;
 
 use super::queries::{self, AiSelector};
 use crate::application::Application;
-use crate::events::why;
 use crate::sender::Sender;
+use crate::why;
 
 /// Largest number of services of other versions in an explanation.
 const MAX_OTHERS: usize = 8;

@@ -15,9 +15,9 @@ use crate::configs::Refusal;
 use crate::configs::baselines::check_fingerprints;
 use crate::configs::request_error::RequestError;
 use crate::persistent_instances;
-use crate::review;
 use crate::review::backup::{restorable_proposal, restorable_rule, restore_proposal};
 use crate::rollouts::backup::{restorable_rollout, restore_rollout};
+use crate::rules::administration::put as put_rule;
 use crate::secrets::backup::{restorable_secret, restore_secret};
 use crate::switches::{self, SwitchError};
 use crate::webhooks::administration;
@@ -165,7 +165,7 @@ impl Restore<'_> {
             }
             Known::Rollout(item) => restore_rollout(self.0, &item).await?,
             Known::Secret(item) => restore_secret(self.0, &item).await?,
-            Known::Rule(item) => review::rules::put(self.0, restorable_rule(&item)?).await?,
+            Known::Rule(item) => put_rule(self.0, restorable_rule(&item)?).await?,
             Known::Proposal(item) => restore_proposal(self.0, *item).await?,
             Known::Override(service, row, value) => {
                 exec.with_node(|node, turn| node.registry().restore_override(&service, &row, value, turn));

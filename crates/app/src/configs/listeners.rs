@@ -25,8 +25,8 @@ use super::poll_succession::{Poll, remove_succeeded};
 use super::request_error::RequestError;
 use crate::application::Application;
 use crate::member_questions::{Answers, Question, ask_all};
-use crate::secrets::vault::Vault;
 use crate::sender::Sender;
+use crate::vault::Vault;
 
 /// Time in which a client fetches a change, in milliseconds. Afterwards it is behind.
 const FETCH_TIME: u64 = 10_000;

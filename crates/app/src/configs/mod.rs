@@ -86,7 +86,7 @@ use self::listener_census::ListenerCensus;
 use self::rollout_releases::RolloutReleases;
 use self::texts::Texts;
 use self::upstream::Upstream;
-use crate::secrets::vault::Vault;
+use crate::vault::Vault;
 
 pub use rollcall_domain::configs::refusal::Refusal;
 

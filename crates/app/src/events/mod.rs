@@ -1,4 +1,4 @@
-//! Use cases of the event journal: lists of events, their live stream, and `why`.
+//! Use cases of the event journal: lists of events, and their live stream.
 //!
 //! | file | contents |
 //! |---|---|
@@ -8,7 +8,7 @@
 //! | `encoded_events` | the JSON of recent events, which all callers share |
 //! | `history` | searches the own journal, and lets other members fill its gaps |
 //! | `refusals` | keeps the registrations and heartbeats that this node has refused |
-//! | `list`, `stream`, `why` | the use cases |
+//! | `list`, `stream` | the use cases |
 
 pub(crate) mod configurations;
 pub mod convert;
@@ -18,4 +18,3 @@ pub(crate) mod history;
 pub mod list;
 pub mod refusals;
 pub mod stream;
-pub mod why;

@@ -144,7 +144,7 @@ impl Refusals {
     }
 
     /// The newest refusals that match `filter` and that `scope` shows.
-    pub(super) fn find(&self, exec: &Executor, filter: &SubjectFilter, scope: &Scope) -> Vec<RefusalInfo> {
+    pub(crate) fn find(&self, exec: &Executor, filter: &SubjectFilter, scope: &Scope) -> Vec<RefusalInfo> {
         let now = exec.now();
         let is_meant = |(key, series): &(Key, Series)| {
             now.mono.since(series.last) <= LIFE && key.matches(filter) && scope.shows(&key.service)

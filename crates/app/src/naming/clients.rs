@@ -18,11 +18,12 @@ use smol_str::SmolStr;
 
 use crate::application::Application;
 use crate::member_questions::{Answers, Question, ask_all, ask_one};
-use crate::naming::filters::{IpFilter, ServiceFilter, TextFilter, bounded};
+use crate::naming::filters::{IpFilter, ServiceFilter};
 use crate::naming::member_pages::{Part, merge};
 use crate::naming::names;
 use crate::naming::rights::shows_all;
 use crate::sender::Sender;
+use crate::text_filter::{TextFilter, bounded};
 
 /// Largest number of items in each list of one client.
 const USES_MAX: usize = 1_000;

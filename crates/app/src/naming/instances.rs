@@ -15,10 +15,11 @@ use rollcall_node::Node;
 use tokio::time::Instant;
 
 use crate::application::Application;
-use crate::naming::filters::{IpFilter, ServiceFilter, TextFilter, bounded, is_among, just_after};
+use crate::naming::filters::{IpFilter, ServiceFilter, is_among, just_after};
 use crate::naming::overrides::Overrides;
 use crate::naming::{names, rows};
 use crate::sender::Sender;
+use crate::text_filter::{TextFilter, bounded};
 
 /// Largest number of conditions on metadata in one request.
 const CONDITIONS_MAX: usize = 16;

@@ -16,10 +16,10 @@ use rollcall_core::{Limit, Metadata, Millis, Now, ServiceKey};
 use rollcall_node::operators::services_and_namespaces::NOTES_GROUP;
 use rollcall_node::{Node, NodeError, Turn};
 use serde::{Deserialize, Serialize};
-use sha2::{Digest, Sha256};
 
 use crate::naming::aspects::Aspect;
 use crate::naming::target::Target;
+use crate::record_digest::digest;
 use crate::sender::Sender;
 
 /// Shortest and longest duration of an override, in milliseconds.
@@ -214,16 +214,6 @@ fn record_value(record: &Record) -> String {
 
 fn whole_digest(over: &Override) -> String {
     digest(&Aspect::ALL.map(|aspect| aspect.value(over)).join(" "))
-}
-
-/// 128 bits of SHA-256 in hexadecimal digits.
-pub(crate) fn digest(text: &str) -> String {
-    let hash = Sha256::digest(text.as_bytes());
-    let first = hash
-        .iter()
-        .take(16)
-        .fold(0_u128, |number, byte| number << 8 | u128::from(*byte));
-    format!("{first:032x}")
 }
 
 #[cfg(test)]

@@ -10,11 +10,12 @@ use rollcall_node::Node;
 
 use crate::application::Application;
 use crate::naming::aspects::Aspect;
-use crate::naming::filters::{IpFilter, ServiceFilter, TextFilter, is_among};
+use crate::naming::filters::{IpFilter, ServiceFilter, is_among};
 use crate::naming::names;
 use crate::naming::notes::Note;
 use crate::naming::target::Target;
 use crate::sender::Sender;
+use crate::text_filter::TextFilter;
 
 /// One page of the overrides that the caller may see.
 ///

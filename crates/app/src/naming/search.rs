@@ -19,9 +19,10 @@ use crate::application::Application;
 use crate::configs;
 use crate::member_questions::{Answers, Question, ask_all};
 use crate::naming::clients::{Client, ClientFilter, Clients};
-use crate::naming::filters::{IpFilter, ServiceFilter, TextFilter, is_among};
+use crate::naming::filters::{IpFilter, ServiceFilter, is_among};
 use crate::naming::{names, rows, services};
 use crate::sender::Sender;
+use crate::text_filter::TextFilter;
 
 /// Time after which the search in the registry ends.
 const SEARCH_TIME: Duration = Duration::from_secs(1);

@@ -12,9 +12,9 @@ use smol_str::format_smolstr;
 use super::proposal_view::end_of;
 use super::proposals::{Proposals, not_open};
 use super::stored_proposals::StoredProposal;
-use super::{rollout_rules, second_user};
 use crate::configs::request_error::RequestError;
 use crate::rollouts::start;
+use crate::rules::{rollout_rules, second_user};
 
 impl Proposals<'_> {
     /// Approves a proposal. The door has checked the right to write.

@@ -12,9 +12,10 @@ use serde::Deserialize;
 use serde_json::json;
 use smol_str::SmolStr;
 
-use super::{proposals, rules};
+use super::proposals;
 use crate::application::Application;
 use crate::configs::request_error::RequestError;
+use crate::rules::administration as rules;
 
 /// The base of a restored proposal whose configuration has another content. No release has this version.
 const UNKNOWN_BASE: u64 = u64::MAX;

@@ -16,9 +16,9 @@ use rollcall_domain::configs::rule_refusal::Listeners;
 use super::expiry::{CLOSED_LIFE, LIFE};
 use super::proposals::{Proposals, not_open};
 use super::stored_proposals::StoredProposal;
-use super::{rules, second_user};
 use crate::configs::api_values::{key_of, name_of, namespace_id};
 use crate::configs::request_error::RequestError;
+use crate::rules::{plans, second_user};
 
 impl Proposals<'_> {
     /// A page of the proposals that the caller may read.
@@ -80,7 +80,7 @@ impl Proposals<'_> {
             .details
             .plan
             .clone()
-            .or_else(|| rules::demanded_plan(self.app, &key))
+            .or_else(|| plans::demanded_plan(self.app, &key))
         else {
             return Ok(None);
         };

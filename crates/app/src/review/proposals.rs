@@ -15,13 +15,13 @@ use serde_json::json;
 use sha2::{Digest, Sha256};
 use smol_str::{SmolStr, ToSmolStr};
 
-use super::rollout_rules;
 use super::stored_proposals::StoredProposal;
 use crate::application::Application;
 use crate::configs::api_values::key_of;
 use crate::configs::edit::{Editor, remark};
 use crate::configs::request_error::{RequestError, check_readable};
 use crate::rollouts::start::check_services;
+use crate::rules::rollout_rules;
 use crate::sender::Sender;
 
 /// Largest content of a proposal, in bytes.

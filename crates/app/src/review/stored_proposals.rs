@@ -3,11 +3,12 @@
 use std::sync::Arc;
 
 use rollcall_consensus::parts::configurations::rules::Reach;
-use rollcall_consensus::parts::proposals::closed::{self, ClosedProposal};
+use rollcall_consensus::parts::proposals::closed::{self, ClosedProposal, Ending};
 use rollcall_consensus::parts::proposals::{Change, Command, Dismissal, Outcome, Proposal};
 use rollcall_consensus::{Store, StoreError};
 use rollcall_platform::metrics::counters;
 use rollcall_runtime::executor::Executor;
+use smol_str::SmolStr;
 
 use crate::store_map::StoreMap;
 
@@ -101,6 +102,13 @@ impl StoredProposals {
             self.store.catch_up().await?;
         }
         Ok(get())
+    }
+
+    /// Who has made the machine token that has proposed the content of a rollout.
+    pub(crate) fn maker_behind(&self, rollout: u64) -> Option<SmolStr> {
+        let mut closed = self.closed.all().into_values();
+        let approved = closed.find(|closed| closed.ending == Ending::RolledOut(rollout))?;
+        approved.proposal.maker.clone()
     }
 
     /// Writes a command whose decision does not depend on listeners.

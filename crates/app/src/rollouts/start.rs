@@ -17,11 +17,11 @@ use crate::configs::api_values::{author_of, key_of, name_of};
 use crate::configs::edit::Editor;
 use crate::configs::request_error::{RequestError, check_readable};
 use crate::configs::write::exemption;
-use crate::review::rollout_rules;
-use crate::review::rules::default_plan;
 use crate::rollouts::state::{StoredRollout, clocks};
 use crate::rollouts::survey::{self, Probing};
 use crate::rollouts::{status, transition};
+use crate::rules::plans::default_plan;
+use crate::rules::rollout_rules;
 use crate::sender::Sender;
 
 /// Largest number of rollouts that have not ended. The leader surveys each one every second.

@@ -5,9 +5,9 @@ use rollcall_domain::backup::secret_item::SecretItem;
 use rollcall_domain::configs::draft::table_key;
 use rollcall_domain::secrets::SecretError;
 
-use super::vault::Secrets;
 use crate::application::Application;
 use crate::configs::Refusal;
+use crate::vault::Secrets;
 
 /// Checks a line. Returns what to write; `None` when this cluster has the same value.
 pub(crate) fn restorable_secret(

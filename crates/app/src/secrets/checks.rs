@@ -13,8 +13,8 @@ use rollcall_domain::configs::writer::Writer;
 use rollcall_domain::secrets::{Expansion, SecretError, position, references};
 use rollcall_runtime::executor::Executor;
 
-use super::vault::Secrets;
 use crate::configs::{Configurations, Refusal};
+use crate::vault::Secrets;
 
 /// Refuses a configuration that cannot have secrets.
 pub(super) fn check_fit(key: &ConfigurationKey, attributes: &Attributes) -> Result<(), SecretError> {

@@ -7,9 +7,9 @@ use rollcall_domain::configs::table::Reader;
 use rollcall_node::Md5;
 use rollcall_node::rights::Identity;
 
-use super::vault::Secrets;
 use crate::application::Application;
 use crate::configs::Configurations;
+use crate::vault::Secrets;
 
 /// Stands for an MD5 that fits no present release.
 const UNKNOWN_MD5: [u8; 16] = [0; 16];

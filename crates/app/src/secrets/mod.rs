@@ -2,7 +2,7 @@
 //!
 //! | file | job |
 //! | --- | --- |
-//! | `vault`, `follow` | this member's copy of all versions, and how each release is expanded; keeps that in step with the store |
+//! | `follow` | keeps the vault, which is this member's copy of all versions, in step with the store |
 //! | [`serving`], [`listening`] | what a query gets; how the MD5 of a listener is compared and shown |
 //! | `checks` | what a publication must not do |
 //! | [`administration`], `backup` | sets, lists, destroys and re-encrypts; restores |
@@ -13,4 +13,3 @@ mod checks;
 pub(crate) mod follow;
 pub mod listening;
 pub mod serving;
-pub(crate) mod vault;

@@ -15,7 +15,7 @@ use rollcall_platform::metrics::counters;
 use smol_str::SmolStr;
 
 counters! {
-    pub(super) struct Counts {
+    pub(crate) struct Counts {
         /// Contents with secrets that this node has sent to their recipients.
         deliveries = "rollcall_secret_deliveries",
         /// Queries for contents with secrets that this node has refused, for lack of the permission or of a key.
@@ -24,37 +24,37 @@ counters! {
 }
 
 /// A version with its value, if this node can decrypt it.
-pub(super) struct KnownVersion {
-    pub(super) stored: Version,
-    pub(super) value: Option<SecretValue>,
+pub(crate) struct KnownVersion {
+    pub(crate) stored: Version,
+    pub(crate) value: Option<SecretValue>,
 }
 
 impl KnownVersion {
-    pub(super) fn is_undecryptable(&self) -> bool {
+    pub(crate) fn is_undecryptable(&self) -> bool {
         self.stored.ciphertext.is_some() && self.value.is_none()
     }
 }
 
 /// A release with references.
-pub(super) struct Prepared {
+pub(crate) struct Prepared {
     /// The versions that it names, each once.
-    pub(super) names: Vec<VersionName>,
+    pub(crate) names: Vec<VersionName>,
     /// The same with commas between them, for the audit log.
-    pub(super) listed: String,
-    pub(super) expansion: Result<Expansion, SecretError>,
+    pub(crate) listed: String,
+    pub(crate) expansion: Result<Expansion, SecretError>,
 }
 
 /// The secrets of one configuration.
 #[derive(Default)]
-pub(super) struct Secrets {
-    pub(super) versions: BTreeMap<VersionName, KnownVersion>,
+pub(crate) struct Secrets {
+    pub(crate) versions: BTreeMap<VersionName, KnownVersion>,
     /// By the version of the release; `None` for one without references.
-    pub(super) releases: BTreeMap<u64, Option<Arc<Prepared>>>,
+    pub(crate) releases: BTreeMap<u64, Option<Arc<Prepared>>>,
 }
 
 impl Secrets {
     /// The highest version of a secret, destroyed or not; 0 for none.
-    pub(super) fn highest(&self, secret: &SmolStr) -> u32 {
+    pub(crate) fn highest(&self, secret: &SmolStr) -> u32 {
         let name = |number| VersionName {
             secret: secret.clone(),
             number,
@@ -66,7 +66,7 @@ impl Secrets {
     }
 
     /// Checks that a version has a ciphertext.
-    pub(super) fn check(&self, key: &ConfigurationKey, name: &VersionName) -> Result<(), ReferenceFault> {
+    pub(crate) fn check(&self, key: &ConfigurationKey, name: &VersionName) -> Result<(), ReferenceFault> {
         match self
             .versions
             .get(name)
@@ -78,7 +78,7 @@ impl Secrets {
         }
     }
 
-    pub(super) fn prepared(&self, release: u64) -> Option<&Arc<Prepared>> {
+    pub(crate) fn prepared(&self, release: u64) -> Option<&Arc<Prepared>> {
         self.releases.get(&release)?.as_ref()
     }
 
@@ -117,7 +117,7 @@ impl Secrets {
     }
 }
 
-pub(super) type All = BTreeMap<ConfigurationKey, Secrets>;
+pub(crate) type All = BTreeMap<ConfigurationKey, Secrets>;
 
 #[derive(Default)]
 struct State {
@@ -134,13 +134,13 @@ impl State {
 
 /// All secrets.
 pub(crate) struct Vault {
-    pub(super) keys: EncryptionKeys,
+    pub(crate) keys: EncryptionKeys,
     /// The address of this node.
     member: SmolStr,
     /// False until there is a secret, so that other clusters take no lock.
     has_any: AtomicBool,
     state: RwLock<State>,
-    pub(super) counts: Counts,
+    pub(crate) counts: Counts,
 }
 
 impl fmt::Debug for Vault {
@@ -163,7 +163,7 @@ impl Vault {
     }
 
     #[inline]
-    pub(super) fn has_any(&self) -> bool {
+    pub(crate) fn has_any(&self) -> bool {
         self.has_any.load(Ordering::Acquire)
     }
 
@@ -173,18 +173,18 @@ impl Vault {
     }
 
     /// Looks at the secrets of a configuration; `None` if it has never had one.
-    pub(super) fn of<T>(&self, key: &ConfigurationKey, look: impl FnOnce(&Secrets) -> T) -> Option<T> {
+    pub(crate) fn of<T>(&self, key: &ConfigurationKey, look: impl FnOnce(&Secrets) -> T) -> Option<T> {
         self.has_any()
             .then(|| self.state.read().present.get(key).map(look))
             .flatten()
     }
 
     /// True when a configuration has had a secret.
-    pub(super) fn has_secrets(&self, key: &ConfigurationKey) -> bool {
+    pub(crate) fn has_secrets(&self, key: &ConfigurationKey) -> bool {
         self.of(key, |_| ()).is_some()
     }
 
-    pub(super) fn of_all<T>(&self, look: impl FnOnce(&All) -> T) -> T {
+    pub(crate) fn of_all<T>(&self, look: impl FnOnce(&All) -> T) -> T {
         look(&self.state.read().present)
     }
 
@@ -194,7 +194,7 @@ impl Vault {
     }
 
     /// How a release with this content is served; `None` if as it is.
-    pub(super) fn for_content(
+    pub(crate) fn for_content(
         &self,
         key: &ConfigurationKey,
         release: u64,
@@ -211,16 +211,16 @@ impl Vault {
             })
     }
 
-    pub(super) fn begin_anew(&self) {
+    pub(crate) fn begin_anew(&self) {
         self.state.write().coming = Some(All::new());
     }
 
-    pub(super) fn is_reloading(&self) -> bool {
+    pub(crate) fn is_reloading(&self) -> bool {
         self.state.read().coming.is_some()
     }
 
     /// Takes a change of the store, and returns its configuration.
-    pub(super) fn take(&self, Change { id, now }: &Change) -> ConfigurationKey {
+    pub(crate) fn take(&self, Change { id, now }: &Change) -> ConfigurationKey {
         let key = table_key(&id.key);
         let known = now.clone().map(|stored| KnownVersion {
             value: stored
@@ -240,7 +240,7 @@ impl Vault {
     }
 
     /// Gives the coming secrets the expansions that exist, and returns their configurations.
-    pub(super) fn carry_over(&self) -> Vec<ConfigurationKey> {
+    pub(crate) fn carry_over(&self) -> Vec<ConfigurationKey> {
         let State { present, coming } = &mut *self.state.write();
         let carry = |(key, secrets): (&ConfigurationKey, &mut Secrets)| {
             secrets.releases = present
@@ -253,7 +253,7 @@ impl Vault {
     }
 
     /// True unless a release is of a configuration without secrets, or can be served already. Values never change.
-    pub(super) fn awaits(&self, key: &ConfigurationKey, release: u64) -> bool {
+    pub(crate) fn awaits(&self, key: &ConfigurationKey, release: u64) -> bool {
         let state = self.state.read();
         state
             .coming
@@ -267,7 +267,7 @@ impl Vault {
     }
 
     /// Works out how a release is served. Returns true when it has references, and a value for each.
-    pub(super) fn prepare(&self, key: &ConfigurationKey, release: u64, content: &[u8]) -> bool {
+    pub(crate) fn prepare(&self, key: &ConfigurationKey, release: u64, content: &[u8]) -> bool {
         let mut state = self.state.write();
         let prepared = state
             .newest()
@@ -276,7 +276,7 @@ impl Vault {
         prepared.is_some_and(|prepared| prepared.expansion.is_ok())
     }
 
-    pub(super) fn complete(&self) {
+    pub(crate) fn complete(&self) {
         let mut state = self.state.write();
         if let Some(coming) = state.coming.take() {
             state.present = coming;
@@ -284,7 +284,7 @@ impl Vault {
     }
 
     /// Forgets all releases of a configuration but these.
-    pub(super) fn retain(&self, key: &ConfigurationKey, releases: &Releases) {
+    pub(crate) fn retain(&self, key: &ConfigurationKey, releases: &Releases) {
         if let Some(secrets) = self.state.write().present.get_mut(key) {
             secrets
                 .releases

@@ -10,7 +10,7 @@ use rollcall_consensus::tables::{ReadRows, RowsError};
 use rollcall_core::Millis;
 use rollcall_domain::configs::draft::store_key;
 
-use super::rules::pattern_of;
+use super::administration::pattern_of;
 use crate::application::Application;
 use crate::configs::request_error::RequestError;
 

@@ -1,14 +1,11 @@
 //! Lists, sets and removes the rules for changes of configurations.
 
-use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
 use rollcall_api_types::review::{ChangeRule, Requirements, RuleBody};
-use rollcall_api_types::rollouts::RolloutPlan;
 use rollcall_api_types::{ApiError, ErrorCode, Name};
 use rollcall_consensus::parts::configurations::rules::{MAX_RULES, Pattern, Rule};
 use rollcall_consensus::parts::configurations::{Command, Outcome, was_undone};
-use rollcall_core::ConfigurationKey;
 use rollcall_domain::configs::draft::store_key;
 use rollcall_domain::configs::rule_pattern;
 use rollcall_domain::configs::rule_refusal::Listeners;
@@ -16,10 +13,9 @@ use rollcall_domain::users;
 use rollcall_node::Login;
 use rollcall_node::rights::Scope;
 use rollcall_rollout::Plan;
-use serde::{Deserialize, Serialize};
 use serde_json::json;
-use smol_str::SmolStr;
 
+use super::plans::{StoredPlan, default_plan, enforces_plan};
 use crate::application::Application;
 use crate::audit::Changed;
 use crate::configs::api_values::{author_of, key_of};
@@ -29,30 +25,6 @@ use crate::sender::Sender;
 
 /// Largest number of exempt roles of a rule.
 const EXEMPT_ROLES: usize = 20;
-
-/// What [`Rule::rollout`] has.
-#[derive(Default, Serialize, Deserialize)]
-struct StoredPlan {
-    #[serde(flatten)]
-    plan: serde_json::Map<String, serde_json::Value>,
-    /// Left out unless it is true, so that 0.2.0 reads the plan.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    enforced: bool,
-}
-
-impl StoredPlan {
-    fn of(rule: &Rule) -> Option<Self> {
-        Some(serde_json::from_str(rule.rollout.as_deref()?).unwrap_or_default())
-    }
-
-    fn into_plan(self) -> RolloutPlan {
-        serde_json::from_value(self.plan.into()).unwrap_or_default()
-    }
-}
-
-fn enforces_plan(rule: &Rule) -> bool {
-    StoredPlan::of(rule).is_some_and(|stored| stored.enforced)
-}
 
 /// All rules, each with the number of its configurations.
 pub async fn list(app: &Application) -> Vec<ChangeRule> {
@@ -153,51 +125,14 @@ pub async fn requirements(
     })
 }
 
-/// The defaults for a rollout of a configuration.
-pub(crate) fn default_plan(app: &Application, key: &ConfigurationKey) -> RolloutPlan {
-    demanded_plan(app, key).unwrap_or_default()
-}
-
-/// The same, if a rule asks for a rollout.
-pub(super) fn demanded_plan(app: &Application, key: &ConfigurationKey) -> Option<RolloutPlan> {
-    StoredPlan::of(&planning_rule(app, key, &BTreeSet::new())?).map(StoredPlan::into_plan)
-}
-
-/// The plan that is enforced on an author with these roles, and its rule.
-pub(super) fn enforced_plan(
-    app: &Application,
-    key: &ConfigurationKey,
-    roles: &BTreeSet<SmolStr>,
-) -> Option<(Pattern, RolloutPlan)> {
-    let rule = planning_rule(app, key, roles)?;
-    let stored = StoredPlan::of(&rule).filter(|stored| stored.enforced)?;
-    Some((rule.pattern, stored.into_plan()))
-}
-
-/// Of several rules with a plan, one that enforces it counts first, and then the one with the most literal characters.
-fn planning_rule(app: &Application, key: &ConfigurationKey, roles: &BTreeSet<SmolStr>) -> Option<Rule> {
-    let rules = app.configurations().table().rules();
-    let key = store_key(key);
-    let with_plan = rules
-        .iter()
-        .filter(|rule| rule.rollout.is_some() && rule.holds_for(&key, roles));
-    let rank = |rule: &&Rule| {
-        (
-            enforces_plan(rule),
-            rule.pattern.to_string().replace('*', "").len(),
-        )
-    };
-    with_plan.max_by_key(rank).cloned()
-}
-
 /// Reads a pattern whose namespace is an id.
-pub(super) fn literal_pattern(text: &str) -> Result<Pattern, ApiError> {
+pub(crate) fn literal_pattern(text: &str) -> Result<Pattern, ApiError> {
     rule_pattern::read(text).map_err(|error| ApiError::invalid("pattern", error))
 }
 
 /// Reads a pattern whose namespace is an id, or else a name. Any other text counts as an id: clients need not create their
 /// namespaces.
-pub(super) fn pattern_of(app: &Application, text: &str) -> Result<Pattern, ApiError> {
+pub(crate) fn pattern_of(app: &Application, text: &str) -> Result<Pattern, ApiError> {
     let namespaces = app.namespaces();
     let is_name =
         |namespace: &str| !namespace.is_empty() && !namespace.contains('*') && !namespaces.exists(namespace);
@@ -231,7 +166,7 @@ pub(super) fn pattern_of(app: &Application, text: &str) -> Result<Pattern, ApiEr
     }
 }
 
-pub(super) fn checked(pattern: Pattern, body: RuleBody) -> Result<Rule, ApiError> {
+pub(crate) fn checked(pattern: Pattern, body: RuleBody) -> Result<Rule, ApiError> {
     if body.enforce_plan && body.rollout.is_none() {
         return Err(ApiError::invalid(
             "enforcePlan",
@@ -292,7 +227,7 @@ fn find(app: &Application, pattern: &Pattern) -> Option<ChangeRule> {
         .map(shown)
 }
 
-pub(super) fn shown(rule: &Rule) -> ChangeRule {
+pub(crate) fn shown(rule: &Rule) -> ChangeRule {
     ChangeRule {
         pattern: rule.pattern.to_string(),
         review: rule.review,

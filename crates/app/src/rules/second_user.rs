@@ -7,7 +7,7 @@ use rollcall_domain::users::external::prefix;
 use rollcall_node::rights::Identity;
 
 /// Refuses a caller who cannot approve this proposal, whatever the rights are.
-pub(super) fn check(caller: &Identity, open: &Proposal) -> Result<(), ApiError> {
+pub(crate) fn check(caller: &Identity, open: &Proposal) -> Result<(), ApiError> {
     check_against(
         caller,
         open.author.user.as_deref().unwrap_or_default(),
@@ -16,7 +16,7 @@ pub(super) fn check(caller: &Identity, open: &Proposal) -> Result<(), ApiError> 
 }
 
 /// The same for the name of an author. `maker` has made it, if it is a machine token.
-pub(super) fn check_against(caller: &Identity, author: &str, maker: Option<&str>) -> Result<(), ApiError> {
+pub(crate) fn check_against(caller: &Identity, author: &str, maker: Option<&str>) -> Result<(), ApiError> {
     let why = match (caller, maker) {
         (Identity::User(name, _), _) if name == author => {
             "the author of a proposal cannot approve it; ask another user".to_owned()

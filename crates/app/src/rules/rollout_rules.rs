@@ -4,7 +4,6 @@
 use rollcall_api_types::rollouts::RolloutPlan;
 use rollcall_consensus::parts::configurations::APPROVED_BY;
 use rollcall_consensus::parts::configurations::rules::{Exemption, Pattern, override_note};
-use rollcall_consensus::parts::proposals::closed::Ending;
 use rollcall_consensus::parts::rollouts::Rollout;
 use rollcall_core::ConfigurationKey;
 use rollcall_domain::configs::draft::store_key;
@@ -13,7 +12,7 @@ use rollcall_domain::configs::writer::Writer;
 use rollcall_rollout::{Plan, StepSize};
 use smol_str::{SmolStr, format_smolstr};
 
-use super::{rules, second_user};
+use super::{plans, second_user};
 use crate::application::Application;
 use crate::configs::api_values::author_of;
 use crate::configs::request_error::RequestError;
@@ -28,10 +27,10 @@ pub(crate) fn check_plan(
     exemption: &Exemption,
     note: &mut Option<SmolStr>,
 ) -> Result<(), RequestError> {
-    let Some((pattern, enforced)) = rules::enforced_plan(app, key, &exemption.roles) else {
+    let Some((pattern, enforced)) = plans::enforced_plan(app, key, &exemption.roles) else {
         return Ok(());
     };
-    let plan = Plan::with_defaults(wanted, &rules::default_plan(app, key))?;
+    let plan = Plan::with_defaults(wanted, &plans::default_plan(app, key))?;
     let Some(lack) = lack(&plan, &Plan::new(&enforced)?) else {
         return Ok(());
     };
@@ -53,7 +52,7 @@ pub(crate) fn check_promotion(
     let mut writer = author_of(sender);
     let exemption = exemption(&writer, app.executor());
     let enforcing =
-        rules::enforced_plan(app, key, &exemption.roles).map(|(pattern, _)| (pattern, Demand::AllSteps));
+        plans::enforced_plan(app, key, &exemption.roles).map(|(pattern, _)| (pattern, Demand::AllSteps));
     let reviewing = || {
         let all = app.configurations().table().rules();
         let rule = all
@@ -73,12 +72,8 @@ pub(crate) fn check_promotion(
 fn is_second_user(app: &Application, sender: &Sender, rollout: &Rollout) -> bool {
     let authors = rollout.author.user.as_deref().unwrap_or_default();
     let author = authors.split(APPROVED_BY).next().unwrap_or_default();
-    let closed = app.proposals().closed.all();
-    let approved = closed
-        .values()
-        .find(|closed| closed.ending == Ending::RolledOut(rollout.id));
-    let maker = approved.and_then(|closed| closed.proposal.maker.as_deref());
-    second_user::check_against(&sender.identity, author, maker).is_ok()
+    let maker = app.proposals().maker_behind(rollout.id);
+    second_user::check_against(&sender.identity, author, maker.as_deref()).is_ok()
 }
 
 /// The note of an override, or else the refusal.
