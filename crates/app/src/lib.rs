@@ -9,6 +9,7 @@ pub mod backup;
 pub mod bridge;
 pub mod cluster;
 pub mod configs;
+mod documents;
 pub mod events;
 mod filter_values;
 pub mod follow_store;

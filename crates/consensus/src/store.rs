@@ -350,6 +350,19 @@ impl Store {
         self.0.running.get()?.as_ref()?.group.levels().into_values().min()
     }
 
+    /// Checks that all members know a level, for a value that a command carries as text.
+    ///
+    /// # Errors
+    /// As a write of a command of this level.
+    pub fn check_level(&self, level: u8) -> Result<(), StoreError> {
+        match self.0.running.get() {
+            _ if level <= crate::command_levels::FIRST => Ok(()),
+            Some(Some(running)) => running.group.check_level(level),
+            Some(None) => Err(StoreError::Off),
+            None => Err(StoreError::NoLeader(self.why_unopened())),
+        }
+    }
+
     /// True when all members can apply this command.
     pub fn all_know(&self, command: &Command) -> bool {
         let running = self.0.running.get().and_then(Option::as_ref);

@@ -33,7 +33,7 @@ pub(super) fn rows() -> Vec<Row> {
 }
 
 async fn list_rules(request: Request<ListRules>) -> Result<Page<ChangeRule>, Failure> {
-    let all = rules::list(request.app.application()).await;
+    let all = rules::list(request.app.application()).await?;
     Ok(Page::of(all, &request.query, |rule| rule.pattern.clone())?)
 }
 

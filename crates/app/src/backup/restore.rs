@@ -100,7 +100,7 @@ impl Restore<'_> {
             }
             Known::Rollout(item) => restorable_rollout(self.0, item).map(drop)?,
             Known::Secret(item) => restorable_secret(self.0, item).map(drop)?,
-            Known::Rule(item) => restorable_rule(item).map(drop)?,
+            Known::Rule(item) => restorable_rule(self.0, item).map(drop)?,
             Known::Proposal(item) => restorable_proposal(self.0, item).map(drop)?,
             Known::Override(service, row, value) => node.records.check_override(service, row, value)?,
             Known::Record(RecordKey::Switch(name), Record::Switch(value)) => {
@@ -165,7 +165,7 @@ impl Restore<'_> {
             }
             Known::Rollout(item) => restore_rollout(self.0, &item).await?,
             Known::Secret(item) => restore_secret(self.0, &item).await?,
-            Known::Rule(item) => put_rule(self.0, restorable_rule(&item)?).await?,
+            Known::Rule(item) => put_rule(self.0, restorable_rule(self.0, &item)?).await?,
             Known::Proposal(item) => restore_proposal(self.0, *item).await?,
             Known::Override(service, row, value) => {
                 exec.with_node(|node, turn| node.registry().restore_override(&service, &row, value, turn));

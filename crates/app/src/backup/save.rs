@@ -10,7 +10,7 @@ use rollcall_consensus::parts::rollouts;
 use rollcall_consensus::parts::secrets::{self, VersionId};
 use rollcall_consensus::parts::users::Row;
 use rollcall_consensus::parts::webhooks;
-use rollcall_consensus::{Change, Contents, Role};
+use rollcall_consensus::{Change, Contents, Role, StoreError};
 use rollcall_core::registry::{Kind, N_BUCKETS, Record, RecordKey, RowOp};
 use rollcall_core::{Instance, ServiceKey};
 use rollcall_domain::backup::baseline_item::BaselineItem;
@@ -48,6 +48,9 @@ pub enum BackupError {
     /// The store cannot be read.
     #[error("{0}")]
     Store(rollcall_consensus::ReadError),
+    /// A rule, a proposal, a rollout or a webhook cannot be read.
+    #[error(transparent)]
+    Document(#[from] StoreError),
     /// A newer version has written an instance of this service.
     #[error("an instance of {0} cannot be read: {1}")]
     Instance(ServiceKey, postcard::Error),
@@ -202,7 +205,7 @@ impl Backup {
                     {
                         if let Change::Configuration(configurations::Change::Rules(rules)) = row {
                             for rule in &rules {
-                                self.writer.item(&mut out, &saved_rule(rule));
+                                self.writer.item(&mut out, &saved_rule(rule)?);
                             }
                         } else if let Some(item) = self.persistent(row).await? {
                             self.writer.item(&mut out, &item);
@@ -250,7 +253,7 @@ impl Backup {
             .head_without(now, &self.cluster_name, self.n_machine_tokens, n_left_out);
         for (webhook, _) in saved {
             self.writer
-                .item(&mut out, &Item::Webhook(administration::saved(webhook)));
+                .item(&mut out, &Item::Webhook(administration::saved(webhook)?));
         }
         Ok(out)
     }
@@ -343,7 +346,7 @@ impl Backup {
             .await
             .map_err(BackupError::Store)?;
         let text = text.ok_or_else(|| BackupError::Content(proposal.key.clone()))?;
-        Ok(Some(saved_proposal(*proposal, text)))
+        Ok(Some(saved_proposal(id, *proposal, text)?))
     }
 
     /// A release of a configuration with its text.
@@ -371,7 +374,7 @@ impl Backup {
                 .map_err(BackupError::Store)?
                 .filter(|rollout| rollout.is_gray)
             {
-                return Ok(Some(saved_rollout(key, *release, text, rollout)));
+                return Ok(Some(saved_rollout(key, *release, text, rollout)?));
             }
         }
         Ok(Some(Item::Configuration(Box::new(ConfigurationItem::new(

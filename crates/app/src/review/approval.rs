@@ -3,16 +3,16 @@
 use rollcall_api_types::review::{ApprovalBody, Approved, ProposalDetails, ProposalOutcome, ProposalQuery};
 use rollcall_api_types::{ApiError, U64};
 use rollcall_consensus::parts::configurations::rules::{Exemption, Requirement};
-use rollcall_consensus::parts::configurations::{APPROVED_BY, Author, Edit};
+use rollcall_consensus::parts::configurations::{Author, AuthorName, Edit};
 use rollcall_consensus::parts::proposals::{Closing, Command, Effect, Outcome, Proposal};
 use rollcall_domain::configs::draft::table_key;
 use rollcall_domain::configs::rule_refusal::Listeners;
-use smol_str::format_smolstr;
 
 use super::proposal_view::end_of;
 use super::proposals::{Proposals, not_open};
 use super::stored_proposals::StoredProposal;
 use crate::configs::request_error::RequestError;
+use crate::documents::proposal_details::StoredDetails;
 use crate::rollouts::start;
 use crate::rules::{rollout_rules, second_user};
 
@@ -49,7 +49,7 @@ impl Proposals<'_> {
         }
     }
 
-    async fn approve_open(
+    pub(super) async fn approve_open(
         self,
         query: &ProposalQuery,
         open: &Proposal,
@@ -62,7 +62,7 @@ impl Proposals<'_> {
             override_reason: self.sender.override_reason.clone(),
             ..Exemption::default()
         };
-        let details: ProposalDetails = serde_json::from_str(&open.details).unwrap_or_default();
+        let details = ProposalDetails::from(StoredDetails::of(query.id.0, open)?);
         let key = table_key(&open.key);
         let listeners = match details.plan {
             Some(_) => configurations.listeners(&key).await,
@@ -146,7 +146,7 @@ impl Proposals<'_> {
         })?;
         let [author, approver] = [&open.author, &closing.by].map(|by| by.user.as_deref().unwrap_or_default());
         edit.origin.author = Author {
-            user: Some(format_smolstr!("{author}{APPROVED_BY}{approver}")),
+            user: Some(AuthorName::approved(author, approver)),
             ip: open.author.ip.clone(),
         };
         Ok(edit)

@@ -2,6 +2,7 @@
 
 use rollcall_api_types::ApiError;
 use rollcall_api_types::review::{ProposalDetails, RuleBody};
+use rollcall_consensus::StoreError;
 use rollcall_consensus::parts::configurations::Author;
 use rollcall_consensus::parts::configurations::rules::Rule;
 use rollcall_consensus::parts::proposals::Proposal;
@@ -15,34 +16,37 @@ use smol_str::SmolStr;
 use super::proposals;
 use crate::application::Application;
 use crate::configs::request_error::RequestError;
+use crate::documents::Document;
+use crate::documents::proposal_details::StoredDetails;
 use crate::rules::administration as rules;
 
 /// The base of a restored proposal whose configuration has another content. No release has this version.
 const UNKNOWN_BASE: u64 = u64::MAX;
 
-pub(crate) fn saved_rule(rule: &Rule) -> Item {
-    let rule = rules::shown(rule);
-    Item::Rule(RuleItem {
+pub(crate) fn saved_rule(rule: &Rule) -> Result<Item, StoreError> {
+    let rule = rules::shown(rule)?;
+    Ok(Item::Rule(RuleItem {
         pattern: rule.pattern,
         review: rule.review,
         rollout: json!(rule.rollout),
         exempt_roles: rule.exempt_roles,
         enforce_plan: rule.enforce_plan,
-    })
+    }))
 }
 
-pub(crate) fn restorable_rule(item: &RuleItem) -> Result<Rule, ApiError> {
+pub(crate) fn restorable_rule(app: &Application, item: &RuleItem) -> Result<Rule, RequestError> {
     let body = RuleBody {
         review: item.review,
         rollout: Option::deserialize(&item.rollout).map_err(|error| ApiError::invalid("rollout", error))?,
         exempt_roles: item.exempt_roles.clone(),
         enforce_plan: item.enforce_plan,
     };
-    rules::checked(rules::literal_pattern(&item.pattern)?, body)
+    rules::checked(app, rules::literal_pattern(&item.pattern)?, body)
 }
 
-pub(crate) fn saved_proposal(proposal: Proposal, content: String) -> Item {
-    Item::Proposal(Box::new(ProposalItem {
+pub(crate) fn saved_proposal(id: u64, proposal: Proposal, content: String) -> Result<Item, StoreError> {
+    let details = json!(StoredDetails::of(id, &proposal)?);
+    Ok(Item::Proposal(Box::new(ProposalItem {
         namespace: proposal.key.namespace,
         group: proposal.key.group,
         data_id: proposal.key.data_id,
@@ -50,16 +54,17 @@ pub(crate) fn saved_proposal(proposal: Proposal, content: String) -> Item {
         maker: proposal.maker,
         created: proposal.created,
         base_md5: proposal.base_md5,
-        details: serde_json::from_str(&proposal.details).unwrap_or_default(),
+        details,
         content,
-    }))
+    })))
 }
 
 /// The proposal of a line. Its base is the present version, if that has the content that the author has seen.
 pub(crate) fn restorable_proposal(app: &Application, item: &ProposalItem) -> Result<Proposal, RequestError> {
     let key = draft::key(&item.namespace, &item.group, &item.data_id)?;
-    let details =
-        ProposalDetails::deserialize(&item.details).map_err(|error| ApiError::invalid("details", error))?;
+    let details = StoredDetails::deserialize(&item.details)
+        .map(ProposalDetails::from)
+        .map_err(|error| ApiError::invalid("details", error))?;
     let content = Some(item.content.as_str()).filter(|content| !content.is_empty());
     proposals::check(content, &details)?;
     let base = match (
@@ -82,7 +87,7 @@ pub(crate) fn restorable_proposal(app: &Application, item: &ProposalItem) -> Res
         created: item.created.min(app.executor().now().wall.0),
         digest: SmolStr::default(),
         removes: content.is_none(),
-        details: json!(details).to_string(),
+        details: StoredDetails::from(details).encode(app.store())?,
     })
 }
 

@@ -13,3 +13,5 @@ pub(crate) mod expiry;
 mod proposal_view;
 pub mod proposals;
 pub mod stored_proposals;
+#[cfg(test)]
+mod tests;

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use rollcall_api_types::review::{
-    Approved, Proposal, ProposalEnd, ProposalLookup, ProposalOutcome, ProposalQuery, ProposalWithContent,
-    ProposalsQuery,
+    Approved, Proposal, ProposalDetails, ProposalEnd, ProposalLookup, ProposalOutcome, ProposalQuery,
+    ProposalWithContent, ProposalsQuery,
 };
 use rollcall_api_types::rollouts::RolloutPlan;
 use rollcall_api_types::{Page, Time, U64};
@@ -18,6 +18,7 @@ use super::proposals::{Proposals, not_open};
 use super::stored_proposals::StoredProposal;
 use crate::configs::api_values::{key_of, name_of, namespace_id};
 use crate::configs::request_error::RequestError;
+use crate::documents::proposal_details::StoredDetails;
 use crate::rules::{plans, second_user};
 
 impl Proposals<'_> {
@@ -76,12 +77,8 @@ impl Proposals<'_> {
     ) -> Result<Option<RolloutPlan>, RequestError> {
         let key = key_of(&proposal.name)?;
         let configurations = self.app.configurations();
-        let Some(plan) = proposal
-            .details
-            .plan
-            .clone()
-            .or_else(|| plans::demanded_plan(self.app, &key))
-        else {
+        let demanded = plans::demanded_plan(self.app, &key)?;
+        let Some(plan) = proposal.details.plan.clone().or(demanded) else {
             return Ok(None);
         };
         let formal = configurations
@@ -112,6 +109,7 @@ impl Proposals<'_> {
         let caller = self.author().ok().filter(|_| closed.is_none());
         let releases = self.app.configurations().table().releases(&key);
         let may_reject = caller.is_some() && self.sender.may(&key).write;
+        let details = StoredDetails::of(id, proposal);
         Proposal {
             id: U64(id),
             name: name_of(&key),
@@ -125,8 +123,17 @@ impl Proposals<'_> {
             base_version: U64(proposal.base),
             outdated: releases.formal().map_or(0, |formal| formal.version) != proposal.base,
             remove: proposal.removes,
-            details: serde_json::from_str(&proposal.details).unwrap_or_default(),
-            may_approve: may_reject && second_user::check(&self.sender.identity, proposal).is_ok(),
+            may_approve: may_reject
+                && details.is_ok()
+                && second_user::check(&self.sender.identity, proposal).is_ok(),
+            // It stays listed, so that somebody can reject it.
+            details: details.map_or_else(
+                |error| ProposalDetails {
+                    note: Some(error.to_string()),
+                    ..ProposalDetails::default()
+                },
+                Into::into,
+            ),
             may_reject,
             may_withdraw: caller.is_some_and(|caller| caller.user == proposal.author.user),
             closed,

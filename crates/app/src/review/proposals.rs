@@ -20,6 +20,8 @@ use crate::application::Application;
 use crate::configs::api_values::key_of;
 use crate::configs::edit::{Editor, remark};
 use crate::configs::request_error::{RequestError, check_readable};
+use crate::documents::Document;
+use crate::documents::proposal_details::StoredDetails;
 use crate::rollouts::start::check_services;
 use crate::rules::rollout_rules;
 use crate::sender::Sender;
@@ -98,7 +100,7 @@ impl Proposals<'_> {
             created: self.app.executor().now().wall.0,
             digest: SmolStr::default(),
             removes: remove,
-            details: json!(details).to_string(),
+            details: StoredDetails::from(details).encode(self.app.store())?,
         };
         store(self.app, proposal, content.unwrap_or_default(), replaces).await
     }

@@ -3,6 +3,7 @@
 
 use rollcall_api_types::ApiError;
 use rollcall_api_types::rollouts::RolloutCause;
+use rollcall_consensus::StoreError;
 use rollcall_consensus::parts::configurations::{Action, Edit, Key, Release, Which};
 use rollcall_consensus::parts::rollouts::{self as part, Command, Start};
 use rollcall_domain::backup::configuration_item::{ConfigurationItem, RolloutItem};
@@ -15,12 +16,19 @@ use serde::Deserialize;
 use crate::application::Application;
 use crate::configs::request_error::RequestError;
 use crate::configs::write::exemption;
+use crate::documents::decode;
 use crate::rollouts::state::clocks;
 use crate::rollouts::{start, transition};
 
 /// The line for the gray release of a rollout.
-pub(crate) fn saved_rollout(key: Key, gray: Release, text: String, row: part::Rollout) -> Item {
-    Item::Rollout(Box::new(RolloutItem {
+pub(crate) fn saved_rollout(
+    key: Key,
+    gray: Release,
+    text: String,
+    row: part::Rollout,
+) -> Result<Item, StoreError> {
+    let state = decode(&row.state, format_args!("the rollout of {}", table_key(&key)))?;
+    Ok(Item::Rollout(Box::new(RolloutItem {
         configuration: ConfigurationItem::new(
             key,
             Release {
@@ -30,8 +38,8 @@ pub(crate) fn saved_rollout(key: Key, gray: Release, text: String, row: part::Ro
             text,
         ),
         note: row.note,
-        state: serde_json::from_str(&row.state).unwrap_or_default(),
-    }))
+        state,
+    })))
 }
 
 /// Checks a line.
@@ -52,12 +60,13 @@ pub(crate) fn restorable_rollout(app: &Application, item: &RolloutItem) -> Resul
     ));
     let paused = saved.held_back(finding(RolloutCause::Restored, None, now), now);
     Ok(start::command(
+        app,
         Edit {
             note: item.note.clone(),
             ..Edit::plain(action, origin)
         },
         &paused,
-    ))
+    )?)
 }
 
 /// Starts the rollout of a line. The restore of its configuration has ended any other one.

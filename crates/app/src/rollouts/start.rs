@@ -17,6 +17,7 @@ use crate::configs::api_values::{author_of, key_of, name_of};
 use crate::configs::edit::Editor;
 use crate::configs::request_error::{RequestError, check_readable};
 use crate::configs::write::exemption;
+use crate::documents::Document;
 use crate::rollouts::state::{StoredRollout, clocks};
 use crate::rollouts::survey::{self, Probing};
 use crate::rollouts::{status, transition};
@@ -42,8 +43,8 @@ pub(super) fn planned(
     app: &Application,
     key: &ConfigurationKey,
     wanted: &RolloutPlan,
-) -> Result<Rollout, ApiError> {
-    let plan = Plan::with_defaults(wanted, &default_plan(app, key))?;
+) -> Result<Rollout, RequestError> {
+    let plan = Plan::with_defaults(wanted, &default_plan(app, key)?)?;
     Ok(Rollout::new(plan, clocks(app.executor().now()).wall))
 }
 
@@ -176,9 +177,10 @@ pub(crate) async fn prepare(
     let now = clocks(app.executor().now()).wall;
     let started = app.scans().run(move |_| rollout.start(&survey, now)).await;
     Ok(command(
+        app,
         edit,
         &started.map_err(|obstacle| refusal(&key, obstacle))?,
-    ))
+    )?)
 }
 
 /// The first keys of a publication that the formal release lacks.
@@ -214,15 +216,15 @@ pub(super) async fn added_keys(app: &Application, edit: &Edit) -> Result<Vec<Str
 }
 
 /// The start of a rollout in this state.
-pub(super) fn command(mut edit: Edit, rollout: &Rollout) -> Start {
+pub(super) fn command(app: &Application, mut edit: Edit, rollout: &Rollout) -> Result<Start, StoreError> {
     if let Action::Publish(publication) = &mut edit.action {
         publication.audience = Some(Audience::Addresses(rollout.audience()));
     }
-    Start {
+    Ok(Start {
         edit,
-        state: serde_json::to_string(rollout).unwrap_or_default(),
+        state: rollout.encode(app.store())?,
         report: transition::report(rollout),
-    }
+    })
 }
 
 /// What keeps any rollout of a configuration from starting.

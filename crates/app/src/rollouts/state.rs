@@ -7,6 +7,7 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use rollcall_api_types::Time;
 use rollcall_api_types::rollouts::{RolloutCause, RolloutState};
+use rollcall_consensus::StoreError;
 use rollcall_consensus::parts::rollouts::{self as part, Change};
 use rollcall_core::{ConfigurationKey, Metrics, Now};
 use rollcall_domain::configs::draft::table_key;
@@ -18,8 +19,10 @@ use rollcall_platform::work_limit::WorkLimit;
 use rollcall_rollout::{Clocks, Rollout, Watch, finding};
 use rollcall_runtime::executor::Executor;
 use rollcall_settings::webhooks::WebhookSettings;
+use tracing::warn;
 
 use crate::configs::rollout_releases::RolloutReleases;
+use crate::documents::decode;
 use crate::store_map::StoreMap;
 
 /// Largest number of health paths that a node asks at a time.
@@ -46,9 +49,9 @@ pub(crate) struct StoredRollout {
 }
 
 impl StoredRollout {
-    fn read(key: ConfigurationKey, mut row: part::Rollout) -> Option<Self> {
+    fn read(key: ConfigurationKey, mut row: part::Rollout) -> Result<Self, StoreError> {
         let state = std::mem::take(&mut row.state);
-        let mut rollout = serde_json::from_str::<Rollout>(&state).ok()?.upgraded();
+        let mut rollout = decode::<Rollout>(&state, format_args!("the rollout of {key}"))?.upgraded();
         if let Some(end) = &row.interruption {
             let state = if end.supersedes {
                 RolloutState::Superseded
@@ -58,7 +61,7 @@ impl StoredRollout {
             let (by, time) = (end.by.user.as_deref(), Time(end.time));
             rollout = rollout.turned(state, Some(finding(RolloutCause::Operator, by, time)), time);
         }
-        Some(StoredRollout { key, row, rollout })
+        Ok(StoredRollout { key, row, rollout })
     }
 }
 
@@ -93,7 +96,11 @@ impl Rollouts {
 
     pub(crate) fn take(&self, change: Change) {
         let key = table_key(&change.key);
-        let now = change.now.and_then(|row| StoredRollout::read(key.clone(), *row));
+        let now = change.now.and_then(|row| {
+            StoredRollout::read(key.clone(), *row)
+                .inspect_err(|error| warn!(%error, "this node neither shows nor advances a rollout"))
+                .ok()
+        });
         self.rows.set(key, now);
     }
 

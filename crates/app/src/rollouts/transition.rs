@@ -42,6 +42,7 @@ pub(super) async fn commit(
     let update = Update {
         key: store_key(&stored.key),
         revision: stored.row.revision,
+        // The start has checked the level of the plan, and no older member may hold up a withdrawal.
         state: serde_json::to_string(next).unwrap_or_default(),
         effect,
         report: is_news.then(|| report(next)),

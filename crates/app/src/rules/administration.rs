@@ -4,6 +4,7 @@ use std::ops::ControlFlow;
 
 use rollcall_api_types::review::{ChangeRule, Requirements, RuleBody};
 use rollcall_api_types::{ApiError, ErrorCode, Name};
+use rollcall_consensus::StoreError;
 use rollcall_consensus::parts::configurations::rules::{MAX_RULES, Pattern, Rule};
 use rollcall_consensus::parts::configurations::{Command, Outcome, was_undone};
 use rollcall_domain::configs::draft::store_key;
@@ -13,21 +14,26 @@ use rollcall_domain::users;
 use rollcall_node::Login;
 use rollcall_node::rights::Scope;
 use rollcall_rollout::Plan;
-use serde_json::json;
+use serde_json::{Value, json};
 
-use super::plans::{StoredPlan, default_plan, enforces_plan};
+use super::plans::{default_plan, enforced_plan};
 use crate::application::Application;
 use crate::audit::Changed;
 use crate::configs::api_values::{author_of, key_of};
 use crate::configs::request_error::RequestError;
 use crate::configs::write::exemption;
+use crate::documents::Document;
+use crate::documents::plans::StoredPlan;
 use crate::sender::Sender;
 
 /// Largest number of exempt roles of a rule.
 const EXEMPT_ROLES: usize = 20;
 
 /// All rules, each with the number of its configurations.
-pub async fn list(app: &Application) -> Vec<ChangeRule> {
+///
+/// # Errors
+/// The plan of a rule cannot be read.
+pub async fn list(app: &Application) -> Result<Vec<ChangeRule>, RequestError> {
     let table = app.configurations().table().clone();
     let counting = app.scans().run(move |_| {
         let rules = table.rules();
@@ -39,9 +45,11 @@ pub async fn list(app: &Application) -> Vec<ChangeRule> {
             }
             ControlFlow::Continue(())
         });
-        let counted = |(rule, count)| ChangeRule {
-            configurations: Some(count),
-            ..shown(rule)
+        let counted = |(rule, count)| {
+            Ok(ChangeRule {
+                configurations: Some(count),
+                ..shown(rule)?
+            })
         };
         rules.iter().zip(counts).map(counted).collect()
     });
@@ -53,14 +61,14 @@ pub async fn list(app: &Application) -> Vec<ChangeRule> {
 /// # Errors
 /// A wrong rule, a review without logins, too many rules, or an error of the store.
 pub async fn set(app: &Application, pattern: &str, body: RuleBody) -> Result<Changed, RequestError> {
-    let rule = checked(pattern_of(app, pattern)?, body)?;
+    let rule = checked(app, pattern_of(app, pattern)?, body)?;
     if rule.review && app.executor().node().rights().login() != Login::On {
         let why = "it needs the setting auth = \"on\": without logins there is no second user";
         return Err(ApiError::invalid("review", why).into());
     }
     let changed = Changed {
         before: json!(find(app, &rule.pattern)),
-        after: json!(shown(&rule)),
+        after: json!(shown(&rule)?),
     };
     put(app, rule).await.map(|()| changed)
 }
@@ -114,13 +122,13 @@ pub async fn requirements(
     Ok(Requirements {
         patterns: rules.iter().map(|rule| rule.pattern.to_string()).collect(),
         review: rules.iter().any(|rule| rule.review),
-        rollout: needs_rollout.then(|| default_plan(app, &key)),
+        rollout: needs_rollout.then(|| default_plan(app, &key)).transpose()?,
         may_propose: exec
             .node()
             .rights()
             .scope_with_login(&sender.identity, exec.now())
             .is_ok(),
-        enforce_plan: rules.iter().any(enforces_plan),
+        enforce_plan: enforced_plan(app, &key, &exemption.roles)?.is_some(),
         undone,
     })
 }
@@ -166,37 +174,31 @@ pub(crate) fn pattern_of(app: &Application, text: &str) -> Result<Pattern, ApiEr
     }
 }
 
-pub(crate) fn checked(pattern: Pattern, body: RuleBody) -> Result<Rule, ApiError> {
+pub(crate) fn checked(app: &Application, pattern: Pattern, body: RuleBody) -> Result<Rule, RequestError> {
     if body.enforce_plan && body.rollout.is_none() {
-        return Err(ApiError::invalid(
-            "enforcePlan",
-            "only a rule that asks for a rollout has a plan",
-        ));
+        return Err(
+            ApiError::invalid("enforcePlan", "only a rule that asks for a rollout has a plan").into(),
+        );
     }
     if !body.review && body.rollout.is_none() {
-        return Err(ApiError::invalid(
-            "review",
-            "a rule asks for a review, a rollout, or both",
-        ));
+        return Err(ApiError::invalid("review", "a rule asks for a review, a rollout, or both").into());
     }
     if body.exempt_roles.len() > EXEMPT_ROLES {
-        return Err(ApiError::invalid(
-            "exemptRoles",
-            format_args!("want at most {EXEMPT_ROLES}"),
-        ));
+        return Err(ApiError::invalid("exemptRoles", format_args!("want at most {EXEMPT_ROLES}")).into());
     }
     body.rollout.as_ref().map(Plan::new).transpose()?;
     let role = |name: &String| {
         users::rules::name("role", name).map_err(|error| ApiError::invalid("exemptRoles", error))
     };
-    let stored = |plan| StoredPlan {
-        plan: json!(plan).as_object().cloned().unwrap_or_default(),
-        enforced: body.enforce_plan,
+    let stored = |plan| {
+        let mut plan = StoredPlan::from(plan);
+        plan.enforced = body.enforce_plan;
+        plan.encode(app.store())
     };
     Ok(Rule {
         pattern,
         review: body.review,
-        rollout: body.rollout.as_ref().map(|plan| json!(stored(plan)).to_string()),
+        rollout: body.rollout.map(stored).transpose()?,
         exempt_roles: body.exempt_roles.iter().map(role).collect::<Result<_, _>>()?,
     })
 }
@@ -208,7 +210,7 @@ pub(crate) async fn put(app: &Application, rule: Rule) -> Result<(), RequestErro
             format_args!("a cluster has at most {MAX_RULES} rules"),
         )
     };
-    let command = match enforces_plan(&rule) {
+    let command = match StoredPlan::of(&rule)?.is_some_and(|plan| plan.enforced) {
         true => Command::SetEnforcingRule(Box::new(rule)),
         false => Command::SetRule(Box::new(rule)),
     };
@@ -218,22 +220,24 @@ pub(crate) async fn put(app: &Application, rule: Rule) -> Result<(), RequestErro
     }
 }
 
-fn find(app: &Application, pattern: &Pattern) -> Option<ChangeRule> {
+/// A rule as the audit log has it. One that cannot be read can still be replaced or removed.
+fn find(app: &Application, pattern: &Pattern) -> Option<Value> {
     app.configurations()
         .table()
         .rules()
         .iter()
         .find(|rule| rule.pattern == *pattern)
-        .map(shown)
+        .map(|rule| shown(rule).map_or_else(|_| json!({"rollout": rule.rollout}), |rule| json!(rule)))
 }
 
-pub(crate) fn shown(rule: &Rule) -> ChangeRule {
-    ChangeRule {
+pub(crate) fn shown(rule: &Rule) -> Result<ChangeRule, StoreError> {
+    let plan = StoredPlan::of(rule)?;
+    Ok(ChangeRule {
         pattern: rule.pattern.to_string(),
         review: rule.review,
-        rollout: StoredPlan::of(rule).map(StoredPlan::into_plan),
+        enforce_plan: plan.as_ref().is_some_and(|plan| plan.enforced),
+        rollout: plan.map(Into::into),
         exempt_roles: rule.exempt_roles.iter().map(ToString::to_string).collect(),
-        enforce_plan: enforces_plan(rule),
         configurations: None,
-    }
+    })
 }

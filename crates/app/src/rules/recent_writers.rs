@@ -5,7 +5,7 @@ use std::ops::ControlFlow;
 use rollcall_api_types::review::{RecentWriter, RulePreview};
 use rollcall_api_types::{Name, Time};
 use rollcall_consensus::parts::configurations::rules::Pattern;
-use rollcall_consensus::parts::configurations::{APPROVED_BY, Recorded, recorded_before};
+use rollcall_consensus::parts::configurations::{Recorded, recorded_before};
 use rollcall_consensus::tables::{ReadRows, RowsError};
 use rollcall_core::Millis;
 use rollcall_domain::configs::draft::store_key;
@@ -65,12 +65,8 @@ fn writers(rows: &dyn ReadRows, pattern: &Pattern, since: u64) -> Result<RulePre
         if !pattern.matches(&entry.key) {
             return ControlFlow::Continue(());
         }
-        let author = entry
-            .by
-            .user
-            .as_deref()
-            .and_then(|by| by.split(APPROVED_BY).next());
-        let (author, is_full) = (author.filter(|user| !user.is_empty()), writers.len() == SHOWN);
+        let author = Some(entry.by.name().proposer()).filter(|user| !user.is_empty());
+        let is_full = writers.len() == SHOWN;
         let is_same = |known: &&mut RecentWriter| {
             known.author.as_deref() == author && (author.is_some() || known.ip == entry.by.ip)
         };

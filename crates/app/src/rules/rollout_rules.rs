@@ -2,7 +2,6 @@
 //! store, so the receiving member decides.
 
 use rollcall_api_types::rollouts::RolloutPlan;
-use rollcall_consensus::parts::configurations::APPROVED_BY;
 use rollcall_consensus::parts::configurations::rules::{Exemption, Pattern, override_note};
 use rollcall_consensus::parts::rollouts::Rollout;
 use rollcall_core::ConfigurationKey;
@@ -27,10 +26,10 @@ pub(crate) fn check_plan(
     exemption: &Exemption,
     note: &mut Option<SmolStr>,
 ) -> Result<(), RequestError> {
-    let Some((pattern, enforced)) = plans::enforced_plan(app, key, &exemption.roles) else {
+    let Some((pattern, enforced)) = plans::enforced_plan(app, key, &exemption.roles)? else {
         return Ok(());
     };
-    let plan = Plan::with_defaults(wanted, &plans::default_plan(app, key))?;
+    let plan = Plan::with_defaults(wanted, &plans::default_plan(app, key)?)?;
     let Some(lack) = lack(&plan, &Plan::new(&enforced)?) else {
         return Ok(());
     };
@@ -52,7 +51,7 @@ pub(crate) fn check_promotion(
     let mut writer = author_of(sender);
     let exemption = exemption(&writer, app.executor());
     let enforcing =
-        plans::enforced_plan(app, key, &exemption.roles).map(|(pattern, _)| (pattern, Demand::AllSteps));
+        plans::enforced_plan(app, key, &exemption.roles)?.map(|(pattern, _)| (pattern, Demand::AllSteps));
     let reviewing = || {
         let all = app.configurations().table().rules();
         let rule = all
@@ -70,8 +69,7 @@ pub(crate) fn check_promotion(
 
 /// True when the sender could have approved the content of a rollout.
 fn is_second_user(app: &Application, sender: &Sender, rollout: &Rollout) -> bool {
-    let authors = rollout.author.user.as_deref().unwrap_or_default();
-    let author = authors.split(APPROVED_BY).next().unwrap_or_default();
+    let author = rollout.author.name().proposer();
     let maker = app.proposals().maker_behind(rollout.id);
     second_user::check_against(&sender.identity, author, maker.as_deref()).is_ok()
 }

@@ -22,6 +22,7 @@ use tokio::time::{sleep, timeout};
 
 use crate::application::Application;
 use crate::audit::Changed;
+use crate::documents::{Document, decode};
 use crate::webhooks::state::{Webhooks, definition_of};
 use crate::webhooks::{collect, deliver, warnings};
 
@@ -233,8 +234,12 @@ pub async fn skip(app: &Application, name: &str) -> Result<SkippedEvent, ApiErro
     });
     let first = first.map(|(number, message)| {
         // Not as a payload: a newer version may have queued a type that this one does not know.
-        let body: Value = serde_json::from_str(&message.body).unwrap_or_default();
-        let kind = body["type"].as_str().unwrap_or_default().to_owned();
+        let body = decode::<Value>(&message.body, &message.id).ok();
+        let kind = body
+            .as_ref()
+            .and_then(|body| body["type"].as_str())
+            .unwrap_or("unreadable")
+            .to_owned();
         (Waiting::Message(number), message.id, kind)
     });
     // For a chat, the notice is only a line of the next message.
@@ -267,12 +272,15 @@ pub async fn warnings(app: &Application, name: &str) -> Result<WebhookWarnings, 
 }
 
 /// A webhook as a line of a backup with secrets.
-pub(crate) fn saved(webhook: Webhook) -> WebhookItem {
-    WebhookItem {
+pub(crate) fn saved(webhook: Webhook) -> Result<WebhookItem, StoreError> {
+    Ok(WebhookItem {
+        definition: decode(
+            &webhook.definition.0,
+            format_args!("the webhook {}", webhook.name),
+        )?,
         name: webhook.name.into(),
         enabled: webhook.is_enabled,
-        definition: serde_json::from_str(&webhook.definition.0).unwrap_or_default(),
-    }
+    })
 }
 
 /// Checks a line of a backup. The networks of this node do not count, because they are checked at each attempt.
@@ -302,20 +310,13 @@ async fn put(
     base: Option<u64>,
     wall: Millis,
 ) -> Result<(), ApiError> {
-    if definition
-        .filter
-        .types
-        .iter()
-        .any(rollcall_webhooks::filter::is_later)
-        && webhooks.has_older_member()
-    {
-        return Err(ApiError::unavailable(
-            "the types of proposals and rollouts need all members upgraded",
-        ));
-    }
     let command = Command::Put {
         name: name.into(),
-        definition: Secret(serde_json::to_string(definition).unwrap_or_default()),
+        definition: Secret(
+            definition
+                .encode(&webhooks.store)
+                .map_err(ApiError::unavailable)?,
+        ),
         is_enabled,
         base,
         time: wall.0,
@@ -334,7 +335,9 @@ async fn put(
 async fn until_watched(app: &Application, definition: &Definition) {
     let is_watched = async || {
         let checkpoint = app.store().read(part::checkpoint).await;
-        checkpoint.is_ok_and(|checkpoint| collect::scope_of(&checkpoint).contains(&definition.filter))
+        checkpoint
+            .and_then(|checkpoint| collect::scope_of(&checkpoint))
+            .is_ok_and(|scope| scope.contains(&definition.filter))
     };
     let waiting = async {
         while !is_watched().await {

@@ -20,6 +20,7 @@ use tokio::time::sleep;
 use tracing::{debug, warn};
 
 use crate::application::Application;
+use crate::documents::decode;
 use crate::leadership::{Reads, while_leader};
 use crate::webhooks::state::definition_of;
 use crate::webhooks::{config_events, subject_events};
@@ -58,8 +59,11 @@ impl Receivers {
 }
 
 /// The filters whose subjects the reported states cover.
-pub(super) fn scope_of(checkpoint: &Checkpoint) -> Vec<WebhookFilter> {
-    serde_json::from_str(&checkpoint.scope).unwrap_or_default()
+pub(super) fn scope_of(checkpoint: &Checkpoint) -> Result<Vec<WebhookFilter>, StoreError> {
+    match checkpoint.scope.as_str() {
+        "" => Ok(Vec::new()),
+        scope => decode(scope, "the list of what webhooks watch"),
+    }
 }
 
 /// Collects events whenever this node leads.
@@ -277,7 +281,11 @@ impl Collector {
                 tracker.see(subject, is_up.into(), now, || State::of_member(is_up));
             }
         }
-        let scope = scope_of(&self.checkpoint);
+        // This round replaces the list, so an error does not last.
+        let scope = scope_of(&self.checkpoint).unwrap_or_else(|error| {
+            warn!(%error, "webhooks take the present states as reported");
+            Vec::new()
+        });
         tracker.end_round(
             now,
             |subject| watch(filters, subject),

@@ -11,9 +11,12 @@ use rollcall_consensus::parts::configurations::{self as part, Recorded, What, Wh
 use rollcall_consensus::parts::notices::{self, Notice, NoticeKind};
 use rollcall_core::limits;
 use rollcall_webhooks::payload::{ConfigData, ConfigVersion, Event, NoticeData, Payload, Why};
+use serde_json::Map;
 use smol_str::SmolStr;
+use tracing::warn;
 
 use crate::application::Application;
+use crate::documents::decode;
 
 /// Largest number of entries in one write.
 const BATCH: usize = 100;
@@ -134,6 +137,14 @@ fn author(by: &part::Author) -> EventAuthor {
 
 fn of_notice(number: u64, notice: Notice, cluster: &str) -> ConfigEvent {
     let key = notice.key;
+    let details = match notice.details.as_str() {
+        "" => Map::new(),
+        // An error would hold up all later events.
+        text => decode(text, format_args!("a notice about {}", key.data_id)).unwrap_or_else(|error| {
+            warn!(%error, "webhooks get an event without its details");
+            Map::new()
+        }),
+    };
     let data = NoticeData {
         namespace: key.namespace.to_string(),
         group: key.group.to_string(),
@@ -141,7 +152,7 @@ fn of_notice(number: u64, notice: Notice, cluster: &str) -> ConfigEvent {
         id: U64(notice.id),
         by: (notice.by != part::Author::default()).then(|| author(&notice.by)),
         reason: notice.reason.as_deref().map(clipped),
-        details: serde_json::from_str(&notice.details).unwrap_or_default(),
+        details,
     };
     let (kind, event) = match notice.kind {
         NoticeKind::ProposalOpened => (WebhookEventType::ProposalOpened, Event::ProposalOpened(data)),

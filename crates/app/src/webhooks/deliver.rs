@@ -24,6 +24,7 @@ use tokio::time::{sleep, timeout};
 use tracing::{debug, info, warn};
 
 use crate::application::Application;
+use crate::documents::decode;
 use crate::leader_wait::RETRY;
 use crate::leadership::{Reads, led_term, while_leader};
 use crate::webhooks::state::definition_of;
@@ -249,9 +250,7 @@ pub(super) fn notice_of_loss(
 }
 
 fn event_in(message: &Message) -> Result<(String, Payload), StoreError> {
-    let payload = serde_json::from_str(&message.body);
-    let payload =
-        payload.map_err(|error| StoreError::Unreadable(format!("the event {}: {error}", message.id)))?;
+    let payload = decode(&message.body, format_args!("the event {}", message.id))?;
     Ok((message.id.clone(), payload))
 }
 

@@ -17,13 +17,12 @@ use rollcall_webhooks::definition::Definition;
 use rollcall_webhooks::refusals::Refusals;
 use tokio::sync::{Notify, Semaphore};
 
+use crate::documents::decode;
+
 /// Largest number of tests of webhooks that a node sends at a time.
 const MAX_TESTS: usize = 8;
 /// Longest time between two looks of the sender at the store and the registry.
 const MAX_ROUND: Duration = Duration::from_secs(1);
-
-/// The level of store commands that has brought proposals and rollouts.
-const LEVEL_OF_NOTICES: u8 = 5;
 
 counters! {
     pub(super) struct Counts {
@@ -46,7 +45,7 @@ struct Backlog {
 
 /// The sender of this node.
 pub struct Webhooks {
-    store: Store,
+    pub(super) store: Store,
     pub(super) settings: WebhookSettings,
     pub(super) client: WebhookClient,
     pub(super) counts: Arc<Counts>,
@@ -81,13 +80,6 @@ impl Webhooks {
     /// Time between two looks at the store and the registry.
     pub(super) fn round(&self) -> Duration {
         (duration(self.settings.quiet.min(self.settings.retry)) / 4).min(MAX_ROUND)
-    }
-
-    /// True while a member could not read a filter with the types of proposals and rollouts.
-    pub(super) fn has_older_member(&self) -> bool {
-        self.store
-            .lowest_level()
-            .is_some_and(|level| level < LEVEL_OF_NOTICES)
     }
 
     pub(super) async fn write(&self, command: Command) -> Result<Outcome, StoreError> {
@@ -134,6 +126,8 @@ impl Backlog {
 /// # Errors
 /// A later version has written one that this version does not understand.
 pub(super) fn definition_of(webhook: &Webhook) -> Result<Definition, StoreError> {
-    let reason = || format!("a newer version has defined the webhook {}", webhook.name);
-    serde_json::from_str(&webhook.definition.0).map_err(|_| StoreError::Unreadable(reason()))
+    decode(
+        &webhook.definition.0,
+        format_args!("the webhook {}", webhook.name),
+    )
 }

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use rollcall_consensus::parts::configurations::AuthorName;
 use serde::de::{Error, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
 use smol_str::SmolStr;
@@ -47,19 +48,14 @@ impl Origin {
         }
     }
 
-    /// The author for the history, such as `alice (import)`. No name of an account has a blank.
+    /// The author for the history, such as `alice (import)`.
     pub fn author(self, user: Option<&str>) -> SmolStr {
-        match user {
-            Some(user) => format!("{user} ({})", self.mark()).into(),
-            None => self.mark().into(),
-        }
+        AuthorName::marked(user, self.mark())
     }
 
     /// Whether an import from this kind of source has made this author.
     pub fn has_made(self, author: Option<&str>) -> bool {
-        let author = author.unwrap_or_default();
-        let in_brackets = author.strip_suffix(')').and_then(|rest| rest.rsplit_once(" ("));
-        in_brackets.map_or(author, |(_, mark)| mark) == self.mark()
+        AuthorName(author.unwrap_or_default()).has_mark(self.mark())
     }
 }
 

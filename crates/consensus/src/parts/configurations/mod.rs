@@ -6,8 +6,10 @@
 //! | `reverts.rs` | which edits take back the last change |
 //! | `publish.rs` | what each edit changes |
 //! | `history.rs` | former texts, and when they go |
+//! | `author_name.rs` | the facts in the name of an author |
 //! | `look.rs` | what the rest of the program reads |
 
+mod author_name;
 mod commands;
 mod history;
 mod look;
@@ -20,6 +22,7 @@ mod tests;
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
+pub use self::author_name::AuthorName;
 pub use self::commands::check_rules;
 pub use self::history::{Entry, Recorded, What, first_number};
 pub use self::look::{
@@ -32,9 +35,6 @@ use crate::parts::instances;
 
 /// Key of the row with all rules.
 const RULES: &[u8] = b"rules";
-
-/// Stands between author and approver in the name of an [`Author`].
-pub const APPROVED_BY: &str = ", approved by ";
 
 /// Names one configuration.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -77,6 +77,13 @@ pub struct Author {
     pub user: Option<SmolStr>,
     /// IP address.
     pub ip: SmolStr,
+}
+
+impl Author {
+    /// The name of the user; empty without one.
+    pub fn name(&self) -> AuthorName<'_> {
+        AuthorName(self.user.as_deref().unwrap_or_default())
+    }
 }
 
 /// What an author says about a text. `None` where nothing was said.

@@ -4,7 +4,7 @@ use std::ops::ControlFlow;
 
 use super::history::{Recorded, What};
 use super::publish::{has_content, release};
-use super::{APPROVED_BY, Action, Edit, Key, Release, Which};
+use super::{Action, Edit, Key, Release, Which};
 use crate::parts::table_numbers::{CONFIGURATION_HISTORY, CONFIGURATION_HISTORY_OF};
 use crate::tables::{ReadRows, RowsError, Tables};
 
@@ -70,12 +70,7 @@ impl LastChange {
     /// an override, an exempt role or a plain publication can go back too.
     fn is_undo(&self, tables: &mut Tables<'_>) -> bool {
         let Recorded { entry, note, .. } = &self.recorded;
-        if entry
-            .by
-            .user
-            .as_ref()
-            .is_some_and(|user| user.contains(APPROVED_BY))
-        {
+        if entry.by.name().is_approved() {
             return false;
         }
         let Some(present) = &self.present else {
