@@ -5,8 +5,10 @@
 use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
+use rollcall_consensus::parts::Part;
 use rollcall_consensus::parts::configurations::Change as ConfigurationChange;
 use rollcall_consensus::{Change, Changes, Readiness, Update};
+use rollcall_node::{Node, Turn};
 use rollcall_platform::supervision::SUPERVISOR;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, sleep};
@@ -40,13 +42,7 @@ pub fn follow(
             let of_secrets = secrets::follow::prepare(configurations, &update).await;
             exec.with_node(|node, turn| {
                 match update {
-                    Update::Anew => {
-                        node.persistent.begin_anew();
-                        configurations.begin_anew();
-                        app.rollouts().rows.begin_anew();
-                        app.proposals().begin_anew();
-                        users.begin_anew();
-                    }
+                    Update::Anew => begin_anew(&app, node),
                     Update::Changes(changes) => {
                         for change in changes {
                             match change {
@@ -74,14 +70,7 @@ pub fn follow(
                             }
                         }
                     }
-                    Update::Complete => {
-                        node.persistent.complete(turn);
-                        configurations.complete(node, turn);
-                        app.rollouts().rows.complete();
-                        app.rollouts().trace_at(node, turn.now);
-                        app.proposals().complete();
-                        users.complete();
-                    }
+                    Update::Complete => complete(&app, node, turn),
                 }
                 of_secrets.finish(configurations, node, turn);
             });
@@ -100,6 +89,43 @@ pub fn follow(
             }
         }
     })
+}
+
+/// Prepares each copy in memory for all rows of its part.
+fn begin_anew(app: &Application, node: &Node) {
+    for part in Part::all() {
+        match part {
+            Part::Instances => node.persistent.begin_anew(),
+            Part::Configurations => app.configurations().begin_anew(),
+            Part::Users => app.users().begin_anew(),
+            Part::Rollouts => app.rollouts().rows.begin_anew(),
+            Part::Proposals => app.proposals().begin_anew(),
+            Part::ClosedProposals => {} // Together with the open ones.
+            Part::Secrets => {}         // `secrets::follow` reloads the vault.
+            Part::Bridge => {}          // Its one row is replaced, and never removed.
+            Part::History | Part::Notices | Part::Webhooks | Part::Baselines => {} // Not in memory.
+        }
+    }
+}
+
+/// Lets each copy drop the rows that have not come since [`begin_anew`].
+fn complete(app: &Application, node: &Node, turn: &mut Turn<'_>) {
+    for part in Part::all() {
+        match part {
+            Part::Instances => node.persistent.complete(turn),
+            Part::Configurations => app.configurations().complete(node, turn),
+            Part::Users => app.users().complete(),
+            Part::Rollouts => {
+                app.rollouts().rows.complete();
+                app.rollouts().trace_at(node, turn.now);
+            }
+            Part::Proposals => app.proposals().complete(),
+            Part::ClosedProposals => {} // Together with the open ones.
+            Part::Secrets => {}         // `secrets::follow` reloads the vault.
+            Part::Bridge => {}          // Its one row is replaced, and never removed.
+            Part::History | Part::Notices | Part::Webhooks | Part::Baselines => {} // Not in memory.
+        }
+    }
 }
 
 /// Tells the node whenever its copy of the store is old, and when it has caught up. The node begins to serve only

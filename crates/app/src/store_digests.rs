@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use md5::{Digest, Md5};
+use rollcall_consensus::parts::Part;
 use rollcall_consensus::parts::configurations::Audience;
 
 use crate::application::Application;
@@ -11,6 +12,29 @@ use crate::auth::directory;
 /// One digest for the configurations of each namespace, and one for users, by a name for people. Releases compare them with
 /// each other, so names and digests must stay as they are. Reads all configurations: run this on a thread for blocking work.
 pub fn all(application: &Application) -> BTreeMap<String, u64> {
+    let mut digests = BTreeMap::new();
+    for part in Part::all() {
+        match part {
+            Part::Configurations => digests.extend(of_configurations(application)),
+            Part::Secrets => {
+                let digest = application.configurations().vault().digest();
+                digests.extend(digest.map(|digest| ("the secrets".to_owned(), digest)));
+            }
+            Part::Users => {
+                // Each change raises the version. A digest of the rows would be a digest of secrets.
+                let version = directory::version(&application.users().directory().rows);
+                digests.extend((version > 0).then(|| ("users and their rights".to_owned(), version)));
+            }
+            Part::Instances => {} // The digests of services cover them.
+            // Released members have these without a digest, and would seem to differ.
+            Part::Bridge | Part::Proposals | Part::ClosedProposals | Part::Rollouts => {}
+            Part::History | Part::Notices | Part::Webhooks | Part::Baselines => {} // Not in memory.
+        }
+    }
+    digests
+}
+
+fn of_configurations(application: &Application) -> BTreeMap<String, u64> {
     let table = application.configurations().table();
     let mut digests = BTreeMap::new();
     for namespace in table.n_by_namespace().into_keys() {
@@ -34,15 +58,5 @@ pub fn all(application: &Application) -> BTreeMap<String, u64> {
         }
         digests.insert(format!("the configurations of namespace {namespace}"), sum);
     }
-    digests.extend(
-        application
-            .configurations()
-            .vault()
-            .digest()
-            .map(|digest| ("the secrets".to_owned(), digest)),
-    );
-    // Each change raises the version. A digest of the rows would be a digest of secrets.
-    let version = directory::version(&application.users().directory().rows);
-    digests.extend((version > 0).then(|| ("users and their rights".to_owned(), version)));
     digests
 }

@@ -10,8 +10,7 @@
 //! | `rules` | who belongs to the group, whatever happens to disks, addresses and member lists. Pure too |
 //! | [`tables`] | the rows that commands read and change |
 //!
-//! To add a kind of data, add a file to `parts`, its tables to `parts/table_numbers.rs`, and a line to each list of
-//! `parts/mod.rs`.
+//! `CONTRIBUTING.md` says how to add a kind of data.
 
 mod answers;
 mod any_bytes;

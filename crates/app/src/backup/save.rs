@@ -1,8 +1,9 @@
 //! Makes a backup, in parts.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
+use rollcall_consensus::parts::Part;
 use rollcall_consensus::parts::baselines;
 use rollcall_consensus::parts::configurations;
 use rollcall_consensus::parts::proposals;
@@ -97,21 +98,49 @@ pub struct Backup {
     has_configurations: bool,
     /// Number of machine tokens that are left out, in a backup without hashes.
     n_machine_tokens: Option<u64>,
-    step: Step,
+    /// What is left to do.
+    steps: BTreeSet<Step>,
 }
 
-/// What comes next. Settings come before instances, so that a restored instance is never shown without them.
+/// The steps, in their order. Settings come before instances, so that a restored instance is never shown without them.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum Step {
     Head,
     /// Operator data from this bucket on.
     OperatorData(usize),
     /// Secrets below this version. No restored content must be served without them.
     Secrets(Option<VersionId>),
+    /// The rows that readers of the store learn when they begin.
     Store,
     /// Baselines below this key.
     Baselines(Option<configurations::Key>),
     Mirrored,
-    Done,
+    End,
+}
+
+impl Step {
+    fn all() -> BTreeSet<Step> {
+        let of_store = Part::all().into_iter().filter_map(Step::saving);
+        of_store
+            .chain([Step::Head, Step::OperatorData(0), Step::Mirrored, Step::End])
+            .collect()
+    }
+
+    /// The step that saves a part of the store.
+    fn saving(part: Part) -> Option<Step> {
+        match part {
+            Part::Webhooks => Some(Step::Head),
+            Part::Secrets => Some(Step::Secrets(None)),
+            Part::Instances | Part::Configurations | Part::Users | Part::Proposals | Part::Rollouts => {
+                Some(Step::Store)
+            }
+            Part::Baselines => Some(Step::Baselines(None)),
+            // A restored cluster must not write to the Nacos of another.
+            Part::Bridge => None,
+            // A backup has the present state, and not what has led to it.
+            Part::History | Part::Notices | Part::ClosedProposals => None,
+        }
+    }
 }
 
 impl Backup {
@@ -151,7 +180,7 @@ impl Backup {
             has_configurations: true,
             n_machine_tokens: (saved_users == SavedUsers::WithoutHashes)
                 .then(|| app.users().directory().machines().count() as u64),
-            step: Step::Head,
+            steps: Step::all(),
         })
     }
 
@@ -171,16 +200,16 @@ impl Backup {
     pub async fn next_part(&mut self) -> Result<Option<Vec<u8>>, BackupError> {
         let mut out = Vec::new();
         while out.is_empty() {
-            match self.step {
+            let Some(step) = self.steps.pop_first() else {
+                return Ok(None);
+            };
+            let rest = match step {
                 Step::Head => {
                     out = self.head().await?;
-                    self.step = Step::OperatorData(0);
+                    None
                 }
-                Step::OperatorData(N_BUCKETS) => self.step = Step::Secrets(None),
-                Step::Secrets(ref below) => {
-                    let below = below.clone();
-                    self.step = self.secrets(below, &mut out).await?;
-                }
+                Step::Secrets(below) => self.secrets(below, &mut out).await?,
+                Step::OperatorData(N_BUCKETS) => None,
                 Step::OperatorData(bucket) => {
                     let found = self
                         .app
@@ -190,13 +219,11 @@ impl Backup {
                     for item in found {
                         self.writer.item(&mut out, &item);
                     }
-                    self.step = Step::OperatorData(bucket + 1);
+                    Some(Step::OperatorData(bucket + 1))
                 }
                 Step::Store if self.rows.is_empty() => {
                     self.rows = self.contents.next().await.map_err(BackupError::Store)?.into();
-                    if self.rows.is_empty() {
-                        self.step = Step::Baselines(None);
-                    }
+                    (!self.rows.is_empty()).then_some(Step::Store)
                 }
                 Step::Store => {
                     // A row may stand for a text of megabytes.
@@ -211,15 +238,9 @@ impl Backup {
                             self.writer.item(&mut out, &item);
                         }
                     }
+                    Some(Step::Store)
                 }
-                Step::Baselines(ref below) => {
-                    let below = below.clone();
-                    self.step = self.baselines(below, &mut out).await?;
-                }
-                Step::Mirrored if self.mirrored.is_empty() => {
-                    out = self.writer.end();
-                    self.step = Step::Done;
-                }
+                Step::Baselines(below) => self.baselines(below, &mut out).await?,
                 Step::Mirrored => {
                     while out.len() < LONG
                         && let Some(((service, ..), instance)) = self.mirrored.pop_first()
@@ -229,9 +250,14 @@ impl Backup {
                             &Item::of_instance(&service, Arc::unwrap_or_clone(instance)),
                         );
                     }
+                    (!self.mirrored.is_empty()).then_some(Step::Mirrored)
                 }
-                Step::Done => return Ok(None),
-            }
+                Step::End => {
+                    out = self.writer.end();
+                    None
+                }
+            };
+            self.steps.extend(rest);
         }
         Ok(Some(out))
     }
@@ -258,16 +284,18 @@ impl Backup {
         Ok(out)
     }
 
-    /// Adds the next versions of secrets. Returns what follows them.
-    async fn secrets(&mut self, below: Option<VersionId>, out: &mut Vec<u8>) -> Result<Step, BackupError> {
+    /// Adds the next versions of secrets. Returns the step for the rest.
+    async fn secrets(
+        &mut self,
+        below: Option<VersionId>,
+        out: &mut Vec<u8>,
+    ) -> Result<Option<Step>, BackupError> {
         let found = self
             .contents
             .read(move |rows| secrets::page(rows, below.as_ref(), SECRETS_PER_PART))
             .await
             .map_err(BackupError::Store)?;
-        let next = found
-            .last()
-            .map_or(Step::Store, |(id, _)| Step::Secrets(Some(id.clone())));
+        let next = found.last().map(|(id, _)| Step::Secrets(Some(id.clone())));
         for item in found
             .into_iter()
             .filter_map(|(id, version)| SecretItem::new(id, version))
@@ -277,20 +305,18 @@ impl Backup {
         Ok(next)
     }
 
-    /// Adds the next baselines. Returns what follows them.
+    /// Adds the next baselines. Returns the step for the rest.
     async fn baselines(
         &mut self,
         below: Option<configurations::Key>,
         out: &mut Vec<u8>,
-    ) -> Result<Step, BackupError> {
+    ) -> Result<Option<Step>, BackupError> {
         let found = self
             .contents
             .read(move |rows| baselines::page(rows, None, below.as_ref(), BASELINES_PER_PART, &|_| true))
             .await
             .map_err(BackupError::Store)?;
-        let next = found
-            .last()
-            .map_or(Step::Mirrored, |(key, _)| Step::Baselines(Some(key.clone())));
+        let next = found.last().map(|(key, _)| Step::Baselines(Some(key.clone())));
         for (key, baseline) in found {
             self.writer
                 .item(out, &Item::Baseline(BaselineItem::new(key, baseline)));
@@ -302,7 +328,6 @@ impl Backup {
     async fn persistent(&mut self, change: Change) -> Result<Option<Item>, BackupError> {
         let change = match change {
             Change::Instance(change) => change,
-            // A restored cluster must not write to the Nacos of another.
             Change::Bridge(_) => return Ok(None),
             Change::Configuration(_) | Change::Proposal(_) if !self.has_configurations => return Ok(None),
             Change::Configuration(change) => return self.configuration(change).await,

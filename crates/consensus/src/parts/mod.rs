@@ -1,4 +1,4 @@
-//! The kinds of data in the store, each in a file of its own. **This is the place where parts are listed.**
+//! The kinds of data in the store, each in a file of its own. [`Part`] lists them.
 //!
 //! Parts are pure: the same commands in the same order give the same rows and outcomes on every node. Time and random
 //! values stand in the command. Commands, outcomes and rows are on disks and on the way between nodes of two versions,
@@ -19,10 +19,7 @@ pub mod webhooks;
 
 use serde::{Deserialize, Serialize};
 
-use self::table_numbers::{
-    BRIDGE, CLOSED_PROPOSALS, CONFIGURATION_HISTORY, CONFIGURATION_STATE, CONFIGURATIONS, INSTANCES, NOTICES,
-    PROPOSALS, ROLLOUTS, SECRETS, USERS,
-};
+pub use self::table_numbers::Part;
 use crate::tables::{RowChange, Tables};
 
 /// A change that a client wants.
@@ -295,21 +292,21 @@ impl Command {
 impl Change {
     /// Reads a changed row. Rows that no reader needs give nothing.
     pub(crate) fn read(row: &RowChange) -> Option<Change> {
-        match row.table {
-            BRIDGE => bridge::State::read(row.value.as_deref()?)
+        match Part::followed_in(row.table)? {
+            Part::Bridge => bridge::State::read(row.value.as_deref()?)
                 .map(Box::new)
                 .map(Change::Bridge),
-            INSTANCES => instances::Change::read(&row.key, row.value.as_deref()).map(Change::Instance),
-            CONFIGURATIONS | CONFIGURATION_STATE | CONFIGURATION_HISTORY => {
+            Part::Instances => instances::Change::read(&row.key, row.value.as_deref()).map(Change::Instance),
+            Part::Configurations | Part::History => {
                 configurations::Change::read(row).map(Change::Configuration)
             }
-            PROPOSALS => proposals::Change::read(row).map(Change::Proposal),
-            CLOSED_PROPOSALS => proposals::ClosedChange::read(row).map(Change::ClosedProposal),
-            USERS => users::Change::read(row).map(Box::new).map(Change::Users),
-            ROLLOUTS => rollouts::Change::read(row).map(Change::Rollout),
-            SECRETS => secrets::Change::read(row).map(Box::new).map(Change::Secret),
-            NOTICES => notices::read(row).map(|(number, notice)| Change::Notice(number, notice)),
-            _ => None,
+            Part::Proposals => proposals::Change::read(row).map(Change::Proposal),
+            Part::ClosedProposals => proposals::ClosedChange::read(row).map(Change::ClosedProposal),
+            Part::Users => users::Change::read(row).map(Box::new).map(Change::Users),
+            Part::Rollouts => rollouts::Change::read(row).map(Change::Rollout),
+            Part::Secrets => secrets::Change::read(row).map(Box::new).map(Change::Secret),
+            Part::Notices => notices::read(row).map(|(number, notice)| Change::Notice(number, notice)),
+            Part::Webhooks | Part::Baselines => None,
         }
     }
 }

@@ -1,34 +1,104 @@
-//! The tables of all parts. The numbers are on disk.
+//! The parts of the store, and their tables. The numbers are on disk.
+
+use std::collections::BTreeSet;
 
 use crate::tables::Table;
 
-pub(crate) const INSTANCES: Table = Table(1);
-pub(crate) const CONFIGURATIONS: Table = Table(2);
-pub(crate) const CONFIGURATION_STATE: Table = Table(3);
-pub(crate) const CONFIGURATION_TEXTS: Table = Table(4);
-pub(crate) const CONFIGURATION_HISTORY: Table = Table(5);
-pub(crate) const CONFIGURATION_HISTORY_OF: Table = Table(6);
-pub(crate) const USERS: Table = Table(7);
-pub(crate) const WEBHOOKS: Table = Table(8);
-pub(crate) const BRIDGE: Table = Table(9);
-pub(crate) const PROPOSALS: Table = Table(10);
-pub(crate) const PROPOSAL_TEXTS: Table = Table(11);
-pub(crate) const ROLLOUTS: Table = Table(12);
-pub(crate) const NOTICES: Table = Table(14);
-pub(crate) const CLOSED_PROPOSALS: Table = Table(15);
-pub(crate) const BRIDGE_MARKS: Table = Table(18);
-pub(crate) const BASELINES: Table = Table(20);
-pub(crate) const SECRETS: Table = Table(21);
+/// One kind of data in the store. Match it without a wildcard, so that a new kind does not compile until readers, backups and
+/// digests know it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Part {
+    /// Persistent instances.
+    Instances,
+    /// The releases of configurations, and the rules for them.
+    Configurations,
+    /// Former releases.
+    History,
+    /// Users, permissions and tokens.
+    Users,
+    /// Webhooks and their queues.
+    Webhooks,
+    /// The bridge to Nacos, and its marks.
+    Bridge,
+    /// Open proposals.
+    Proposals,
+    /// The last rollout of each configuration.
+    Rollouts,
+    /// What events and webhooks say about proposals and rollouts.
+    Notices,
+    /// Closed proposals.
+    ClosedProposals,
+    /// What `config apply` remembers.
+    Baselines,
+    /// The versions of secrets.
+    Secrets,
+}
 
-/// The tables whose rows readers learn when they begin, in order. The others are read only when somebody asks for a row.
-pub(crate) const TOLD: [Table; 9] = [
-    INSTANCES,
-    CONFIGURATIONS,
-    CONFIGURATION_STATE,
-    USERS,
-    BRIDGE,
-    PROPOSALS,
-    ROLLOUTS,
-    CLOSED_PROPOSALS,
-    SECRETS,
-];
+/// What the readers of [`Changes`](crate::Changes) learn of a table.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Told {
+    /// All rows when they begin, and then each change.
+    All,
+    /// Only the changes.
+    Changes,
+    /// Nothing. A row is read when somebody asks for it.
+    Nothing,
+}
+
+macro_rules! tables {
+    ($($name:ident = $number:literal, $part:expr, $told:expr;)*) => {
+        $(pub(crate) const $name: Table = Table($number);)*
+
+        #[deny(unreachable_patterns)] // A number is used twice.
+        fn declaration(table: Table) -> Option<(Part, Told)> {
+            match table {
+                $($name => Some(($part, $told)),)*
+                _ => None,
+            }
+        }
+    };
+}
+
+tables! {
+    INSTANCES = 1, Part::Instances, Told::All;
+    CONFIGURATIONS = 2, Part::Configurations, Told::All;
+    CONFIGURATION_STATE = 3, Part::Configurations, Told::All;
+    CONFIGURATION_TEXTS = 4, Part::Configurations, Told::Nothing;
+    CONFIGURATION_HISTORY = 5, Part::History, Told::Changes;
+    CONFIGURATION_HISTORY_OF = 6, Part::History, Told::Nothing;
+    USERS = 7, Part::Users, Told::All;
+    WEBHOOKS = 8, Part::Webhooks, Told::Nothing;
+    BRIDGE = 9, Part::Bridge, Told::All;
+    PROPOSALS = 10, Part::Proposals, Told::All;
+    PROPOSAL_TEXTS = 11, Part::Proposals, Told::Nothing;
+    ROLLOUTS = 12, Part::Rollouts, Told::All;
+    NOTICES = 14, Part::Notices, Told::Changes;
+    CLOSED_PROPOSALS = 15, Part::ClosedProposals, Told::All;
+    BRIDGE_MARKS = 18, Part::Bridge, Told::Nothing;
+    BASELINES = 20, Part::Baselines, Told::Nothing;
+    SECRETS = 21, Part::Secrets, Told::All;
+}
+
+impl Part {
+    /// All parts.
+    pub fn all() -> BTreeSet<Part> {
+        (0..=u8::MAX)
+            .map(Table)
+            .filter_map(declaration)
+            .map(|(part, _)| part)
+            .collect()
+    }
+
+    /// The part of a table, if readers learn its changes.
+    pub(crate) fn followed_in(table: Table) -> Option<Part> {
+        let (part, told) = declaration(table)?;
+        (told != Told::Nothing).then_some(part)
+    }
+}
+
+/// The tables whose rows readers learn when they begin, in order.
+pub(crate) fn told_tables() -> impl Iterator<Item = Table> {
+    (0..=u8::MAX)
+        .map(Table)
+        .filter(|table| matches!(declaration(*table), Some((_, Told::All))))
+}

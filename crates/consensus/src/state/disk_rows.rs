@@ -9,7 +9,7 @@ use super::texts::{self, SUMS, TextFile, Texts, is_text};
 use super::write_buffer::{BufferedRows, WriteBuffer};
 use super::{ROWS, RowTable, sorted_runs};
 use crate::parts::Change;
-use crate::parts::table_numbers::TOLD;
+use crate::parts::table_numbers::told_tables;
 use crate::raft_types::{Position, StoredMembership};
 use crate::tables::{ReadRows, RowChange, Rows, RowsError, Visit};
 
@@ -96,7 +96,7 @@ pub(super) fn told_rows_after(
     after: Option<&[u8]>,
     visit: Visit<'_>,
 ) -> Result<(), RowsError> {
-    for told in TOLD {
+    for told in told_tables() {
         let (first, end) = ([told.0], [told.0 + 1]);
         let start = match after {
             Some(after) if after >= end.as_slice() => continue,

@@ -25,7 +25,7 @@ pub const MAX_VERSIONS: u64 = 50_000;
 const COUNT: [u8; 1] = [0];
 
 /// Names a version in the cluster.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct VersionId {
     /// The configuration.
     pub key: Key,
