@@ -299,3 +299,18 @@ test('an action copied as curl does the same in a shell, with a token of its own
   await promisify(exec)(command, { env });
   await expect(page.locator('.why')).toContainText(/Disabled.*“it's \$HOME, "quoted"”/);
 });
+
+test('a name that has only subscribers can be dismissed on the overview @long', async ({ page, user, connect }) => {
+  await (await connect()).subscribe('retired-route');
+  await user.open();
+  const problem = page
+    .getByRole('region', { name: 'Needs attention' })
+    .getByRole('listitem')
+    .filter({ hasText: 'retired-route' });
+  await expect(problem).toContainText('is not registered, but has 1 subscriber');
+  await user.checkAccessibility();
+  await user.click(problem.getByRole('button', { name: 'Dismiss' }));
+  await user.click(page.getByRole('dialog').getByRole('button', { name: 'Dismiss' }));
+  await expect(page.getByRole('dialog')).toHaveCount(0);
+  await expect(problem).toHaveCount(0);
+});

@@ -348,5 +348,16 @@ async fn with_two_stores_in_a_cluster_nobody_hears_that_a_text_is_missing() -> R
             .refused(503, "has another store")
     })
     .await;
+    for node in cluster.nodes() {
+        eventually("status reports the other store", AGREED, || async {
+            let status = cluster_tests::command_line::rollcall(node, &["status", "--exit-code"]).await?;
+            ensure!(
+                status.code == 1 && status.output.contains("belongs to another group"),
+                "{status:?}"
+            );
+            Ok(())
+        })
+        .await;
+    }
     Ok(())
 }

@@ -28,6 +28,7 @@ use crate::namespaces::Namespaces;
 use crate::naming::lost_services::LostServices;
 use crate::naming::overview_scans::Overviews;
 use crate::naming::series::Series;
+use crate::problems::self_checks::SelfChecks;
 use crate::review::stored_proposals::StoredProposals;
 use crate::rollouts::state::Rollouts;
 use crate::scans::Scans;
@@ -87,6 +88,7 @@ struct Features {
     process: Process,
     started: Millis,
     serving_time: ServingTime,
+    self_checks: SelfChecks,
     series: Series,
     overviews: Overviews,
 }
@@ -129,6 +131,7 @@ impl Application {
             process: settings.process,
             started: clock.now().wall,
             serving_time: ServingTime::default(),
+            self_checks: SelfChecks::default(),
             series: Series::default(),
             overviews: Overviews::default(),
             events: EventJournal::open(settings.events, executor.clone()),
@@ -201,6 +204,11 @@ impl Application {
     /// The last 24 hours of this node.
     pub fn series(&self) -> &Series {
         &self.0.series
+    }
+
+    /// What the metrics of this node have shown.
+    pub(crate) fn self_checks(&self) -> &SelfChecks {
+        &self.0.self_checks
     }
 
     /// The latest scans for the overview.

@@ -44,8 +44,9 @@ const QUESTIONS: &[Row] = &[
     // The cluster and its administration.
     row::<cluster::audit_logs::Entries>(),
     row::<cluster::clients::Move>(),
+    row::<cluster::health::Echo>(),
+    row::<cluster::health::Report>(),
     row::<cluster::nodes::Repairs>(),
-    row::<cluster::nodes::Report>(),
     row::<cluster::process::LogLevels>(),
     row::<cluster::process::Settings>(),
     row::<cluster::store::StoreView>(),

@@ -4,14 +4,14 @@
 //! So it is kept like the note of an override: as the settings of a cluster, of a service that does not exist. Every release
 //! replicates, stores, saves and restores such a record, and none shows it.
 
-use rollcall_core::registry::{ClusterSettings, Record, RecordKey};
-use rollcall_core::{Metadata, ServiceKey};
+use rollcall_core::ServiceKey;
+use rollcall_core::registry::RecordKey;
 use rollcall_node::NodeError;
 use rollcall_node::operators::services_and_namespaces::NOTES_GROUP;
 use rollcall_runtime::executor::Executor;
 use serde_json::json;
 
-use crate::record_digest::digest;
+use crate::carrier_record::{self, digest};
 
 pub(crate) fn is_set(exec: &Executor, namespace: &str) -> bool {
     exec.node().registry().record(&record_key(namespace)).is_some()
@@ -21,14 +21,8 @@ pub(crate) fn set(exec: &Executor, namespace: &str, is_production: bool) -> Resu
     if is_set(exec, namespace) == is_production {
         return Ok(());
     }
-    let settings = ClusterSettings {
-        // For people who read a backup.
-        health_checker: json!({"production": namespace}).to_string().into(),
-        check_port: 0,
-        uses_instance_port: true,
-        metadata: Metadata::default(),
-    };
-    let record = is_production.then(|| Record::Cluster(settings.into()));
+    // The text is for people who read a backup.
+    let record = is_production.then(|| carrier_record::with(json!({"production": namespace}).to_string()));
     exec.with_node(|node, turn| node.records.set(&record_key(namespace), record, turn))
 }
 

@@ -1,18 +1,27 @@
 //! `rollcall store`: asks a node about the replicated store, and prints the answer as text.
 
 use std::fmt::Write;
+use std::time::Duration;
 
 use clap::{Args, Subcommand};
 use reqwest::{Method, Response};
+use rollcall_api_types::Paging;
+use rollcall_api_types::administration::ListNodes;
+use rollcall_api_types::naming::ProblemKind;
 use rollcall_outbound::RequestError;
 use rollcall_platform::printable::Printable;
 use serde::Deserialize;
 use serde_json::Value;
+use tokio::time::timeout;
 
+use crate::cluster::problem_words::{finding, sentence};
 use crate::common_flags::json;
 use crate::error::CommandError;
 use crate::invocation::{Invocation, Outcome};
-use crate::output::Output;
+use crate::output::{Output, note};
+
+/// Longest wait for the problems of the other members.
+const SURVEY_WAIT: Duration = Duration::from_secs(5);
 
 /// The parts of the answer that are printed.
 #[derive(Debug, Deserialize)]
@@ -64,9 +73,52 @@ pub(crate) async fn run(call: &Invocation, arguments: Store) -> Result<Outcome, 
     }
     let answer = ask(call, Method::GET, &[]).await?;
     let body = answer.bytes().await.map_err(RequestError::Http)?;
-    let whole: Value = serde_json::from_slice(&body).map_err(RequestError::NotANode)?;
-    let status = Status::deserialize(&whole).map_err(RequestError::NotANode)?;
+    let mut whole: Value = serde_json::from_slice(&body).map_err(RequestError::NotANode)?;
+    let mut status = Status::deserialize(&whole).map_err(RequestError::NotANode)?;
+    if status.role != "off" {
+        status
+            .problems
+            .extend(further_problems(call, &status.problems).await);
+        if let Some(problems) = whole.get_mut("problems") {
+            *problems = status.problems.clone().into();
+        }
+    }
     Ok(call.show(&whole, |_| Output::Text(status_lines(&status))).into())
+}
+
+/// What endangers the store beyond the `known` problems. A follower cannot see that the leader fails to replicate, and "all is
+/// well" is the condition for a restart.
+async fn further_problems(call: &Invocation, known: &[String]) -> Vec<String> {
+    let paging = Paging::default();
+    let listing = call.connection.list::<ListNodes, _>(&paging, usize::MAX);
+    let Ok(Ok(members)) = timeout(SURVEY_WAIT, listing).await else {
+        note("the other members could not be asked, so this is the view of one node");
+        return Vec::new();
+    };
+    let mut further = Vec::new();
+    for member in members.items {
+        further.extend(
+            member
+                .problems
+                .iter()
+                .flatten()
+                .filter_map(|problem| match problem.kind {
+                    ProblemKind::Store
+                        if problem.message.as_ref().is_some_and(|text| known.contains(text)) =>
+                    {
+                        None
+                    }
+                    ProblemKind::Store => Some(finding(problem)),
+                    ProblemKind::LinkFailing
+                    | ProblemKind::ClockAhead
+                    | ProblemKind::ClockBehind
+                    | ProblemKind::CertificateExpired
+                    | ProblemKind::TlsFilesBroken => Some(sentence(problem)),
+                    _ => None,
+                }),
+        );
+    }
+    further
 }
 
 async fn ask(call: &Invocation, method: Method, params: &[(&str, &str)]) -> Result<Response, CommandError> {

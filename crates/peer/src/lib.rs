@@ -17,6 +17,7 @@
 //! this crate reports the results. Only members can use the peer port: each sender must prove the cluster secret
 //! first. No other port accepts these messages.
 
+mod clock_skew;
 mod config;
 mod dial;
 mod discovery;

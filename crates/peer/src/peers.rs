@@ -25,6 +25,7 @@ use tokio::sync::SetOnce;
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
+use crate::clock_skew;
 use crate::config::PeerConfig;
 use crate::dial::{self, Connector};
 use crate::discovery::link_sources::LinkSources;
@@ -203,6 +204,15 @@ impl Peers {
             .or_else(|| peer.trouble.last(outbound::LINK))
     }
 
+    /// The seconds by which the clock of a member is ahead of this node's, while it refuses probes for that.
+    pub fn clock_ahead(&self, address: &str) -> Option<i64> {
+        clock_skew::seconds_ahead(&self.probe_failure(address)?)
+    }
+
+    fn probe_failure(&self, address: &str) -> Option<String> {
+        self.0.peer(MemberId::of(address))?.trouble.last(probe::PROBE)
+    }
+
     /// Adds the metrics of the connections to other members.
     pub fn metrics(&self, out: &mut Metrics) {
         self.0.metrics.metrics(out);
@@ -233,7 +243,12 @@ impl Peers {
             let asked = format!("{}?{query}", questions::TYPED);
             let answer = questions::ask(&self.0, to, &Method::GET, &asked).await;
             answer.map_err(|error| match error {
-                crate::error::RequestError::Status(StatusCode::NOT_FOUND) => Unanswered::NotKnown,
+                // A failed proof gets 404 too. A wrong clock or secret also fails the probes.
+                crate::error::RequestError::Status(StatusCode::NOT_FOUND)
+                    if self.probe_failure(to).is_none() =>
+                {
+                    Unanswered::NotKnown
+                }
                 error => Unanswered::Failed(error.to_string()),
             })
         })

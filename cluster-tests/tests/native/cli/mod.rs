@@ -7,6 +7,8 @@ mod free_ports;
 pub(crate) mod manual;
 mod names;
 mod output;
+mod problems_of_nodes;
+mod problems_of_subscribers;
 #[cfg(feature = "all")]
 mod recipes;
 mod refused_listening;

@@ -1,6 +1,7 @@
 // One node, and what operators do with it.
 import { Link } from '@tanstack/react-router';
 import { useState } from 'react';
+import { keyOf, ProblemText } from '@/features/overview/ProblemText';
 import { formatNumber, useMessages } from '@/i18n/messages';
 import { useNeeds } from '@/session/session';
 import { Button } from '@/ui/Button';
@@ -23,9 +24,14 @@ export function NodeDrawer({ node, nodes, onClose }: { node: ClusterNode; nodes:
   const { report } = node;
   return (
     <Drawer title={<SafeText mono>{node.address}</SafeText>} onClose={onClose}>
-      {[node.trouble, ...(report?.problems ?? [])].filter(Boolean).map((problem) => (
-        <Banner key={problem} tone="warning">
-          <SafeText>{problem}</SafeText>
+      {node.trouble && (
+        <Banner tone="warning">
+          <SafeText>{node.trouble}</SafeText>
+        </Banner>
+      )}
+      {node.problems?.map((problem) => (
+        <Banner key={keyOf(problem)} tone="warning">
+          <ProblemText problem={problem} />
         </Banner>
       ))}
       <div className="row">

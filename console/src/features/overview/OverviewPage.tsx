@@ -16,7 +16,7 @@ import { Loaded, Skeleton } from '@/ui/states';
 import { Changes } from './Changes';
 import { Counts } from './Counts';
 import { overviewMessages } from './messages';
-import { Problems } from './Problems';
+import { Notes, Problems } from './Problems';
 import './overview.css';
 
 const Charts = lazy(async () => ({ default: (await import('./Charts')).Charts }));
@@ -39,6 +39,7 @@ export function OverviewPage() {
   return (
     <Page title={t.title} namespace={namespace}>
       <Loaded query={everywhere}>{(overview) => <Problems overview={overview} />}</Loaded>
+      <Notes notes={everywhere.data?.notes} />
       <Changes />
       <Loaded query={{ ...here, error: everywhere.error ? null : here.error }}>
         {({ counts, series, missing }) => (

@@ -2,41 +2,44 @@
 
 import { Link, type LinkOptions } from '@tanstack/react-router';
 import { ChevronRight } from 'lucide-react';
-import { useState } from 'react';
+import { type ReactElement, useState } from 'react';
 import { call, type Schema } from '@/api/client';
 import { toneOf, useRollouts } from '@/features/rollouts/rollout';
 import { useMessages } from '@/i18n/messages';
 import { ActionDialog } from '@/ui/ActionDialog';
 import { TONE_ICONS } from '@/ui/Badge';
 import { Button } from '@/ui/Button';
-import { PlaceTag, QualifiedName } from '@/ui/links';
+import { PlaceTag } from '@/ui/links';
 import { Section } from '@/ui/Page';
 import { SafeText } from '@/ui/SafeText';
 import { Banner, MissingNodes } from '@/ui/states';
 import { Time } from '@/ui/Time';
 import { overviewMessages } from './messages';
+import { keyOf, ProblemText } from './ProblemText';
 
 type Problem = Schema['Problem'];
 
 const SHOWN_AT_FIRST = 6;
 const WARNINGS: Problem['kind'][] = ['memoryShort', 'keptList', 'pushesFailing', 'listenersBehind', 'rolloutPaused'];
 
-function linkOf({ kind, subject, unregistered }: Problem): LinkOptions {
+function hasOnlySubscribers({ kind, unregistered }: Problem): boolean {
+  return unregistered || kind === 'interfaceUnregistered';
+}
+
+function linkOf(problem: Problem): LinkOptions {
+  const { kind, subject } = problem;
   if (kind === 'awaitsImport') return { to: '/configurations' };
   if (kind === 'bridgeFailing' || kind === 'bridgeIncomplete') return { to: '/bridge' };
   if (!subject) return { to: '/cluster' };
   if (kind === 'listenersBehind' || kind === 'secretsDenied')
     return { to: '/configuration', search: { ...subject, tab: 'listeners' } };
   if (kind === 'rolloutPaused') return { to: '/configuration', search: { ...subject, tab: 'rollout' } };
-  const tab = kind === 'pushesFailing' || unregistered ? 'subscribers' : undefined;
+  const tab = kind === 'pushesFailing' || hasOnlySubscribers(problem) ? 'subscribers' : undefined;
   return { to: '/service', search: { ...subject, tab } };
 }
 
 export function Problems({ overview: { problems, problemsTotal, missing } }: { overview: Schema['Overview'] }) {
   const t = useMessages(overviewMessages);
-  const [showsAll, setShowsAll] = useState(false);
-  const [dismissing, setDismissing] = useState<Schema['Name'] | null>();
-  const shown = showsAll ? problems : problems.slice(0, SHOWN_AT_FIRST);
   // Such a rollout is listed below, and no banner may say that all is well.
   const hasStoppedRollout = useRollouts().data?.some((rollout) => ['bad', 'warning'].includes(toneOf(rollout)));
   if (problems.length === 0 && hasStoppedRollout) return <MissingNodes missing={missing} />;
@@ -53,25 +56,46 @@ export function Problems({ overview: { problems, problemsTotal, missing } }: { o
   return (
     <Section title={t.problems} actions={<small className="muted">{t.inAllNamespaces}</small>}>
       <MissingNodes missing={missing} />
+      <ProblemList problems={problems} total={problemsTotal} />
+    </Section>
+  );
+}
+
+export function Notes({ notes = [] }: { notes: Problem[] | undefined }): ReactElement | null {
+  const t = useMessages(overviewMessages);
+  if (notes.length === 0) return null;
+  return (
+    <Section title={t.notes}>
+      <ProblemList problems={notes} total={notes.length} areNotes />
+    </Section>
+  );
+}
+
+function ProblemList({
+  problems,
+  total,
+  areNotes,
+}: {
+  problems: Problem[];
+  total: number;
+  areNotes?: boolean;
+}): ReactElement {
+  const t = useMessages(overviewMessages);
+  const [showsAll, setShowsAll] = useState(false);
+  const [dismissing, setDismissing] = useState<Schema['Name'] | null>();
+  const shown = showsAll ? problems : problems.slice(0, SHOWN_AT_FIRST);
+  return (
+    <>
       <ul className="problems">
         {shown.map((problem) => {
-          const tone = WARNINGS.includes(problem.kind) ? 'warning' : 'bad';
+          const tone = areNotes || WARNINGS.includes(problem.kind) ? 'warning' : 'bad';
           const Icon = TONE_ICONS[tone];
           return (
-            <li key={JSON.stringify([problem.kind, problem.subject, problem.node])}>
+            <li key={keyOf(problem)}>
               <Link {...linkOf(problem)} className={`tone-${tone}`}>
                 <Icon aria-hidden />
                 <span className="grow">
-                  <strong>
-                    {problem.subject ? (
-                      <QualifiedName name={problem.subject} bare />
-                    ) : (
-                      problem.node && <SafeText mono>{problem.node}</SafeText>
-                    )}
-                  </strong>{' '}
-                  {problem.detail
-                    ? t.details[problem.detail]
-                    : (problem.unregistered ? t.unregistered : t.kinds[problem.kind])(problem.count ?? 0)}
+                  <ProblemText problem={problem} />
                 </span>
                 {problem.subject && <PlaceTag name={problem.subject} />}
                 {problem.since && (
@@ -81,7 +105,7 @@ export function Problems({ overview: { problems, problemsTotal, missing } }: { o
                 )}
                 <ChevronRight aria-hidden />
               </Link>
-              {problem.detail === 'lost' && (
+              {(problem.detail === 'lost' || hasOnlySubscribers(problem)) && (
                 <Button small onPress={() => setDismissing(problem.subject)}>
                   {t.dismiss}
                 </Button>
@@ -97,9 +121,7 @@ export function Problems({ overview: { problems, problemsTotal, missing } }: { o
           </Button>
         </div>
       )}
-      {showsAll && problemsTotal > problems.length && (
-        <p className="muted">{t.more(problemsTotal - problems.length)}</p>
-      )}
+      {showsAll && total > problems.length && <p className="muted">{t.more(total - problems.length)}</p>}
       {dismissing && (
         <ActionDialog
           title={t.dismissTitle}
@@ -114,6 +136,6 @@ export function Problems({ overview: { problems, problemsTotal, missing } }: { o
           </p>
         </ActionDialog>
       )}
-    </Section>
+    </>
   );
 }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::naming::Problem;
 use crate::page::MissingMember;
 use crate::scalars::{Time, U64};
 
@@ -41,6 +42,9 @@ pub struct ClusterNode {
     pub trouble: Option<String>,
     /// What it says about itself; null for a member in `missing`.
     pub report: Option<NodeReport>,
+    /// Its problems, as `overview` has them. Nodes before 0.4.0 leave this out.
+    #[serde(default)]
+    pub problems: Option<Vec<Problem>>,
 }
 
 /// The state of a member.

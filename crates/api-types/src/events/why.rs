@@ -63,6 +63,9 @@ pub struct Explanation {
 pub struct ServiceExplanation {
     /// The service.
     pub service: Name,
+    /// The name that providers register, if this one is only the older spelling to which Dubbo also subscribes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub alias_of: Option<Name>,
     /// The number of its registered instances.
     pub registered: usize,
     /// The number of those that are healthy, enabled, not in quarantine, and have a weight above 0.

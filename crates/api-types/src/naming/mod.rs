@@ -5,6 +5,9 @@ mod graph;
 mod instances;
 mod overrides;
 mod overview;
+mod problems;
+#[cfg(test)]
+mod problems_tests;
 mod search;
 mod selector;
 mod services;
@@ -14,6 +17,7 @@ pub use graph::*;
 pub use instances::*;
 pub use overrides::*;
 pub use overview::*;
+pub use problems::*;
 pub use search::*;
 pub use selector::*;
 pub use services::*;
@@ -25,7 +29,7 @@ crate::endpoints! {
     ///
     /// Asks all members.
     GetOverview: GET "overview" (OverviewQuery, Nothing) -> Json<Overview>;
-    /// Ends the problem of a service that has lost its last instance without a deregistration.
+    /// Ends the problem of a service that has lost its last instance without a deregistration, or that has only subscribers.
     ///
     /// 404 when no member knows such a problem.
     DismissProblem: DELETE "overview/problem" (Name, Nothing) -> Nothing;

@@ -3,8 +3,9 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::naming::problems::Problem;
 use crate::naming::services::InstanceCounts;
-use crate::{MissingMember, Name, Time};
+use crate::{MissingMember, Time};
 
 /// What the overview covers.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
@@ -28,6 +29,9 @@ pub struct Overview {
     pub problems: Vec<Problem>,
     /// The number of all problems.
     pub problems_total: usize,
+    /// Advance warnings and advice, at most 100 of each kind. They do not count as problems.
+    #[serde(default)]
+    pub notes: Vec<Problem>,
     /// The last minutes. Null for a caller who may not read the state of the cluster.
     pub series: Option<OverviewSeries>,
     /// The members whose clients are not counted.
@@ -55,88 +59,6 @@ pub struct OverviewCounts {
     pub nodes: Option<usize>,
     /// Members that serve.
     pub nodes_up: Option<usize>,
-}
-
-/// Something that needs attention.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[cfg_attr(test, derive(JsonSchema))]
-pub struct Problem {
-    /// What is wrong.
-    pub kind: ProblemKind,
-    /// The service, or for `listenersBehind`, `rolloutPaused` and `secretsDenied` the configuration.
-    pub subject: Option<Name>,
-    /// The member.
-    pub node: Option<String>,
-    /// Since when, if that is known.
-    pub since: Option<Time>,
-    /// The number of instances, subscribers or listeners.
-    pub count: Option<usize>,
-    /// True with `noHealthyInstance` when no service of this name is registered. Then `count` is the number of
-    /// subscribers that wait for it.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub unregistered: bool,
-    /// More about `noHealthyInstance`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub detail: Option<ProblemDetail>,
-}
-
-/// What is special about a service without a usable instance.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[cfg_attr(test, derive(JsonSchema))]
-#[serde(rename_all = "camelCase")]
-pub enum ProblemDetail {
-    /// Its last instance went without a deregistration. It stays a problem for a day, or until it is dismissed.
-    Lost,
-    /// It has healthy instances, but each has the weight 0.
-    Weightless,
-    /// Its protection threshold is reached, so clients call unhealthy instances.
-    Protected,
-    /// A detail of a later version.
-    #[serde(other)]
-    #[cfg_attr(test, schemars(skip))]
-    Other,
-}
-
-/// A kind of problem.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
-#[cfg_attr(test, derive(JsonSchema))]
-#[serde(rename_all = "camelCase")]
-pub enum ProblemKind {
-    /// The member is cut off from most others.
-    Minority,
-    /// The replicated store has no leader, so it takes no writes.
-    NoLeader,
-    /// The member does not serve, or does not respond.
-    NodeAway,
-    /// The member is short of memory.
-    MemoryShort,
-    /// The member lacks the data of a majority, so its lists may have dead instances, and lack new ones.
-    UnconfirmedLists,
-    /// With `awaits_import`, the import is not declared complete. Reads of missing configurations get 503.
-    AwaitsImport,
-    /// The bridge cannot reach Nacos, or Nacos refuses its login. Configurations cannot be published.
-    BridgeFailing,
-    /// The bridge holds back or refuses removals or changes, and an operator must decide. `count` is their number.
-    BridgeIncomplete,
-    /// No instance of the service is healthy, visible and of a weight above 0, although it has instances or subscribers,
-    /// or has lost its last instance.
-    NoHealthyInstance,
-    /// Clients still get the last list of the service, because of a guard.
-    KeptList,
-    /// Subscribers of the service do not acknowledge pushes.
-    PushesFailing,
-    /// Listeners lack the current content of the configuration.
-    ListenersBehind,
-    /// The rollout of the configuration has paused by itself, and waits for a person.
-    RolloutPaused,
-    /// Listeners lack the permission for the secrets in the configuration. They get no change, and fail at their next start.
-    SecretsDenied,
-    /// The member lacks the key of `count` versions of secrets, and refuses the contents that name them.
-    SecretsUndecryptable,
-    /// A kind of a later version.
-    #[serde(other)]
-    #[cfg_attr(test, schemars(skip))]
-    Other,
 }
 
 /// Values by minute, for the whole cluster. Members keep them in memory, so a restart loses the share of that member.

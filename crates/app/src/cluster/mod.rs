@@ -2,6 +2,7 @@
 
 pub mod audit_logs;
 pub mod clients;
+pub mod health;
 pub mod nodes;
 pub mod process;
 pub mod requests;

@@ -8,30 +8,22 @@ use serde::{Deserialize, Serialize};
 
 use crate::application::Application;
 use crate::cluster::store;
-use crate::member_questions::{self, Answers, Question};
+use crate::member_questions::{self, Question};
 use crate::sender::Sender;
 
-/// Asks a member about itself.
-#[derive(Serialize, Deserialize)]
-pub struct Report;
-
-impl Question for Report {
-    const NAME: &'static str = "node";
-    type Answer = NodeReport;
-
-    async fn answer(self, app: &Application, _: Scope) -> NodeReport {
-        let (node, store) = (app.executor().node(), store::status(app));
-        let metrics = node.metrics(app.executor().now());
-        NodeReport {
-            version: env!("CARGO_PKG_VERSION").to_owned(),
-            started_at: Time(app.started().0),
-            services: metrics.get("rollcall_services").unwrap_or_default(),
-            instances: metrics.get("rollcall_instances").unwrap_or_default(),
-            minority: node.minority.is_here(),
-            unconfirmed: unconfirmed(app),
-            store_role: store.role,
-            problems: store.problems,
-        }
+/// What this node says about itself.
+pub(super) fn report(app: &Application) -> NodeReport {
+    let (node, store) = (app.executor().node(), store::status(app));
+    let metrics = node.metrics(app.executor().now());
+    NodeReport {
+        version: env!("CARGO_PKG_VERSION").to_owned(),
+        started_at: Time(app.started().0),
+        services: metrics.get("rollcall_services").unwrap_or_default(),
+        instances: metrics.get("rollcall_instances").unwrap_or_default(),
+        minority: node.minority.is_here(),
+        unconfirmed: unconfirmed(app),
+        store_role: store.role,
+        problems: store.problems,
     }
 }
 
@@ -68,9 +60,8 @@ impl Question for Repairs {
     }
 }
 
-/// All members by address, and those among them that have not reported.
-pub async fn list(app: &Application, sender: &Sender) -> (Vec<ClusterNode>, Vec<MissingMember>) {
-    let Answers { answers, missing } = member_questions::ask_all(app, sender, Report).await;
+/// All members by address, as this node sees them.
+pub(super) fn seen(app: &Application) -> Vec<ClusterNode> {
     let (node, now) = (app.executor().node(), app.executor().now());
     let (loads, leader) = (node.moves.member_loads(), store::status(app).leader);
     let nodes = node.reports.members(now).into_iter().map(|member| {
@@ -93,14 +84,19 @@ pub async fn list(app: &Application, sender: &Sender) -> (Vec<ClusterNode>, Vec<
             drained: node.moves.is_drained(address),
             connections: load.and_then(|load| load.connections),
             last_seen: member.last_seen.map(|ago| Time(now.wall.since(ago).0)),
-            trouble: app.peers().and_then(|peers| peers.trouble(address)),
-            report: answers
-                .iter()
-                .find(|(of, _)| of == address)
-                .map(|(_, report)| report.clone()),
+            trouble: app.peers().and_then(|peers| match peers.clock_ahead(address) {
+                Some(ahead @ 0..) => Some(format!("its clock is {ahead} s ahead of the asked node's")),
+                Some(ahead) => Some(format!(
+                    "its clock is {} s behind the asked node's",
+                    ahead.unsigned_abs()
+                )),
+                None => peers.trouble(address),
+            }),
+            report: None,
+            problems: None,
         }
     });
-    (nodes.collect(), missing)
+    nodes.collect()
 }
 
 /// The address of the member that `field` names, or that of this node.

@@ -1,32 +1,99 @@
-//! Dismisses the problem of a lost service.
+//! Dismisses the problem of a service that is lost, or has only subscribers.
+//!
+//! Subscribers may stay for years, so that dismissal is a record, in the form of a note (see `notes.rs`). It ends when the
+//! service has an instance again.
 
+use rollcall_api_types::naming::{Problem, ProblemKind, ServiceSelector};
 use rollcall_api_types::{ApiError, Name};
-use rollcall_core::registry::RecordKey;
+use rollcall_core::ServiceKey;
+use rollcall_core::registry::{Record, RecordKey};
+use rollcall_node::Node;
+use rollcall_node::operators::services_and_namespaces::NOTES_GROUP;
 use rollcall_node::rights::Scope;
+use rollcall_runtime::executor::Executor;
 use serde::{Deserialize, Serialize};
+use serde_json::json;
 
 use crate::application::Application;
+use crate::carrier_record::{self, digest};
 use crate::member_questions::{Question, ask_all};
 use crate::naming::error::NamingError;
-use crate::naming::names;
+use crate::naming::rows::has_instances;
+use crate::naming::{names, subscribers};
 use crate::sender::Sender;
 
-/// Ends the problem of a lost service, at all members.
+/// Ends the problem of a service without instances, at all members.
 ///
 /// # Errors
-/// The name is wrong, or no member knows the service as lost.
+/// The name is wrong, or no member knows the service as lost or as subscribed.
 pub async fn dismiss(app: &Application, sender: &Sender, name: &Name) -> Result<(), NamingError> {
-    let key = RecordKey::Service(names::service_key(name)?);
+    let service = names::service_key(name)?;
+    let name = names::name_of(&service);
     let answers = ask_all(app, sender, IsLost(name.clone())).await.answers;
-    if !answers.iter().any(|(_, is_lost)| *is_lost) {
-        let message =
-            format!("service {name} has no problem to dismiss; only the loss of a last instance is one");
+    let is_lost = answers.iter().any(|(_, is_lost)| *is_lost);
+    let selector = ServiceSelector {
+        namespace: Some(name.namespace.clone()),
+        group: Some(name.group.clone()),
+        name: Some(name.name.clone()),
+    };
+    let is_awaited = !has_instances(app.executor().node().registry(), &service)
+        && !subscribers::waiting(app, sender, &selector)
+            .await?
+            .items
+            .is_empty();
+    if !is_lost && !is_awaited {
+        let message = format!(
+            "service {name} has no problem to dismiss; it has instances, or has neither lost its last one nor any subscriber"
+        );
         return Err(ApiError::not_found(message).into());
     }
-    let rewritten = app
-        .executor()
-        .with_node(|node, turn| node.records.set(&key, node.registry().record(&key), turn));
-    Ok(rewritten?)
+    app.executor().with_node(|node, turn| {
+        if is_lost {
+            let key = RecordKey::Service(service);
+            node.records.set(&key, node.registry().record(&key), turn)?;
+        }
+        if is_awaited {
+            let record = carrier_record::with(json!(name).to_string());
+            node.records.set(&record_key(&name), Some(record), turn)?;
+        }
+        Ok(())
+    })
+}
+
+/// True when a problem is only that of subscribers which wait for a dismissed service.
+pub(super) fn covers(node: &Node, problem: &Problem) -> bool {
+    let is_dismissed = |name: &Name| {
+        node.registry().record(&record_key(name)).is_some()
+            && !has_instances(node.registry(), &names::known_key(name))
+    };
+    matches!(
+        problem.kind,
+        ProblemKind::NoHealthyInstance | ProblemKind::InterfaceUnregistered
+    ) && problem.detail.is_none()
+        && problem.subject.as_ref().is_some_and(is_dismissed)
+}
+
+/// Ends the dismissals of the services that have an instance again.
+pub(super) fn end_outdated(exec: &Executor) {
+    let registry = exec.node().registry();
+    let carrier = carrier();
+    for (key, record) in registry.records_where(|key, _| key.service() == Some(&carrier)) {
+        if let Record::Cluster(settings) = record
+            && let Ok(name) = serde_json::from_str(&settings.health_checker)
+            && has_instances(registry, &names::known_key(&name))
+        {
+            exec.with_node(|node, turn| node.registry().set_record(&key, None, turn));
+        }
+    }
+}
+
+fn carrier() -> ServiceKey {
+    ServiceKey::new("", NOTES_GROUP, "dismissed")
+}
+
+fn record_key(name: &Name) -> RecordKey {
+    let parts = json!([name.namespace, name.group, name.name]);
+    RecordKey::Cluster(carrier(), digest(&parts.to_string()).into())
 }
 
 /// Asks a member whether it knows a service as lost. A member that was down at the time does not.

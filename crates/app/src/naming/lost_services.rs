@@ -16,6 +16,7 @@ use rollcall_journal::{Filter, Record, Search};
 
 use crate::events::convert;
 use crate::events::event_journal::EventJournal;
+use crate::naming::rows::has_instances;
 
 /// Time for which a loss is a problem, in the unit of events.
 const LIFE: u64 = (24 * 3_600_000) << 16;
@@ -64,7 +65,7 @@ impl LostServices {
         removals.retain(|service, (time, cause)| {
             is_loss(*cause)
                 && (oldest..=horizon).contains(time)
-                && is_empty(registry, service)
+                && !has_instances(registry, service)
                 && !is_dismissed(registry, service, *time)
         });
         if removals.len() > KEPT_MAX {
@@ -87,7 +88,7 @@ fn note(removals: &mut BTreeMap<ServiceKey, (u64, Cause)>, registry: &Registry, 
     let service = ServiceKey::new(&name.namespace, &name.group, &name.name);
     let is_last = match removals.get(&service) {
         Some((time, _)) => *time < record.id.time,
-        None => removals.len() < SEARCHED_MAX && is_empty(registry, &service),
+        None => removals.len() < SEARCHED_MAX && !has_instances(registry, &service),
     };
     if is_last {
         removals.insert(service, (record.id.time, Cause::from_code(record.cause)));
@@ -105,12 +106,6 @@ fn is_loss(cause: Cause) -> bool {
             | Cause::Mirrored
             | Cause::Unknown
     )
-}
-
-fn is_empty(registry: &Registry, service: &ServiceKey) -> bool {
-    registry
-        .service(service)
-        .is_none_or(|service| service.status().rows.total() == 0)
 }
 
 fn is_dismissed(registry: &Registry, service: &ServiceKey, lost_at: u64) -> bool {

@@ -11,11 +11,13 @@
 //! | `member_pages`, `subscribers`, `clients`, `graph`, `search`, `series`, `overview` | questions to all members |
 //! | `shared_results`, `overview_scans`, `similar_names` | one scan for many callers; what a mistyped name may mean |
 //! | `lost_services`, `dismissal` | the services whose last instance went without a deregistration; the end of that problem |
+//! | `dubbo`, `pollers` | subscriptions that are no problem; subscribers that several members count |
 //! | `upkeep` | the task that ends overrides and takes samples |
 
 mod aspects;
 pub mod clients;
 pub mod dismissal;
+pub(crate) mod dubbo;
 pub mod error;
 pub(crate) mod filters;
 pub mod followed_values;
@@ -30,6 +32,7 @@ pub mod override_changes;
 pub mod overrides;
 pub mod overview;
 pub(crate) mod overview_scans;
+mod pollers;
 pub mod record_changes;
 pub mod registrations;
 pub mod rights;

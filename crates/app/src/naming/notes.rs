@@ -7,19 +7,17 @@
 //! A note has a digest of the value that it is about. It no longer counts once the value has changed, for example by a call of
 //! the Nacos API.
 
-use std::sync::Arc;
-
 use rollcall_api_types::naming::OverrideKey;
 use rollcall_api_types::{ApiError, Span, Time};
-use rollcall_core::registry::{self, ClusterSettings, Override, Record, RecordKey};
-use rollcall_core::{Limit, Metadata, Millis, Now, ServiceKey};
+use rollcall_core::registry::{self, Override, Record, RecordKey};
+use rollcall_core::{Limit, Millis, Now, ServiceKey};
 use rollcall_node::operators::services_and_namespaces::NOTES_GROUP;
 use rollcall_node::{Node, NodeError, Turn};
 use serde::{Deserialize, Serialize};
 
+use crate::carrier_record::{self, digest};
 use crate::naming::aspects::Aspect;
 use crate::naming::target::Target;
-use crate::record_digest::digest;
 use crate::sender::Sender;
 
 /// Shortest and longest duration of an override, in milliseconds.
@@ -160,13 +158,7 @@ impl Note {
     }
 
     pub(super) fn store(&self, node: &Node, turn: &mut Turn<'_>) -> Result<(), NodeError> {
-        let settings = ClusterSettings {
-            health_checker: serde_json::to_string(self).unwrap_or_default().into(),
-            check_port: 0,
-            uses_instance_port: true,
-            metadata: Metadata::default(),
-        };
-        let record = Record::Cluster(Arc::new(settings));
+        let record = carrier_record::with(serde_json::to_string(self).unwrap_or_default());
         node.records.set(&record_key(&self.about), Some(record), turn)
     }
 

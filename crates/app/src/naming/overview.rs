@@ -3,24 +3,24 @@
 //! Each open console asks again and again, so callers share the scans. The state of members is read for each request.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
 
-use futures_util::future::join;
+use futures_util::future::{OptionFuture, join3};
 use rollcall_api_types::configurations::ListenerState;
 use rollcall_api_types::naming::{
     Overview, OverviewCounts, OverviewQuery, Problem, ProblemDetail, ProblemKind,
 };
-use rollcall_api_types::{ApiError, ColdSort, Name, Time};
+use rollcall_api_types::{ApiError, Name, Time};
 use rollcall_consensus::Role;
-use rollcall_core::registry::{RowCounts, ServiceStatus};
+use rollcall_core::registry::{Record, RecordKey, RowCounts, ServiceStatus};
 use rollcall_core::{ConfigurationKey, Now, Selection, ServiceKey};
+use rollcall_node::Node;
+use rollcall_node::operators::switches::PUSH_ENABLED;
 use rollcall_node::rights::Scope;
-use rollcall_node::{MemberState, Node};
 use serde::{Deserialize, Serialize};
 
 use crate::application::Application;
 use crate::bridge::{BridgeHealth, NacosBridge};
-use crate::cluster::nodes;
+use crate::cluster::{health, nodes};
 use crate::member_questions::{Question, ask_all};
 use crate::naming::clients::{ClientFilter, Clients};
 use crate::naming::filters::ServiceFilter;
@@ -28,26 +28,13 @@ use crate::naming::overrides::Overrides;
 use crate::naming::overview_scans::{LocalClients, SharedData};
 use crate::naming::rights::shows_all;
 use crate::naming::series::{self, MINUTES, Minute};
-use crate::naming::{names, rows};
+use crate::naming::{dismissal, dubbo, names, pollers, rows};
+use crate::problems::diagnosis::says_no_leader;
+use crate::problems::ranking::fold;
 use crate::sender::Sender;
-
-/// Largest number of problems of one kind in a response.
-const SHOWN_MAX: usize = 100;
 
 /// Largest number of problems of one kind that a scan keeps.
 const SENT_MAX: usize = 2_000;
-
-fn problem(kind: ProblemKind) -> Problem {
-    Problem {
-        kind,
-        subject: None,
-        node: None,
-        since: None,
-        count: None,
-        unregistered: false,
-        detail: None,
-    }
-}
 
 /// The overview of what the sender may see.
 ///
@@ -71,14 +58,24 @@ pub async fn get(app: &Application, sender: &Sender, query: &OverviewQuery) -> R
         .scans()
         .run(move |_| of_shared_data(&application, &scanner, &filter, now));
     let own = app.overviews().of_shared_data.get(asker, n_things(app), scan);
-    let (own, parts) = join(own, ask_all(app, sender, question)).await;
+    let survey = OptionFuture::from(shows_all(&sender.scope).then(|| health::survey(app, sender)));
+    let (own, parts, survey) = join3(own, ask_all(app, sender, question), survey).await;
     let SharedData {
         mut counts,
         mut problems,
         n_more,
     } = own;
-    if shows_all(&sender.scope) {
-        problems.extend(of_members(app, &mut counts, now));
+    if let Some(survey) = survey {
+        counts.nodes = Some(survey.nodes.len());
+        counts.nodes_up = Some(survey.nodes.iter().filter(|member| member.ready).count());
+        problems.extend(survey.findings);
+        problems.extend(of_cluster(app));
+        if problems
+            .iter()
+            .any(|problem| problem.kind == ProblemKind::NoLeader)
+        {
+            problems.retain(|problem| !says_no_leader(problem));
+        }
         let unconfirmed = parts
             .answers
             .iter()
@@ -86,35 +83,39 @@ pub async fn get(app: &Application, sender: &Sender, query: &OverviewQuery) -> R
         problems.extend(unconfirmed.map(|(member, part)| Problem {
             node: Some(member.to_string()),
             since: part.unconfirmed_since,
-            ..problem(ProblemKind::UnconfirmedLists)
+            ..Problem::new(ProblemKind::UnconfirmedLists)
         }));
         problems.extend(of_bridge(parts.answers.iter().map(|(_, part)| part.bridge)));
     }
     // Each reader of configurations meets this one.
     let awaits_import = app.configurations().check_imported().is_err();
-    problems.extend(awaits_import.then(|| problem(ProblemKind::AwaitsImport)));
+    problems.extend(awaits_import.then(|| Problem::new(ProblemKind::AwaitsImport)));
     let stalled = app.rollouts().stalled().into_iter();
     let stalled = stalled.filter(|(key, _)| within.has_namespace(key.namespace()) && sender.scope.shows(key));
     problems.extend(stalled.map(|(key, since)| Problem {
         subject: Some(names::configuration_name(&key)),
         since: Some(since),
-        ..problem(ProblemKind::RolloutPaused)
+        ..Problem::new(ProblemKind::RolloutPaused)
     }));
+    let mut counted = pollers::Counted::default();
     for (_, OverviewPart { clients, .. }) in &parts.answers {
         counts.clients += clients.n_clients;
         counts.subscriptions += clients.n_subscriptions;
-        let shown = clients
-            .problems
-            .iter()
-            .filter(|problem| shows(&sender.scope, problem));
-        problems.extend(shown.cloned());
+        let reported = counted
+            .without_repeats(&clients.problems, &clients.pollers)
+            .into_iter();
+        problems.extend(reported.filter(|problem| shows(&sender.scope, problem)));
     }
+    dubbo::excuse(app, &sender.scope, &mut problems).await;
+    problems.retain(|problem| !dismissal::covers(app.executor().node(), problem));
+    let (notes, problems) = problems.into_iter().partition(|problem| problem.kind.is_note());
     let minutes = parts.answers.iter().flat_map(|(_, part)| &part.minutes);
     let (problems, n_problems) = fold(problems);
     Ok(Overview {
         counts,
         problems,
         problems_total: n_problems + n_more,
+        notes: fold(notes).0,
         series: (n_minutes > 0).then(|| series::merge(minutes, n_minutes, now.steady)),
         missing: parts.missing,
     })
@@ -126,10 +127,10 @@ fn of_bridge(all: impl Iterator<Item = BridgeHealth> + Clone) -> impl Iterator<I
     let n_stuck = all.map(|health| health.n_stuck).sum();
     let incomplete = (n_stuck > 0).then(|| Problem {
         count: Some(n_stuck),
-        ..problem(ProblemKind::BridgeIncomplete)
+        ..Problem::new(ProblemKind::BridgeIncomplete)
     });
     is_failing
-        .then(|| problem(ProblemKind::BridgeFailing))
+        .then(|| Problem::new(ProblemKind::BridgeFailing))
         .into_iter()
         .chain(incomplete)
 }
@@ -153,44 +154,6 @@ fn shows(scope: &Scope, problem: &Problem) -> bool {
         ) => scope.shows(&ConfigurationKey::new(namespace, group, name)),
         (Some(service), _) => scope.shows(&names::known_key(service)),
     }
-}
-
-/// Makes one problem of those that several members report. Returns the first ones of each kind, and the number of all.
-fn fold(mut reported: Vec<Problem>) -> (Vec<Problem>, usize) {
-    // The first report counts. One of a loss says more than one of waiting subscribers.
-    let is_loss = |problem: &Problem| problem.detail == Some(ProblemDetail::Lost);
-    reported.cold_sort_by_key(|problem| !is_loss(problem));
-    let acute = reported
-        .iter()
-        .filter(|problem| problem.kind == ProblemKind::NoHealthyInstance && !is_loss(problem));
-    let acute: BTreeSet<_> = acute.map(|problem| problem.subject.clone()).collect();
-    // A loss that nobody waits for must not hide what goes wrong now.
-    let rank = |problem: &Problem| {
-        (
-            is_loss(problem) && !acute.contains(&problem.subject),
-            problem.kind,
-        )
-    };
-    let mut all: BTreeMap<_, Problem> = BTreeMap::new();
-    for problem in reported {
-        let key = (problem.kind, problem.subject.clone(), problem.node.clone());
-        let (count, unregistered) = (problem.count, problem.unregistered);
-        all.entry(key)
-            .and_modify(|known| {
-                // Members may disagree for a moment, and then count different things.
-                if known.unregistered == unregistered {
-                    known.count = known.count.into_iter().chain(count).reduce(|a, b| a + b);
-                }
-            })
-            .or_insert(problem);
-    }
-    let mut all: Vec<_> = all.into_values().collect();
-    // The newest first, so that old problems do not hide them.
-    all.cold_sort_by_key(|problem| (rank(problem), Reverse(problem.since)));
-    let shown = all
-        .chunk_by(|a, b| rank(a) == rank(b))
-        .flat_map(|of_kind| of_kind.iter().take(SHOWN_MAX));
-    (shown.cloned().collect(), all.len())
 }
 
 /// The counts and problems that each member knows in full.
@@ -254,26 +217,28 @@ fn is_down(status: &ServiceStatus) -> bool {
     status.is_listed && status.rows.usable() == 0 && !is_unused
 }
 
-/// Counts the members. Returns their problems, and that of the store.
-fn of_members(app: &Application, counts: &mut OverviewCounts, now: Now) -> Vec<Problem> {
-    let members = app.executor().node().reports.members(now);
-    counts.nodes = Some(members.len());
-    counts.nodes_up = Some(members.iter().filter(|member| member.ready).count());
-    let away = members
-        .into_iter()
-        .filter(|member| member.state != MemberState::Up);
-    let away = away.map(|member| Problem {
-        since: member
-            .last_seen
-            .filter(|_| !member.is_self)
-            .map(|age| Time((now.wall - age).0)),
-        node: Some(member.address.into()),
-        ..problem(ProblemKind::NodeAway)
-    });
+/// What belongs to no single member.
+fn of_cluster(app: &Application) -> impl Iterator<Item = Problem> {
     let store = app.store().status();
-    let lacks_leader = store.role != Role::Off && store.leader.is_none();
-    away.chain(lacks_leader.then(|| problem(ProblemKind::NoLeader)))
-        .collect()
+    let pushes = app
+        .executor()
+        .node()
+        .registry()
+        .record(&RecordKey::Switch(PUSH_ENABLED.into()));
+    let checks = [
+        (
+            ProblemKind::NoLeader,
+            store.role != Role::Off && store.leader.is_none(),
+        ),
+        (
+            ProblemKind::PushesOff,
+            matches!(pushes, Some(Record::Switch(value)) if &*value == "false"),
+        ),
+    ];
+    checks
+        .into_iter()
+        .filter(|(_, is_so)| *is_so)
+        .map(|(kind, _)| Problem::new(kind))
 }
 
 fn no_healthy_instance(node: &Node, service: &ServiceKey) -> Problem {
@@ -287,7 +252,7 @@ fn no_healthy_instance(node: &Node, service: &ServiceKey) -> Problem {
             true => Some(ProblemDetail::Protected),
             false => (status.rows.weightless > 0).then_some(ProblemDetail::Weightless),
         },
-        ..problem(ProblemKind::NoHealthyInstance)
+        ..Problem::new(ProblemKind::NoHealthyInstance)
     }
 }
 
@@ -325,22 +290,8 @@ impl Question for OverviewHere {
             .page(move |_, _| of_clients(&application, &scanner, &within));
         let asker = (&scope, self.within.namespace.as_deref());
         let mut clients = app.overviews().of_clients.get(asker, n_things(app), scan).await;
-        let node = app.executor().node();
-        let of_node = [
-            (ProblemKind::Minority, node.minority.is_here()),
-            (ProblemKind::MemoryShort, node.memory.is_short()),
-        ];
-        let of_node = of_node.into_iter().filter(|(_, is_so)| *is_so);
-        clients.problems.extend(of_node.map(|(kind, _)| Problem {
-            node: Some(node.address().to_owned()),
-            ..problem(kind)
-        }));
-        let n_undecryptable = app.configurations().vault().n_undecryptable();
-        clients.problems.extend((n_undecryptable > 0).then(|| Problem {
-            node: Some(node.address().to_owned()),
-            count: Some(n_undecryptable),
-            ..problem(ProblemKind::SecretsUndecryptable)
-        }));
+        // Members before 0.4.0 look for them here.
+        clients.problems.extend(health::released_problems(app));
         let unconfirmed_since = nodes::unconfirmed(app).map(|state| state.since);
         OverviewPart {
             clients,
@@ -361,7 +312,7 @@ fn of_clients(app: &Application, scope: &Scope, within: &ServiceFilter) -> Local
     let counted = |kind, subject, count| Problem {
         subject: Some(subject),
         count: Some(count),
-        ..problem(kind)
+        ..Problem::new(kind)
     };
     let failing = subscribed.iter().filter(|(_, counts)| counts.failing > 0);
     let failing = failing.map(|(service, counts)| {
@@ -375,7 +326,9 @@ fn of_clients(app: &Application, scope: &Scope, within: &ServiceFilter) -> Local
     let missed = subscribed.iter().filter_map(|(service, counts)| {
         let status = node.registry().service(service).map(|found| found.status());
         let status = status.unwrap_or_default();
-        (status.rows.usable() == 0 && !is_down(&status)).then(|| Problem {
+        let is_missed = status.rows.usable() == 0 && !is_down(&status);
+        // Also here, so that these names take no places from others.
+        (is_missed && dubbo::registered_name(node.registry(), service).is_none()).then(|| Problem {
             unregistered: !status.is_listed,
             count: (!status.is_listed).then_some(counts.total),
             ..no_healthy_instance(node, service)
@@ -402,36 +355,19 @@ fn of_clients(app: &Application, scope: &Scope, within: &ServiceFilter) -> Local
             subject: Some(names::name_of(&service)),
             since: Some(time),
             detail: Some(ProblemDetail::Lost),
-            ..problem(ProblemKind::NoHealthyInstance)
+            ..Problem::new(ProblemKind::NoHealthyInstance)
         });
     let problems = (failing.take(SENT_MAX))
         .chain(lost)
         .chain(missed.take(SENT_MAX))
         .chain(behind.take(SENT_MAX));
+    let problems: Vec<_> = problems.collect();
     LocalClients {
         n_clients: Clients { node, scope, within }
             .all(&ClientFilter::default())
             .len(),
         n_subscriptions: subscribed.iter().map(|(_, counts)| counts.total).sum(),
-        problems: problems.collect(),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_a_loss_that_nobody_waits_for_comes_last() {
-        let about = |name, kind, detail| Problem {
-            subject: Some(Name::new("public", "G", name)),
-            detail,
-            ..problem(kind)
-        };
-        let (down, lost) = (ProblemKind::NoHealthyInstance, Some(ProblemDetail::Lost));
-        let (old, awaited) = (about("a", down, lost), about("b", down, lost));
-        let kept = about("c", ProblemKind::KeptList, None);
-        let reported = vec![about("b", down, None), old.clone(), awaited.clone(), kept.clone()];
-        assert_eq!(fold(reported), (vec![awaited, kept, old], 3));
+        pollers: pollers::of(node, &problems, app.executor().now()),
+        problems,
     }
 }

@@ -3,6 +3,7 @@
 use rollcall_api_types::naming::{OverviewCounts, Problem};
 use serde::{Deserialize, Serialize};
 
+use crate::naming::pollers::Pollers;
 use crate::naming::shared_results::SharedResults;
 
 /// The latest scans for the overview.
@@ -27,4 +28,6 @@ pub(super) struct LocalClients {
     pub(super) n_clients: usize,
     pub(super) n_subscriptions: usize,
     pub(super) problems: Vec<Problem>,
+    #[serde(default)]
+    pub(super) pollers: Pollers,
 }

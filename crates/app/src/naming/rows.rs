@@ -3,8 +3,8 @@
 use std::ops::ControlFlow;
 
 use rollcall_api_types::naming::{InstanceCounts, InstanceStatus};
-use rollcall_core::Instance;
 use rollcall_core::registry::{RowCounts, Service};
+use rollcall_core::{Instance, Registry, ServiceKey};
 
 /// What rows sort by.
 pub(super) fn order(instance: &Instance) -> (&str, u16, &str) {
@@ -59,4 +59,11 @@ pub(super) fn counts_of(rows: RowCounts) -> InstanceCounts {
         quarantined: rows.quarantined,
         weightless: rows.weightless,
     }
+}
+
+/// True when a service has an instance, in whatever state.
+pub(super) fn has_instances(registry: &Registry, service: &ServiceKey) -> bool {
+    registry
+        .service(service)
+        .is_some_and(|found| found.status().rows.total() > 0)
 }

@@ -1,4 +1,4 @@
-//! The task that ends overrides whose time is over, removes notes that no longer count, and samples the series.
+//! The task that ends overrides whose time is over, removes notes and dismissals that no longer count, and takes samples.
 
 use std::time::Duration;
 
@@ -13,6 +13,7 @@ use tokio::time::sleep;
 use tracing::warn;
 
 use crate::application::Application;
+use crate::naming::dismissal;
 use crate::naming::notes::Note;
 use crate::naming::override_changes::end_target;
 use crate::naming::target::Target;
@@ -58,7 +59,12 @@ pub fn run(app: Application) -> BoxFuture<'static, ()> {
                     continue;
                 }
                 let application = app.clone();
-                app.scans().run(move |_| sample(&application)).await;
+                let looking = app.scans().run(move |_| {
+                    sample(&application);
+                    application.self_checks().run(application.executor());
+                    dismissal::end_outdated(application.executor());
+                });
+                looking.await;
                 sleep(SAMPLE_PERIOD).await;
             }
         };

@@ -72,6 +72,7 @@ pub async fn explain(app: &Application, sender: &Sender, query: WhyQuery) -> Res
         .unwrap_or_default();
     put_future_last(&mut found.events, convert::time(app.events().horizon()));
     let (application, events) = (app.clone(), found.events);
+    let scope = sender.scope.clone();
     let explaining = app.scans().page(move |node, _| {
         let (histories, mut of_services) = sort_out(events);
         let (registry, now) = (node.registry(), application.executor().now());
@@ -102,7 +103,7 @@ pub async fn explain(app: &Application, sender: &Sender, query: WhyQuery) -> Res
         let in_history: BTreeSet<_> = histories.keys().map(|(service, ..)| service).collect();
         let mut services = Vec::new();
         for (name, last) in of_services.into_iter().take(limit.get()) {
-            let mut found = service::explain(registry, name, last.as_ref(), &waiting.items, now);
+            let mut found = service::explain(registry, &scope, name, last.as_ref(), &waiting.items, now);
             found.unregistered &= !in_history.contains(&found.service);
             services.push(found);
         }

@@ -8,8 +8,9 @@ use rollcall_api_types::events::{
 use rollcall_api_types::naming::SubscriberInfo;
 use rollcall_api_types::{ColdSort, Name, Time};
 use rollcall_core::{Now, Registry, Selection};
+use rollcall_node::rights::Scope;
 
-use crate::naming::names;
+use crate::naming::{dubbo, names};
 
 /// Largest number of clusters that are named.
 const MAX_CLUSTERS: usize = 20;
@@ -17,6 +18,7 @@ const MAX_CLUSTERS: usize = 20;
 /// `last` is the last event that says whether the service is empty.
 pub(super) fn explain(
     registry: &Registry,
+    scope: &Scope,
     service: Name,
     last: Option<&Event>,
     waiting: &[SubscriberInfo],
@@ -35,14 +37,17 @@ pub(super) fn explain(
             clusters: subscriber.clusters.clone(),
         })
         .collect();
-    // A client may subscribe to several sets of clusters.
-    waiting.dedup_by(|one, other| one.identity == other.identity);
+    // A client may subscribe to several sets of clusters, and one of 1.x at several members.
+    waiting.dedup_by(|one, other| one.identity.client == other.identity.client);
     let clusters: BTreeSet<_> = match waiting.is_empty() {
         true => BTreeSet::new(),
         false => called().map(|instance| instance.cluster.as_str()).collect(),
     };
     ServiceExplanation {
         service,
+        alias_of: dubbo::registered_name(registry, &key)
+            .filter(|full| !status.is_listed && scope.shows(full))
+            .map(|full| names::name_of(&full)),
         registered: status.rows.total(),
         usable: status.rows.usable(),
         called: called().count(),

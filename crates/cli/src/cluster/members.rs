@@ -4,10 +4,11 @@ use std::time::Duration;
 
 use clap::Args;
 use rollcall_api_types::administration::{AtNode, ClusterNode, DrainNode, EndDrain, ListNodes, NodeState};
+use rollcall_api_types::naming::ProblemKind;
 use rollcall_api_types::{Paging, Span};
 use tokio::time::{Instant, sleep};
 
-use super::unconfirmed;
+use super::{problem_words, unconfirmed};
 use crate::connection::node_url::NodeUrl;
 use crate::error::CommandError;
 use crate::invocation::{Invocation, Outcome, api_name};
@@ -57,18 +58,6 @@ fn row(member: &ClusterNode) -> Vec<Cell> {
         member.report.as_ref(),
         if member.drained { ",drained" } else { "" },
     );
-    let unconfirmed = report
-        .and_then(|report| report.unconfirmed.as_ref())
-        .map(unconfirmed::describe);
-    let mut problems: Vec<_> = member.trouble.iter().map(String::as_str).collect();
-    match report {
-        Some(report) => {
-            problems.extend(report.minority.then_some("cut off from most members"));
-            problems.extend(unconfirmed.as_deref());
-            problems.extend(report.problems.iter().map(String::as_str));
-        }
-        None => problems.push("does not answer, or runs an older release"),
-    }
     vec![
         cell(&member.address),
         Cell::toned(api_name(&member.state) + drained, tone),
@@ -77,8 +66,42 @@ fn row(member: &ClusterNode) -> Vec<Cell> {
         maybe(report.map(|report| report.instances)),
         maybe(report.map(|report| age(report.started_at))),
         maybe(report.and_then(|report| report.version.split(' ').next())),
-        cell(problems.join("; ")),
+        cell(problems(member).join("; ")),
     ]
+}
+
+fn problems(member: &ClusterNode) -> Vec<String> {
+    let mut all = Vec::from_iter(member.trouble.clone());
+    match &member.report {
+        Some(report) => {
+            all.extend(report.minority.then(|| "cut off from most members".into()));
+            all.extend(report.unconfirmed.as_ref().map(unconfirmed::describe));
+            // A node before 0.4.0 passes on only what each member says.
+            all.extend(
+                report
+                    .problems
+                    .iter()
+                    .filter(|_| member.problems.is_none())
+                    .cloned(),
+            );
+        }
+        None if member.trouble.is_some() || member.problems.iter().any(|all| !all.is_empty()) => {
+            all.push("does not answer".into())
+        }
+        None => all.push("does not answer, or runs an older release".into()),
+    }
+    let said = [
+        ProblemKind::NodeAway,
+        ProblemKind::Minority,
+        ProblemKind::UnconfirmedLists,
+    ];
+    let further = member
+        .problems
+        .iter()
+        .flatten()
+        .filter(|problem| !said.contains(&problem.kind));
+    all.extend(further.map(problem_words::finding));
+    all
 }
 
 /// `rollcall drain`.

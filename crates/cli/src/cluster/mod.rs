@@ -2,6 +2,7 @@
 
 pub(crate) mod members;
 pub(crate) mod namespaces;
+pub(crate) mod problem_words;
 pub(crate) mod status;
 pub(crate) mod switches;
 pub(crate) mod unconfirmed;

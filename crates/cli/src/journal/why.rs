@@ -200,6 +200,7 @@ fn remedy(service: &ServiceExplanation, last_refusal: Option<&RefusalInfo>) -> O
             "mend that reason, at the node or in the client at {}.",
             refusal.from
         ),
+        None if service.alias_of.is_some() => "nothing.".into(),
         None if service.unregistered => {
             "start its provider, or check the namespace, group and name on both sides.".into()
         }
@@ -229,6 +230,13 @@ fn about_service(found: &ServiceExplanation, is_refused: bool, searched_since: T
         full_name(&found.service),
         counted(found.registered, "registered instance"),
     );
+    if let Some(full) = &found.alias_of {
+        let what = "Dubbo also subscribes to this older spelling of";
+        return (
+            Tone::Heading,
+            format!("{name}: {what} {}, which is registered.", full.name),
+        );
+    }
     if found.unregistered {
         let since = exact(searched_since);
         let what = if is_refused {

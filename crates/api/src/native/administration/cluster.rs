@@ -9,7 +9,7 @@ use rollcall_api_types::administration::{
     StoreStatus,
 };
 use rollcall_api_types::{ApiError, MissingMember, MissingReason, Page};
-use rollcall_app::cluster::{clients, nodes, process, requests, store};
+use rollcall_app::cluster::{clients, health, nodes, process, requests, store};
 use rollcall_app::member_questions::{self, Answers};
 use rollcall_app::sender::Sender;
 use rollcall_node::{Subject, Verb};
@@ -43,7 +43,9 @@ pub(super) fn rows() -> Vec<Row> {
 }
 
 async fn list(request: Request<ListNodes>) -> Result<Page<ClusterNode>, Failure> {
-    let (all, missing) = nodes::list(request.app.application(), &request.sender).await;
+    let health::Survey {
+        nodes: all, missing, ..
+    } = health::survey(request.app.application(), &request.sender).await;
     let page = Page::of(all, &request.query, |node| node.address.clone())?;
     Ok(Page { missing, ..page })
 }

@@ -1,0 +1,184 @@
+//! What needs attention. Each kind has a row in `docs/operate/recovery.md`.
+
+#[cfg(test)]
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::{Name, Time};
+
+/// Something that needs attention.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+pub struct Problem {
+    /// What is wrong.
+    pub kind: ProblemKind,
+    /// The service, or for `listenersBehind`, `rolloutPaused` and `secretsDenied` the configuration.
+    pub subject: Option<Name>,
+    /// The member.
+    pub node: Option<String>,
+    /// Since when, if that is known.
+    pub since: Option<Time>,
+    /// The number of instances, subscribers or listeners.
+    pub count: Option<usize>,
+    /// True with `noHealthyInstance` when no service of this name is registered. Then `count` is the number of
+    /// subscribers that wait for it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub unregistered: bool,
+    /// More about `noHealthyInstance`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub detail: Option<ProblemDetail>,
+    /// Particulars in English, as the kind describes them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub message: Option<String>,
+    /// When the certificate ends, for `certificateExpires`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub until: Option<Time>,
+}
+
+impl Problem {
+    /// A problem without particulars.
+    pub fn new(kind: ProblemKind) -> Self {
+        Problem {
+            kind,
+            subject: None,
+            node: None,
+            since: None,
+            count: None,
+            unregistered: false,
+            detail: None,
+            message: None,
+            until: None,
+        }
+    }
+
+    /// A problem of a member.
+    pub fn at(node: &str, kind: ProblemKind) -> Self {
+        Problem {
+            node: Some(node.to_owned()),
+            ..Problem::new(kind)
+        }
+    }
+}
+
+/// What is special about a service without a usable instance.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub enum ProblemDetail {
+    /// Its last instance went without a deregistration. It stays a problem for a day, or until it is dismissed.
+    Lost,
+    /// It has healthy instances, but each has the weight 0.
+    Weightless,
+    /// Its protection threshold is reached, so clients call unhealthy instances.
+    Protected,
+    /// A detail of a later version.
+    #[serde(other)]
+    #[cfg_attr(test, schemars(skip))]
+    Other,
+}
+
+/// A kind of problem.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub enum ProblemKind {
+    /// The member is cut off from most others.
+    Minority,
+    /// The replicated store has no leader, so it takes no writes.
+    NoLeader,
+    /// The member does not serve, or does not respond.
+    NodeAway,
+    /// The clock of the member is `count` seconds ahead, so the others refuse it.
+    ClockAhead,
+    /// The clock of the member is `count` seconds behind, so the others refuse it.
+    ClockBehind,
+    /// The member runs, but messages between it and others are lost. `message` has the other end, if that may be at fault.
+    LinkFailing,
+    /// The member is impaired, or has been a moment ago, so others own its services.
+    NodeImpaired,
+    /// The replicated store has the problem in `message` with the member.
+    Store,
+    /// The member cannot write to `data_dir`.
+    DiskFailing,
+    /// A certificate of the member has ended. `message` is `clients` or `members`.
+    CertificateExpired,
+    /// The member cannot use its TLS files, and would not start again. `message` is `clients` or `members`.
+    TlsFilesBroken,
+    /// The member hears from nodes that have the cluster secret, and that no member lists.
+    UnlistedNodes,
+    /// Many clients of the member fell silent at once, and it still lists their instances.
+    MassExpiry,
+    /// The member keeps refusing clients for lack of CPU or memory.
+    RefusesClients,
+    /// The member is short of memory.
+    MemoryShort,
+    /// The member lacks the data of a majority, so its lists may have dead instances, and lack new ones.
+    UnconfirmedLists,
+    /// With `awaits_import`, the import is not declared complete. Reads of missing configurations get 503.
+    AwaitsImport,
+    /// The bridge cannot reach Nacos, or Nacos refuses its login. Configurations cannot be published.
+    BridgeFailing,
+    /// The bridge holds back or refuses removals or changes, and an operator must decide. `count` is their number.
+    BridgeIncomplete,
+    /// No instance of the service is healthy, visible and of a weight above 0, although it has instances or subscribers,
+    /// or has lost its last instance.
+    NoHealthyInstance,
+    /// Clients still get the last list of the service, because of a guard.
+    KeptList,
+    /// Subscribers of the service do not acknowledge pushes.
+    PushesFailing,
+    /// Listeners lack the current content of the configuration.
+    ListenersBehind,
+    /// The rollout of the configuration has paused by itself, and waits for a person.
+    RolloutPaused,
+    /// Listeners lack the permission for the secrets in the configuration. They get no change, and fail at their next start.
+    SecretsDenied,
+    /// The member lacks the key of `count` versions of secrets, and refuses the contents that name them.
+    SecretsUndecryptable,
+    /// A note: a certificate of the member ends within 14 days. `message` is `clients` or `members`.
+    CertificateExpires,
+    /// A note: the member uses more than 70 % of `memory_limit`.
+    MemoryHigh,
+    /// A note: the member has another member list than a peer, or cannot use the newest one.
+    MemberListsDiffer,
+    /// A note: the member serves everybody, while others ask for a login.
+    LoginsDiffer,
+    /// A note: the member accepts members without a cluster secret.
+    PeerPortOpen,
+    /// A note: the switch `pushEnabled` is off.
+    PushesOff,
+    /// A note: the member has refused calls above the limit in `message` in the last minute.
+    LimitReached,
+    /// A note: the journal of the member has dropped events, or failed to write them, in the last minute.
+    EventsLost,
+    /// A note: entries of the audit log of the member went to its process log in the last minute.
+    AuditLogFailing,
+    /// A note: the member, which leads, fails to deliver to a webhook.
+    WebhookFailing,
+    /// A note: nobody registers the Dubbo interface under this name, but it is mapped to an application.
+    InterfaceUnregistered,
+    /// A kind of a later version.
+    #[serde(other)]
+    #[cfg_attr(test, schemars(skip))]
+    Other,
+}
+
+impl ProblemKind {
+    /// True for an advance warning or advice.
+    pub fn is_note(self) -> bool {
+        matches!(
+            self,
+            Self::CertificateExpires
+                | Self::MemoryHigh
+                | Self::MemberListsDiffer
+                | Self::LoginsDiffer
+                | Self::PeerPortOpen
+                | Self::PushesOff
+                | Self::LimitReached
+                | Self::EventsLost
+                | Self::AuditLogFailing
+                | Self::WebhookFailing
+                | Self::InterfaceUnregistered
+        )
+    }
+}

@@ -1,0 +1,91 @@
+//! Holds the kinds of problems, the page on recovery and the alert rules against each other.
+
+use std::collections::BTreeSet;
+
+use serde_json::json;
+
+use super::ProblemKind;
+
+const RECOVERY: &str = include_str!("../../../../docs/operate/recovery.md");
+const ALERTS: &str = include_str!("../../../../deploy/monitoring/alerts.yml");
+
+/// The alerts that have neither a problem nor a note, each with the reason.
+const ONLY_ALERTS: [(&str, &str); 8] = [
+    (
+        "RollcallNoNodeServes",
+        "no node answers, so `status` itself fails",
+    ),
+    ("RollcallNotScraped", "it is about Prometheus"),
+    (
+        "RollcallInstancesVanish",
+        "a planned scale-down looks the same; an emptied service is a problem",
+    ),
+    (
+        "RollcallMembersDisagree",
+        "only a rate over minutes tells it from repairs; `verify` compares",
+    ),
+    (
+        "RollcallPushesSlow",
+        "it needs a quantile over minutes; failing pushes are a problem",
+    ),
+    (
+        "RollcallQueuesOverflow",
+        "its causes are problems: failing pushes, failing links and overload",
+    ),
+    (
+        "RollcallWebhookQueueStuck",
+        "only half an hour of history tells it from a busy receiver",
+    ),
+    (
+        "RollcallWebhookDisabled",
+        "it reports a change; the state may be what an administrator wants",
+    ),
+];
+
+/// The rows of the table below a heading.
+fn rows(heading: &str) -> impl Iterator<Item = &'static str> {
+    let section = RECOVERY.lines().skip_while(move |line| *line != heading).skip(1);
+    section
+        .take_while(|line| !line.starts_with('#'))
+        .filter(|line| line.starts_with("| `"))
+}
+
+#[test]
+fn each_kind_has_a_row_in_the_page_on_recovery() {
+    let schema = json!(schemars::schema_for!(ProblemKind));
+    for (heading, is_note) in [("### Problems", false), ("### Notes", true)] {
+        let kinds = schema["oneOf"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(|kind| &kind["const"]);
+        let kinds: BTreeSet<_> = kinds
+            .filter(|kind| {
+                serde_json::from_value::<ProblemKind>((*kind).clone())
+                    .unwrap()
+                    .is_note()
+                    == is_note
+            })
+            .map(|kind| kind.as_str().unwrap())
+            .collect();
+        let documented = rows(heading).map(|row| row.split('`').nth(1).unwrap());
+        assert_eq!(kinds, documented.collect());
+    }
+}
+
+#[test]
+fn each_alert_has_a_problem_a_note_or_a_reason() {
+    let alerts = ALERTS
+        .lines()
+        .filter_map(|line| line.trim().strip_prefix("- alert: "));
+    let mut covered: BTreeSet<_> = rows("### Problems")
+        .chain(rows("### Notes"))
+        .flat_map(|row| row.split('`').filter(|word| word.starts_with("Rollcall")))
+        .collect();
+    for (alert, reason) in ONLY_ALERTS {
+        assert!(covered.insert(alert), "{alert} has a row, although {reason}");
+    }
+    let alerts: BTreeSet<_> = alerts.collect();
+    let unmatched: Vec<_> = alerts.symmetric_difference(&covered).collect();
+    assert!(unmatched.is_empty(), "{unmatched:?}");
+}

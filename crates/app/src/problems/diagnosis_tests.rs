@@ -1,0 +1,115 @@
+//! Who is named, for what members say in each kind of fault.
+
+use rollcall_api_types::administration::NodeState;
+
+use super::diagnosis::{Health, Observation, diagnose};
+use super::ranking::fold;
+
+/// The problems of three members after a fault, as `a:1` lists them.
+fn named(fault: impl FnOnce(&mut [Observation; 3])) -> Vec<String> {
+    let mut members = ["a:1", "b:1", "c:1"].map(|address| Observation {
+        address: address.into(),
+        is_self: address == "a:1",
+        state: NodeState::Up,
+        last_seen: None,
+        clock_ahead: None,
+        is_silent: false,
+        misses_echo: false,
+        health: Health::default(),
+        store_problems: Vec::new(),
+    });
+    fault(&mut members);
+    let lines = fold(diagnose(&members)).0.into_iter().map(|problem| {
+        let message = problem
+            .message
+            .map(|text| format!(" ({text})"))
+            .unwrap_or_default();
+        format!("{} {:?}{message}", problem.node.unwrap(), problem.kind)
+    });
+    lines.collect()
+}
+
+fn says(member: &mut Observation, of: &[&str], text: &str) {
+    member
+        .store_problems
+        .extend(of.iter().map(|of| format!("{of} {text}")));
+}
+
+#[test]
+fn a_leader_that_blames_all_followers_is_named_in_their_place() {
+    let stalled = "answers, but makes no progress";
+    assert_eq!(
+        named(|[_, _, c]| says(c, &["a:1", "b:1"], stalled)),
+        ["c:1 LinkFailing"]
+    );
+    assert_eq!(
+        named(|[_, _, c]| says(c, &["b:1"], stalled)),
+        [format!("b:1 Store (b:1 {stalled})")]
+    );
+}
+
+#[test]
+fn a_lone_survivor_is_not_blamed_and_each_dead_member_is_named_once() {
+    let found = named(|[a, b, c]| {
+        says(a, &["b:1", "c:1"], "does not answer");
+        for dead in [b, c] {
+            dead.state = NodeState::Down;
+            dead.is_silent = true;
+        }
+    });
+    assert_eq!(found, ["b:1 NodeAway", "c:1 NodeAway"]);
+}
+
+#[test]
+fn of_two_stores_the_smaller_is_named() {
+    let found = named(|[a, b, c]| {
+        says(a, &["b:1", "c:1"], "belongs to another group");
+        says(b, &["a:1"], "belongs to another group");
+        says(c, &["a:1"], "belongs to another group");
+    });
+    assert_eq!(found, ["a:1 Store (a:1 belongs to another group)"]);
+}
+
+#[test]
+fn lost_large_packets_and_a_wrong_clock_are_found_from_both_sides() {
+    assert_eq!(named(|[_, b, _]| b.misses_echo = true), ["b:1 LinkFailing"]);
+    assert_eq!(
+        named(|[_, others @ ..]| others.iter_mut().for_each(|it| it.misses_echo = true)),
+        ["a:1 LinkFailing"]
+    );
+    assert_eq!(named(|[_, b, _]| b.clock_ahead = Some(90)), ["b:1 ClockAhead"]);
+    assert_eq!(
+        named(|[_, others @ ..]| others.iter_mut().for_each(|it| it.clock_ahead = Some(90))),
+        ["a:1 ClockBehind"]
+    );
+}
+
+#[test]
+fn one_bad_link_between_healthy_members_names_both_ends() {
+    let found = named(|[_, b, _]| b.health.bad_links.extend([("c:1".into(), "refused".into())]));
+    assert_eq!(found, ["c:1 LinkFailing (from b:1: refused)"]);
+}
+
+#[test]
+fn own_problems_of_the_store_and_those_of_unlisted_voters_are_passed_on() {
+    let found = named(|[_, b, _]| says(b, &["this node", "d:1"], "is behind"));
+    assert_eq!(
+        found,
+        ["b:1 Store (this node is behind)", "d:1 Store (d:1 is behind)"]
+    );
+}
+
+#[test]
+fn followers_that_cannot_reach_the_leader_are_not_named() {
+    let found = named(|[a, b, c]| {
+        c.misses_echo = true;
+        for follower in [a, b] {
+            says(
+                follower,
+                &["this node"],
+                "hears the leader c:1, but large messages to it are lost",
+            );
+        }
+    });
+    assert_eq!(found, ["c:1 LinkFailing"]);
+}

@@ -1,0 +1,14 @@
+//! The problems and notes of nodes. `cluster/nodes.rs` collects them for the list of members, and the overview adds those of
+//! services and configurations.
+//!
+//! | file | contents |
+//! |---|---|
+//! | `self_checks` | what a node reads in its own metrics |
+//! | `diagnosis` | which node is at fault, when members complain of each other |
+//! | `ranking` | one sorted list from all reports |
+
+pub(crate) mod diagnosis;
+#[cfg(test)]
+mod diagnosis_tests;
+pub(crate) mod ranking;
+pub(crate) mod self_checks;

@@ -1,0 +1,169 @@
+//! The words for problems and notes, in `status`, `members` and `store`.
+
+use rollcall_api_types::naming::ProblemDetail::{Lost, Protected, Weightless};
+use rollcall_api_types::naming::{Problem, ProblemKind as Kind};
+
+use crate::naming::selection::{arguments_for, short_name};
+use crate::output::counted;
+use crate::output::times::{age, exact};
+
+/// What is wrong and since when, its effect, and the next step.
+pub(crate) fn sentence(problem: &Problem) -> String {
+    let since = problem.since.map(|since| format!(", for {}", age(since)));
+    format!(
+        "{}{}. {}",
+        finding(problem),
+        since.unwrap_or_default(),
+        advice(problem)
+    )
+}
+
+/// What is wrong.
+pub(crate) fn finding(problem: &Problem) -> String {
+    let node = problem.node.as_deref().unwrap_or("a member");
+    let name = problem.subject.as_ref().map(short_name).unwrap_or_default();
+    let message = problem.message.as_deref().unwrap_or_default();
+    let aside = problem.message.as_ref().map(|text| format!(" ({text})"));
+    let aside = aside.unwrap_or_default();
+    let until = problem.until.map(exact).unwrap_or_default();
+    let count = problem.count.unwrap_or_default();
+    let many = |noun| counted(count, noun);
+    let has = |detail| problem.detail == Some(detail);
+    match problem.kind {
+        Kind::Minority => format!("{node} is cut off from most members"),
+        Kind::NoLeader => "the store has no leader, and takes no writes".into(),
+        Kind::NodeAway => format!("{node} does not serve"),
+        Kind::ClockAhead => format!("the clock of {node} is {count} s ahead"),
+        Kind::ClockBehind => format!("the clock of {node} is {count} s behind"),
+        Kind::LinkFailing => format!("messages between {node} and other members are lost{aside}"),
+        Kind::NodeImpaired => format!("{node} is impaired, or has been within the last 30 s"),
+        Kind::Store if names_its_node(problem) => message.to_owned(),
+        Kind::Store => format!("the store at {node} reports: {message}"),
+        Kind::DiskFailing => format!("{node} cannot write to data_dir"),
+        Kind::CertificateExpired => format!("the certificate of {node} for {message} has expired"),
+        Kind::TlsFilesBroken => format!("{node} cannot use its TLS files for {message}"),
+        Kind::UnlistedNodes => format!("{node} hears from nodes that no member lists"),
+        Kind::MassExpiry => format!("many clients of {node} fell silent at once"),
+        Kind::RefusesClients => format!("{node} keeps refusing clients for lack of CPU or memory"),
+        Kind::MemoryShort => format!("{node} is short of memory"),
+        Kind::UnconfirmedLists => {
+            format!("the cluster has not confirmed the lists of {node}, which lacks the data of most members")
+        }
+        Kind::AwaitsImport => {
+            "the cluster awaits an import, so reads of missing configurations get 503".into()
+        }
+        Kind::BridgeFailing => {
+            "the bridge cannot reach Nacos or log in there, so the sides drift apart and publications fail"
+                .into()
+        }
+        Kind::BridgeIncomplete => format!("the bridge holds back or refuses {}", many("item")),
+        Kind::NoHealthyInstance if problem.unregistered => {
+            format!("{name} is not registered, but has {}", many("subscriber"))
+        }
+        Kind::NoHealthyInstance if has(Weightless) => {
+            format!("each healthy instance of {name} has the weight 0")
+        }
+        Kind::NoHealthyInstance => format!("{name} has no healthy instance"),
+        Kind::KeptList => format!("clients still get the last list of {name}"),
+        Kind::PushesFailing => format!("pushes of {name} fail"),
+        Kind::ListenersBehind => format!("listeners lack the current {name}"),
+        Kind::RolloutPaused => format!("the rollout of {name} waits for a person"),
+        Kind::SecretsDenied => format!(
+            "listeners lack the permission for the secrets in {name}, so they get no change and cannot start again"
+        ),
+        Kind::SecretsUndecryptable => format!(
+            "{node} lacks the encryption key for {} of secrets",
+            many("version")
+        ),
+        Kind::CertificateExpires => format!("the certificate of {node} for {message} expires at {until}"),
+        Kind::MemoryHigh => format!("{node} uses more than 70 % of memory_limit"),
+        Kind::MemberListsDiffer => {
+            format!("{node} has another member list than a peer, or cannot use the newest one")
+        }
+        Kind::LoginsDiffer => format!("{node} serves everybody, while other nodes ask for a login"),
+        Kind::PeerPortOpen => format!("{node} accepts members without a cluster secret"),
+        Kind::PushesOff => "pushes are switched off, so subscribers learn of changes late".into(),
+        Kind::LimitReached => format!("{node} has just refused calls above the limit {message}"),
+        Kind::EventsLost => format!("the journal of {node} loses events"),
+        Kind::AuditLogFailing => format!("{node} writes entries of the audit log to its process log"),
+        Kind::WebhookFailing => format!("{node} fails to deliver events to a webhook"),
+        Kind::InterfaceUnregistered => format!(
+            "{name} has {}, but only its application registers",
+            many("subscriber")
+        ),
+        Kind::Other => "one that only a newer release knows".into(),
+    }
+}
+
+/// The effect, unless the finding says it, and the next step.
+fn advice(problem: &Problem) -> String {
+    let node = problem.node.as_deref().unwrap_or_default();
+    let subject = problem.subject.as_ref().map(arguments_for).unwrap_or_default();
+    let has = |detail| problem.detail == Some(detail);
+    match problem.kind {
+        Kind::Minority => "It sends its clients to the others. See `rollcall members`".into(),
+        Kind::NoLeader => "See `rollcall store`".into(),
+        Kind::NodeAway => "Fewer nodes can fail now. See `rollcall members`".into(),
+        Kind::ClockAhead | Kind::ClockBehind => "The other members refuse it. Set its clock".into(),
+        Kind::LinkFailing => "It may serve old data and fail writes. Check its network, MTU and load".into(),
+        Kind::NodeImpaired => "Others own its services meanwhile. Check its network and its disk".into(),
+        Kind::Store if names_its_node(problem) => "See `rollcall store`".into(),
+        Kind::Store => "See `rollcall store` there".into(),
+        Kind::DiskFailing => {
+            "A restart may lose its latest data. Check the disk; its log names the file".into()
+        }
+        Kind::CertificateExpired => {
+            "They refuse new connections. Replace its files before any restart".into()
+        }
+        Kind::TlsFilesBroken => "It would not start again. See `rollcall settings` there".into(),
+        Kind::UnlistedNodes => {
+            "Their clients see other instances. Add them to the member lists, or stop them".into()
+        }
+        Kind::MassExpiry => {
+            "It still lists their instances, which may be dead. Check the network to them".into()
+        }
+        Kind::RefusesClients => "Stop the caller that floods it, or give the nodes more".into(),
+        Kind::MemoryShort => "New clients and registrations may be refused. See `rollcall members`".into(),
+        Kind::UnconfirmedLists => {
+            "They may have dead instances, and lack new ones. See `rollcall members`".into()
+        }
+        Kind::AwaitsImport => "See `rollcall config import` and `rollcall config complete`".into(),
+        Kind::BridgeFailing | Kind::BridgeIncomplete => "See `rollcall bridge status`".into(),
+        Kind::NoHealthyInstance if problem.unregistered => {
+            format!("See `rollcall why {subject}`, or run `rollcall dismiss {subject}`")
+        }
+        Kind::NoHealthyInstance if has(Lost) => format!(
+            "The last one went without a deregistration. See `rollcall why {subject}`, or run `rollcall dismiss {subject}`"
+        ),
+        Kind::NoHealthyInstance if has(Protected) => format!(
+            "Its protection threshold lets clients call the unhealthy ones. See `rollcall why {subject}`"
+        ),
+        Kind::NoHealthyInstance | Kind::KeptList => format!("See `rollcall why {subject}`"),
+        Kind::PushesFailing => format!("See `rollcall subscribers {subject}`"),
+        Kind::ListenersBehind | Kind::SecretsDenied => format!("See `rollcall config listeners {subject}`"),
+        Kind::RolloutPaused => format!("See `rollcall config rollout status {subject}`"),
+        Kind::SecretsUndecryptable => {
+            format!("It refuses the contents that name them. See `rollcall secrets list --node {node}`")
+        }
+        Kind::CertificateExpires => "Replace its files; that needs no restart".into(),
+        Kind::MemoryHigh => "At 75 % it refuses new clients. Give it more memory".into(),
+        Kind::MemberListsDiffer => "Give all nodes the same list".into(),
+        Kind::LoginsDiffer => "Set `auth` alike on all nodes".into(),
+        Kind::PeerPortOpen => "Set `cluster_secret_file` on all nodes".into(),
+        Kind::PushesOff => "Run `rollcall switches set pushEnabled true`".into(),
+        Kind::LimitReached => "Mend the caller, or raise the limit".into(),
+        Kind::EventsLost => "Its timeline gets gaps. Check its disk, and see `rollcall events`".into(),
+        Kind::AuditLogFailing => "Check the disk, and keep that log".into(),
+        Kind::WebhookFailing => "See `rollcall webhooks`".into(),
+        Kind::InterfaceUnregistered => format!(
+            "That is enough for Dubbo 3. See `rollcall why {subject}`, or run `rollcall dismiss {subject}`"
+        ),
+        Kind::Other => "See `rollcall --version`".into(),
+    }
+}
+
+/// True when the message is clear without knowing which node says it.
+fn names_its_node(problem: &Problem) -> bool {
+    let both = problem.message.as_deref().zip(problem.node.as_deref());
+    both.is_some_and(|(message, node)| message.contains(node) && !message.contains("this node"))
+}
