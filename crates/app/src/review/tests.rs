@@ -47,9 +47,12 @@ async fn application(dir: &TempDir) -> Application {
         listed: Listed {
             members: [ADDRESS.into()].into(),
             is_binding: true,
+            without_self: None,
         },
         log_growth: LOG_GROWTH,
         seed: 1,
+        cluster: "test".into(),
+        expected_members: None,
     };
     let store = Store::unopened();
     store.start(settings, Arc::new(NoPeers)).await.unwrap();
