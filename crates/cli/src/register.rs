@@ -154,7 +154,7 @@ async fn instance(arguments: &Register, client: &Client) -> Result<Instance, Com
 
 /// Starts the program in a process group of its own. Otherwise Ctrl-C would reach it before the deregistration.
 fn spawn(program: &OsString, arguments: &[OsString]) -> io::Result<Child> {
-    let mut command = tokio::process::Command::new(program);
+    let mut command = tokio::process::Command::new(child_process::find_program(program));
     if io::stdin().is_terminal() {
         // The terminal would stop a reader outside its foreground group.
         command.stdin(Stdio::null());

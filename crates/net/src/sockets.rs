@@ -6,7 +6,7 @@ use std::net::SocketAddr;
 use std::pin::Pin;
 use std::time::Duration;
 
-use rollcall_os::sockets::{allow_restart, raise_n_open_files, set_user_timeout};
+use rollcall_os::sockets::{allow_dual_stack, allow_restart, raise_n_open_files, set_user_timeout};
 use socket2::{SockRef, TcpKeepalive};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream, lookup_host};
@@ -78,6 +78,7 @@ pub fn bind(address: SocketAddr) -> io::Result<TcpListener> {
         tokio::net::TcpSocket::new_v6()?
     };
     allow_restart(&socket)?;
+    allow_dual_stack(&SockRef::from(&socket), address)?;
     socket.bind(address)?;
     socket.listen(BACKLOG)
 }

@@ -1,7 +1,8 @@
 //! Starts other programs, and sends them signals.
 
+use std::ffi::OsStr;
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Command, ExitStatus};
 
 use crate::signals::Signal;
@@ -19,6 +20,15 @@ pub fn run_on_file(command_line: &str, file: &Path) -> io::Result<ExitStatus> {
             let line = format!(r#"/D /S /C "{command_line} "%EDITED_FILE%"""#);
             Command::new("cmd").raw_arg(line).env("EDITED_FILE", file).status()
         }
+    }
+}
+
+/// What to start for a name that a user has typed. Windows itself tries only `.exe`, and its shells all endings of `PATHEXT`:
+/// `npm` is `npm.cmd` there.
+pub fn find_program(name: &OsStr) -> PathBuf {
+    cfg_select! {
+        unix => { name.into() }
+        windows => { which::which(name).unwrap_or_else(|_| name.into()) }
     }
 }
 

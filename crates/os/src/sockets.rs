@@ -1,14 +1,39 @@
-//! Options of TCP sockets, a pair of connected sockets, and the limit of open files.
+//! Options of sockets, a pair of connected sockets, and the limit of open files.
 
 use std::io;
+use std::net::{SocketAddr, UdpSocket};
 use std::time::Duration;
 
+use socket2::{Domain, Socket, Type};
 use tokio::net::{TcpSocket, TcpStream};
 
 /// Lets a socket take a port while connections of a former process time out there. Windows allows that anyway, and with
 /// `SO_REUSEADDR` it would let two nodes listen on one port.
 pub fn allow_restart(socket: &TcpSocket) -> io::Result<()> {
     socket.set_reuseaddr(cfg!(unix))
+}
+
+/// Lets a socket that will be bound to `::` take IPv4 too. That is the default of Linux and macOS, where an administrator may
+/// have chosen otherwise, so only Windows is changed.
+pub fn allow_dual_stack(socket: &Socket, address: SocketAddr) -> io::Result<()> {
+    match cfg!(windows) && address.is_ipv6() {
+        true => socket.set_only_v6(false),
+        false => Ok(()),
+    }
+}
+
+/// Opens a blocking UDP socket, with [`allow_dual_stack`].
+pub fn bind_udp(address: SocketAddr) -> io::Result<UdpSocket> {
+    let socket = Socket::new(Domain::for_address(address), Type::DGRAM, None)?;
+    allow_dual_stack(&socket, address)?;
+    socket.bind(&address.into())?;
+    Ok(socket.into())
+}
+
+/// True for the error by which Windows tells the reader of a UDP socket that an earlier datagram has met a closed port. The
+/// socket still works.
+pub fn is_about_earlier_datagram(error: &io::Error) -> bool {
+    error.kind() == io::ErrorKind::ConnectionReset
 }
 
 /// Closes the connection when the other end acknowledges no data for this time. Only Linux can.

@@ -11,6 +11,8 @@ use std::time::Duration;
 use socket_pktinfo::PktInfoUdpSocket;
 use socket2::SockRef;
 
+use crate::sockets::{bind_udp, is_about_earlier_datagram};
+
 /// Memory in the kernel for queries that wait, in bytes. The system may allow less.
 const RECEIVE_BUFFER: usize = 1 << 20;
 /// Longest wait for a datagram. The one of [`UdpSocket::interrupt`] may be lost.
@@ -41,7 +43,7 @@ impl UdpSocket {
     /// Opens a port.
     pub fn bind(address: SocketAddr) -> io::Result<Self> {
         #[cfg(not(target_os = "linux"))]
-        let socket = std::net::UdpSocket::bind(address)?;
+        let socket = bind_udp(address)?;
         #[cfg(target_os = "linux")]
         let (socket, with_destinations) = match address.ip().is_unspecified() {
             true => {
@@ -49,7 +51,7 @@ impl UdpSocket {
                 socket.bind(&address.into())?;
                 (socket.try_clone_std()?, Some(socket))
             }
-            false => (std::net::UdpSocket::bind(address)?, None),
+            false => (bind_udp(address)?, None),
         };
         socket.set_read_timeout(Some(RECEIVE_TIMEOUT))?;
         socket.set_write_timeout(Some(SEND_TIMEOUT))?;
@@ -68,8 +70,9 @@ impl UdpSocket {
             Ok(received) => Ok(Some(received)),
             Err(error) => match error.kind() {
                 ErrorKind::WouldBlock | ErrorKind::Interrupted => Ok(None),
-                // Windows reports so that the time is over, and that a former response has met a closed port.
-                ErrorKind::TimedOut | ErrorKind::ConnectionReset => Ok(None),
+                // Windows reports so that the time is over.
+                ErrorKind::TimedOut => Ok(None),
+                _ if is_about_earlier_datagram(&error) => Ok(None),
                 _ => Err(error),
             },
         }

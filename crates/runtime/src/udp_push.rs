@@ -15,6 +15,7 @@ use rollcall_core::ClusterFilter;
 use rollcall_node::PushWay;
 use rollcall_node::action::UdpPush;
 use rollcall_node::request::UdpTarget;
+use rollcall_os::sockets::{bind_udp, is_about_earlier_datagram};
 use rollcall_platform::metrics::{Sources, counters};
 use rollcall_platform::supervision::SUPERVISOR;
 use rollcall_wire::generation::Generation;
@@ -65,7 +66,7 @@ pub struct Udp {
 /// # Errors
 /// The error of the operating system.
 pub fn bind(address: SocketAddr) -> io::Result<UdpSocket> {
-    let socket = std::net::UdpSocket::bind(address)?;
+    let socket = bind_udp(address)?;
     socket.set_nonblocking(true)?;
     UdpSocket::from_std(socket)
 }
@@ -189,6 +190,7 @@ async fn receive(socket: Arc<UdpSocket>, exec: impl NodeDriver, counts: Arc<Coun
                     None => counts.bad_acks.add(),
                 }
             }
+            Err(error) if is_about_earlier_datagram(&error) => {}
             Err(error) => {
                 debug!(%error, "cannot receive over UDP");
                 tokio::time::sleep(RECEIVE_PAUSE).await;
