@@ -189,3 +189,22 @@ async fn members_find_each_other_although_their_names_lead_astray() -> Result<()
     );
     Ok(())
 }
+
+/// Connections to any loopback address come from 127.0.0.1, as if that were a gateway.
+#[tokio::test]
+async fn members_behind_address_translation_say_that_they_need_a_secret() -> Result<()> {
+    const REASON: &str = "no cluster secret is set, so a connection from 127.0.0.1 is refused";
+    let translated = Cluster::builder(2).on_host("127.0.0.81").listening_on("0.0.0.0");
+    let cluster = translated.flag("--trust-listed-members", "true").launch();
+    for node in cluster.nodes() {
+        logs(node, &format!("listed_members_only: {REASON}")).await;
+        logs(node, &format!("refused: {REASON}")).await;
+        logs(node, &format!("cannot be checked: {REASON}")).await;
+        let log = node.log();
+        ensure!(
+            log.contains("ROLLCALL_CLUSTER_SECRET") && !log.contains("correct `advertise`"),
+            "{log}"
+        );
+    }
+    Ok(())
+}

@@ -18,6 +18,8 @@ pub(crate) const STREAM_DEPTH: usize = 2;
 pub(crate) const FORWARDS_AT_ONCE: usize = 256;
 /// The refusal of clear text. Dialers know the refusal by this text.
 pub(crate) const ONLY_TLS: &str = "this member takes only TLS (peer_tls)";
+/// The beginning of the refusal of an address that is not listed. Dialers know the refusal by this text.
+pub(crate) const NO_SECRET: &str = "no cluster secret is set";
 
 pub(crate) fn envelope(body: Vec<u8>) -> Envelope {
     Envelope { body: body.into() }

@@ -16,6 +16,7 @@ use crate::discovery::link_sources::is_name;
 use crate::error::AddressTaken;
 use crate::peering::Peering;
 use crate::probe::{Failure, exchange};
+use crate::protocol::NO_SECRET;
 
 /// Subject of [`Peer::trouble`](crate::peering::Peer::trouble).
 pub(crate) const OWN: &str = "own address";
@@ -158,6 +159,11 @@ fn note(peering: &Peering, found: Found) {
             let text = taken.to_string();
             if is_new(&text) {
                 error!("{text}");
+            }
+        }
+        Found::Nobody(Failure::Refused(status)) if status.message().starts_with(NO_SECRET) => {
+            if is_new(status.message()) {
+                info!(address = %own.address, "the advertised address cannot be checked: {}", status.message());
             }
         }
         Found::Nobody(failure) => {

@@ -11,6 +11,7 @@ use tokio::sync::Mutex;
 use tracing::warn;
 
 use crate::peering::Peering;
+use crate::protocol::NO_SECRET;
 
 /// Time after which the addresses of the members are looked up again. Containers get new addresses.
 const FRESH: Millis = Millis(10_000);
@@ -50,14 +51,32 @@ impl ListedMembersOnly {
         })
     }
 
-    /// True when `remote` is the private address of a member.
-    pub(crate) async fn admits(&self, remote: IpAddr) -> bool {
+    /// The reason for refusing `remote`, unless it is the private address of a member. Logs it once for each address, but not for
+    /// the node's check of its own address: a mapped port translates that connection even where members keep their addresses.
+    pub(crate) async fn refusal(&self, remote: IpAddr, is_own_check: bool) -> Option<String> {
         let remote = remote.to_canonical();
-        let is_admitted = is_private(remote) && self.is_member(remote).await;
-        if !is_admitted {
-            self.peering.metrics.handshakes_refused.add();
+        let fault = if !is_private(remote) {
+            "is not private"
+        } else if !self.is_member(remote).await {
+            "is not that of a listed member"
+        } else {
+            return None;
+        };
+        self.peering.metrics.handshakes_refused.add();
+        let reason = format!(
+            "{NO_SECRET}, so a connection from {remote} is refused: that address {fault}. Members behind address translation \
+             (NAT) or at public addresses need the same cluster_secret (ROLLCALL_CLUSTER_SECRET)"
+        );
+        let party = format!("connection from {remote}");
+        if !is_own_check
+            && self
+                .peering
+                .refused
+                .is_new(&party, &reason, self.peering.now().mono)
+        {
+            warn!("{reason}");
         }
-        is_admitted
+        Some(reason)
     }
 
     async fn is_member(&self, remote: IpAddr) -> bool {

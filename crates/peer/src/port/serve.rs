@@ -89,22 +89,32 @@ struct PeerPort {
 }
 
 impl PeerPort {
-    /// Runs `answering`, unless the guard refuses the sender.
-    fn guarded(
+    /// Runs `answer`, unless the guard refuses the sender.
+    fn guarded<B: Send + 'static, F: Future<Output = http::Response<Body>> + Send>(
         &self,
         remote: SocketAddr,
-        answering: impl Future<Output = http::Response<Body>> + Send + 'static,
+        request: http::Request<B>,
+        answer: impl FnOnce(http::Request<B>) -> F + Send + 'static,
     ) -> Answering {
         let guard = self.guard.clone();
+        let seal = request.extensions().get::<Seal>();
+        let is_own_check = seal.is_some_and(|seal| seal.from == self.peering.own.member.0);
         Box::pin(async move {
             if let Some(guard) = guard
-                && !guard.admits(remote.ip()).await
+                && let Some(reason) = guard.refusal(remote.ip(), is_own_check).await
             {
-                let text = "only members of the list at private addresses may use this port\n";
-                return (StatusCode::FORBIDDEN, text).into_response();
+                return forbidden(request.uri(), reason);
             }
-            answering.await
+            answer(request).await
         })
+    }
+}
+
+/// A refusal in the protocol of the path, so that the sender can read the reason.
+fn forbidden(uri: &Uri, reason: String) -> http::Response<Body> {
+    match uri.path() {
+        LINK | PROBE => Status::permission_denied(reason).into_http(),
+        _ => (StatusCode::FORBIDDEN, reason).into_response(),
     }
 }
 
@@ -113,10 +123,7 @@ impl App for PeerPort {
         let remote = transport.remote();
         if self.peering.requires_tls && !transport.has_tls() {
             self.peering.metrics.handshakes_refused.add();
-            let refusal = match request.uri().path() {
-                LINK | PROBE => Status::permission_denied(ONLY_TLS).into_http::<Body>(),
-                _ => (StatusCode::FORBIDDEN, ONLY_TLS).into_response(),
-            };
+            let refusal = forbidden(request.uri(), ONLY_TLS.into());
             return Box::pin(async move { refusal });
         }
         let mut request = request.map(RequestBody::lasting);
@@ -138,7 +145,7 @@ impl App for PeerPort {
             forwarded_writes::PATH | transport::PATH => request.map(Body::new),
             path if path.starts_with(questions::PATHS) => {
                 let (peering, transport) = (self.peering.clone(), transport.clone());
-                return self.guarded(remote, async move {
+                return self.guarded(remote, request, |request| async move {
                     questions::answer(&peering, &transport, request).await
                 });
             }
@@ -148,7 +155,7 @@ impl App for PeerPort {
             _ => return Box::pin(async { StatusCode::NOT_FOUND.into_response() }),
         };
         let router = self.router.clone();
-        self.guarded(remote, async move {
+        self.guarded(remote, request, |request| async move {
             let answer = router.oneshot(request).await;
             answer.unwrap_or_else(|never| match never {})
         })
