@@ -2,10 +2,13 @@
 //!
 //! | file | what it tests |
 //! |---|---|
+//! | `copies.rs` | that a drill and a staging cluster reach nothing of production |
 //! | `recipes.rs` | the commands in the documents, and what both commands say about what is left out |
 //! | `saved_files.rs` | backups as editors, shells and pipes pass them on |
 //! | `round_trip.rs` | that any accepted data come back the same |
 
+mod copies;
+mod manual;
 #[cfg(feature = "full")]
 mod recipes;
 #[cfg(feature = "full")]

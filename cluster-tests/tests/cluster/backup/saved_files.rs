@@ -8,7 +8,7 @@ use cluster_tests::command_line::rollcall;
 use flate2::Compression;
 use flate2::write::GzEncoder;
 
-use crate::backup::recipes::shell;
+use crate::backup::manual::shell;
 use crate::backup::{backup_of, cluster, publish, read};
 
 const CONTENT: &str = "größer 😀\r\nline \n";

@@ -1,5 +1,6 @@
 //! `rollcall restore`: brings the data of a backup back to a cluster.
 
+mod outside_effects;
 mod source;
 
 use std::collections::BTreeSet;
@@ -28,6 +29,8 @@ pub(crate) enum RestoreError {
     Refused(#[from] Refusal),
     #[error("the node does not say whether the cluster is empty")]
     EmptinessUnknown,
+    #[error("the backup has changed since it was checked")]
+    Changed,
     #[error(transparent)]
     Source(#[from] SourceError),
     #[error(
@@ -54,6 +57,9 @@ pub(crate) struct Restore {
     /// into a cluster with data: replace what the backup has too, and keep the rest
     #[arg(long)]
     merge: bool,
+    /// for a drill or a staging cluster: restore all webhooks as disabled
+    #[arg(long)]
+    disable_webhooks: bool,
 }
 
 /// Brings the data in a file or a pipe back to the cluster. `-` stands for standard input.
@@ -63,11 +69,11 @@ pub(crate) struct Restore {
 /// The reason. Unless the text says how much is restored, nothing has changed.
 pub(crate) async fn run(
     client: &Connection,
-    Restore { file, merge }: Restore,
+    arguments: Restore,
     spare: Option<&Path>,
 ) -> Result<String, RestoreError> {
-    let source = Source::open(&file, spare)?;
-    upload(client, &source, merge).await?;
+    let source = Source::open(&arguments.file, spare)?;
+    upload(client, &source, &arguments).await?;
     let (n_items, left_out) = (source.check.n_items(), source.check.left_out());
     let secrets = left_out.secrets().map(|secrets| {
         let webhooks = if left_out.lacks_webhooks() { ", and webhooks with `rollcall webhooks add`" } else { "" };
@@ -82,8 +88,9 @@ pub(crate) async fn run(
         secrets.unwrap_or_default(),
     );
     let keys = missing_keys(client).await.unwrap_or_default();
+    let effects = outside_effects::report(source.check.outside_effects(), arguments.disable_webhooks);
     Ok(format!(
-        "restored {n_items} items from {name}\n{history}{secrets}{keys}"
+        "restored {n_items} items from {name}\n{history}{secrets}{keys}{effects}"
     ))
 }
 
@@ -107,13 +114,13 @@ async fn missing_keys(client: &Connection) -> Option<String> {
 }
 
 /// Lets the node check all items, and then write them.
-async fn upload(client: &Connection, source: &Source, merges: bool) -> Result<(), RestoreError> {
-    if !merges {
+async fn upload(client: &Connection, source: &Source, arguments: &Restore) -> Result<(), RestoreError> {
+    if !arguments.merge {
         refuse_data(client).await?;
     }
-    send_all(client, source, true, &mut 0).await?;
+    send_all(client, source, arguments, true, &mut 0).await?;
     let mut n_done = 0;
-    let sent = send_all(client, source, false, &mut n_done).await;
+    let sent = send_all(client, source, arguments, false, &mut n_done).await;
     sent.map_err(|reason| RestoreError::BrokenOff {
         reason: Box::new(reason),
         n_done,
@@ -150,6 +157,7 @@ async fn refuse_data(client: &Connection) -> Result<(), RestoreError> {
 async fn send_all(
     client: &Connection,
     source: &Source,
+    arguments: &Restore,
     is_check: bool,
     n_sent: &mut u64,
 ) -> Result<(), RestoreError> {
@@ -167,7 +175,10 @@ async fn send_all(
         let Some(line) = line else {
             return Ok(());
         };
-        body.extend(line);
+        body.extend(match arguments.disable_webhooks {
+            true => outside_effects::disable_webhook(line).map_err(|_| RestoreError::Changed)?,
+            false => line,
+        });
         body.push(b'\n');
         n_lines += 1;
     }

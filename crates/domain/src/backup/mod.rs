@@ -6,6 +6,7 @@
 //! | `review_items.rs`, `baseline_item.rs`, `secret_item.rs` | the same for a rule, a proposal, a baseline or a secret |
 //! | `whole_file.rs` | the first and the last line, by which a damaged file is found out |
 //! | `left_out.rs` | what a backup lacks, for the reports of both commands |
+//! | `outside_effects.rs` | what makes a restored cluster send requests to other systems |
 //!
 //! **Every later version reads all earlier files.**
 
@@ -13,6 +14,7 @@ pub mod baseline_item;
 pub mod configuration_item;
 pub mod item;
 mod left_out;
+pub mod outside_effects;
 pub mod review_items;
 pub mod secret_item;
 pub mod webhook_item;

@@ -8,6 +8,7 @@ use sha2::{Digest, Sha256};
 
 use crate::backup::item::Item;
 use crate::backup::left_out::LeftOut;
+use crate::backup::outside_effects::OutsideEffects;
 
 /// Name of the form, in the first line.
 const FORMAT: &str = "rollcall-backup";
@@ -172,6 +173,7 @@ pub struct Check {
     is_after_cr: bool,
     is_whole: bool,
     left_out: LeftOut,
+    outside_effects: OutsideEffects,
 }
 
 impl Check {
@@ -218,6 +220,11 @@ impl Check {
         self.sum.lines.saturating_sub(1)
     }
 
+    /// What the backup sets in motion, as far as it is read.
+    pub fn outside_effects(&self) -> &OutsideEffects {
+        &self.outside_effects
+    }
+
     /// What the backup lacks, as far as it is read.
     pub fn left_out(&self) -> &LeftOut {
         &self.left_out
@@ -240,6 +247,7 @@ impl Check {
         } else {
             let item = Item::from_line(line).map_err(|error| self.wrong(error))?;
             self.left_out.take(&item);
+            self.outside_effects.take(&item);
         }
         if self.as_saved.is_some() || saved.strip_suffix(b"\n") != Some(line) {
             self.add_as_saved(saved);

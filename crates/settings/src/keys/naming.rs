@@ -5,7 +5,8 @@ use rollcall_platform::ip_network::Network;
 
 use crate::error::ValueError;
 use crate::keys::topic::topic;
-use crate::values::{count, networks, positive_time, time};
+use crate::values::{count, positive_time, time};
+use crate::webhooks;
 
 topic! {
     "Instances and pushes";
@@ -31,10 +32,10 @@ topic! {
     beat_interval: Millis = value "5s", "time", beat_interval,
         "time between two heartbeats, sent to HTTP clients. Metadata of an instance may set another. Below 15s, the time \
          after which an instance counts as silent";
-    health_check_networks: Vec<Network> = optional "all; loopback addresses only if `bind` is one", "list of networks", networks,
+    health_check_networks: Vec<Network> = optional "all; loopback addresses only if `bind` is one", "list of networks", webhooks::networks,
         "networks in which nodes check the health of [persistent \
          instances](http.md#services-for-persistent-or-ephemeral-instances), and ask the health paths and check URLs of \
-         [rollouts](../use/rollouts.md). Link-local and multicast addresses are never checked, nor those at which \
+         [rollouts](../use/rollouts.md), or `none`. Link-local and multicast addresses are never checked, nor those at which \
          machines in clouds get their secrets";
 }
 
