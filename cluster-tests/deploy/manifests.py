@@ -1,4 +1,4 @@
-"""Starts compose files in the style of those that people have for Nacos, with only the image changed.
+"""Starts compose files in the style of those that people have for Nacos, with the image changed, and a volume in place of a database.
 
 The first line of each file in `manifests/` says what must happen: `# serves`, `# login` if it serves only after a login,
 or `# ends: TEXT` for a text in the one line in which the program says why it ends. Further lines may be:

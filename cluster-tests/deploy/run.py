@@ -2,7 +2,7 @@
 
     scripts/test.sh deploy
 
-The arguments name groups of tests: build, compose, image, manifests, release.
+The arguments name groups of tests: build, compose, image, manifests, recreation, release.
 """
 
 import concurrent.futures
@@ -14,6 +14,7 @@ import time
 import cluster
 import image
 import manifests
+import recreation
 import release
 import volumes
 from engine import Place, clean, compose, run
@@ -46,6 +47,11 @@ def of_manifests():
         yield f"manifest {path.stem}", functools.partial(manifests.behaves, path)
 
 
+def of_recreation():
+    yield "a cluster without volumes is replaced node by node", recreation.cluster_without_volumes_is_replaced_node_by_node
+    yield "a volume replaces the database of Nacos", recreation.volume_replaces_the_database
+
+
 def of_release():
     yield "package, archive and image of a release have one program", release.has_one_program
     yield "the image of a release is small, and runs three nodes", release.image_runs_three_nodes
@@ -53,7 +59,14 @@ def of_release():
 
 def tests():
     """Names the tests of the wanted groups, the longest ones of each first."""
-    groups = {"build": of_build, "compose": of_compose, "image": of_image, "manifests": of_manifests, "release": of_release}
+    groups = {
+        "build": of_build,
+        "compose": of_compose,
+        "image": of_image,
+        "manifests": of_manifests,
+        "recreation": of_recreation,
+        "release": of_release,
+    }
     for group in sys.argv[1:]:
         yield from groups[group]()
 

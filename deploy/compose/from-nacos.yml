@@ -1,4 +1,5 @@
-# Starts three nodes with the variables, ports and volumes of a Nacos cluster. Only the line `image:` is changed.
+# Starts three nodes with the variables and ports of a Nacos cluster. The line `image:` is changed, and each node has a volume.
+# Add these if your Nacos had a database: Rollcall uses none, and the volumes hold the only copy of its data.
 #
 #   docker build -t rollcall .
 #   docker compose -f deploy/compose/from-nacos.yml up

@@ -3,7 +3,6 @@ version: "2"
 services:
   nacos:
     image: rollcall
-    container_name: nacos-standalone-mysql
     environment:
       - PREFER_HOST_MODE=hostname
       - MODE=standalone
@@ -18,7 +17,10 @@ services:
       - TZ=Asia/Shanghai
     volumes:
       - /home/nacos/logs
+      - rollcall-data:/home/nacos/data
     ports:
       - "8848:8848"
       - "9848:9848"
     restart: always
+volumes:
+  rollcall-data:

@@ -65,7 +65,7 @@ pub async fn run(mut config: Config, log: Log) -> Result<(), StartError> {
     for note in &config.notes {
         info!("{note}");
     }
-    for warning in &config.warnings {
+    for warning in config.warnings.iter().chain(&config.only_copy_warning()) {
         warn!("{warning}");
     }
     // Do everything that can fail first.

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use jiff::tz::TimeZone;
+use rollcall_domain::import::protocol::only_copy_warning;
 use rollcall_node::config::NodeConfig;
 use rollcall_os::memory_use::MemoryLimit;
 use rollcall_platform::ip_network::Network;
@@ -158,6 +159,15 @@ pub enum MemberSource {
 }
 
 impl Config {
+    /// The warning for a node whose data directory takes the place of the database of Nacos.
+    pub fn only_copy_warning(&self) -> Option<String> {
+        let dir = self
+            .data_dir
+            .as_ref()
+            .filter(|_| self.configurations.replaces_database)?;
+        Some(only_copy_warning(&dir.to_string_lossy()))
+    }
+
     /// The socket address of `port`.
     pub fn address(&self, port: u16) -> SocketAddr {
         SocketAddr::new(self.bind, port)

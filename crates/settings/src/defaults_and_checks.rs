@@ -165,6 +165,7 @@ fn configurations(draft: &Draft) -> Result<Rules, ConfigError> {
         history_bytes: draft.storage.history_size as u64,
         cache_bytes: draft.storage.configuration_cache,
         awaits_import: draft.storage.awaits_import,
+        replaces_database: draft.has_nacos_database,
         syntax: draft.storage.configuration_syntax.clone(),
         initial: draft.storage.initial_configurations.as_ref().map(PathBuf::from),
         encryption_keys: encryption::keys(draft, data_dir(draft).as_deref())?,

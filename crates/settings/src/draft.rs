@@ -19,6 +19,8 @@ pub struct Draft {
     pub has_nacos_secret: bool,
     /// The settings of a Nacos server have a key for tokens, without which Nacos 3 does not start.
     pub has_nacos_token_key: bool,
+    /// The settings of a Nacos server name a database.
+    pub has_nacos_database: bool,
     /// `nacos_home` is given.
     pub has_nacos_home: bool,
     /// The text and the source of each given key.
@@ -43,6 +45,7 @@ impl Draft {
             values: Topics::defaults()?,
             has_nacos_secret: false,
             has_nacos_token_key: false,
+            has_nacos_database: false,
             has_nacos_home: false,
             given: Vec::new(),
         })

@@ -57,6 +57,8 @@ pub struct Rules {
     pub cache_bytes: usize,
     /// True when a former server has configurations that must come here before anybody is told that one does not exist.
     pub awaits_import: bool,
+    /// True when the former server had a database, so that its deployment may have no volume.
+    pub replaces_database: bool,
     /// What happens to texts with a wrong syntax.
     pub syntax: Modes,
     /// The folder that fills a store that has never had a configuration.
@@ -72,6 +74,7 @@ impl Default for Rules {
             history_bytes: 1 << 30,
             cache_bytes: 32 << 20,
             awaits_import: false,
+            replaces_database: false,
             syntax: Modes::default(),
             initial: None,
             encryption_keys: EncryptionKeys::default(),

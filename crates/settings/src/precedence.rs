@@ -89,6 +89,7 @@ pub fn given(
         for setting in &taken_over.settings {
             draft.set(setting)?;
         }
+        draft.has_nacos_database = taken_over.has_database;
         draft.has_nacos_token_key = taken_over.has_token_key;
         nacos_secret = { taken_over.settings.into_iter() }.find(|setting| setting.key == "cluster_secret");
         (notes, lacks_members) = (taken_over.notes, taken_over.lacks_members);

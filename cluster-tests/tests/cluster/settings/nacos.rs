@@ -4,7 +4,8 @@ use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
 
 use anyhow::{Context, Result, ensure};
-use cluster_tests::command_line::Printed;
+use cluster_tests::Cluster;
+use cluster_tests::command_line::{Printed, TOKEN, rollcall};
 
 use crate::settings::{Dir, NONE, Variables, refused, saved_forms, value};
 
@@ -284,9 +285,30 @@ async fn only_a_database_that_nacos_would_use_is_awaited() -> Result<()> {
         (&[cluster, members, host, ("EMBEDDED_STORAGE", "embedded")], false),
     ];
     for (variables, expected) in cases {
-        let awaits = value(&settings(&home, variables).await?, "awaits_import")? == "true";
+        let printed = settings(&home, variables).await?;
+        let warns = printed.error.contains("data/rollcall holds the only copy");
+        ensure!(warns == expected, "{variables:?}: {}", printed.error);
+        let awaits = value(&printed, "awaits_import")? == "true";
         ensure!(awaits == expected, "{variables:?}");
     }
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_log_and_an_import_warn_that_no_database_has_the_data() -> Result<()> {
+    let home = home("spring.sql.init.platform=mysql\n")?;
+    let builder = Cluster::builder(1).flag("--nacos-home", &home.path().to_string_lossy());
+    let cluster = builder.flag("--operator-token-file", TOKEN).start().await;
+    let node = cluster.node(0);
+    let is_warning = |line: &str| line.contains("WARN") && line.contains("data/rollcall holds the only copy");
+    ensure!(node.log().lines().any(is_warning), "{}", node.log());
+    let dump = "INSERT INTO config_info (data_id, group_id, content) VALUES ('a', 'g', 'text');\n";
+    std::fs::write(node.dir().join("nacos.sql"), dump)?;
+    let imported = rollcall(node, &["config", "import", "nacos.sql"]).await?;
+    ensure!(
+        imported.code == 0 && imported.error.matches("holds the only copy").count() == 1,
+        "{imported:?}"
+    );
     Ok(())
 }
 

@@ -412,6 +412,11 @@ impl Configurations {
         self.write(Command::Complete).await.map(drop)
     }
 
+    /// Whether the settings of the former server name a database.
+    pub fn replaces_database(&self) -> bool {
+        self.rules.replaces_database
+    }
+
     /// Refuses reads while the configurations of a former server are missing.
     ///
     /// # Errors

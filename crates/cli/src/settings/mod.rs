@@ -14,7 +14,7 @@ use crate::common_flags::GlobalFlags;
 use crate::connection::target::names_other_nodes;
 use crate::error::CommandError;
 use crate::invocation::{Invocation, Outcome};
-use crate::output::Output;
+use crate::output::{Output, note};
 
 pub(crate) const AFTER_HELP: &str =
     "It takes the flags of a node, checks the files that they name, and writes nothing.
@@ -70,6 +70,9 @@ fn list(
     let (draft, notes) = rollcall_settings::given(flags, environment)?;
     let config = defaults_and_checks::config(draft.clone())?;
     start_files::check(&config).map_err(|(key, rule)| ConfigError::new(key, draft.source(key), rule))?;
+    if let Some(warning) = config.only_copy_warning() {
+        note(format_args!("warning: {warning}"));
+    }
     let mut list = String::new();
     let warnings = config.warnings.iter().map(|text| format!("warning: {text}"));
     for note in notes.into_iter().chain(warnings) {

@@ -120,6 +120,18 @@ pub struct Imported {
     pub message_limit: usize,
     /// Whether this node still waits for the configurations of a former server.
     pub awaits_import: bool,
+    /// Whether the settings of this node name a database of Nacos. Left out if not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub replaces_database: bool,
+}
+
+/// What to tell the operator of a node whose settings name a database of Nacos. `folder` names its data directory.
+pub fn only_copy_warning(folder: &str) -> String {
+    format!(
+        "the settings of Nacos name a database, which Rollcall does not use: {folder} holds the only copy of what you import or \
+         publish. A container needs a persistent volume for it, or the data are lost with the container. After the import, remove \
+         the settings of the database to end this warning"
+    )
 }
 
 /// Stops reading at the first item above the limit.

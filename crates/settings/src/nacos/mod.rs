@@ -85,6 +85,7 @@ pub(crate) fn read(
     }
     taken_over.has_token_key = find(&given, Effect::TokenKey).is_some_and(|key| key.unresolved.is_none());
     if let Some(database) = database(&given) {
+        taken_over.has_database = true;
         taken_over.await_import(&database.source_name);
     }
     taken_over.take_members(home, &given, machine)?;

@@ -12,6 +12,8 @@ pub(crate) struct TakenOver {
     pub notes: Vec<String>,
     /// There is a key for tokens, also one that is not used.
     pub has_token_key: bool,
+    /// The server had its data in a database.
+    pub has_database: bool,
     /// The error for a node that should have members, unless a setting of Rollcall names them.
     pub lacks_members: Option<ConfigError>,
 }

@@ -4,13 +4,14 @@ use std::collections::{BTreeMap, HashMap};
 use std::fmt::Display;
 
 use rollcall_core::model::configuration_key::namespace_of;
-use rollcall_domain::import::protocol::{MAX_BYTES, MAX_ITEMS, Options, Outcome, Policy};
+use rollcall_domain::import::protocol::{MAX_BYTES, MAX_ITEMS, Options, Outcome, Policy, only_copy_warning};
 use rollcall_domain::import::{ENCRYPTED_PREFIX, Item};
 use xxhash_rust::xxh3::{xxh3_64, xxh3_128};
 
 use super::report::Report;
 use super::{ImportError, batch};
 use crate::config::server::Server;
+use crate::output::note;
 use crate::progress::Progress;
 
 /// The import stops when so many batches in a row are not confirmed.
@@ -42,6 +43,12 @@ impl<'a> Pipeline<'a> {
     /// Fails if the node takes no import.
     pub(crate) async fn start(here: &'a Server, options: Options) -> Result<Self, ImportError> {
         let node = batch::probe(here, options).await?;
+        if node.replaces_database && !options.check {
+            note(format_args!(
+                "warning: {}",
+                only_copy_warning("the data_dir of the nodes")
+            ));
+        }
         Ok(Pipeline {
             message_limit: node.message_limit,
             awaits_import: node.awaits_import,

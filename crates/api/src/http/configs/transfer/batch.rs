@@ -58,6 +58,7 @@ async fn post(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
         outcomes: import.run(items).await?,
         message_limit: exec.node().limits().max(Limit::Message),
         awaits_import: app.configurations().check_imported().is_err(),
+        replaces_database: app.configurations().replaces_database(),
     };
     Ok(Reply::value(params.api(), &imported))
 }
