@@ -13,6 +13,8 @@ pub enum EarlierRelease {
     Previous,
     /// `e44712bc`, which is 0.2.0.
     Last,
+    /// `7d551c8f`, which is 0.3.0.
+    V0_3,
 }
 
 impl EarlierRelease {
@@ -25,6 +27,7 @@ impl EarlierRelease {
             EarlierRelease::Former => "CLUSTER_TESTS_FORMER_PROGRAM",
             EarlierRelease::Previous => "CLUSTER_TESTS_PREVIOUS_PROGRAM",
             EarlierRelease::Last => "CLUSTER_TESTS_LAST_PROGRAM",
+            EarlierRelease::V0_3 => "CLUSTER_TESTS_0_3_PROGRAM",
         };
         let path = std::env::var_os(variable).with_context(|| format!("{variable} is not set"))?;
         Ok(path.into())

@@ -2,6 +2,8 @@
 //!
 //! Each release has a folder, named after its commit, that `record` has written with the program of that release.
 
+mod bridged_data;
+mod guarded_data;
 mod native_api;
 #[cfg(feature = "all")]
 mod rolling_upgrade;
@@ -15,8 +17,8 @@ mod surface;
 mod library_of_3f39ca0;
 #[allow(warnings, clippy::all)]
 #[rustfmt::skip]
-#[path = "e44712b/library.rs"]
-mod library_of_e44712b;
+#[path = "7d551c8/library.rs"]
+mod library_of_7d551c8;
 
 use std::path::{Path, PathBuf};
 
@@ -28,7 +30,9 @@ const WITH_STORE: &str = "9fd9bf0";
 const WITH_NATIVE_API: &str = "15fc371";
 /// The first release with users of LDAP and OIDC, MCP servers, agents and the bridge.
 const WITH_BRIDGE: &str = "e44712b";
-const RELEASES: [&str; 8] = [
+/// The first release with secrets, closed proposals, bound users of LDAP, and a bridge that stores what it holds back.
+const WITH_SECRETS: &str = "7d551c8";
+const RELEASES: [&str; 9] = [
     FIRST,
     WITH_STORE,
     "fb899b3",
@@ -37,6 +41,7 @@ const RELEASES: [&str; 8] = [
     "ad8f487",
     "9b1b697",
     WITH_BRIDGE,
+    WITH_SECRETS,
 ];
 
 /// This release and all later ones.

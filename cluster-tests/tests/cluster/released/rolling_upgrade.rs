@@ -122,8 +122,14 @@ async fn a_cluster_of_the_previous_release_is_upgraded_and_taken_back() -> Resul
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "run by scripts/test.sh upgrade"]
-async fn a_cluster_of_the_last_release_is_upgraded_and_taken_back() -> Result<()> {
+async fn a_cluster_of_0_2_is_upgraded_and_taken_back() -> Result<()> {
     upgrade_and_take_back(EarlierRelease::Last).await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "run by scripts/test.sh upgrade"]
+async fn a_cluster_of_0_3_is_upgraded_and_taken_back() -> Result<()> {
+    upgrade_and_take_back(EarlierRelease::V0_3).await
 }
 
 /// The oldest release knows neither edits nor causes.

@@ -12,7 +12,7 @@ use cluster_tests::{Cluster, Http, Node, binary, eventually};
 use serde_json::{Value, json};
 use xxhash_rust::xxh3::xxh3_64;
 
-use crate::released::{FIRST, WITH_BRIDGE, WITH_NATIVE_API, WITH_STORE, recorded, since};
+use crate::released::{FIRST, WITH_BRIDGE, WITH_NATIVE_API, WITH_SECRETS, WITH_STORE, recorded, since};
 
 /// The address of the recorded node, as it stands in the names of its files.
 const RECORDED_NODE: &str = "127.0.0.77_8848";
@@ -24,7 +24,7 @@ pub(crate) async fn upgraded(release: &str, settings: ClusterBuilder) -> Result<
     unpacked(&recorded(release, "data_dir.zip"), settings).await
 }
 
-async fn unpacked(data_dir: &Path, settings: ClusterBuilder) -> Result<Cluster> {
+pub(super) async fn unpacked(data_dir: &Path, settings: ClusterBuilder) -> Result<Cluster> {
     let cluster = settings.hold_back(0).launch();
     let node = cluster.node(0);
     let mut archive = zip::ZipArchive::new(File::open(data_dir)?)?;
@@ -101,7 +101,7 @@ fn has(found: &Value, wanted: &Value) -> bool {
     }
 }
 
-async fn expect(http: &Http, path: &str, wanted: Value) {
+pub(super) async fn expect(http: &Http, path: &str, wanted: Value) {
     eventually(path, 3 * SOON, || async {
         let found = http.get_json(path).await?;
         ensure!(has(&found, &wanted), "{found}\nlacks\n{wanted}");
@@ -349,6 +349,16 @@ async fn has_external_users_and_ai_resources(node: &Node) {
     .await;
 }
 
+/// Only a backup shows the id.
+async fn has_bound_user(node: &Node, release: &str) -> Result<()> {
+    if is_since(WITH_SECRETS, release) {
+        let backup = node.operator().call("GET /rollcall/backup").await?.text;
+        let is_bound = |line: &str| line.contains("LDAP_ann") && line.contains("entry id-of-ann");
+        ensure!(backup.lines().any(is_bound), "{backup}");
+    }
+    Ok(())
+}
+
 async fn takes_the_profile(node: &Node, release: &str) -> Result<()> {
     let (home, profile) = (
         tempfile::tempdir()?,
@@ -427,6 +437,7 @@ async fn opens_whole(release: &str) -> Result<()> {
     has_rule_and_proposal(node, release).await?;
     has_baseline(node, release).await?;
     has_group_role(node, release).await?;
+    has_bound_user(node, release).await?;
     if is_since(WITH_BRIDGE, release) {
         has_external_users_and_ai_resources(node).await;
     }
@@ -462,26 +473,6 @@ async fn opens_whole(release: &str) -> Result<()> {
     Ok(())
 }
 
-/// Nobody listens at the address of Nacos, so a write that goes there first must fail.
-#[tokio::test]
-async fn a_bridge_runs_on() -> Result<()> {
-    for release in since(WITH_BRIDGE) {
-        let cluster = unpacked(&recorded(release, "bridged.zip"), Cluster::builder(1)).await?;
-        let http = cluster.node(0).operator();
-        let bridge =
-            json!({"nodes": ["http://127.0.0.79:8848/nacos"], "user": "nacos", "namespaces": ["dev"]});
-        expect(&http, "/rollcall/v1/bridge", json!({"bridge": bridge})).await;
-        for name in ["only-here", "on-both-sides"] {
-            let path = format!("/nacos/v1/cs/configs?show=all&group=SHOP&dataId={name}");
-            expect(&http, &path, json!({"content": "a: 1"})).await;
-        }
-        cluster.all_vote().await;
-        let reply = http.send(http.publication("SHOP", "new", "a: 2")).await?;
-        reply.refused(503, "Nacos")?;
-    }
-    Ok(())
-}
-
 #[tokio::test]
 async fn each_backup_is_restored_whole() -> Result<()> {
     for release in since(WITH_STORE) {
@@ -508,6 +499,7 @@ async fn is_restored_whole(release: &str) -> Result<()> {
     has_rule_and_proposal(node, release).await?;
     has_baseline(node, release).await?;
     has_group_role(node, release).await?;
+    has_bound_user(node, release).await?;
     if is_since(WITH_BRIDGE, release) {
         has_external_users_and_ai_resources(node).await;
     }

@@ -3,8 +3,8 @@
     python cluster-tests/tests/cluster/released/record PROGRAM SOURCES FOLDER
 
 PROGRAM is the `rollcall` of the release, and SOURCES is a checkout of it. Writes `data_dir.zip`, `surface.txt`, `library.rs`
-and, if the release has such things, `backup.jsonl`, `machine.token`, `profile.toml`, `openapi.json` and `bridged.zip` into
-FOLDER. Needs the packages of clients/python/requirements-grpc.txt.
+and, if the release has such things, `backup.jsonl`, `machine.token`, `profile.toml`, `openapi.json`, `bridged.zip` and the folder
+`guarded` into FOLDER. Needs the packages of clients/python/requirements-grpc.txt.
 """
 
 import sys
@@ -14,6 +14,7 @@ from pathlib import Path
 
 from bridge import start_bridge
 from every_kind import fill
+from guarded import KEYS, fill_guarded
 from library import library_check
 from neighbours import serve_all
 from node import Node
@@ -25,6 +26,18 @@ def archive_data(node: Node, file: Path) -> None:
         for path in sorted(node.data_dir.rglob("*")):
             if path.is_file():
                 archive.write(path, path.relative_to(node.data_dir))
+
+
+def record_guarded(program: Path, home: Path, folder: Path) -> None:
+    home.mkdir()
+    folder.mkdir(exist_ok=True)
+    (folder / "keys").write_text(KEYS, encoding="utf-8")
+    node = Node(program, home, "--auth", "on", "--admin-password", "password-of-nacos", "--encryption-keys-file", str(folder / "keys"))
+    try:
+        fill_guarded(node, folder)
+    finally:
+        node.kill()
+    archive_data(node, folder / "data_dir.zip")
 
 
 def main(program: Path, sources: Path, folder: Path) -> None:
@@ -47,6 +60,8 @@ def main(program: Path, sources: Path, folder: Path) -> None:
             node = Node(program, home)
             start_bridge(node)
             archive_data(node, folder / "bridged.zip")
+        if node.has_command("secrets"):
+            record_guarded(program, Path(name) / "guarded", folder / "guarded")
 
 
 if __name__ == "__main__":

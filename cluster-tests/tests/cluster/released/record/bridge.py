@@ -1,6 +1,7 @@
 """Lets a node run a bridge. It has a `data_dir` of its own, because a bridge takes over all writes of configurations."""
 
 import subprocess
+import urllib.request
 
 from neighbours import HOST, NACOS_PORT, PORT_BEHIND_NACOS
 from node import Node, wait_for
@@ -25,7 +26,36 @@ def start_bridge(node: Node) -> None:
         wait_for("a leader", lambda: publish("only-here"))
         wait_for("the bridge", has_started)
         wait_for("a write through the bridge", lambda: publish("on-both-sides"))
+        if "\n  push " in node.help("bridge"):
+            hold_removals(node)
     finally:
         node.kill()
         nacos.kill()
         nacos.wait()
+
+
+def hold_removals(node: Node) -> None:
+    """Nacos removes two configurations and two persistent instances. The first of each uses up the allowance."""
+
+    def at_nacos(method: str, name: str) -> None:
+        instance = f"ns/instance?serviceName={name}&ip=127.0.0.78&port=1&ephemeral=false"
+        for path in [f"cs/configs?group=SHOP&dataId={name}&content=1", instance]:
+            node.send(urllib.request.Request(f"http://{HOST}:{NACOS_PORT}/nacos/v1/{path}", method=method))
+
+    def n_copies(name: str) -> int:
+        instances = node.call("GET /nacos/v1/ns/instance/list", serviceName=name)
+        configurations = node.native("GET", "configurations")["items"]
+        return ("127.0.0.78" in instances) + [item["name"] for item in configurations].count(name)
+
+    def n_held() -> int:
+        findings = node.native("GET", "bridge/status?fresh=true")["findings"]
+        return sum(finding["count"] for finding in findings if finding["kind"] == "heldRemovals")
+
+    at_nacos("POST", "removed")
+    at_nacos("POST", "held")
+    wait_for("the copies", lambda: n_copies("removed") == n_copies("held") == 2)
+    at_nacos("DELETE", "removed")
+    wait_for("the first removals", lambda: n_copies("removed") == 0)
+    at_nacos("DELETE", "held")
+    wait_for("the holds", lambda: n_held() == 2)
+    wait_for("the disk", lambda: any(b"held" in file.read_bytes() for file in node.data_dir.glob("ephemeral-*")))

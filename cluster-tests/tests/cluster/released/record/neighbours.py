@@ -43,7 +43,7 @@ class Directory(socketserver.StreamRequestHandler):
 
     def handle(self) -> None:
         success = ber(0x0A, b"\0") + ber(4) + ber(4)
-        values = [(b"uid", b"ann"), (b"memberOf", b"cn=shop")]
+        values = [(b"uid", b"ann"), (b"memberOf", b"cn=shop"), (b"entryUUID", b"id-of-ann")]
         attributes = ber(0x30, *(ber(0x30, ber(4, name), ber(0x31, ber(4, value))) for name, value in values))
         while head := self.rfile.read(2):
             length = head[1] if head[1] < 0x80 else int.from_bytes(self.rfile.read(head[1] - 0x80), "big")
@@ -96,7 +96,8 @@ class Nacos(Handler):
             self.respond(404, "text/plain", b"")
             return
         body = self.rfile.read(int(self.headers.get("Content-Length", 0))) or None
-        url = f"http://{HOST}:{PORT_BEHIND_NACOS}{self.path}"
+        # Rollcall has no search across namespaces at this path.
+        url = f"http://{HOST}:{PORT_BEHIND_NACOS}{self.path}".replace("namespaceId=*", "namespaceId=public")
         request = urllib.request.Request(url, body, dict(self.headers), method=self.command)
         try:
             response = urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request)

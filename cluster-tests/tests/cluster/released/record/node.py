@@ -4,6 +4,7 @@ import json
 import os
 import subprocess
 import time
+import urllib.error
 import urllib.parse
 import urllib.request
 from collections.abc import Callable
@@ -30,14 +31,16 @@ def wait_for(what: str, is_done: Callable[[], bool]) -> None:
 
 
 class Node:
-    def __init__(self, program: Path, home: Path) -> None:
+    def __init__(self, program: Path, home: Path, *flags: str) -> None:
         self.program, self.home, self.data_dir = program, home, home / "data"
         self.address = ["--bind", HOST, "--port", str(PORT)]
+        self.flags = flags
+        self.token = ""
         self.process = self.start()
 
     def start(self) -> subprocess.Popen[bytes]:
         logins = LOGIN_FLAGS if self.has_command("groups") else []
-        return subprocess.Popen([self.program, *self.address, "--ephemeral-copy", "1s", *logins], cwd=self.home)
+        return subprocess.Popen([self.program, *self.address, "--ephemeral-copy", "1s", *logins, *self.flags], cwd=self.home)
 
     def wait_until_ready(self) -> None:
         wait_for("readiness", lambda: bool(self.call("GET /nacos/v1/console/health/readiness")))
@@ -60,8 +63,13 @@ class Node:
         return json.loads(self.send(urllib.request.Request(f"{BASE}/rollcall/v1/{path}", data, method=method)) or "null")
 
     def send(self, request: urllib.request.Request) -> str:
-        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request) as response:
-            return str(response.read().decode())
+        if self.token:
+            request.add_header("Authorization", f"Bearer {self.token}")
+        try:
+            with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request) as response:
+                return str(response.read().decode())
+        except urllib.error.HTTPError as refusal:
+            raise OSError(f"{request.full_url}: {refusal.read().decode()}") from refusal
 
     def call(self, request: str, headers: dict[str, str] | None = None, **parameters: str) -> str:
         method, path = request.split()

@@ -11,7 +11,7 @@ from node import Node
 EXAMPLES = {
     "node": "localhost:1", "state": "healthy", "kind": "up", "since": "1h", "until": "1h", "for": "1h", "grace": "1s",
     "metadata": "a=1", "type": "text", "policy": "skip", "wait": "1s", "overlap": "1h", "sort": "name", "language": "en",
-    "webhooks type": "member.up", "webhooks format": "slack",
+    "timeout": "1s", "webhooks type": "member.up", "webhooks format": "slack",
 }  # fmt: skip
 
 
@@ -62,10 +62,10 @@ def commands(node: Node, words: list[str], of_node: set[str]) -> Iterator[str]:
 
 
 def settings(sources: Path) -> Iterator[str]:
-    # The page had the second name up to 9fd9bf0.
-    pages = (sources / "docs" / f"{name}.md" for name in ("settings", "configuration"))
+    # The page had the last name up to 9fd9bf0, and no folder up to e44712b.
+    pages = (sources / "docs" / f"{name}.md" for name in ("reference/settings", "settings", "configuration"))
     manual = next(page for page in pages if page.exists()).read_text(encoding="utf-8")
-    table = manual[manual.index("| key |") :].split("\n\n")[0]
+    table = "\n".join(block for block in manual.split("\n\n") if "| key |" in block)
     for key in sorted(re.findall(r"^\| `(\w+)` \|", table, re.MULTILINE)):
         yield f"setting {key}"
 

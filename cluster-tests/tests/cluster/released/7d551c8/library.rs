@@ -190,7 +190,6 @@ mod cluster {
     use cluster_tests::model::Service;
     use cluster_tests::node::Node;
     use cluster_tests::wall_clock::WallClock;
-    const _: Duration = released::SOON;
     const _: &str = released::MORE_FLAGS;
     use released::ClusterBuilder as _;
     use released::Cluster as _;
@@ -306,6 +305,20 @@ mod connection {
     struct Methods2(SilentStream);
     impl Methods2 {
         fn is_closed(&self) -> bool { SilentStream::is_closed(&self.0) }
+    }
+}
+
+mod earlier_release {
+    use cluster_tests::earlier_release::{self as released, *};
+    use std::path::PathBuf;
+    use anyhow::Result;
+    use released::EarlierRelease as _;
+    const _: fn(EarlierRelease) -> bool = |it| matches!(it, EarlierRelease::Former { .. });
+    const _: fn(EarlierRelease) -> bool = |it| matches!(it, EarlierRelease::Previous { .. });
+    const _: fn(EarlierRelease) -> bool = |it| matches!(it, EarlierRelease::Last { .. });
+    struct Methods0(EarlierRelease);
+    impl Methods0 {
+        fn program(self) -> Result<PathBuf> { EarlierRelease::program(self.0) }
     }
 }
 
@@ -438,6 +451,7 @@ mod identity_providers {
     use released::Slapd as _;
     const _: fn(&Slapd) -> &ServerProcess = |it| &it.process;
     const _: fn(&Slapd) -> &Authority = |it| &it.authority;
+    async fn output_of(command: Command) -> Result<String> { released::output_of(command).await }
     async fn installed(name: &str) -> Result<PathBuf> { released::installed(name).await }
     fn user_dn(name: &str) -> String { released::user_dn(name) }
     fn group_dn(name: &str) -> String { released::group_dn(name) }
@@ -492,6 +506,7 @@ mod latency_probe {
 mod link_proxy {
     use cluster_tests::link_proxy::{self as released, *};
     use std::net::SocketAddr;
+    use std::time::Duration;
     use anyhow::Result;
     use cluster_tests::ports::Block;
     use released::LinkState as _;
@@ -508,6 +523,8 @@ mod link_proxy {
         fn set(&self, from: usize, to: usize, state: LinkState) { Links::set(&self.0, from, to, state) }
         fn set_pair(&self, a: usize, b: usize, state: LinkState) { Links::set_pair(&self.0, a, b, state) }
         fn set_around(&self, node: usize, state: LinkState) { Links::set_around(&self.0, node, state) }
+        fn set_round_trip(&self, a: usize, b: usize, time: Duration) { Links::set_round_trip(&self.0, a, b, time) }
+        fn lose_abandoned_connections(&self) { Links::lose_abandoned_connections(&self.0) }
         fn heal(&self) { Links::heal(&self.0) }
         fn bytes(&self, from: usize, to: usize) -> (u64, u64) { Links::bytes(&self.0, from, to) }
     }
@@ -516,6 +533,7 @@ mod link_proxy {
         fn start(listen: SocketAddr, target: SocketAddr) -> Result<Proxy> { Proxy::start(listen, target) }
         fn address(&self) -> SocketAddr { Proxy::address(&self.0) }
         fn set(&self, state: LinkState) { Proxy::set(&self.0, state) }
+        fn set_round_trip(&self, time: Duration) { Proxy::set_round_trip(&self.0, time) }
     }
 }
 
@@ -627,6 +645,7 @@ mod node {
         async fn client(&self) -> Result<Client> { Node::client(&self.0).await }
         async fn client_with(&self, options: ClientOptions) -> Result<Client> { Node::client_with(&self.0, options).await }
         fn use_program(&self, program: &Path) { Node::use_program(&self.0, program) }
+        async fn replace_program(&self, program: &Path, within: Duration) { Node::replace_program(&self.0, program, within).await }
         fn start(&self) { Node::start(&self.0) }
         fn kill(&self) { Node::kill(&self.0) }
         fn hang_up(&self) { Node::hang_up(&self.0) }
@@ -741,6 +760,17 @@ mod short_tokens {
         async fn log_in(cluster: &Cluster) -> Result<Probe> { Probe::log_in(cluster).await }
         async fn has_ended(&self) -> Result<bool> { Probe::has_ended(&self.0).await }
     }
+}
+
+mod speed {
+    use cluster_tests::speed::{self as released, *};
+    use std::time::Duration;
+    use anyhow::Result;
+    const _: &str = released::JUDGE_SPEED;
+    const _: Duration = released::SOON;
+    fn is_judged() -> bool { released::is_judged() }
+    fn deadline(bound: Duration) -> Duration { released::deadline(bound) }
+    fn ensure_within(what: &str, took: Duration, bound: Duration) -> Result<()> { released::ensure_within(what, took, bound) }
 }
 
 mod times {
