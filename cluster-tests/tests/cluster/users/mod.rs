@@ -8,6 +8,7 @@
 //! | `revocation.rs` | revocations and starts while members are away |
 //! | `commands.rs` | the command line, machine tokens, keys, backups, the audit log, and where secrets may stand |
 //! | `slips.rs` | warnings, password files, users of LDAP, and text of clients on terminals |
+//! | `temporary_refusals.rs` | logins at a node that starts, and after many wrong passwords |
 //! | `known_attacks.rs` | attacks that have worked against other servers |
 
 mod commands;
@@ -17,6 +18,7 @@ mod known_attacks;
 mod pushes;
 mod revocation;
 mod slips;
+mod temporary_refusals;
 
 use anyhow::Result;
 use cluster_tests::client::merged;

@@ -343,14 +343,9 @@ async fn calls_for_locks_prompts_and_skills_say_what_is_missing() -> Result<()> 
         ("LockOperationRequest", "locks"),
         ("QueryPromptRequest", "prompts"),
     ] {
-        assert!(
-            caller
-                .send(kind, json!({}))
-                .await?
-                .refused(501)?
-                .message()
-                .contains(feature)
-        );
+        let refusal = caller.send(kind, json!({})).await?.refused(501)?;
+        assert!(refusal.message().contains(feature));
+        assert_eq!(refusal.kind, kind.replace("Request", "Response"));
     }
     let reply = caller
         .http

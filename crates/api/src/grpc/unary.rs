@@ -39,7 +39,7 @@ use crate::grpc::handler::subscribe::SubscribeServiceRequest;
 use crate::grpc::handler::{Answer, Context, Reply, Request, server_check};
 use crate::grpc::message::Message;
 use crate::grpc::request_metrics::GrpcCalls;
-use crate::status_codes::{GrpcFailure, text_in_v3};
+use crate::status_codes::{GrpcFailure, left_out, text_in_v3};
 
 /// Serves unary requests.
 #[derive(Clone)]
@@ -87,7 +87,13 @@ impl Unary {
                 if let Some(limit) = failure.uncounted {
                     self.exec.node().limits().refuse(limit);
                 }
-                Message::failure(request_type, &failure)
+                let mut message = Message::failure(request_type, &failure);
+                if failure.is_typed
+                    && let Some(name) = left_out::response_type(payload::type_name(payload))
+                {
+                    message.type_name = name;
+                }
+                message
             }
         }
     }

@@ -17,6 +17,7 @@ use rollcall_platform::metrics::text::Form;
 use rollcall_wire::api_version::Api;
 
 use crate::http::app::{Entrance, HttpApp};
+use crate::http::auth::login;
 use crate::http::naming::udp_poll;
 use crate::http::reply::{self, AcceptedForm, Reply};
 use crate::http::request::body::RequestBody;
@@ -108,7 +109,10 @@ impl HttpApp {
         };
         let response = match self.handle((route, operation), &in_path, parts, body).await {
             Ok(success) => reply::success(success, accepted),
-            Err(failure) => {
+            Err(mut failure) => {
+                if route.path.ends_with("/login") {
+                    failure = login::temporary_as_json(failure, route.api);
+                }
                 if let Some(limit) = failure.uncounted {
                     self.exec().node().limits().refuse(limit);
                 }

@@ -18,3 +18,13 @@ pub(crate) fn message(call: &str) -> Option<String> {
         "this server is Rollcall, which does not support the {feature} of Nacos"
     ))
 }
+
+/// The response type in which such a request is refused. After an `ErrorResponse` the Java SDK gives up the connection, and
+/// with it the calls for other features.
+pub(crate) fn response_type(request_type: &str) -> Option<&'static str> {
+    match request_type {
+        "LockOperationRequest" => Some("LockOperationResponse"),
+        "QueryPromptRequest" => Some("QueryPromptResponse"),
+        _ => None,
+    }
+}

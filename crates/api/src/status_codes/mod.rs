@@ -156,7 +156,7 @@ impl HttpFailure {
     }
 
     /// The node does not serve this request in its present state. Nacos 2.5.1 also has no blank before `now`.
-    fn not_serving(state: impl fmt::Display) -> Self {
+    pub(crate) fn not_serving(state: impl fmt::Display) -> Self {
         let text = format!("server is {state}now, please try again later!");
         Self::new(HttpForm::State, StatusCode::SERVICE_UNAVAILABLE, text)
     }
@@ -214,7 +214,7 @@ impl GrpcFailure {
     /// The type of the request has no handler.
     pub fn no_handler(type_name: &str) -> Self {
         match left_out::message(type_name) {
-            Some(message) => Self::error(500, 501, message),
+            Some(message) => Self::error(500, 501, message).typed(),
             None => Self::error(500, 302, "RequestHandler Not Found"),
         }
     }

@@ -1,6 +1,7 @@
 //! `/ns/operator/metrics` and `/push/state`: the status of this node, and counts of services, clients and pushes.
 
 use rollcall_app::application::Application;
+use rollcall_node::MemberState;
 use rollcall_wire::api_version::Api;
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -21,12 +22,17 @@ handlers! {
 /// have set.
 ///
 /// # Errors
-/// 400 for an illegal value of `onlyStatus`, in v2 and v3.
+/// 400 for an illegal value of `onlyStatus`, in v2 and v3. 503 for the bare status in v1, unless this node is `UP`.
 async fn metrics(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let node = app.exec().node();
     let set = node.switches.heeded().status;
-    let status = set.map_or_else(|| node.reports.state().to_string(), |set| set.name().to_owned());
+    let state = node.reports.state();
+    let status = set.map_or_else(|| state.to_string(), |set| set.name().to_owned());
     let counts = match params.choice("onlyStatus", true)? {
+        // Clients 1.x take the first success for the state of the cluster, and ask another node only after an error.
+        true if params.api() == Api::V1 && state != MemberState::Up => {
+            return Err(HttpFailure::not_serving(state));
+        }
         true => None,
         false => Some(counts(app.application(), params.api()).await),
     };

@@ -22,7 +22,20 @@ async fn a_node_that_leaves_says_that_it_is_down_and_goes_on_to_answer_reads() {
         );
     }
     let metrics = get(&app, "/nacos/v1/ns/operator/metrics").await;
-    assert_eq!(metrics, (200, r#"{"status":"DOWN"}"#.to_owned()));
+    assert_eq!(
+        metrics,
+        (503, "server is DOWNnow, please try again later!".to_owned())
+    );
+    for path in [
+        "/nacos/v1/ns/operator/metrics?onlyStatus=false",
+        "/nacos/v2/ns/operator/metrics",
+    ] {
+        let (status, text) = get(&app, path).await;
+        assert!(
+            status == 200 && text.contains(r#""status":"DOWN""#),
+            "{path}: {text}"
+        );
+    }
     let (_, nodes) = get(&app, "/nacos/v1/core/cluster/nodes").await;
     assert!(nodes.contains(r#""state":"DOWN""#), "{nodes}");
     assert_eq!(get(&app, "/nacos/v1/ns/instance/list?serviceName=s").await.0, 200);
