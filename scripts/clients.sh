@@ -6,7 +6,7 @@ source "$(dirname "$0")/lib.sh"
 
 clients=$PWD/cluster-tests/clients
 default=(python-grpc python-http python-2 python-ai formats)
-other=(rust rust-tls go node java-1 java-2 java-3 java-admin mcp-router)
+other=(rust rust-tls go node java-1 java-2 java-3 java-admin mcp-router java-restart@{1.1.4,1.2.1,1.4.7,2.0.3})
 
 # node_modules NAME FOLDER: installs the exact versions of the lock file in the folder, and prints the new folder.
 # Installs them again when the lock file changes.
@@ -71,6 +71,7 @@ client() {
     java-2) maven "$1" grpc.Java2 ;;
     java-3) maven "$1" fuzzy.Java3 ;;
     java-admin) maven "$1" admin.Admin ;;
+    java-restart@*) maven "$1" restart.Survivor "-Dnacos.version=${1#*@}" ;;
     java-ai) maven java-3 ai.AiClient | sed 's/^java-3=/java-ai=/' ;;
     java-admin-ai) maven java-admin admin.AiAdmin | sed 's/=/-ai=/' ;;
     go-gateway) client go | sed 's/=/-gateway=env GATEWAY=1 /' ;;
@@ -100,15 +101,15 @@ client() {
   esac
 }
 
-# maven NAME MAIN: builds the program of the Maven profile of this name when its sources have changed
+# maven PROFILE[@VARIANT] MAIN [OPTION...]: builds the program of a Maven profile when its sources have changed
 maven() {
   local dir=$target/clients/$1 sum
   sum=$(find "$clients/java" -type f -print0 | sort -z | xargs -0 cat | sha256sum)
   if [ "$sum" != "$(cat "$dir/sources.sum" 2>/dev/null)" ]; then
     { command -v mvn && command -v javac; } >/dev/null || install_java >&2
     rm -rf "$dir"
-    mvn --quiet --batch-mode --file "$clients/java/pom.xml" --activate-profiles "$1" -Dmaven.repo.local="$cache/m2" \
-      -Dfolder="$dir" dependency:copy-dependencies compiler:compile >&2 || die "Maven could not build $1"
+    mvn --quiet --batch-mode --file "$clients/java/pom.xml" --activate-profiles "${1%@*}" -Dmaven.repo.local="$cache/m2" \
+      -Dfolder="$dir" "${@:3}" dependency:copy-dependencies compiler:compile >&2 || die "Maven could not build $1"
     echo "$sum" >"$dir/sources.sum"
   fi
   echo "$1=java -Xmx128m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC" \

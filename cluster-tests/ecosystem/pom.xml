@@ -12,6 +12,8 @@
   <modules>
     <module>spring</module>
     <module>dubbo</module>
+    <module>dubbo-2</module>
+    <module>gateway</module>
     <module>recipes</module>
   </modules>
 

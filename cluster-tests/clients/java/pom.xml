@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- The programs java-1, java-2, java-3 and java-admin: a profile for each, see scripts/clients.sh. -->
+<!-- The programs java-1, java-2, java-3, java-admin and java-restart: a profile for each, see scripts/clients.sh. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>rollcall</groupId>
@@ -94,6 +94,15 @@
         <sources>admin</sources>
         <more.sources>admin</more.sources>
         <ai.sources>ai/Samples.java</ai.sources>
+      </properties>
+    </profile>
+    <profile>
+      <!-- The caller sets nacos.version. -->
+      <id>java-restart</id>
+      <properties>
+        <shared.sources>none</shared.sources>
+        <sources>restart</sources>
+        <more.sources>restart</more.sources>
       </properties>
     </profile>
   </profiles>

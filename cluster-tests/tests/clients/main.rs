@@ -8,6 +8,7 @@
 mod ai;
 mod dns;
 mod login;
+mod rolling_restart;
 mod secrets;
 mod tls;
 

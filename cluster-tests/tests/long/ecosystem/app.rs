@@ -29,7 +29,7 @@ pub(crate) struct Site {
 }
 
 impl Site {
-    /// Prepares a place for applications of this kind, `spring` or `dubbo`, in the network of this cluster.
+    /// Prepares a place for applications of this kind, a folder of `ecosystem/`, in the network of this cluster.
     pub(crate) async fn beside(cluster: &Cluster, kind: &str) -> Result<Self> {
         let wanted = kind.to_owned();
         let (java, class_path) = tokio::task::spawn_blocking(move || prepare(&wanted)).await??;

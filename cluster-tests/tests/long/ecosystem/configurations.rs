@@ -8,7 +8,7 @@ use cluster_tests::{Cluster, Http, eventually};
 use reqwest::Method;
 
 use crate::ecosystem::app::{App, Site};
-use crate::ecosystem::steps::JVM_STARTS;
+use crate::ecosystem::steps::{JVM_STARTS, has_no_problems};
 
 /// Time in which a new cluster takes its first write, and in which a cluster is whole again after a restart.
 const WHOLE: Duration = Duration::from_secs(60);
@@ -117,4 +117,5 @@ async fn a_spring_application_misses_no_change_of_its_settings_while_nodes_resta
             }
         }
     }
+    has_no_problems(&cluster).await;
 }

@@ -56,7 +56,7 @@ async fn spring_cloud_applications_log_in() {
     let _second = spring(&site, "provider-b", "Provider", 102, "greeter").unwrap();
     steps.reaches("rest", &b, JVM_STARTS).await;
     deregisters(&cluster, &provider).await.unwrap();
-    steps.end();
+    steps.end().await;
 }
 
 /// KF-089
@@ -95,7 +95,7 @@ async fn dubbo_applications_log_in() {
         steps.reaches(via, b, JVM_STARTS).await;
     }
     deregisters(&cluster, &provider).await.unwrap();
-    steps.end();
+    steps.end().await;
 }
 
 /// Waits until each node lists only this provider.

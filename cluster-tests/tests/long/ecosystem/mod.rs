@@ -8,6 +8,7 @@
 //! | [`consumer_log`] | the lines that a consumer prints about its calls |
 //! | [`login`] | applications with credentials |
 //! | [`migration`] | applications that move from a real Nacos, and back |
+//! | [`older_frameworks`] | Dubbo 2 and Spring Cloud Gateway, with a client 1.x |
 //! | [`rollouts`] | rollouts that watch the actuator |
 //! | [`secrets`] | a password that becomes a secret, and changes |
 //! | [`steps`] | the steps of the tests for both kinds of applications |
@@ -20,6 +21,7 @@ mod configurations;
 mod consumer_log;
 mod login;
 mod migration;
+mod older_frameworks;
 mod rollouts;
 mod secrets;
 mod steps;
@@ -120,7 +122,7 @@ async fn spring_cloud_applications_call_each_other_while_nodes_restart() {
     provider_b.kill();
     steps.listed(&greeter, &[&a], SOON).await;
     steps.no_longer_calls(&b, Ending::Killed, from).await.unwrap();
-    steps.end();
+    steps.end().await;
 }
 
 // === Dubbo ===
@@ -293,7 +295,7 @@ async fn dubbo_applications_call_each_other_while_nodes_restart() {
         .no_longer_calls(by_application, Ending::Killed, from)
         .await
         .unwrap();
-    steps.end();
+    steps.end().await;
 }
 
 /// Length of metadata above the default limit of an instance.
@@ -327,7 +329,7 @@ async fn long_settings_of_dubbo_services_need_a_higher_limit_unless_registered_b
         [""; 0]
     );
     steps.passed("a registration by interface is refused, the error names the rule, and the provider ends");
-    steps.end();
+    steps.end().await;
 
     let cluster = Cluster::builder(2).flag("--metadata-limit", "8192").start().await;
     let site = Site::beside(&cluster, "dubbo").await.unwrap();
@@ -341,5 +343,5 @@ async fn long_settings_of_dubbo_services_need_a_higher_limit_unless_registered_b
         assert_eq!(list.hosts[0].metadata["note"].len(), LONG);
     }
     steps.passed("with metadata_limit 8192 every node lists the long parameter");
-    steps.end();
+    steps.end().await;
 }

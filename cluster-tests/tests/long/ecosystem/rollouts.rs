@@ -6,7 +6,7 @@ use cluster_tests::{Cluster, eventually};
 
 use crate::ecosystem::app::{App, Site};
 use crate::ecosystem::configurations::{has_settings, publish};
-use crate::ecosystem::steps::JVM_STARTS;
+use crate::ecosystem::steps::{JVM_STARTS, has_no_problems};
 
 /// Starts the application that prints its setting `mode`, at the last byte of an address and a port.
 pub(crate) fn watched(site: &Site, (host, port): (u8, u16)) -> Result<App> {
@@ -104,5 +104,6 @@ async fn only_a_good_value_reaches_all(places: [(u8, u16); 3]) -> Result<()> {
         assert_eq!(n_reached, if mode == "good" { 3 } else { 1 });
         println!("ok  spring, rollout of {mode}:\n{}", printed.output);
     }
+    has_no_problems(&cluster).await;
     Ok(())
 }

@@ -10,7 +10,7 @@ use cluster_tests::{Cluster, Node};
 use crate::ecosystem::app::{App, Site};
 use crate::ecosystem::configurations::has_settings;
 use crate::ecosystem::rollouts::{all_are_watched, watched};
-use crate::ecosystem::steps::JVM_STARTS;
+use crate::ecosystem::steps::{JVM_STARTS, has_no_problems};
 
 /// 32 bytes in Base64.
 const KEY: &str = "dGhpcnR5LXR3by1ieXRlcy1mb3ItdGhlLXRlc3RzISE=";
@@ -106,6 +106,7 @@ async fn a_password_of_spring_applications_becomes_a_secret_and_changes_without_
     }
     assert!(n_refusals > 0.0, "no node has refused the secret");
     println!("ok  spring, secrets: an application without the permission does not start");
+    has_no_problems(&cluster).await;
     Ok(())
 }
 

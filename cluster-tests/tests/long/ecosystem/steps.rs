@@ -5,6 +5,8 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Result, bail, ensure};
 use cluster_tests::cluster::SOON;
+use cluster_tests::command_line::rollcall_with;
+use cluster_tests::users::TOKEN_FILE;
 use cluster_tests::{Cluster, Http, Node, Service, Watch, eventually};
 
 use crate::ecosystem::app::App;
@@ -23,6 +25,16 @@ const CALLED_WITHIN: Duration = Duration::from_secs(2);
 
 /// Longest time from the end of a provider to the last call to it.
 const LAST_CALL_WITHIN: Duration = Duration::from_secs(3);
+
+/// Waits until `rollcall status --exit-code` succeeds: nothing that a framework normally does is a problem.
+pub(crate) async fn has_no_problems(cluster: &Cluster) {
+    eventually("the status has no problem", 3 * SOON, || async {
+        let printed = rollcall_with(cluster.node(0), TOKEN_FILE, &["status", "--exit-code"]).await?;
+        ensure!(printed.code == 0, "{}{}", printed.output, printed.error);
+        Ok(())
+    })
+    .await;
+}
 
 /// A cluster, and a consumer that calls all the time.
 pub(crate) struct Steps<'a> {
@@ -56,8 +68,10 @@ impl<'a> Steps<'a> {
         println!("ok  {}: {what}", self.title);
     }
 
-    /// Prints the number of passed checks.
-    pub(crate) fn end(self) {
+    /// Checks the status of the cluster, and prints the number of passed checks.
+    pub(crate) async fn end(mut self) {
+        has_no_problems(self.cluster).await;
+        self.passed("`status --exit-code` finds no problem");
         println!("{}: {} checks passed", self.title, self.n_passed);
     }
 
@@ -143,7 +157,7 @@ impl<'a> Steps<'a> {
             .await;
         }
         self.cluster.equal(SOON).await;
-        self.passed("afterwards all nodes have the same instances, each published by a connection");
+        self.passed("afterwards all nodes have the same instances, each with one living publisher");
         Ok(())
     }
 
