@@ -72,10 +72,10 @@ needs_c_toolchain() {
   needs make make
 }
 
-# debug_program: builds the program without optimisation, and prints its path. With a test program in the selection,
+# debug_program [ARGUMENT...]: builds the program without optimisation, and prints its path. With a test program in the selection,
 # dependencies have the features of `cargo test --workspace`, so both share one build.
 debug_program() {
-  cargo build --workspace --locked --bin rollcall --test program >&2 || die "the program cannot be built"
+  cargo build --workspace --locked --bin rollcall --test program "$@" >&2 || die "the program cannot be built"
   printf '%s\n' "$target/debug/rollcall"
 }
 

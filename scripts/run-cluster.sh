@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Builds Rollcall without optimisation, as the tests do, and runs it on this machine: three nodes, or one with `--nodes 1`.
+# Builds Rollcall without optimisation and jemalloc, as the tests do, and runs it on this machine: three nodes, or one
+# with `--nodes 1`.
 #
 # `--demo` fills the cluster with a small, living shop, so that the console has something to show.
 #
@@ -47,7 +48,7 @@ if [ -z "$binary" ]; then
     command -v cargo >/dev/null || { echo "cargo is not installed: get Rust from https://rustup.rs" >&2; exit 1; }
     [ -x "${CARGO_TARGET_DIR:-target}/debug/rollcall" ] ||
         echo "The first build takes some minutes. Later starts and the tests reuse it." >&2
-    binary="$(source scripts/lib.sh && needs_c_toolchain && debug_program)"
+    binary="$(source scripts/lib.sh && needs_c_toolchain && debug_program --no-default-features)"
 fi
 [ -x "$binary" ] || { echo "there is no program $binary" >&2; exit 64; }
 unset ROLLCALL_BIN # The program would read this variable as a setting.

@@ -24,8 +24,9 @@ all_tests() { cargo_test --features cluster-tests/all "$@"; }
 # ignored_tests ARGUMENT... -- FILTER...: as all_tests, for ignored tests, one at a time and with their output
 ignored_tests() { RUST_TEST_THREADS=${RUST_TEST_THREADS:-1} all_tests "$@" --ignored --nocapture; }
 
+# with_program [ARGUMENT...]: with these arguments for cargo
 with_program() {
-  ROLLCALL_BIN=${ROLLCALL_BIN:-$(debug_program)}
+  ROLLCALL_BIN=${ROLLCALL_BIN:-$(debug_program "$@")}
   export ROLLCALL_BIN
 }
 
@@ -51,18 +52,19 @@ needs_root() {
 
 # === Without root ===
 
-tier_compile() { cargo_test --no-run; }
+# The only default feature is jemalloc, which is slow to build. The default tests do without it.
+tier_compile() { cargo_test --no-default-features --no-run; }
 
 # The Python client and the replay of recordings wait for minutes, so they run beside the other tests.
 tier_default() {
   local replay=every_recorded_case_is_answered_as_recorded_or_as_listed status=0
-  local waiting=(--features cluster-tests/python --test clients --test golden)
+  local waiting=(--no-default-features --features cluster-tests/python --test clients --test golden)
   scripts/clients.sh python-grpc >/dev/null
   tier_compile
   cargo_test "${waiting[@]}" --no-run
-  with_program
+  with_program --no-default-features
   cargo_test "${waiting[@]}" -- --exact the_python_sdk_finds_its_way_over_grpc $replay >"$work/waiting.log" 2>&1 &
-  cargo_test -- --skip $replay || status=$?
+  cargo_test --no-default-features -- --skip $replay || status=$?
   wait $! || status=$?
   cat "$work/waiting.log"
   return $status
@@ -75,7 +77,7 @@ tier_unit() {
     name=$(basename "${path%/main.rs}" .rs)
     [ "$name" = servers ] || programs+=(--test "$name")
   done
-  cargo_test --lib --bins "${programs[@]}"
+  cargo_test --no-default-features --lib --bins "${programs[@]}"
 }
 
 tier_lint() {
@@ -178,6 +180,7 @@ tier_sim() {
   simulate() { cargo test --locked --profile sim -p "rollcall-$1" --test "$2" -- --nocapture "${@:3}"; }
   deal() { ((number++ % ${part#*/} + 1 != ${part%/*})) || simulate "$@"; }
   simulate node simulation --ignored
+  ROLLCALL_SIM_THOROUGH=1 deal node simulation
   deal node features --ignored
   deal client simulation --ignored
   deal consensus group --ignored

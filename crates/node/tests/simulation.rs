@@ -2,6 +2,7 @@
 //!
 //! `ROLLCALL_SIM_SEED=n` runs one seed, `ROLLCALL_SIM_SEEDS=n` runs that many instead of the default, from
 //! `ROLLCALL_SIM_FROM` on; `ROLLCALL_SIM_TRACE=1` prints every event, `ROLLCALL_SIM_ROW` one row (`sim/watch.rs`).
+//! `ROLLCALL_SIM_THOROUGH=1` adds the seeds that once failed and all planted faults; use the profile `sim` for it.
 //! Of the long run, `ROLLCALL_SIM_PLAN` chooses one plan, and `SIM_PART=K/N` the K-th of N equal shares of the seeds.
 
 #![allow(clippy::unwrap_used, clippy::expect_used)]
@@ -70,6 +71,11 @@ const DEFAULT_STORMY: u64 = 5;
 
 fn from_env(name: &str) -> Option<u64> {
     std::env::var(name).ok().and_then(|text| text.parse().ok())
+}
+
+/// False in the default run, which is not optimised. It has one seed of each plan, and one planted fault.
+fn is_thorough() -> bool {
+    from_env("ROLLCALL_SIM_THOROUGH") == Some(1)
 }
 
 /// Runs a plan; an invariant that broke is told at once, since others may follow for hours.
@@ -155,7 +161,11 @@ struct Runs {
 
 /// Runs the plans of all seeds that are asked for, on all cores; the invariants must hold in all of them.
 fn run_all(plan: PlanOf, failed_once: &[u64], default: u64) -> (usize, Report) {
-    let runs = run_seeds(plan, &seeds(failed_once, default));
+    let seeds = match is_thorough() {
+        true => seeds(failed_once, default),
+        false => seeds(&[], 1),
+    };
+    let runs = run_seeds(plan, &seeds);
     assert!(
         runs.failed.is_empty(),
         "an invariant broke in seeds {:?}",
@@ -373,7 +383,8 @@ fn every_planted_fault_is_caught() {
         Fault::NoDeferral,
     ];
     let mut missed = Vec::new();
-    for fault in faults {
+    let n_faults = if is_thorough() { faults.len() } else { 1 };
+    for fault in faults.into_iter().take(n_faults) {
         let caught = (1..=20).find_map(|seed| {
             let plan = match fault {
                 // Whoever has heard the beats objects to a wrong verdict within milliseconds.

@@ -41,6 +41,7 @@ async fn the_variables_of_tests_are_no_settings() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "full")]
 #[tokio::test]
 async fn the_allocator_has_its_settings_without_a_variable() -> Result<()> {
     let report = [("_RJEM_MALLOC_CONF", "stats_print:true")];
