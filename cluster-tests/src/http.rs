@@ -146,6 +146,7 @@ pub struct Http {
     base: String,
     client: reqwest::Client,
     token: Option<String>,
+    agent: Option<&'static str>,
 }
 
 impl Http {
@@ -172,6 +173,7 @@ impl Http {
                 base: format!("http://{address}"),
                 client,
                 token: None,
+                agent: None,
             },
             Err(error) => panic!("no HTTP client: {error}"),
         }
@@ -181,6 +183,14 @@ impl Http {
     pub fn with_token(&self, token: &str) -> Self {
         Http {
             token: Some(token.to_owned()),
+            ..self.clone()
+        }
+    }
+
+    /// The same client, which sends this `User-Agent`.
+    pub fn with_agent(&self, agent: &'static str) -> Self {
+        Http {
+            agent: Some(agent),
             ..self.clone()
         }
     }
@@ -210,7 +220,10 @@ impl Http {
 
     /// Prepares a request that the caller completes. See [`Http::send`].
     pub fn request(&self, method: Method, path: &str) -> reqwest::RequestBuilder {
-        let request = self.client.request(method, format!("{}{path}", self.base));
+        let mut request = self.client.request(method, format!("{}{path}", self.base));
+        if let Some(agent) = self.agent {
+            request = request.header(reqwest::header::USER_AGENT, agent);
+        }
         self.token
             .iter()
             .fold(request, reqwest::RequestBuilder::bearer_auth)

@@ -223,3 +223,30 @@ async fn a_member_with_a_full_disk_says_that_its_data_are_old_and_the_leader_rep
     ensure!(reply.text == "new", "{reply:?}");
     Ok(())
 }
+
+#[cfg(feature = "full")]
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_whose_store_stays_behind_sends_its_clients_to_the_others() -> Result<()> {
+    let cluster = Cluster::builder(3).disk(2).start().await;
+    cluster.all_vote().await;
+    let servers = cluster.nodes().iter().map(|node| node.grpc_address());
+    let client = cluster_tests::SdkClient::start(servers.collect(), 2).await;
+    let sick = cluster.node(2);
+    sick.disk().hang()?;
+    cluster
+        .node(0)
+        .http()
+        .eventually_publish("lag", "lag", "new")
+        .await;
+    eventually("the client has moved", Duration::from_secs(30), || async {
+        ensure!(
+            client
+                .server()
+                .is_some_and(|server| server != sick.grpc_address())
+        );
+        Ok(())
+    })
+    .await;
+    ensure!(sick.http().metric("rollcall_behind_moved_total").await? == 1.0);
+    Ok(())
+}

@@ -388,6 +388,7 @@ async fn counts(http: &Http) -> Result<BTreeMap<String, u64>> {
 async fn kf_093_counts_agree_when_quiet_and_are_zero_when_all_is_gone() -> Result<()> {
     let cluster = Cluster::builder(3)
         .flag("--empty-service-life", "1s")
+        .flag("--orphan-gone", "3s")
         .start()
         .await;
     let services: Vec<Service> = (0..10).map(|_| Service::unique("counted")).collect();

@@ -5,9 +5,12 @@ use std::time::Duration;
 use anyhow::{Result, ensure};
 use cluster_tests::cluster::SOON;
 use cluster_tests::command_line::rollcall;
+use cluster_tests::http::joined;
 use cluster_tests::{Client, Cluster, Instance, LinkState, Node, Service, always, eventually};
+use reqwest::Method;
 
 const UNCONFIRMED: &str = "rollcall_lists_unconfirmed";
+const JAVA: &str = "Nacos-Java-Client:v1.4.7";
 /// The instances whose clients are at node 0, and at node 2.
 const FAR: &str = "192.0.2.1:1";
 const NEAR: &str = "192.0.2.1:2";
@@ -121,7 +124,11 @@ async fn after_its_limit_the_node_hides_silent_instances_but_empties_no_list() -
     let node = cut.cluster.node(2);
     lists(node, &cut.both, &[NEAR]).await;
     says(node, &["members"], "so it hides silent instances").await;
-    let http = node.http();
+    let http = node.http().with_agent(JAVA);
+    let heartbeat = http
+        .full_beat(&Service::unique("late"), &Instance::at("192.0.2.1", 3))
+        .await?;
+    ensure!(heartbeat.code == 10200, "heartbeats are acknowledged again");
     always("the last list stays", BEYOND_THE_GRACE, || async {
         http.list(&cut.far).await?.expect(&[FAR])
     })
@@ -129,5 +136,39 @@ async fn after_its_limit_the_node_hides_silent_instances_but_empties_no_list() -
 
     cut.cluster.links().heal();
     lists(node, &cut.both, &[FAR, NEAR]).await;
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_node_counts_heartbeats_and_refuses_those_of_clients_that_fail_over() -> Result<()> {
+    let cut = cut("1h").await?;
+    let node = cut.cluster.node(2);
+    says(node, &["members"], "no data arrive from").await;
+    let java = node.http().with_agent(JAVA);
+    let instance = Instance {
+        healthy: false,
+        ..Instance::at("192.0.2.1", 3).patient()
+    };
+    ensure!(java.light_beat(&cut.far, &instance).await?.code == 20404);
+    java.register(&cut.far, &instance).await?.ok()?;
+    let is_healthy = async || anyhow::Ok(java.list(&cut.far).await?.at(&instance.address())?.healthy);
+    ensure!(!is_healthy().await?);
+
+    let params = joined(&cut.far, instance.row_params());
+    for client in [&java, &java.with_agent("Nacos-Go-Client:v1.0.1")] {
+        let response = client
+            .query(Method::PUT, "/nacos/v1/ns/instance/beat", &params)
+            .await?;
+        response.refused(503, "cut off from most members")?;
+    }
+    ensure!(is_healthy().await?);
+    for client in [node.http(), java.with_agent("Nacos-Python-Client:v1.0.0")] {
+        ensure!(client.light_beat(&cut.far, &instance).await?.code == 10200);
+    }
+    ensure!(java.metric("rollcall_heartbeats_refused_total").await? == 2.0);
+
+    cut.cluster.links().heal();
+    confirms(node).await;
+    ensure!(java.light_beat(&cut.far, &instance).await?.code == 10200);
     Ok(())
 }

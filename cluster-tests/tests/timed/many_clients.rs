@@ -429,8 +429,8 @@ async fn fleet(node: &Node, n_rows: u32) -> Result<Vec<Client>> {
 }
 
 /// Many connections end at one moment: at one node because the node dies, at another because all are closed. Queries
-/// and registrations of another client at the remaining nodes must be answered quickly. Instances of the dead node stay
-/// for some seconds, those of closed connections disappear at once.
+/// and registrations of another client at the remaining nodes must be answered quickly. In both cases the instances
+/// stay for some seconds.
 async fn the_end_of_a_fleet_delays_nobody(n_rows: u32) -> Result<()> {
     let cluster = Cluster::builder(3).flag("--orphan-gone", "3s").start().await;
     let service = Service::unique("beside");

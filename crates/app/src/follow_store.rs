@@ -83,6 +83,7 @@ pub fn follow(
                 tokio::spawn(
                     SUPERVISOR.service("expiry of proposals", Box::pin(review::expiry::run(app.clone()))),
                 );
+                tokio::spawn(SUPERVISOR.service("lag of the store", Box::pin(report_lag(app.clone()))));
                 // Without a store, this task has nothing to follow.
                 let app = app.clone();
                 tokio::spawn(SUPERVISOR.job("users", async move { app.users().keep_up(app.audit()).await }));
@@ -145,6 +146,17 @@ async fn keep_up(app: Application, failure: oneshot::Sender<InitialError>) {
         app.executor().node().persistent.fell_behind();
         app.store().wait_until_behind(false).await;
         catch_up(&app).await;
+    }
+}
+
+/// Tells the node whether the store knows that it is behind, also if it has never caught up since the start.
+async fn report_lag(app: Application) {
+    for is_behind in [true, false].into_iter().cycle() {
+        app.store().wait_until_behind(is_behind).await;
+        app.executor()
+            .node()
+            .store_lag
+            .changed(is_behind, app.executor().now());
     }
 }
 

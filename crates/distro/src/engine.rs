@@ -5,6 +5,7 @@
 //!
 //! ```text
 //! engine   what happens when members come, go, die or answer again
+//! hold_down  whether this member leaves its services to others
 //! hearing  whether the lists are confirmed
 //! links    what flows between two members
 //! start    when this member may serve
@@ -29,13 +30,14 @@ use crate::codec::OLDEST_FORMAT;
 use crate::config::DistroConfig;
 use crate::disk_format::CopyPart;
 use crate::hearing::Hearing;
+use crate::hold_down::HoldDown;
 use crate::life::{Basis, Stage};
 use crate::links::inbound::LinkId;
 use crate::links::peers::Peers;
 use crate::links::repair_reports::Repair;
 use crate::links::{LinkError, Links};
 use crate::members::Members;
-use crate::members::member::Member;
+use crate::members::member::{Impairment, Member};
 use crate::members::service_owner::OwnershipView;
 use crate::message::{Frame, LinkHello, LinkRefusal, Probe, Reply, Welcome};
 use crate::orphans::Orphans;
@@ -58,6 +60,7 @@ pub struct Engine {
     copy_writer: CopyWriter,
     unheard: Arc<Unheard>,
     hearing: Hearing,
+    hold_down: HoldDown,
     start: Arc<Start>,
     links: Links,
 }
@@ -95,6 +98,7 @@ impl Engine {
                 start.clone(),
             ),
             hearing: Hearing::new(&this, members.clone(), peers.clone(), orphans.clone()),
+            hold_down: HoldDown::new(&this, members.clone()),
             copy_writer: CopyWriter::new(&this, members.clone(), unheard.clone()),
             this,
             members,
@@ -119,6 +123,7 @@ impl Engine {
         self.copies.tick(turn.now.mono);
         self.unheard.tick(turn);
         let hearing_due = self.hearing.tick(turn);
+        self.hold_down.tick(turn);
         let mut next = self.members.table().plan_tick();
         for due in [self.links.tick(turn), hearing_due].into_iter().flatten() {
             next = next.min(due);
@@ -260,9 +265,14 @@ impl Engine {
         }
     }
 
-    /// True while something that this member's writes need does not work.
-    pub fn is_impaired(&self) -> bool {
-        self.members.is_impaired()
+    /// Notes whether this member's copy of the replicated store is old. It takes effect with the next tick.
+    pub fn note_store(&self, is_behind: bool) {
+        self.members.note_store(is_behind);
+    }
+
+    /// Why this member ranks last as an owner, if it does.
+    pub fn impairment(&self) -> Option<Impairment> {
+        self.members.impairment()
     }
 
     /// Notes how many connections of clients there are, to be told to others.

@@ -53,6 +53,8 @@ pub enum Fault {
     MinorityExpires = 1 << 12,
     /// Readers see each step of the backlog of a member that returns.
     NoDeferral = 1 << 13,
+    /// A member that is cut off acknowledges heartbeats.
+    SwallowedHeartbeats = 1 << 14,
 }
 
 /// The faults of one node.

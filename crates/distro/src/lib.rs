@@ -13,6 +13,7 @@
 //! | `orphans` | rows of members that do not live |
 //! | `start` | when a member that starts may serve |
 //! | `hearing` | whose data arrive, and whether the lists of this member are confirmed |
+//! | `hold_down` | when a member that was impaired owns services again |
 //! | `engine` | all of this together |
 //!
 //! Each file uses only files below it: `engine`, then `links`, then `start`, and so on up this table.
@@ -25,6 +26,7 @@ mod engine;
 mod epoch;
 mod faults;
 mod hearing;
+mod hold_down;
 mod life;
 mod links;
 mod members;
@@ -43,7 +45,7 @@ pub use life::{Basis, Stage};
 pub use links::LinkError;
 pub use links::inbound::LinkId;
 pub use links::repair_reports::Repair;
-pub use members::member::{Member, MemberState, ProbeResult};
+pub use members::member::{Impairment, Member, MemberState, ProbeResult};
 pub use members::service_owner::OwnershipView;
 pub use members::sides::Sides;
 pub use members::table::MAX_MEMBERS;

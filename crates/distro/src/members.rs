@@ -33,11 +33,11 @@ use crate::config::DistroConfig;
 use crate::epoch::{Identity, Process};
 use crate::faults::Fault;
 use crate::life::Life;
-use crate::members::member::{Member, ProbeResult};
+use crate::members::member::{Impairment, Member, ProbeResult};
 use crate::members::service_owner::{OwnershipView, Participant};
 use crate::members::table::{MAX_MEMBERS, MemberTable, PeerChanges};
 use crate::members::watch::{Pace, Steps};
-use crate::message::{LinkHello, LinkRefusal, Probe, State, check_names};
+use crate::message::{LinkHello, LinkRefusal, News, Probe, State, Word, check_names};
 use crate::this_member::ThisMember;
 use crate::turn::{Effect, Turn};
 
@@ -56,6 +56,9 @@ pub(crate) struct Members {
     is_any_cut: AtomicBool,
     /// Something that this member's writes need does not work.
     is_impaired: AtomicBool,
+    is_store_behind: AtomicBool,
+    /// See `hold_down.rs`.
+    is_held_down: AtomicBool,
     n_connections: AtomicU32,
     n_sdk_connections: AtomicU32,
     /// Share of the memory limit in use, in percent.
@@ -93,6 +96,8 @@ impl Members {
             view: RwLock::new(Arc::new(view)),
             is_any_cut: AtomicBool::new(false),
             is_impaired: AtomicBool::new(false),
+            is_store_behind: AtomicBool::new(false),
+            is_held_down: AtomicBool::new(false),
             n_connections: AtomicU32::new(0),
             n_sdk_connections: AtomicU32::new(0),
             memory: AtomicU8::new(0),
@@ -257,9 +262,38 @@ impl Members {
         self.is_impaired.load(Ordering::Relaxed)
     }
 
+    /// Notes whether this member is held down. True if that is news.
+    pub(crate) fn set_held_down(&self, is_held_down: bool) -> bool {
+        self.is_held_down.swap(is_held_down, Ordering::Relaxed) != is_held_down
+    }
+
+    pub(crate) fn is_held_down(&self) -> bool {
+        self.is_held_down.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn note_store(&self, is_behind: bool) {
+        self.is_store_behind.store(is_behind, Ordering::Relaxed);
+    }
+
+    pub(crate) fn impairment(&self) -> Option<Impairment> {
+        if self.is_impaired() {
+            Some(Impairment::SlowDisk)
+        } else if !self.life.is_confirmed() {
+            Some(Impairment::Unconfirmed)
+        } else if self.is_store_behind() {
+            Some(Impairment::StoreBehind)
+        } else {
+            self.is_held_down().then_some(Impairment::Recovering)
+        }
+    }
+
+    pub(crate) fn is_store_behind(&self) -> bool {
+        self.is_store_behind.load(Ordering::Relaxed)
+    }
+
     /// A member with unconfirmed lists expires no instance, so others must judge the beats of its services.
     fn shall_own_nothing(&self) -> bool {
-        self.is_impaired() || !self.life.is_confirmed()
+        self.is_impaired() || self.is_held_down() || !self.life.is_confirmed()
     }
 
     fn state(&self, table: &MemberTable) -> State {
@@ -281,19 +315,25 @@ impl Members {
 
     /// A question or an answer that says nothing of other members.
     fn bare_probe(&self, format: u8, table: &MemberTable, now: Now) -> Probe {
+        let state = self.state(table);
+        let recovery = (self.impairment() == Some(Impairment::Recovering)).then_some(News {
+            member: self.registry.me().0,
+            word: Word::Alive,
+            state,
+        });
         Probe {
             format,
             formats: self.formats(),
             cluster: self.config.cluster.clone(),
             mapper: self.config.mapper.name().to_owned(),
             member: self.config.address.to_string(),
-            state: self.state(table),
+            state,
             time: self.registry.clock().wall(now).0,
             knows: 0,
             members: None,
             ask: Vec::new(),
             found: Vec::new(),
-            news: Vec::new(),
+            news: recovery.into_iter().collect(),
         }
     }
 
@@ -430,6 +470,7 @@ impl Members {
             "1 while the disk for operator settings hangs and other members own this node's services",
             self.is_impaired(),
         );
+        out.flag("rollcall_held_down", "1 while this node is cut off or its store is behind, and for 30 s more; other members own its services", self.is_held_down());
     }
 
     /// The member list, sorted, this member included.

@@ -83,6 +83,8 @@ pub enum MovingReport {
     },
     /// This member reaches a majority again.
     MinorityOver,
+    /// This member's copy of the store stays behind, and it sends its clients to the others.
+    StoreBehind,
 }
 
 /// Instances or connections that expire when they fall silent.

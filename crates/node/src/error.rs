@@ -89,6 +89,11 @@ pub enum NodeError {
         "server is STARTING now, it has not reached the other members and knows no instance, please try another one!"
     )]
     Uninformed,
+    /// This node has counted a heartbeat, but most members may not hear of it.
+    #[error(
+        "server is ISOLATION now, it is cut off from most members, please send the heartbeat to another one too!"
+    )]
+    CutOff,
     /// This node is about to end.
     #[error("server is DOWN now, please try again later!")]
     Leaving,

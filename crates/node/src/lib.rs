@@ -58,6 +58,7 @@ pub use request::{ConnectionId, ConnectionInfo, HttpWrite, RowTarget, ServiceNam
 pub use rollcall_core::Metrics;
 pub use rollcall_core::metrics::{Family, Sample, Value};
 pub use rollcall_distro::{
-    Basis, Death, Effect, Fault, Faults, LinkError, LinkId, MemberState, ProbeResult, Report, StoreGate,
+    Basis, Death, Effect, Fault, Faults, Impairment, LinkError, LinkId, MemberState, ProbeResult, Report,
+    StoreGate,
 };
 pub use turn::Turn;

@@ -35,6 +35,7 @@ use crate::mirroring::Mirroring;
 use crate::moving::ask_to_move::MoveRequests;
 use crate::moving::even_out::EvenOut;
 use crate::moving::minority::Minority;
+use crate::moving::store_lag::StoreLag;
 use crate::operators::services_and_namespaces::Records;
 use crate::operators::switches::Switches;
 use crate::overload::Overload;
@@ -87,6 +88,8 @@ pub struct Node {
     pub moves: Arc<MoveRequests>,
     /// Finds out whether this member is on the smaller side of a cut network.
     pub minority: Arc<Minority>,
+    /// Sends clients away while this member's copy of the store is behind.
+    pub store_lag: StoreLag,
     /// Exchange of messages with the other members.
     pub peers: Peers,
     /// The copy of ephemeral instances on disk.
@@ -143,6 +146,7 @@ impl Node {
             reports: Reports::new(&base, &connections, &pushes, &persistent),
             health: Health::new(&base, &switches, &connections, now),
             even_out: EvenOut::new(&base, &connections, &moves, seed, now),
+            store_lag: StoreLag::new(&base, &connections, &moves),
             cleaning: Cleaning::new(&base, now),
             lists,
             memory,
@@ -161,7 +165,7 @@ impl Node {
 
     /// The rooms, in the order in which a tick calls them: first those that change rows, then those that send messages
     /// to clients.
-    fn rooms(&self) -> [&dyn Room; 17] {
+    fn rooms(&self) -> [&dyn Room; 18] {
         [
             &*self.overload,
             &*self.memory,
@@ -175,6 +179,7 @@ impl Node {
             &*self.moves,
             &self.even_out,
             &*self.minority,
+            &self.store_lag,
             &self.writes,
             &*self.pushes,
             &self.watches,
@@ -405,6 +410,11 @@ impl Node {
     /// What the lists of this node rest on.
     pub fn basis(&self) -> Basis {
         self.base.engine.basis()
+    }
+
+    /// True while the data of a majority confirm the lists of this node.
+    pub fn is_confirmed(&self) -> bool {
+        self.base.engine.is_confirmed()
     }
 
     /// Monotonic time of the last tick.

@@ -381,6 +381,7 @@ fn every_planted_fault_is_caught() {
         Fault::NoLateLoad,
         Fault::MinorityExpires,
         Fault::NoDeferral,
+        Fault::SwallowedHeartbeats,
     ];
     let mut missed = Vec::new();
     let n_faults = if is_thorough() { faults.len() } else { 1 };
@@ -398,7 +399,7 @@ fn every_planted_fault_is_caught() {
                 }
                 Fault::NoCopyAlone | Fault::CopyExpiresAlone | Fault::NoLateLoad => Plan::stormy(seed),
                 Fault::NoReturn | Fault::MinorityExpires => Plan::partitioned(seed),
-                Fault::NoDeferral => Plan::parted_for_long(seed),
+                Fault::NoDeferral | Fault::SwallowedHeartbeats => Plan::parted_for_long(seed),
                 _ => Plan::of(seed),
             };
             let plan = Plan {

@@ -80,6 +80,9 @@ pub(crate) fn log_moving(report: MovingReport) {
             n_cut_off,
             "cut off with the fewer members: clients are asked to move to the others, and those that stay are served"
         ),
+        MovingReport::StoreBehind => {
+            warn!("this node stays behind the store: clients are asked to move to the other members")
+        }
         MovingReport::MinorityOver => info!("no longer cut off with the fewer members"),
     }
 }

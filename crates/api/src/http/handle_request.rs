@@ -306,7 +306,9 @@ impl HttpApp {
         if route.is_about_configurations() {
             params.set_headers(parts.headers.clone());
         }
-        if route.is_about_configurations() || params.has(udp_poll::port_name(route.api)) {
+        // The response of a node that is cut off to a heartbeat depends on the client.
+        let is_cut_off = !self.exec().node().is_confirmed();
+        if route.is_about_configurations() || params.has(udp_poll::port_name(route.api)) || is_cut_off {
             params.set_caller(Caller::of(parts, &self.settings().trusted_proxies));
         }
         Ok(params)

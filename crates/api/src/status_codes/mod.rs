@@ -302,7 +302,7 @@ impl From<&NodeError> for HttpFailure {
             NodeError::Overridden(status) => Self::not_serving(status.name()),
             NodeError::Unlisted => Self::not_serving(MemberState::Isolated),
             NodeError::Overloaded => Self::not_serving("BUSY"),
-            NodeError::Full | NodeError::Uninformed => {
+            NodeError::Full | NodeError::Uninformed | NodeError::CutOff => {
                 Self::new(HttpForm::State, StatusCode::SERVICE_UNAVAILABLE, text)
             }
             NodeError::Limited(status) => {
@@ -434,7 +434,7 @@ impl From<&NodeError> for GrpcFailure {
             }
             NodeError::Unlisted => Self::error(500, 300, "Server is isolated,please try another one."),
             NodeError::Overloaded => Self::error(500, 300, "Server is busy,please try another one."),
-            NodeError::Full | NodeError::Uninformed => Self::error(500, 300, text),
+            NodeError::Full | NodeError::Uninformed | NodeError::CutOff => Self::error(500, 300, text),
             NodeError::OverLimit(_) | NodeError::Outdated { .. } | NodeError::Denied(Denial::Unavailable) => {
                 Self::error(503, 503, text)
             }

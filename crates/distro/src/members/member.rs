@@ -36,6 +36,19 @@ impl fmt::Display for MemberState {
     }
 }
 
+/// Why a member ranks last as an owner.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Impairment {
+    /// The disk for the settings of operators hangs.
+    SlowDisk,
+    /// It lacks the data of a majority.
+    Unconfirmed,
+    /// Its copy of the replicated store is old.
+    StoreBehind,
+    /// It was cut off, or its store was behind, within the last 30 s.
+    Recovering,
+}
+
 /// The result of a probe.
 #[derive(Clone, Debug, PartialEq)]
 pub enum ProbeResult {
@@ -62,6 +75,8 @@ pub struct Member {
     pub differs: bool,
     /// It answers probes, but its data do not arrive on any way.
     pub(crate) is_silent: bool,
+    /// Its last probe has said that its only impairment is [`Impairment::Recovering`].
+    pub is_recovering: bool,
     /// What it said of itself last, to this member or to others.
     pub said: Option<State>,
     /// Its member list, as far as known here.
@@ -102,6 +117,7 @@ impl Member {
             disowns: false,
             differs: false,
             is_silent: false,
+            is_recovering: false,
             said: None,
             list: None,
             format: None,
@@ -176,19 +192,25 @@ impl Member {
         self.watch.relay.filter(|_| self.is_reachable())
     }
 
-    /// It says that others shall own its services: its disk hangs, or its lists are unconfirmed.
+    /// It says that others shall own its services, for some [`Impairment`].
     pub fn is_impaired(&self) -> bool {
         self.said.as_ref().is_some_and(|s| s.impaired)
     }
 
+    /// It is listed, serves, and reports no impairment.
+    pub fn is_well(&self) -> bool {
+        self.is_listed && self.is_serving() && !self.is_impaired()
+    }
+
     /// Its state as operators know it.
     pub fn state(&self) -> MemberState {
+        let is_unwell = self.is_impaired() && !self.is_recovering;
         match (self.death, &self.said) {
             (Some(_), _) => MemberState::Down,
             (None, _) if self.disowns => MemberState::Isolated,
             (None, Some(said)) if said.leaving => MemberState::Down,
             (None, None) => MemberState::Starting,
-            (None, Some(_)) if self.misses > 0 || self.watch.is_suspected() || self.is_impaired() => {
+            (None, Some(_)) if self.misses > 0 || self.watch.is_suspected() || is_unwell => {
                 MemberState::Suspicious
             }
             (None, Some(said)) if said.ready => MemberState::Up,

@@ -152,6 +152,7 @@ impl MemberTable {
     fn hear(&mut self, from: MemberId, probe: &Probe, now: Millis) {
         if let Some(sender) = self.peers.iter_mut().find(|m| m.id == from) {
             sender.watch.knows = probe.knows;
+            sender.is_recovering = probe.news.iter().any(|news| news.member == from.0);
         }
         for wanted in probe.ask.iter().take(MAX_ASKED) {
             self.note_ask(from, MemberId(*wanted));
@@ -226,7 +227,8 @@ impl MemberTable {
         };
         // Tell a member in any case what this one thinks of it, so that it can deny.
         let doubted = receiver.filter(|m| m.death.is_some() || m.watch.is_suspected());
-        let mut news: Vec<News> = doubted.and_then(Self::news_of).into_iter().collect();
+        let mut news = bare.news;
+        news.extend(doubted.and_then(Self::news_of));
         let is_due = |m: &&mut Member| m.watch.untold > 0 && m.id != to;
         let mut due: Vec<&mut Member> = self.peers.iter_mut().filter(is_due).collect();
         due.sort_by_key(|m| std::cmp::Reverse((m.watch.is_urgent, m.watch.untold)));

@@ -121,7 +121,7 @@ impl OwnershipView {
         let guests = table.peers().iter().filter(|m| !m.is_listed && m.is_serving());
         let serves_since = || former.and_then(|f| f.serves_since).unwrap_or(now);
         let alone_since = || {
-            let is_same = |f: &&OwnershipView| f.listed == listed;
+            let is_same = |f: &&OwnershipView| f.listed == listed && f.is_confirmed == me.is_confirmed;
             former.filter(is_same).and_then(|f| f.alone_since).unwrap_or(now)
         };
         let is_alone = listed.iter().all(|m| m.served != Served::Still);

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | the client has left, or was silent for too long | not at all |
 //! | something between dropped many connections together | until their clients have registered again, or [`RETURN`]; [`LATE_RETURN`] if the clients are coming back |
+//! | it dropped most connections of this node | until their clients have registered again, or the time of orphans |
 //! | the client moves to another member, or this node stood still or refuses reads | until they are registered there, or the time of orphans |
 //! | a client that returns slowly is changing its connection | the same |
 //! | this node has cut the client off | until they are registered again, or the client has been silent for `drop_after` |
@@ -25,14 +26,11 @@ use crate::base::Base;
 use crate::clients::close_reason::Ending;
 use crate::clients::connection::{Connection, LEAVES_WITHIN};
 use crate::clients::connections::Connections;
+use crate::clients::mass_disconnect::{Burst, Bursts, FEW, MOMENT};
 use crate::moving::minority::Minority;
 use crate::room::Room;
 use crate::turn::Turn;
 
-/// Connections of providers that end one after the other, each within this time after the last, have ended together.
-const MOMENT: Millis = Millis(100);
-/// So many connections that end together have been closed by their clients: one process may have several.
-const FEW: usize = 3;
 /// Time for which the rows of dropped clients stay. With the next look and the way to other members, they are gone within
 /// three seconds.
 const RETURN: Millis = Millis(2_700);
@@ -86,11 +84,13 @@ struct Departed {
 enum Reason {
     /// The client is expected on another connection, here or at another member.
     Moves,
-    /// The connection may have been dropped. Has the connections that ended together with it, itself included.
-    Dropped(Arc<Group>),
+    /// The connection may have been dropped. Has the providers and all connections that ended together with it.
+    Dropped(Arc<Group>, Arc<Burst>),
+    /// Most connections of this node have ended together with this one.
+    MassDisconnect,
 }
 
-/// Connections that ended together.
+/// Connections of providers that ended together.
 #[derive(Debug, Default)]
 struct Group {
     n_ended: AtomicUsize,
@@ -121,7 +121,7 @@ impl Group {
 impl Departed {
     /// True when the connection ended on its own, so that its client must have closed it.
     fn has_left(&self) -> bool {
-        matches!(&self.reason, Reason::Dropped(group) if group.n_ended.load(Ordering::Relaxed) <= FEW)
+        matches!(&self.reason, Reason::Dropped(group, _) if group.n_ended.load(Ordering::Relaxed) <= FEW)
     }
 
     /// True when the rows must go. Rows that the client has just registered at another member may stay a little longer.
@@ -166,6 +166,7 @@ pub(crate) struct Departures {
     connections: Arc<Connections>,
     minority: Arc<Minority>,
     staying: Mutex<Staying>,
+    bursts: Mutex<Bursts>,
     /// Clients whose rows must go, in the order in which they left.
     leaving: Mutex<VecDeque<(ClientId, Ending)>>,
 }
@@ -177,6 +178,7 @@ impl Departures {
             connections: connections.clone(),
             minority: minority.clone(),
             staying: Mutex::default(),
+            bursts: Mutex::default(),
             leaving: Mutex::default(),
         }
     }
@@ -200,6 +202,11 @@ impl Departures {
             || self.base.engine.basis() == Basis::Nothing
             || self.base.config.faults.has(Fault::LateDeparture)
             || self.base.engine.has_stood_still(now, LEAVES_WITHIN);
+        let burst = (ending.cause == Cause::ConnectionClosed).then(|| {
+            self.bursts
+                .lock()
+                .note_end(connection.opened, self.connections.len(), now.mono)
+        });
         // Without a time, the rows share the fate of the connections that end together with this one.
         let expected_within = match ending.cause {
             _ if n_rows == 0 => return false,
@@ -213,9 +220,9 @@ impl Departures {
         if staying.clients.len() >= STAYING_MAX {
             return false;
         }
-        let reason = match expected_within {
-            Some(_) => Reason::Moves,
-            None => Reason::Dropped(staying.note_end(now.mono)),
+        let reason = match (expected_within, burst) {
+            (None, Some(burst)) => Reason::Dropped(staying.note_end(now.mono), burst),
+            _ => Reason::Moves,
         };
         staying.clients.push_back(Departed {
             client,
@@ -304,6 +311,10 @@ impl Departures {
             && let Some(mut departed) = staying.clients.pop_front_if(|departed| departed.look <= now)
         {
             let (registry, client) = (&self.base.registry, departed.client);
+            if matches!(&departed.reason, Reason::Dropped(_, burst) if burst.is_mass_disconnect()) {
+                departed.reason = Reason::MassDisconnect;
+                departed.until = departed.until.max(departed.ended + self.grace(client));
+            }
             // Reading all rows of a fleet at each look would take most of a core.
             let supersessions = registry.supersessions(client);
             let has_news = supersessions != departed.supersessions || !departed.superseded.is_empty();
@@ -314,7 +325,7 @@ impl Departures {
             }
             n_seen += 1;
             let is_over = departed.has_left() || registry.n_published(client) == 0;
-            if let Reason::Dropped(group) = &departed.reason
+            if let Reason::Dropped(group, _) = &departed.reason
                 && departed.until <= now
                 && departed.until < departed.ended + LATE_RETURN
                 && group.is_returning(now, || {
@@ -349,7 +360,7 @@ impl Departures {
         let mut due: BTreeMap<ServiceKey, Vec<u64>> = BTreeMap::new();
         for row in registry.superseded(departed.client) {
             if !std::mem::replace(&mut departed.is_back, true)
-                && let Reason::Dropped(group) = &departed.reason
+                && let Reason::Dropped(group, _) = &departed.reason
             {
                 group.note_back(now);
             }

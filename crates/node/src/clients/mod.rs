@@ -6,6 +6,7 @@ mod connection_limits;
 pub(crate) mod connections;
 pub(crate) mod departures;
 pub(crate) mod deregistrations;
+mod mass_disconnect;
 
 use std::sync::Arc;
 

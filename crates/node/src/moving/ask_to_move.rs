@@ -225,7 +225,7 @@ impl MoveRequests {
     }
 
     /// The other members that clients may move to. Prefers members that have answered since `heard_since`, because a
-    /// member that hangs still counts as serving for some seconds. If there are none, returns all serving members.
+    /// member that hangs still counts as serving for some seconds, and of these the ones that are not impaired.
     pub(crate) fn serving_members(&self, heard_since: Millis) -> Vec<SmolStr> {
         let mut serving = self.base.engine.members();
         serving.retain(Member::takes_clients);
@@ -235,6 +235,9 @@ impl MoveRequests {
         let was_heard = |m: &Member| m.last_seen >= Some(heard_since);
         if serving.iter().any(was_heard) {
             serving.retain(was_heard);
+        }
+        if serving.iter().any(|m| !m.is_impaired()) {
+            serving.retain(|m| !m.is_impaired());
         }
         serving.into_iter().map(|m| m.address).collect()
     }

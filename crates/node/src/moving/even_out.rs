@@ -178,7 +178,7 @@ impl EvenOut {
         let lists_agree = self.base.engine.view().lists_agree();
         let is_free =
             self.requests.n_waiting() == 0 && !self.requests.is_drained(&self.base.config.self_address);
-        members.retain(|m| !self.requests.is_drained(&m.address));
+        members.retain(|m| !m.is_impaired() && !self.requests.is_drained(&m.address));
         if !is_calm || !is_whole || !lists_agree || !is_free || members.is_empty() {
             return None;
         }

@@ -14,20 +14,14 @@ use rollcall_distro::Sides;
 
 use crate::action::MovingReport;
 use crate::base::Base;
-use crate::clients::connection::Connection;
 use crate::clients::connections::Connections;
 use crate::moving::ask_to_move::MoveRequests;
+use crate::moving::evacuation::{Evacuation, STEP};
 use crate::room::Room;
 use crate::turn::Turn;
 
 /// Time for which a member must be in a minority before it asks clients to move. So a short cut moves nobody.
 const LASTS: Millis = Millis(3_000);
-/// Time between two checks, and between two groups of requests.
-const STEP: Millis = Millis(1_000);
-/// Largest number of clients to ask in one step.
-const MOST_IN_STEP: usize = 1_000;
-/// Shortest time between two requests to the same client. The time grows with the duration of the cut.
-const REST: Millis = Millis(60_000);
 
 /// Finds out whether this member is in a minority, and then sends its clients to the others.
 pub struct Minority {
@@ -38,15 +32,12 @@ pub struct Minority {
     moved: Count,
 }
 
-#[derive(Debug, Default)]
+#[derive(Default)]
 struct State {
     since: Option<Millis>,
-    /// The member has been in a minority for [`LASTS`], and sends its clients to the others.
-    is_shedding: bool,
+    /// Present once the member has been in a minority for [`LASTS`].
+    evacuation: Option<Evacuation>,
     next_look: Millis,
-    /// Number of clients to ask in one step, so that all are asked in time.
-    n_in_step: usize,
-    n_asked: usize,
 }
 
 impl Minority {
@@ -66,36 +57,7 @@ impl Minority {
 
     /// True while this member is cut off with a minority and sends its clients to the others.
     pub fn is_here(&self) -> bool {
-        self.state.lock().is_shedding
-    }
-
-    /// Asks some clients to move, after this member has been in a minority for `lasted`.
-    fn send_some_away(&self, state: &mut State, sides: &Sides<'_>, lasted: Millis, turn: &mut Turn<'_>) {
-        // The members on the other side keep the rows of these clients for `orphan_unreachable`. All clients are asked
-        // within the first half of that time, and can register there in the second half.
-        let n_steps = (self.base.config.orphan_unreachable.0 / 2 / STEP.0).max(1) as usize;
-        let n_now = self.connections.count().1.div_ceil(n_steps).min(MOST_IN_STEP);
-        state.n_in_step = state.n_in_step.max(n_now);
-        let (now, rest) = (turn.now.mono, REST.max(Millis(lasted.0 / 2)));
-        let may_go = |c: &Connection| {
-            let stayed = now.since(c.last_come_or_asked());
-            // Clients from before the cut are asked at once, the others after a rest.
-            stayed > lasted || stayed >= rest
-        };
-        let all = self.connections.all().into_iter();
-        for connection in { all }
-            .filter(|c| c.info.is_sdk && may_go(c))
-            .take(state.n_in_step)
-        {
-            let to = sides.beyond.get(state.n_asked % sides.beyond.len());
-            if self
-                .requests
-                .ask_one(connection.id, to.map(|to| (*to).clone()), turn)
-            {
-                state.n_asked = state.n_asked.wrapping_add(1);
-                self.moved.add();
-            }
-        }
+        self.state.lock().evacuation.is_some()
     }
 }
 
@@ -109,7 +71,7 @@ impl Room for Minority {
         let members = self.base.engine.members();
         let sides = Sides::of(&self.base.config.self_address, &members);
         if !sides.is_minority_here() || !self.base.engine.is_ready() {
-            if state.is_shedding {
+            if state.evacuation.is_some() {
                 turn.report(MovingReport::MinorityOver);
             }
             *state = State {
@@ -123,12 +85,14 @@ impl Room for Minority {
         if lasted < LASTS {
             return None;
         }
-        if !state.is_shedding {
-            state.is_shedding = true;
-            let (n_reached, n_cut_off) = (sides.here.len() - 1, sides.beyond.len());
-            turn.report(MovingReport::InMinority { n_reached, n_cut_off });
-        }
-        self.send_some_away(&mut state, &sides, lasted, turn);
+        let evacuation = state.evacuation.get_or_insert_with(|| {
+            turn.report(MovingReport::InMinority {
+                n_reached: sides.here.len() - 1,
+                n_cut_off: sides.beyond.len(),
+            });
+            Evacuation::new(&self.base, &self.connections, &self.requests)
+        });
+        self.moved.add_many(evacuation.step(&sides.beyond, lasted, turn));
         None
     }
 

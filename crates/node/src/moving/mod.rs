@@ -5,10 +5,14 @@
 //! |---|---|
 //! | `ask_to_move` | asks clients to move: for operators, and for the other files |
 //! | `drained_members` | which members operators keep free of clients |
+//! | `evacuation` | the pace at which `minority` and `store_lag` send all clients away |
 //! | `even_out` | sends a few clients to members with fewer |
 //! | `minority` | sends clients to the larger side of a cut network |
+//! | `store_lag` | sends clients to members whose copies of the store are current |
 
 pub mod ask_to_move;
 pub mod drained_members;
+mod evacuation;
 pub(crate) mod even_out;
 pub(crate) mod minority;
+pub(crate) mod store_lag;

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use rollcall_core::registry::{Census, Publisher, STORE, root_of};
 use rollcall_core::{Instance, MemberId, Millis, Now, RowKey, ServiceKey};
-use rollcall_distro::{MemberState, Repair};
+use rollcall_distro::{Impairment, MemberState, Repair};
 use smol_str::SmolStr;
 
 use crate::base::Base;
@@ -30,6 +30,8 @@ pub struct MemberStatus {
     pub is_self: bool,
     /// True when the member serves clients and owns services.
     pub ready: bool,
+    /// True when the member is up, and has last said that it is [`Impairment::Recovering`].
+    pub is_recovering: bool,
     /// Epoch of the member; 0 when the member has never answered.
     pub epoch: u64,
     /// Time since the last answer to a probe; zero for this node, `None` for a member that has never answered.
@@ -122,6 +124,7 @@ impl Reports {
                 state: m.state(),
                 is_self: false,
                 ready: m.is_serving(),
+                is_recovering: m.is_recovering && m.state() == MemberState::Up,
                 epoch: m.said.as_ref().map_or(0, |s| s.epoch),
                 last_seen: m.last_seen.map(|at| now.mono.since(at)),
             })
@@ -131,6 +134,7 @@ impl Reports {
             state: self.state(),
             is_self: true,
             ready: self.base.engine.is_ready(),
+            is_recovering: self.impairment() == Some(Impairment::Recovering),
             epoch: self.base.engine.epoch(),
             last_seen: Some(Millis(0)),
         });
@@ -157,6 +161,11 @@ impl Reports {
         })
     }
 
+    /// Why this node leaves its services to other members, if it does.
+    pub fn impairment(&self) -> Option<Impairment> {
+        self.base.engine.impairment()
+    }
+
     /// The state of this node; `DOWN` while it leaves, `ISOLATION` while it is unlisted.
     pub fn state(&self) -> MemberState {
         let engine = &self.base.engine;
@@ -164,7 +173,12 @@ impl Reports {
             MemberState::Down
         } else if engine.is_unlisted() {
             MemberState::Isolated
-        } else if engine.is_ready() && engine.is_impaired() {
+        } else if engine.is_ready()
+            && matches!(
+                self.impairment(),
+                Some(Impairment::SlowDisk | Impairment::StoreBehind)
+            )
+        {
             MemberState::Suspicious
         } else if engine.is_ready() {
             MemberState::Up

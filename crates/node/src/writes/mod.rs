@@ -13,7 +13,7 @@ use std::sync::Arc;
 use rollcall_core::events::Cause;
 use rollcall_core::registry::Refusal;
 use rollcall_core::{Count, Metrics, Millis, Now};
-use rollcall_distro::Progress;
+use rollcall_distro::{Fault, Progress};
 
 use crate::action::{Accepted, Action, Ticket};
 use crate::base::Base;
@@ -40,6 +40,7 @@ pub struct Writes {
     forwards_failed: Count,
     forwards_repeated: Count,
     over_limit: Count,
+    heartbeats_refused: Count,
 }
 
 impl Writes {
@@ -62,6 +63,7 @@ impl Writes {
             forwards_failed: Count::default(),
             forwards_repeated: Count::default(),
             over_limit: Count::default(),
+            heartbeats_refused: Count::default(),
         }
     }
 
@@ -94,6 +96,23 @@ impl Writes {
             return answer(ticket, Err(refused), None, turn);
         }
         self.route(Job::new(ticket, write, Way::default(), turn.by.clone()), turn);
+    }
+
+    /// Decides whether to acknowledge a heartbeat that [`Writes::take`] has counted, for a client that would repeat it at
+    /// another member. After `unconfirmed_limit` this node assumes that the others are lost.
+    ///
+    /// # Errors
+    /// [`NodeError::CutOff`].
+    pub fn acknowledge_heartbeat(&self, now: Now) -> Result<(), NodeError> {
+        let Base { config, engine, .. } = &*self.base;
+        let is_cut_off = engine
+            .unconfirmed_for(now)
+            .is_some_and(|lasted| lasted < config.unconfirmed_limit);
+        if !is_cut_off || config.faults.has(Fault::SwallowedHeartbeats) {
+            return Ok(());
+        }
+        self.heartbeats_refused.add();
+        Err(NodeError::CutOff)
     }
 
     /// Checks the content of a write. Members check the writes of their own clients, so a forwarded write is checked
@@ -178,6 +197,11 @@ impl Room for Writes {
             "rollcall_writes_over_limit",
             "Writes refused because too many were waiting",
             &self.over_limit,
+        );
+        out.counter(
+            "rollcall_heartbeats_refused",
+            "Heartbeats counted but answered with 503, because this node was cut off",
+            &self.heartbeats_refused,
         );
         out.gauge(
             "rollcall_writes_waiting",

@@ -35,7 +35,12 @@ impl Alone {
         self.open(info).unwrap()
     }
 
-    fn fleet(&self) -> Vec<ConnectionId> {
+    /// Providers that have half of all connections.
+    fn fleet(&mut self) -> Vec<ConnectionId> {
+        for _ in 0..FLEET {
+            self.connect();
+        }
+        self.wait(STEP);
         (1..=FLEET).map(|port| self.provider(port)).collect()
     }
 
@@ -161,8 +166,60 @@ fn clients_that_have_connected_again_are_listed_until_they_register() {
 }
 
 #[test]
+fn most_connections_that_end_together_get_the_grace_of_a_crashed_node() {
+    for (n_providers, n_readers, n_staying, n_kept) in [
+        (30, 6, 0, 15),
+        (1, 3, 0, 15),
+        (4, 0, 3, 15),
+        (4, 0, 4, 2),
+        (1, 3, 4, 0),
+        (3, 0, 0, 0),
+    ] {
+        let mut fixture = started();
+        let mut closed: Vec<_> = (1..=n_providers).map(|port| fixture.provider(port)).collect();
+        closed.extend((0..n_readers).map(|_| fixture.connect()));
+        for _ in 0..n_staying {
+            fixture.connect();
+        }
+        fixture.wait(STEP);
+        fixture.close(&closed);
+        assert_eq!(
+            fixture.seconds_until_gone(),
+            n_kept,
+            "{n_providers} {n_readers} {n_staying}"
+        );
+    }
+}
+
+#[test]
+fn a_client_that_is_back_after_a_mass_disconnect_has_no_grace_left() {
+    let mut fixture = started();
+    let all: Vec<_> = (1..=5).map(|port| fixture.provider(port)).collect();
+    fixture.close(&all);
+    fixture.wait(8 * SECOND);
+    let back = fixture.provider(1);
+    fixture.wait(SECOND);
+    assert_eq!(fixture.n_listed(), 5);
+    fixture.close(&[back]);
+    fixture.wait(150);
+    assert_eq!(fixture.n_listed(), 4);
+}
+
+#[test]
+fn short_connections_do_not_add_up_to_a_mass_disconnect() {
+    let mut fixture = started();
+    let provider = fixture.provider(1);
+    for _ in 0..20 {
+        fixture.wait(5 * STEP);
+        fixture.close(&[fixture.connect()]);
+    }
+    fixture.close(&[provider]);
+    assert_eq!(fixture.seconds_until_gone(), 0);
+}
+
+#[test]
 fn a_fleet_that_deregisters_is_gone_at_once() {
-    let fixture = started();
+    let mut fixture = started();
     let fleet = fixture.fleet();
     for id in &fleet {
         fixture.publish(*id, &service(), &[]);

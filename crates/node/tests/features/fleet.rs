@@ -386,7 +386,7 @@ fn the_rows_of_connections_that_are_closed_at_one_moment_go_some_at_a_time() {
             let mut hosts = list.instances().map(|i| i.row_key());
             hosts.any(|key| key.ip == returning && key.port == 1)
         };
-        let (mut most, end) = (0, fixture.now + 6 * SECOND);
+        let (mut most, end) = (0, fixture.now + 18 * SECOND);
         while n_rows(&fixture.node) > 1 {
             let before = n_rows(&fixture.node);
             fixture.tick();

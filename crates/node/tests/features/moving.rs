@@ -8,8 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use rollcall_core::{Instance, MemberId, Millis, Now, ServiceKey};
 use rollcall_distro::codec::FORMAT;
 use rollcall_node::{
-    Action, Actions, ConnectionId, ConnectionInfo, Effect, HttpWrite, LinkId, MovingReport, Node, NodeConfig,
-    ProbeResult, Ticket, WriteDone,
+    Action, Actions, ConnectionId, ConnectionInfo, Effect, HttpWrite, Impairment, LinkId, MemberState,
+    MovingReport, Node, NodeConfig, ProbeResult, Ticket, WriteDone,
 };
 
 const ADDRESSES: [&str; 5] = [
@@ -662,4 +662,60 @@ fn of_two_halves_the_one_with_the_lowest_address_keeps_its_clients() {
     fleet.run(MINUTE);
     assert_eq!(in_minority(&fleet), [false, true]);
     assert_eq!(fleet.counts(), [20, 0]);
+}
+
+impl Fleet {
+    /// Three nodes with twelve clients each, which balance their connections within seconds.
+    fn balancing_at_once() -> Self {
+        let mut fleet = Fleet::new(3, |config| {
+            config.balance_calm = Millis(0);
+            config.balance_after = Millis::secs(3);
+            config.balance_rest = Millis(0);
+        });
+        (0..3).for_each(|at| fleet.add_clients(at, 12));
+        fleet.run(5_000);
+        fleet
+    }
+
+    fn set_behind(&self, at: usize, is_behind: bool) {
+        self.node(at).store_lag.changed(is_behind, clock(self.now));
+    }
+}
+
+#[test]
+fn a_member_whose_store_stays_behind_sends_its_clients_away_and_gets_none() {
+    let mut fleet = Fleet::balancing_at_once();
+    fleet.set_behind(2, true);
+    fleet.run(9_000);
+    assert_eq!(fleet.asked, [], "a short lag moves nobody");
+    assert_eq!(fleet.node(2).reports.impairment(), Some(Impairment::StoreBehind));
+    let seen_by_others = |fleet: &Fleet| {
+        let member = &fleet.node(0).reports.members(clock(fleet.now))[2];
+        (member.state, member.is_recovering)
+    };
+    assert_eq!(seen_by_others(&fleet), (MemberState::Suspicious, false));
+    fleet.run_with_whole_lists(MINUTE);
+    assert_eq!(fleet.counts(), [18, 18, 0]);
+    assert_eq!(fleet.metric(2, "rollcall_behind_moved"), 12);
+
+    fleet.set_behind(2, false);
+    fleet.run(29_000);
+    assert_eq!(fleet.node(2).reports.impairment(), Some(Impairment::Recovering));
+    assert_eq!(seen_by_others(&fleet), (MemberState::Up, true));
+    assert_eq!(fleet.asked.len(), 12);
+    fleet.run_until(10_000, |fleet| fleet.counts()[2] > 0);
+}
+
+#[test]
+fn members_keep_their_clients_unless_most_stores_are_current() {
+    for (behind, dead) in [(&[0, 1, 2][..], &[][..]), (&[1, 2], &[]), (&[2], &[0, 1])] {
+        let mut fleet = Fleet::balancing_at_once();
+        dead.iter().for_each(|at| fleet.kill(*at));
+        for at in behind {
+            fleet.set_behind(*at, true);
+            fleet.run(2_000);
+        }
+        fleet.run(30_000);
+        assert_eq!(fleet.asked, [], "{behind:?} {dead:?}");
+    }
 }

@@ -62,6 +62,8 @@ pub(super) struct Beating {
     /// The node that was asked, and by which ticket: what it answers to another one is old.
     asked: Option<(usize, Ticket)>,
     is_silent: bool,
+    /// The nodes that have refused its present heartbeat.
+    refused_by: Vec<usize>,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -648,9 +650,19 @@ impl World {
         if beating.pending.is_some() {
             return;
         }
+        beating.refused_by.clear();
+        self.send_heartbeat(client, None);
+    }
+
+    /// Sends a heartbeat to this node, or to the usual one.
+    fn send_heartbeat(&mut self, client: usize, to: Option<usize>) {
+        let at = client - self.clients.sdk.len();
+        let beating = &mut self.clients.beating[at];
         if let Some((service, _)) = beating.registered.clone() {
             beating.pending = Some(Pending::Beat);
-            self.write(
+            let to = to.or_else(|| self.node_for(at));
+            self.write_to(
+                to,
                 client,
                 HttpWrite::Beat {
                     service,
@@ -658,6 +670,20 @@ impl World {
                     full: None,
                 },
             );
+        }
+    }
+
+    /// Repeats a heartbeat at another node if node `n` refuses it, as the Java client does.
+    fn fail_over(&mut self, client: usize, n: usize) {
+        let node = self.slots[n].node.as_deref();
+        if node.is_none_or(|node| node.writes.acknowledge_heartbeat(self.clock(n)).is_ok()) {
+            return;
+        }
+        let ready = self.ready_nodes();
+        let refused_by = &mut self.clients.beating[client - self.clients.sdk.len()].refused_by;
+        refused_by.push(n);
+        if let Some(next) = ready.into_iter().find(|next| !refused_by.contains(next)) {
+            self.send_heartbeat(client, Some(next));
         }
     }
 
@@ -724,10 +750,15 @@ impl World {
     }
 
     fn write(&mut self, client: usize, write: HttpWrite) {
+        let to = self.node_for(client - self.clients.sdk.len());
+        self.write_to(to, client, write);
+    }
+
+    fn write_to(&mut self, to: Option<usize>, client: usize, write: HttpWrite) {
         let at = client - self.clients.sdk.len();
         self.clients.beating[at].pending_since = self.now;
         self.clients.beating[at].asked = None;
-        let Some(n) = self.node_for(at) else {
+        let Some(n) = to else {
             return self.write_answered(client, None, Err(NodeError::NotReady));
         };
         let ticket: Ticket = self.ticket(n, client);
@@ -781,6 +812,11 @@ impl World {
                     &instance(at + 100, 9000, 1),
                     Leave::DeregisteredOverHttp,
                 );
+            }
+            (Pending::Beat, Ok(WriteDone::BeatKnown { .. })) => {
+                if let Some(n) = by.filter(|_| !self.clients.beating[at].is_homely) {
+                    self.fail_over(client, n);
+                }
             }
             (Pending::Beat, Ok(WriteDone::BeatUnknown { .. })) => {
                 let Some((service, weight)) = self.clients.beating[at].registered.clone() else {

@@ -25,6 +25,8 @@ use super::world::World;
 
 /// A node without a majority keeps its lists for so long: `unconfirmed_limit` by the fastest clock.
 const KEPT: u64 = 295_000;
+/// So long after a cut, the smaller side has noticed it, and each client has sent a heartbeat to the larger one.
+const FAILED_OVER: u64 = 20_000;
 /// A deregistration is followed for so long after the network was last cut. Nodes remember it for longer.
 const FOLLOWED: u64 = 100_000;
 /// Clocks of nodes that hear each other differ by so much at most, in hybrid time.
@@ -138,6 +140,17 @@ impl World {
     /// True when the node cannot know whether a silent client is dead, and so must keep what it has listed.
     pub(super) fn must_keep(&self, n: usize) -> bool {
         self.knowledge.apart.contains(&n) && self.now < self.network.changed_at + KEPT
+    }
+
+    /// True when all nodes beyond a cut must refuse heartbeats, so that clients repeat them on the side of this node.
+    pub(super) fn gets_all_heartbeats(&self, n: usize) -> bool {
+        let network = &self.network;
+        let is_near_or_refuses = |m: &usize| {
+            self.has_served(*m, FAILED_OVER) && network.is_pair_whole(n, *m) != self.must_keep(*m)
+        };
+        network.is_steady_for(FAILED_OVER, self.now)
+            && network.has_clean_sides(self.now)
+            && self.wanted.iter().all(is_near_or_refuses)
     }
 
     /// True when a write of the row at this node may get a smaller stamp than an earlier write at another.

@@ -1,5 +1,7 @@
 //! What callers see during and after a partition, one scripted case each.
 
+use rollcall_node::Impairment;
+
 use super::script::{HTTP, Script};
 
 /// Five nodes. Service 0 has a gRPC and an HTTP client at node 0, and a gRPC client at node 4.
@@ -77,9 +79,11 @@ fn after_five_minutes_the_smaller_side_hides_silent_instances_unless_none_would_
     script.run(290);
     assert_eq!(script.list(3, 0), [0, 1, HTTP, HTTP + 2]);
     assert!(!script.unconfirmed(3).unwrap().hides_silent);
+    assert!(!script.acknowledges_heartbeats(3));
 
     script.run(30);
     assert!(script.unconfirmed(3).unwrap().hides_silent);
+    assert!(script.acknowledges_heartbeats(3));
     for n in [3, 4] {
         assert_eq!(
             [script.list(n, 0), script.list(n, 1)],
@@ -129,6 +133,7 @@ fn a_node_whose_peers_refuse_connections_expires_instances_as_a_single_one_does(
         script.kill_client(HTTP, 0);
         script.run(16);
         assert_eq!((script.list(last, 0), script.all_unconfirmed()), (vec![], vec![]));
+        assert!(script.acknowledges_heartbeats(last));
     }
 }
 
@@ -299,4 +304,67 @@ fn the_hello_of_a_node_that_seems_gone_and_hears_nobody_revives_none_of_its_clie
     script.kill_client(0, 0);
     script.run(60);
     assert_eq!([script.list(0, 0), script.list(1, 0)], [[]; 2]);
+}
+
+/// Twelve services, whose clients know all three nodes.
+fn three_with_heartbeats_anywhere() -> Script {
+    let mut script = Script::of(3);
+    (0..12).for_each(|n| script.register_anywhere(HTTP + n, n as u64));
+    script.run(15);
+    script
+}
+
+#[test]
+fn a_node_that_is_cut_off_swallows_no_heartbeat() {
+    let mut script = three_with_heartbeats_anywhere();
+    script.cut_off(&[2]);
+    script.run(20);
+    for _ in 0..60 {
+        script.run(1);
+        (0..12).for_each(|n| script.assert_everywhere(n as u64, &[HTTP + n]));
+    }
+    script.heal();
+    script.run(25);
+    assert!(script.acknowledges_heartbeats(2));
+    assert_eq!(script.node(2).reports.impairment(), Some(Impairment::Recovering));
+    script.run(10);
+    assert_eq!(script.node(2).reports.impairment(), None);
+}
+
+#[test]
+fn behind_a_flapping_link_a_dead_instance_is_unhealthy_within_twice_its_timeout() {
+    for period in [8, 10, 12] {
+        let mut script = three_with_heartbeats_anywhere();
+        // One client dies in each of the first twelve seconds.
+        for second in 0..42_usize {
+            match second % period {
+                0 => script.cut_off(&[2]),
+                4 => script.heal(),
+                _ => {}
+            }
+            if second < 12 {
+                script.kill_client(HTTP + second, second as u64);
+            }
+            if let Some(service) = second.checked_sub(30) {
+                assert_eq!(
+                    [0, 1].map(|n| script.list(n, service as u64)),
+                    [[]; 2],
+                    "{period}"
+                );
+            }
+            script.run(1);
+        }
+    }
+}
+
+#[test]
+fn after_a_cut_between_all_nodes_one_of_them_owns_services_at_once() {
+    let mut script = three_with_heartbeats_anywhere();
+    script.isolate_all();
+    script.run(40);
+    assert_eq!(script.all_unconfirmed(), [0, 1, 2]);
+    script.heal();
+    script.run(6);
+    assert!((0..3).any(|n| script.node(n).reports.impairment().is_none()));
+    (0..12).for_each(|n| script.assert_everywhere(n as u64, &[HTTP + n]));
 }

@@ -65,6 +65,13 @@ impl Script {
         }
     }
 
+    /// An HTTP client registers that chooses a node at random for each request.
+    pub(crate) fn register_anywhere(&mut self, client: usize, in_service: u64) {
+        self.0.clients.beating[client - HTTP].is_homely = false;
+        self.0
+            .register_beating(N_CLIENTS + client - HTTP, service(in_service), 1);
+    }
+
     /// A gRPC client loses its node without a word, so that the node finds the connection silent.
     pub(crate) fn vanish_to(&mut self, client: usize, to: usize) {
         self.prefer(client, to);
@@ -102,6 +109,13 @@ impl Script {
             .iter()
             .flat_map(|a| others().flat_map(|b| [(*a, *b), (*b, *a)]));
         self.0.set_cuts(cuts.collect());
+    }
+
+    /// No packet passes between any two nodes.
+    pub(crate) fn isolate_all(&mut self) {
+        let nodes = &self.0.wanted;
+        let pairs = nodes.iter().flat_map(|a| nodes.iter().map(move |b| (*a, *b)));
+        self.0.set_cuts(pairs.filter(|(a, b)| a != b).collect());
     }
 
     /// No packet of these nodes arrives at that one.
@@ -167,6 +181,10 @@ impl Script {
         for n in (0..self.0.slots.len()).filter(|n| self.0.slots[*n].node.is_some()) {
             assert_eq!(self.list(n, of_service), clients, "node {n} at {}", self.0.now);
         }
+    }
+
+    pub(crate) fn acknowledges_heartbeats(&self, n: usize) -> bool {
+        self.node(n).writes.acknowledge_heartbeat(self.0.clock(n)).is_ok()
     }
 
     pub(crate) fn unconfirmed(&self, n: usize) -> Option<Unconfirmed> {

@@ -67,6 +67,10 @@ pub(crate) const REGISTER_OR_BEAT: VerbRule = VerbRule::Depends {
 /// Name of the parameter that makes a registration of v3 a beat.
 pub(crate) const HEART_BEAT: &str = "heartBeat";
 
+/// Clients that repeat a refused heartbeat at their next server, and only log it if all refuse. The client for Node.js and
+/// `rollcall-client` use the name of the one for Java. The one for Python raises the error, as a script may.
+const FAILING_OVER: [&str; 2] = ["Nacos-Java-Client", "Nacos-Go-Client"];
+
 /// True for a full beat of a row that this node does not know. False when the beat cannot be read.
 fn would_register(app: &HttpApp, params: &Params) -> bool {
     let Some(json) = params.get("beat") else {
@@ -104,7 +108,7 @@ pub(crate) async fn beat(app: &HttpApp, params: &Params) -> Result<Reply, HttpFa
         target,
         full,
     };
-    let done = registrations::write(app.application(), params.sender(), beat).await?;
+    let done = count(app, params, beat).await?;
     Ok(answer(done, app.exec().node().switches.heeded().has_light_beat))
 }
 
@@ -120,13 +124,25 @@ pub(crate) async fn light_beat(app: &HttpApp, params: &Params) -> Result<Reply, 
         target,
         full: None,
     };
-    match registrations::write(app.application(), params.sender(), beat).await? {
+    match count(app, params, beat).await? {
         WriteDone::BeatUnknown { .. } => {
             let code = Code::NO_INSTANCE;
             Err(HttpFailure::new(HttpForm::Message, StatusCode::OK, code.message).with(code))
         }
         WriteDone::BeatKnown { .. } | WriteDone::Ok => Ok(Reply::done(params.api())),
     }
+}
+
+/// Counts a heartbeat. A node that is cut off then refuses it, if the client will repeat it at another node.
+async fn count(app: &HttpApp, params: &Params, beat: HttpWrite) -> Result<WriteDone, HttpFailure> {
+    let done = registrations::write(app.application(), params.sender(), beat).await?;
+    let fails_over = params
+        .caller()
+        .is_some_and(|caller| FAILING_OVER.iter().any(|name| caller.agent.starts_with(name)));
+    if fails_over && matches!(done, WriteDone::BeatKnown { .. }) {
+        app.exec().node().writes.acknowledge_heartbeat(app.exec().now())?;
+    }
+    Ok(done)
 }
 
 fn light(params: &Params, checked: &Checked) -> RowTarget {

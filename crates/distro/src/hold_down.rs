@@ -1,0 +1,70 @@
+//! A member that was cut off, or whose store was behind, ranks last as an owner until it has been well for a while.
+//!
+//! A member that takes its services back gives each instance a full timeout. Behind a flapping link it would do so again and
+//! again, and dead instances would stay healthy.
+
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+use rollcall_core::Millis;
+
+use crate::config::DistroConfig;
+use crate::life::{Basis, Life};
+use crate::members::Members;
+use crate::members::member::Member;
+use crate::members::sides::Sides;
+use crate::this_member::ThisMember;
+use crate::turn::Turn;
+
+/// Time without a fault after which a member owns services again. The others can remove a dead instance in that time.
+const HOLD_DOWN: Millis = Millis::secs(30);
+
+/// Decides whether this member is held down.
+pub(crate) struct HoldDown {
+    config: Arc<DistroConfig>,
+    life: Arc<Life>,
+    members: Arc<Members>,
+    until: Mutex<Millis>,
+}
+
+impl HoldDown {
+    pub(crate) fn new(this: &ThisMember, members: Arc<Members>) -> Self {
+        HoldDown {
+            config: this.config.clone(),
+            life: this.life.clone(),
+            members,
+
+            until: Mutex::default(),
+        }
+    }
+
+    /// Call this after the lists have been judged.
+    pub(crate) fn tick(&self, turn: &mut Turn<'_>) {
+        let now = turn.now.mono;
+        if self.members.set_held_down(now < self.renew_end(now)) {
+            self.members.renew_view(now);
+            self.members.probe_all(turn);
+        }
+    }
+
+    fn renew_end(&self, now: Millis) -> Millis {
+        let mut until = self.until.lock();
+        if self.members.is_store_behind() || self.is_cut_off() {
+            *until = now + HOLD_DOWN;
+        } else if now < *until
+            && self.life.is_confirmed()
+            && !self.members.others().iter().any(Member::is_well)
+        {
+            // No other member would be a better owner.
+            *until = now;
+        }
+        *until
+    }
+
+    /// False for a member that has merely started before the others.
+    fn is_cut_off(&self) -> bool {
+        !self.life.is_confirmed()
+            && self.life.basis() == Basis::Cluster
+            && Sides::of(&self.config.address, &self.members.others()).is_minority_here()
+    }
+}

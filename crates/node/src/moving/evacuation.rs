@@ -1,0 +1,73 @@
+//! Sends all clients away from a member that cannot serve them well, some in each step.
+
+use std::sync::Arc;
+
+use rollcall_core::Millis;
+use smol_str::SmolStr;
+
+use crate::base::Base;
+use crate::clients::connection::Connection;
+use crate::clients::connections::Connections;
+use crate::moving::ask_to_move::MoveRequests;
+use crate::turn::Turn;
+
+/// Time between two groups of requests.
+pub(super) const STEP: Millis = Millis(1_000);
+/// Largest number of clients to ask in one step.
+const MOST_IN_STEP: usize = 1_000;
+/// Shortest time between two requests to the same client. The time grows with the duration of the fault.
+const REST: Millis = Millis(60_000);
+
+/// The requests to move during one fault.
+pub(super) struct Evacuation {
+    connections: Arc<Connections>,
+    requests: Arc<MoveRequests>,
+    n_steps: usize,
+    /// Number of clients to ask in one step, so that all are asked in time.
+    n_in_step: usize,
+    n_asked: usize,
+}
+
+impl Evacuation {
+    pub(super) fn new(base: &Base, connections: &Arc<Connections>, requests: &Arc<MoveRequests>) -> Self {
+        Evacuation {
+            connections: connections.clone(),
+            requests: requests.clone(),
+            // Members beyond a cut keep the rows of these clients for `orphan_unreachable`. All clients are asked within the
+            // first half of that time, and can register there in the second half.
+            n_steps: (base.config.orphan_unreachable.0 / 2 / STEP.0).max(1) as usize,
+            n_in_step: 0,
+            n_asked: 0,
+        }
+    }
+
+    /// Asks some clients to move to the `targets` in turn, after the fault has `lasted` so long. Returns their number.
+    pub(super) fn step(&mut self, targets: &[&SmolStr], lasted: Millis, turn: &mut Turn<'_>) -> usize {
+        let n_now = self
+            .connections
+            .count()
+            .1
+            .div_ceil(self.n_steps)
+            .min(MOST_IN_STEP);
+        self.n_in_step = self.n_in_step.max(n_now);
+        let now = turn.now.mono;
+        let rest = REST.max(Millis(lasted.0 / 2));
+        let may_go = |connection: &Arc<Connection>| {
+            let stayed = now.since(connection.last_come_or_asked());
+            // Clients from before the fault are asked at once, the others after a rest.
+            connection.info.is_sdk && (stayed > lasted || stayed >= rest)
+        };
+        let n_before = self.n_asked;
+        let going = self
+            .connections
+            .all()
+            .into_iter()
+            .filter(may_go)
+            .take(self.n_in_step);
+        let targets = targets.iter().cycle().skip(n_before % targets.len().max(1));
+        for (connection, to) in going.zip(targets) {
+            self.n_asked += usize::from(self.requests.ask_one(connection.id, Some((*to).clone()), turn));
+        }
+        self.n_asked - n_before
+    }
+}

@@ -1,0 +1,110 @@
+//! Sends clients away from a member whose copy of the replicated store stays behind: they would hear of no change.
+//!
+//! The member first tells the others that it is impaired. Its clients move only while most members say nothing of the kind. So
+//! a lone survivor keeps its clients, and so do members that are all slow.
+
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+use rollcall_core::{Count, Metrics, Millis, Now};
+
+use crate::action::MovingReport;
+use crate::base::Base;
+use crate::clients::connections::Connections;
+use crate::moving::ask_to_move::MoveRequests;
+use crate::moving::evacuation::{Evacuation, STEP};
+use crate::room::Room;
+use crate::turn::Turn;
+
+/// Time for which the store may say that it is behind before the member is impaired.
+const IMPAIRED_AFTER: Millis = Millis::secs(5);
+/// The same before clients move. Members that have fallen behind together have told each other by then.
+const MOVES_AFTER: Millis = Millis::secs(10);
+
+/// Acts while this member's copy of the store is behind.
+pub struct StoreLag {
+    base: Arc<Base>,
+    connections: Arc<Connections>,
+    requests: Arc<MoveRequests>,
+    lag: Mutex<Option<Lag>>,
+    moved: Count,
+}
+
+struct Lag {
+    since: Millis,
+    next_step: Millis,
+    evacuation: Option<Evacuation>,
+}
+
+impl StoreLag {
+    pub(crate) fn new(
+        base: &Arc<Base>,
+        connections: &Arc<Connections>,
+        requests: &Arc<MoveRequests>,
+    ) -> Self {
+        StoreLag {
+            base: base.clone(),
+            connections: connections.clone(),
+            requests: requests.clone(),
+            lag: Mutex::default(),
+            moved: Count::default(),
+        }
+    }
+
+    /// Notes that the store has begun or ceased to lack writes that it knows to be committed.
+    pub fn changed(&self, is_behind: bool, now: Now) {
+        *self.lag.lock() = is_behind.then_some(Lag {
+            since: now.mono,
+            next_step: now.mono,
+            evacuation: None,
+        });
+    }
+
+    fn send_some_away(&self, lag: &mut Lag, turn: &mut Turn<'_>) {
+        let members = self.base.engine.members();
+        let well = members.iter().filter(|member| member.is_well());
+        let mut targets: Vec<_> = well.map(|member| &member.address).collect();
+        let are_most = targets.len() * 2 > self.base.engine.list().len();
+        targets.retain(|address| !self.requests.is_drained(address));
+        if !are_most || targets.is_empty() {
+            return;
+        }
+        let evacuation = lag.evacuation.get_or_insert_with(|| {
+            turn.report(MovingReport::StoreBehind);
+            Evacuation::new(&self.base, &self.connections, &self.requests)
+        });
+        self.moved
+            .add_many(evacuation.step(&targets, turn.now.mono.since(lag.since), turn));
+    }
+}
+
+impl Room for StoreLag {
+    fn tick(&self, turn: &mut Turn<'_>) -> Option<Millis> {
+        let now = turn.now.mono;
+        let engine = &self.base.engine;
+        let mut lag = self.lag.lock();
+        let Some(lag) = lag.as_mut() else {
+            engine.note_store(false);
+            return None;
+        };
+        if !engine.is_ready() {
+            // A member that starts is expected to be behind.
+            lag.since = now;
+        }
+        let lasted = now.since(lag.since);
+        engine.note_store(lasted >= IMPAIRED_AFTER);
+        if lasted >= MOVES_AFTER && now >= lag.next_step {
+            lag.next_step = now + STEP;
+            self.send_some_away(lag, turn);
+        }
+        None
+    }
+
+    fn metrics(&self, out: &mut Metrics, _: Now) {
+        out.counter(
+            "rollcall_behind_moved",
+            "Connections asked to move because this node's copy of the replicated store was behind",
+            &self.moved,
+        );
+    }
+}
