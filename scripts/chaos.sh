@@ -2,13 +2,15 @@
 # Puts three real nodes under load and breaks them in turn, cuts the links between five, and checks every list that they return.
 # docs/internals/reliability.md has the rules and the results.
 #
-#   scripts/chaos.sh                        all scenarios: 2,000 gRPC and 500 HTTP providers; about 25 minutes.
+#   scripts/chaos.sh                        all but --gray: 2,000 gRPC and 500 HTTP providers; about 25 minutes.
 #                                           Needs root, because the nodes run in network namespaces
 #   scripts/chaos.sh --quick                100 providers, without network cuts, the Rust SDK and root; about four minutes
 #   scripts/chaos.sh --partitions           only the scenarios with five nodes, without root; about nine minutes
+#   scripts/chaos.sh --gray                 only the gray failures, with Java clients and HAProxy; about 13 minutes
 #   scripts/chaos.sh --scenario NAME        only this one (repeatable): quiet rolling kill restart drop loss stop partition
 #                                           one-way flapping slow-start; with five nodes: cut-off returning zones
-#                                           undialled-leader undialled restart-in-cut lost-origin crossed moved
+#                                           undialled-leader undialled restart-in-cut lost-origin crossed moved; gray failures:
+#                                           gray-{cut,mtu,flapping}-{leader,follower} gray-balancer
 #   scripts/chaos.sh --providers GRPC HTTP  another load
 #   scripts/chaos.sh --without-gate         nodes serve before they have loaded their data; the checker must report faults
 #   scripts/chaos.sh --figures              measures large clusters, prints a table; about four minutes, without root
@@ -18,15 +20,17 @@
 # counts. The exit status is 0 when all are zero.
 source "$(dirname "$0")/lib.sh"
 
-args=() has_cuts=true sdks=(rust python-grpc)
+args=() has_cuts=true is_gray=false sdks=(rust python-grpc)
 while [ $# -gt 0 ]; do
   case $1 in
     --quick | --partitions) args+=("$1") has_cuts=false sdks=(python-grpc) ;;
     --figures) args+=("$1") has_cuts=false sdks=() ;;
+    --gray) args+=("$1") is_gray=true sdks=() ;;
     --without-gate) args+=("$1") ;;
     --scenario | --table)
       [ $# -gt 1 ] || die "$1 needs a value"
       args+=("$1" "$2")
+      [[ "$1 $2" != "--scenario gray-"* ]] || is_gray=true
       shift
       ;;
     --providers)
@@ -50,6 +54,12 @@ export ROLLCALL_BIN
 if [ ${#sdks[@]} -gt 0 ]; then
   consumers=$(scripts/clients.sh "${sdks[@]}")
   while IFS= read -r line; do args+=(--consumer "$line"); done <<<"$consumers"
+fi
+if $is_gray; then
+  needs nft nftables
+  PATH=$(scripts/dns-clients.sh):$PATH
+  fleets=$(scripts/clients.sh java-1-fleet java-2-fleet)
+  while IFS= read -r line; do args+=(--fleet "$line"); done <<<"$fleets"
 fi
 
 # Each node has its own namespace. One bridge connects them, also with the load in the namespace of this machine.

@@ -85,6 +85,7 @@ client() {
       echo "$1=$python $clients/python/mcp_router.py"
       ;;
     java-application) maven java-2 driver.Application | sed 's/^java-2=/java-application=/' ;;
+    java-[12]-fleet) maven "${1%-fleet}" driver.Fleet | sed 's/=/-fleet=/' ;;
     rust-tls)
       rust_program --features tls --bin tls
       echo "$1=$target/clients/debug/tls"

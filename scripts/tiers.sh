@@ -281,6 +281,7 @@ tier_chaos() {
   needs_root
   with_optimised_program
   scripts/chaos.sh
+  scripts/chaos.sh --gray
   if scripts/chaos.sh --quick --without-gate --scenario slow-start >"$log" 2>&1 || ! grep -q '^slow-start: short lists: ' "$log"; then
     die "nodes served too early, and the checker did not find it"
   fi

@@ -18,6 +18,8 @@ const GRACE: Duration = Duration::from_secs(30);
 const BEAT_LASTS: Duration = Duration::from_secs(13);
 /// As [`BEAT_LASTS`], after a cut: the last beat may have been sent one interval earlier.
 const BEAT_GRACE: Duration = Duration::from_secs(8);
+/// Time after a cut from which the heartbeats of all providers reach the larger side.
+pub(crate) const FAILED_OVER: Duration = Duration::from_secs(20);
 
 /// First address of the instances.
 const FIRST_ADDRESS: u32 = 0x0a80_0000;
@@ -248,6 +250,16 @@ impl Row {
         let Some(cut) = network.cut.filter(|_| !network.is_whole(asked)) else {
             return true;
         };
+        let n_near = (0..life.at.len())
+            .filter(|other| !network.is_cut(node, *other))
+            .count();
+        if self.protocol == Protocol::Http
+            && since < cut
+            && is_old(cut, FAILED_OVER)
+            && n_near * 2 > life.at.len()
+        {
+            return true;
+        }
         let is_alive_near = life.at.iter().enumerate().any(|(other, at)| {
             let known = match self.protocol {
                 Protocol::Grpc => at.is_some_and(|at| is_old(at, SPREAD)),
@@ -365,15 +377,15 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn an_instance_that_beats_is_due_at_the_sides_that_it_beats_at() {
+    async fn an_instance_that_beats_is_due_at_the_sides_that_it_beats_at_and_soon_at_the_larger_one() {
         let (expected, service, row) = expected_of(Protocol::Http);
         expected.seen(row, 2);
         pass(60 * SECOND).await;
         expected.cut(&[(0, 2), (1, 2)]);
         pass(BEAT_GRACE + SECOND).await;
-        expected.seen(row, 0);
-        assert_eq!(due_at(&expected, service), [true, true, false]);
+        expected.seen(row, 2);
+        assert_eq!(due_at(&expected, service), [false, false, true]);
         pass(BEAT_LASTS + SECOND).await;
-        assert_eq!(due_at(&expected, service), [false; 3]);
+        assert_eq!(due_at(&expected, service), [true, true, false]);
     }
 }

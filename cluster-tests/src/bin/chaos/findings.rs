@@ -36,10 +36,14 @@ pub(crate) enum Fault {
     Revival,
     /// The store took no write for too long at a node that reaches a majority.
     LateWrite,
+    /// A listener had an old configuration for too long.
+    StaleListener,
+    /// `rollcall status` did not name a sick node, or did not pass without a fault.
+    WrongStatus,
 }
 
 /// All kinds, in the order of tables.
-pub(crate) const FAULTS: [Fault; 10] = [
+pub(crate) const FAULTS: [Fault; 12] = [
     Fault::EmptyList,
     Fault::ShortList,
     Fault::ShortListTold,
@@ -50,6 +54,8 @@ pub(crate) const FAULTS: [Fault; 10] = [
     Fault::BrokenNode,
     Fault::Revival,
     Fault::LateWrite,
+    Fault::StaleListener,
+    Fault::WrongStatus,
 ];
 
 impl fmt::Display for Fault {
@@ -65,6 +71,8 @@ impl fmt::Display for Fault {
             Fault::BrokenNode => "broken nodes",
             Fault::Revival => "revivals",
             Fault::LateWrite => "late writes",
+            Fault::StaleListener => "stale listeners",
+            Fault::WrongStatus => "wrong statuses",
         })
     }
 }

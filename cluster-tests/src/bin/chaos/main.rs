@@ -1,8 +1,8 @@
 //! Puts three real nodes under load and breaks them, cuts the links between five, and checks the lists of every node all
 //! the time. `scripts/chaos.sh` starts this program. `docs/internals/reliability.md` has the rules and the results.
 //!
-//! - `chaos [--quick | --partitions] [--scenario NAME]... [--providers GRPC HTTP] [--namespaces NAME=A.B.C] [--without-gate]
-//!   [--consumer NAME=PROGRAM...]... [--table FILE]`
+//! - `chaos [--quick | --partitions | --gray] [--scenario NAME]... [--providers GRPC HTTP] [--namespaces NAME=A.B.C] [--without-gate]
+//!   [--consumer NAME=PROGRAM...]... [--fleet NAME=PROGRAM...]... [--table FILE]`
 //! - `chaos --figures`: runs no scenario and prints a table of measurements
 //!
 //! The last line has the number of passed scenarios and the faults. The exit status is 0 without faults, 1 with faults,
@@ -16,6 +16,7 @@ mod equality;
 mod expected_lists;
 mod figures;
 mod findings;
+mod gray;
 mod network;
 mod partitions;
 mod providers;
@@ -35,6 +36,7 @@ use consumers::Consumer;
 use convergence::Convergence;
 use expected_lists::{ExpectedLists, Protocol, ServiceId};
 use findings::{Fault, Findings, N_NODES, Outcome};
+use gray::{GRAY_FAILURES, GrayFailure};
 use network::Namespaces;
 use partitions::{PARTITIONS, Partition};
 use providers::{Provider, Role, World, all_registered};
@@ -63,10 +65,12 @@ struct Options {
     takes_figures: bool,
     scenarios: Vec<Scenario>,
     partitions: Vec<Partition>,
+    gray_failures: Vec<GrayFailure>,
     n_grpc: usize,
     n_http: usize,
     namespaces: Option<Namespaces>,
     consumers: Vec<String>,
+    fleets: Vec<String>,
     table: Option<String>,
 }
 
@@ -78,34 +82,41 @@ impl Options {
             takes_figures: false,
             scenarios: Vec::new(),
             partitions: Vec::new(),
+            gray_failures: Vec::new(),
             n_grpc: 2_000,
             n_http: 500,
             namespaces: None,
             consumers: Vec::new(),
+            fleets: Vec::new(),
             table: None,
         };
         let (mut size, mut only_partitions) = (None, false);
+        let mut only_gray = false;
         while let Some(arg) = args.next() {
             let mut value = || args.next().with_context(|| format!("{arg} needs a value"));
             match arg.as_str() {
                 "--quick" => options.is_quick = true,
                 "--partitions" => only_partitions = true,
+                "--gray" => only_gray = true,
                 "--without-gate" => options.has_gate = false,
                 "--figures" => options.takes_figures = true,
                 "--scenario" => {
                     let name = value()?;
                     let scenario = SCENARIOS.into_iter().find(|scenario| scenario.name() == name);
                     let partition = PARTITIONS.into_iter().find(|partition| partition.name() == name);
+                    let gray = GRAY_FAILURES.into_iter().find(|gray| gray.name == name);
                     ensure!(
-                        scenario.is_some() || partition.is_some(),
+                        scenario.is_some() || gray.is_some() || partition.is_some(),
                         "no scenario is called {name}"
                     );
                     options.scenarios.extend(scenario);
                     options.partitions.extend(partition);
+                    options.gray_failures.extend(gray);
                 }
                 "--providers" => size = Some((value()?.parse()?, value()?.parse()?)),
                 "--namespaces" => options.namespaces = Some(Namespaces::read(&value()?, N_NODES)?),
                 "--consumer" => options.consumers.push(value()?),
+                "--fleet" => options.fleets.push(value()?),
                 "--table" => options.table = Some(value()?),
                 _ => bail!("unknown argument {arg}"),
             }
@@ -116,8 +127,11 @@ impl Options {
             options.n_grpc > 0 && options.n_http > 0,
             "there must be providers of both protocols"
         );
+        if only_gray && options.gray_failures.is_empty() {
+            options.gray_failures = GRAY_FAILURES.into();
+        }
         let can_run = |scenario: &Scenario| options.namespaces.is_some() || !scenario.needs_namespaces();
-        if options.scenarios.is_empty() && options.partitions.is_empty() {
+        if options.scenarios.is_empty() && options.partitions.is_empty() && options.gray_failures.is_empty() {
             if !only_partitions {
                 options.scenarios = SCENARIOS.into_iter().filter(can_run).collect();
             }
@@ -126,7 +140,8 @@ impl Options {
             }
         }
         ensure!(
-            options.scenarios.iter().all(can_run),
+            options.scenarios.iter().all(can_run)
+                && (options.namespaces.is_some() || options.gray_failures.is_empty()),
             "cutting the network needs --namespaces"
         );
         Ok(options)
@@ -187,6 +202,11 @@ async fn run(options: &Options) -> Result<Vec<Outcome>> {
     }
     for partition in &options.partitions {
         outcomes.push(partitions::perform(*partition, &options.consumers).await);
+    }
+    if let Some(namespaces) = &options.namespaces {
+        for failure in &options.gray_failures {
+            outcomes.push(gray::perform(*failure, namespaces, &options.fleets).await);
+        }
     }
     Ok(outcomes)
 }
@@ -359,6 +379,7 @@ mod tests {
             &["--scenario", "none"],
             &["--providers", "1"],
             &["--providers", "0", "1"],
+            &["--gray"],
             &["--fast"],
         ] {
             assert!(read(wrong).is_err(), "{wrong:?}");

@@ -63,14 +63,49 @@ impl Namespaces {
             .args(["-n", namespace, "neigh"])
             .args(verb)
             .args([&address, "dev", DEVICE]);
-        let output = command.args(what).output()?;
-        ensure!(
-            output.status.success(),
-            "{command:?}: {}",
-            String::from_utf8_lossy(&output.stderr)
-        );
+        run(command.args(what))
+    }
+
+    /// Drops the packets between a node and all others that have more than `n_bytes`. The receiver drops them, so the sender gets
+    /// no error.
+    ///
+    /// # Errors
+    /// The system refuses the change.
+    pub(crate) fn drop_around(&self, node: usize, n_bytes: usize) -> Result<()> {
+        let others = (0..self.nodes.len()).filter(|other| *other != node);
+        for (from, to) in others.flat_map(|other| [(node, other), (other, node)]) {
+            let rule = format!("ip saddr {} meta length > {n_bytes} drop", self.nodes[from].1);
+            self.nft(
+                to,
+                &format!(
+                    "table ip chaos {{ chain input {{ type filter hook input priority 0; {rule}; }}; }}"
+                ),
+            )?;
+        }
         Ok(())
     }
+
+    /// Ends [`Self::drop_around`], if it is in effect.
+    ///
+    /// # Errors
+    /// The system refuses the change.
+    pub(crate) fn stop_dropping(&self) -> Result<()> {
+        (0..self.nodes.len()).try_for_each(|node| self.nft(node, "add table ip chaos; delete table ip chaos"))
+    }
+
+    fn nft(&self, node: usize, script: &str) -> Result<()> {
+        run(Command::new("ip").args(["netns", "exec", &self.nodes[node].0, "nft", script]))
+    }
+}
+
+fn run(command: &mut Command) -> Result<()> {
+    let output = command.output()?;
+    ensure!(
+        output.status.success(),
+        "{command:?}: {}",
+        String::from_utf8_lossy(&output.stderr)
+    );
+    Ok(())
 }
 
 #[cfg(test)]

@@ -60,7 +60,11 @@ impl World {
         World {
             grpc: cluster.nodes().iter().map(Node::grpc_address).collect(),
             names: cluster.nodes().iter().map(Node::address).collect(),
-            http: cluster.nodes().iter().map(Node::http).collect(),
+            http: cluster
+                .nodes()
+                .iter()
+                .map(|node| node.http().with_agent("Nacos-Java-Client:v1.4.7"))
+                .collect(),
             expected,
             departures: Departures::default(),
             findings,

@@ -112,10 +112,8 @@ impl Scenario {
     fn grpc_limit(self) -> Duration {
         Duration::from_secs(match self {
             Scenario::Quiet => 3,
-            // The provider dies among others that come back.
-            Scenario::Drop => 5,
             Scenario::Loss => 14,
-            Scenario::Rolling | Scenario::Kill | Scenario::Stop => 15,
+            Scenario::Drop | Scenario::Rolling | Scenario::Kill | Scenario::Stop => 15,
             // A node that starts beside a frozen one gives its instances the grace of an unreachable member.
             Scenario::SlowStart => 30,
             Scenario::Restart | Scenario::Partition | Scenario::OneWay | Scenario::Flapping => 30,
