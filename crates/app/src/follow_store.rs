@@ -76,17 +76,7 @@ pub fn follow(
             });
             users.publish();
             if let Some(failure) = if_first {
-                tokio::spawn(SUPERVISOR.service(
-                    "catching up with the store",
-                    Box::pin(keep_up(app.clone(), failure)),
-                ));
-                tokio::spawn(
-                    SUPERVISOR.service("expiry of proposals", Box::pin(review::expiry::run(app.clone()))),
-                );
-                tokio::spawn(SUPERVISOR.service("lag of the store", Box::pin(report_lag(app.clone()))));
-                // Without a store, this task has nothing to follow.
-                let app = app.clone();
-                tokio::spawn(SUPERVISOR.job("users", async move { app.users().keep_up(app.audit()).await }));
+                start_tasks(&app, failure);
             }
         }
     })
@@ -127,6 +117,19 @@ fn complete(app: &Application, node: &Node, turn: &mut Turn<'_>) {
             Part::History | Part::Notices | Part::Webhooks | Part::Baselines => {} // Not in memory.
         }
     }
+}
+
+/// Starts the tasks that need a first complete copy of the store.
+fn start_tasks(app: &Application, failure: oneshot::Sender<InitialError>) {
+    tokio::spawn(SUPERVISOR.service(
+        "catching up with the store",
+        Box::pin(keep_up(app.clone(), failure)),
+    ));
+    tokio::spawn(SUPERVISOR.service("expiry of proposals", Box::pin(review::expiry::run(app.clone()))));
+    tokio::spawn(SUPERVISOR.service("lag of the store", Box::pin(report_lag(app.clone()))));
+    // Without a store, this task has nothing to follow.
+    let app = app.clone();
+    tokio::spawn(SUPERVISOR.job("users", async move { app.users().keep_up(app.audit()).await }));
 }
 
 /// Tells the node whenever its copy of the store is old, and when it has caught up. The node begins to serve only

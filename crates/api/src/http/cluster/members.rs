@@ -176,6 +176,7 @@ mod tests {
                 address: "10.0.0.1:8848".into(),
                 state: MemberState::Up,
                 is_self: false,
+                is_recovering: false,
                 ready: true,
                 epoch: 1,
                 last_seen: age,
