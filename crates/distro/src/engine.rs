@@ -266,8 +266,8 @@ impl Engine {
     }
 
     /// Notes whether this member's copy of the replicated store is old. It takes effect with the next tick.
-    pub fn note_store(&self, is_behind: bool) {
-        self.members.note_store(is_behind);
+    pub fn note_store_behind(&self, is_behind: bool) {
+        self.members.note_store_behind(is_behind);
     }
 
     /// Why this member ranks last as an owner, if it does.

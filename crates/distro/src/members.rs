@@ -271,7 +271,7 @@ impl Members {
         self.is_held_down.load(Ordering::Relaxed)
     }
 
-    pub(crate) fn note_store(&self, is_behind: bool) {
+    pub(crate) fn note_store_behind(&self, is_behind: bool) {
         self.is_store_behind.store(is_behind, Ordering::Relaxed);
     }
 

@@ -84,7 +84,7 @@ impl Room for StoreLag {
         let engine = &self.base.engine;
         let mut lag = self.lag.lock();
         let Some(lag) = lag.as_mut() else {
-            engine.note_store(false);
+            engine.note_store_behind(false);
             return None;
         };
         if !engine.is_ready() {
@@ -92,7 +92,7 @@ impl Room for StoreLag {
             lag.since = now;
         }
         let lasted = now.since(lag.since);
-        engine.note_store(lasted >= IMPAIRED_AFTER);
+        engine.note_store_behind(lasted >= IMPAIRED_AFTER);
         if lasted >= MOVES_AFTER && now >= lag.next_step {
             lag.next_step = now + STEP;
             self.send_some_away(lag, turn);
