@@ -134,7 +134,7 @@ tier_upgrade() {
   export CLUSTER_TESTS_FORMER_PROGRAM CLUSTER_TESTS_PREVIOUS_PROGRAM CLUSTER_TESTS_LAST_PROGRAM CLUSTER_TESTS_0_3_PROGRAM
   with_program
   RUST_TEST_THREADS=$(nproc) ignored_tests --test cluster --test native -- \
-    rolling_upgrade:: naming::members:: previous_release:: bridge::preflight::
+    rolling_upgrade:: naming::members:: previous_release:: bridge::preflight:: store_accidents::
   # Members of this version and of a test-only next one replace each other, forwards and back.
   cargo test --locked -p rollcall-distro --features next-format --test replication --test formats
 }
