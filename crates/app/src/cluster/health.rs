@@ -37,6 +37,7 @@ pub async fn survey(app: &Application, sender: &Sender) -> Survey {
     let mut answers = BTreeMap::from_iter(reports.answers);
     let mut nodes = nodes::seen(app);
     let mut observations = Vec::new();
+    let statuses = app.executor().node().reports.members(app.executor().now());
     for node in &mut nodes {
         let is_silent =
             |missing: &MissingMember| missing.node == node.address && missing.reason == MissingReason::Silent;
@@ -46,6 +47,9 @@ pub async fn survey(app: &Application, sender: &Sender) -> Survey {
             address: node.address.clone(),
             is_self: node.asked,
             state: node.state,
+            is_recovering: statuses
+                .iter()
+                .any(|it| it.address == node.address && it.is_recovering),
             last_seen: node.last_seen,
             clock_ahead: app.peers().and_then(|peers| peers.clock_ahead(&node.address)),
             is_silent: reports.missing.iter().any(is_silent),

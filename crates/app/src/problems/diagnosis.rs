@@ -27,6 +27,8 @@ pub(crate) struct Observation {
     pub(crate) address: String,
     pub(crate) is_self: bool,
     pub(crate) state: NodeState,
+    /// True when it is up, but was cut off or behind a moment ago. A flapping link shows in this way.
+    pub(crate) is_recovering: bool,
     pub(crate) last_seen: Option<Time>,
     /// Seconds by which its clock is ahead of the asked node's, if that is too much.
     pub(crate) clock_ahead: Option<i64>,
@@ -83,7 +85,7 @@ pub(crate) fn diagnose(members: &[Observation]) -> Vec<Problem> {
         };
         match member.state {
             _ if member.clock_ahead.is_some() => {}
-            NodeState::Up => {}
+            NodeState::Up => found.extend(member.is_recovering.then(|| problem(ProblemKind::NodeImpaired))),
             NodeState::Suspicious if !member.is_silent => {
                 found.extend(is_reached().then(|| problem(ProblemKind::NodeImpaired)))
             }

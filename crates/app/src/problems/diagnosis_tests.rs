@@ -11,6 +11,7 @@ fn named(fault: impl FnOnce(&mut [Observation; 3])) -> Vec<String> {
         address: address.into(),
         is_self: address == "a:1",
         state: NodeState::Up,
+        is_recovering: false,
         last_seen: None,
         clock_ahead: None,
         is_silent: false,
@@ -58,6 +59,11 @@ fn a_lone_survivor_is_not_blamed_and_each_dead_member_is_named_once() {
         }
     });
     assert_eq!(found, ["b:1 NodeAway", "c:1 NodeAway"]);
+}
+
+#[test]
+fn a_member_is_named_between_two_cuts_of_a_flapping_link() {
+    assert_eq!(named(|[_, b, _]| b.is_recovering = true), ["b:1 NodeImpaired"]);
 }
 
 #[test]
