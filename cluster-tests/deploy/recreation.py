@@ -24,7 +24,8 @@ def volume_replaces_the_database() -> None:
     project("up", "-d")
     until("the first write", lambda: publishes(8848, "published"), logs)
     dump = "INSERT INTO config_info (data_id, group_id, content) VALUES ('imported', 'g', 'kept');"
-    imported = project("exec", "-T", "nacos", "sh", "-c", 'echo "$0" >data/nacos.sql && rollcall config import data/nacos.sql', dump)
+    script = 'echo "$0" >data/nacos.sql && rollcall config import data/nacos.sql'
+    imported = project("exec", "-T", "nacos", "sh", "-c", script, dump)
     project("down")
     project("up", "-d")
     until("the new container has the data", lambda: serves(8848, "published") and serves(8848, "imported"), logs)

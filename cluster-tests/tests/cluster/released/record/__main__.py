@@ -31,8 +31,9 @@ def archive_data(node: Node, file: Path) -> None:
 def record_guarded(program: Path, home: Path, folder: Path) -> None:
     home.mkdir()
     folder.mkdir(exist_ok=True)
-    (folder / "keys").write_text(KEYS, encoding="utf-8")
-    node = Node(program, home, "--auth", "on", "--admin-password", "password-of-nacos", "--encryption-keys-file", str(folder / "keys"))
+    keys = folder / "keys"
+    keys.write_text(KEYS, encoding="utf-8")
+    node = Node(program, home, "--auth", "on", "--admin-password", "password-of-nacos", "--encryption-keys-file", str(keys))
     try:
         fill_guarded(node, folder)
     finally:
