@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
 use crate::application::Application;
-use crate::cluster::nodes;
+use crate::cluster::{health, nodes};
 use crate::member_questions::{self, Question};
 use crate::sender::Sender;
 
@@ -107,7 +107,7 @@ pub async fn drain(
 ) -> Result<MovedClients, ApiError> {
     let (address, exec) = (nodes::member(app, "node", address)?, app.executor());
     // A silent member learns of the drain when it is back.
-    let missing = member_questions::ask_one(app, sender, &address, nodes::Report)
+    let missing = member_questions::ask_one(app, sender, &address, health::Report)
         .await
         .err();
     if missing

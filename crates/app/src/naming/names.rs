@@ -66,7 +66,7 @@ pub(super) fn key_of(
     Ok(ServiceKey::new(namespace(in_namespace)?, in_group, name(named)?))
 }
 
-pub(super) fn name_of(service: &ServiceKey) -> Name {
+pub(crate) fn name_of(service: &ServiceKey) -> Name {
     Name::new(service.namespace(), service.group(), service.name())
 }
 
