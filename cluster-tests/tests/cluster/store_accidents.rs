@@ -135,6 +135,11 @@ async fn copies_with_a_list_of_their_own_do_not_reach_production() -> Result<()>
         for n in 0..n_copies {
             is_a_copy(cluster.node(3 + n), cluster.node(n)).await?;
         }
+        if n_copies == 1 {
+            rollcall(cluster.node(3), &["status"])
+                .await?
+                .refused("runs on a copy")?;
+        }
         are_unharmed(&cluster, &PRODUCTION).await?;
         prints(cluster.node(0), "store", &["all is well"]).await;
     }
@@ -189,6 +194,7 @@ async fn a_copy_in_the_member_list_gets_no_vote_until_its_folder_is_moved_away()
             cluster.node(1).address()
         );
         prints(cluster.node(0), "store", &[&cause, "move its folder"]).await;
+        prints(cluster.node(0), "status", &[&cause]).await;
     }
     settled_voters(&cluster, 0, 3).await;
     are_unharmed(&cluster, &[0, 1]).await?;
@@ -287,6 +293,7 @@ async fn three_copies_of_a_prepared_node_refuse_writes_until_one_is_left() -> Re
     let cause = "run on copies of one data directory";
     for node in cluster.nodes() {
         prints(node, "store", &[cause, "move its folder"]).await;
+        prints(node, "status", &[cause]).await;
         node.http().call(WRITE).await?.refused(503, cause)?;
     }
     for node in &cluster.nodes()[1..] {

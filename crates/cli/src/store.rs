@@ -86,6 +86,13 @@ pub(crate) async fn run(call: &Invocation, arguments: Store) -> Result<Outcome, 
     Ok(call.show(&whole, |_| Output::Text(status_lines(&status))).into())
 }
 
+/// The first problem that the store of the asked node reports. Later ones often follow from it.
+pub(crate) async fn first_problem(call: &Invocation) -> Option<String> {
+    let body = ask(call, Method::GET, &[]).await.ok()?.bytes().await.ok()?;
+    let status: Status = serde_json::from_slice(&body).ok()?;
+    status.problems.into_iter().next()
+}
+
 /// What endangers the store beyond the `known` problems. A follower cannot see that the leader fails to replicate, and "all is
 /// well" is the condition for a restart.
 async fn further_problems(call: &Invocation, known: &[String]) -> Vec<String> {

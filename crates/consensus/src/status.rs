@@ -6,6 +6,7 @@ use openraft::ServerState;
 use serde::Serialize;
 
 use crate::group::{Group, is_quorum};
+use crate::messages::Standing;
 use crate::peers::Seen;
 use crate::raft_types::{Membership, NodeId};
 use crate::rules::readiness::{self, Readiness, Starting};
@@ -73,7 +74,7 @@ pub enum Role {
     /// This node has no store.
     #[default]
     Off,
-    /// Belongs to no group yet, or may be a copy of a member.
+    /// Belongs to no group yet, or is a copy of a member.
     Waiting,
     /// Receives all data, but has no vote yet.
     Learner,
@@ -264,7 +265,9 @@ fn problems_of_members(
 
 fn role(group: &Group, state: ServerState, voters: &[NodeId]) -> Role {
     match state {
-        _ if group.log.is_pristine() || group.peers.is_suspended() => Role::Waiting,
+        _ if group.log.is_pristine() || matches!(group.peers.standing(), Standing::CopyOf(_)) => {
+            Role::Waiting
+        }
         ServerState::Leader if group.leader().is_some() => Role::Leader,
         ServerState::Leader | ServerState::Candidate => Role::Candidate,
         _ if voters.contains(&group.id()) => Role::Follower,

@@ -12,6 +12,7 @@ use crate::invocation::{Invocation, Outcome};
 use crate::naming::selection::short_name;
 use crate::output::colour::Tone;
 use crate::output::{Output, counted};
+use crate::store;
 
 /// Shows how much the cluster holds, and what needs attention
 #[derive(Args)]
@@ -31,7 +32,15 @@ pub(crate) async fn run(call: &Invocation, arguments: Status) -> Result<Outcome,
         namespace: call.namespace_if_named(arguments.namespace.as_deref()).await?,
         minutes: Some(0),
     };
-    let overview = call.connection.call::<GetOverview>(&query, &()).await?;
+    let mut overview = call.connection.call::<GetOverview>(&query, &()).await;
+    // A node that is not ready has no overview, but its store may know why.
+    if let Err(refusal) = &mut overview
+        && refusal.is_passing()
+        && let Some(problem) = store::first_problem(call).await
+    {
+        refusal.text = format!("{}. Its store reports: {problem}", refusal.text);
+    }
+    let overview = overview?;
     let counts = overview.counts;
     if counts.services + counts.clients + counts.configurations + counts.overrides == 0 {
         call.check_namespace(query.namespace.as_deref()).await?;
