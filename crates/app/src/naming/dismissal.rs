@@ -31,11 +31,7 @@ pub async fn dismiss(app: &Application, sender: &Sender, name: &Name) -> Result<
     let name = names::name_of(&service);
     let answers = ask_all(app, sender, IsLost(name.clone())).await.answers;
     let is_lost = answers.iter().any(|(_, is_lost)| *is_lost);
-    let selector = ServiceSelector {
-        namespace: Some(name.namespace.clone()),
-        group: Some(name.group.clone()),
-        name: Some(name.name.clone()),
-    };
+    let selector = ServiceSelector::from(name.clone());
     let is_awaited = !has_instances(app.executor().node().registry(), &service)
         && !subscribers::waiting(app, sender, &selector)
             .await?
