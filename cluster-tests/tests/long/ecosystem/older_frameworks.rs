@@ -1,10 +1,12 @@
 //! Frameworks with `nacos-client` 1.4.1, which speaks HTTP and asks a random node for each request.
 
+use anyhow::ensure;
 use cluster_tests::cluster::SOON;
-use cluster_tests::{Cluster, Instance, Service};
+use cluster_tests::command_line::rollcall;
+use cluster_tests::{Cluster, Instance, Service, eventually};
 
 use crate::ecosystem::app::Site;
-use crate::ecosystem::steps::{JVM_STARTS, Steps};
+use crate::ecosystem::steps::{JVM_STARTS, Steps, has_no_problems};
 use crate::ecosystem::{dubbo_options, spring, spring_with};
 
 /// These frameworks were written for Java 8. The client asks for UDP pushes at the address that it takes for its own.
@@ -76,7 +78,19 @@ async fn a_gateway_routes_and_stays_healthy_while_nodes_restart() {
     steps.reaches("route", &address, JVM_STARTS).await;
     steps.reaches("health", r#"{"status":"UP"}"#, SOON).await;
     client.deregister(&retired, &instance).await.unwrap();
-    steps.listed(&retired, &[], SOON).await;
+    eventually("the status names the retired service", 3 * SOON, || async {
+        let printed = rollcall(cluster.node(0), &["status", "--exit-code"]).await?;
+        ensure!(
+            printed.code == 1 && printed.output.contains("retired"),
+            "{printed:?}"
+        );
+        Ok(())
+    })
+    .await;
+    let dismissal = rollcall(cluster.node(0), &["dismiss", "retired"]).await.unwrap();
+    assert_eq!(dismissal.code, 0, "{dismissal:?}");
+    has_no_problems(&cluster).await;
+    steps.passed("a retired service is a problem until it is dismissed");
 
     // `client` does not move, so its node answers for the whole `drain_time`.
     steps
