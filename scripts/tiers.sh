@@ -89,6 +89,7 @@ tier_lint() {
 tier_full() {
   with_program
   cargo_test --features cluster-tests/full --test cluster --test native --test hostile
+  ROLLCALL_RING_SEEDS=4 cargo_test --test ring
 }
 
 tier_interop() {
@@ -136,7 +137,7 @@ tier_upgrade() {
   RUST_TEST_THREADS=$(nproc) ignored_tests --test cluster --test native -- \
     rolling_upgrade:: naming::members:: previous_release:: bridge::preflight:: store_accidents::
   # Members of this version and of a test-only next one replace each other, forwards and back.
-  cargo test --locked -p rollcall-distro --features next-format --test replication --test formats
+  ROLLCALL_SEEDS=60 cargo test --locked -p rollcall-distro --features next-format --test replication --test formats
 }
 
 tier_rnacos() {
@@ -181,7 +182,10 @@ tier_sim() {
   deal() { ((number++ % ${part#*/} + 1 != ${part%/*})) || simulate "$@"; }
   simulate node simulation --ignored
   ROLLCALL_SIM_THOROUGH=1 deal node simulation
-  deal node features --ignored
+  deal node features --ignored million
+  deal node features --ignored --skip million
+  ROLLCALL_SIM_THOROUGH=1 deal distro detection
+  ROLLCALL_SEEDS=60 deal distro replication
   deal client simulation --ignored
   deal consensus group --ignored
   MIRROR_SEEDS=2000 deal mirror simulation random_runs::

@@ -249,9 +249,15 @@ fn report(what: &str, n: usize, times: &[u64]) -> u64 {
     max
 }
 
+/// The size of the largest cluster. Fifty members take most of a minute without optimisation.
+fn most_members() -> usize {
+    let is_thorough = std::env::var("ROLLCALL_SIM_THOROUGH").is_ok_and(|value| value == "1");
+    if is_thorough { 50 } else { 12 }
+}
+
 #[test]
 fn a_hung_and_a_crashed_member_are_down_everywhere_within_five_seconds_at_any_size() {
-    for n in [2, 3, 9, 50] {
+    for n in [2, 3, 9, most_members()] {
         for (what, life) in [("hung", Life::Hung), ("crashed", Life::Gone)] {
             let mut times = Vec::new();
             let mut cluster = Cluster::new(n);
@@ -282,7 +288,7 @@ fn a_hung_and_a_crashed_member_are_down_everywhere_within_five_seconds_at_any_si
 
 #[test]
 fn half_a_cluster_behind_a_cut_is_down_within_five_seconds_and_back_within_three() {
-    for n in [9, 50] {
+    for n in [9, most_members()] {
         let mut cluster = Cluster::new(n);
         let (since, half) = (cluster.now, n / 2);
         let pairs = |n: usize| (0..n).flat_map(move |a| (0..n).map(move |b| (a, b)));
@@ -317,13 +323,13 @@ fn what_a_quiet_member_sends_does_not_grow_with_the_cluster() {
         println!("{n} members: {messages:.2} messages and {bytes:.0} bytes a member and second");
         (messages, bytes)
     };
-    let (three, nine, fifty) = (quiet(3), quiet(9), quiet(50));
+    let [three, nine, most] = [3, 9, most_members()].map(quiet);
     assert!(three.0 <= 4.1, "two probes and two answers");
     assert!(
-        nine.0 <= 6.1 && fifty.0 <= nine.0 * 1.02,
+        nine.0 <= 6.1 && most.0 <= nine.0 * 1.02,
         "three probes and three answers"
     );
-    assert!(fifty.1 <= nine.1 * 1.05);
+    assert!(most.1 <= nine.1 * 1.05);
 }
 
 #[test]

@@ -127,7 +127,7 @@ fn check_at_rest(cluster: &Cluster, all: &[usize], seed: u64) {
 fn whatever_breaks_all_members_hold_the_same_rows_afterwards() {
     let seeds = match number("ROLLCALL_SEED") {
         Some(seed) => seed..seed + 1,
-        None => 0..number("ROLLCALL_SEEDS").unwrap_or(60),
+        None => 0..number("ROLLCALL_SEEDS").unwrap_or(10),
     };
     for seed in seeds {
         println!("seed {seed}, trace {:016x}", run(seed));

@@ -324,6 +324,7 @@ fn a_quiet_pair_sends_nothing_but_digests() {
 }
 
 #[test]
+#[ignore = "run by scripts/test.sh sim"]
 fn verify_costs_the_same_for_a_thousand_and_a_hundred_thousand_clients() {
     let cost = |n_clients: usize| {
         let mut pair = Pair::new(1 << 20);

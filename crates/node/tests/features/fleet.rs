@@ -435,6 +435,7 @@ fn a_frame_tells_of_the_end_of_a_few_connections() {
 /// Thousands subscribe to a service that changes all the time, over gRPC and UDP: no tick pushes to more than some
 /// hundreds, everybody gets lists all along, and in the end all have the last one.
 #[test]
+#[ignore = "run by scripts/test.sh sim"]
 fn kf_100_a_service_with_thousands_of_subscribers_is_pushed_some_at_a_time() {
     const N: u16 = 3_000;
     let mut fixture = member_of(&["10.0.0.1:8848"]);

@@ -414,6 +414,7 @@ fn after_a_return(change: impl Fn(&mut NodeConfig)) -> Fleet {
 
 /// H12: after a return connections even out by themselves: not at once, slowly, nobody twice, and then all is still.
 #[test]
+#[ignore = "run by scripts/test.sh sim"]
 fn after_a_return_connections_even_out_slowly_and_stay() {
     let mut fleet = after_a_return(|_| {});
     let returned = fleet.now;
@@ -463,6 +464,7 @@ fn after_a_return_connections_even_out_slowly_and_stay() {
 }
 
 #[test]
+#[ignore = "run by scripts/test.sh sim"]
 fn a_member_that_returns_to_a_larger_cluster_gets_its_share_too() {
     let mut fleet = Fleet::new(5, |_| {});
     (0..4).for_each(|at| fleet.add_clients(at, 50));
@@ -477,6 +479,7 @@ fn a_member_that_returns_to_a_larger_cluster_gets_its_share_too() {
 }
 
 #[test]
+#[ignore = "run by scripts/test.sh sim"]
 fn evening_out_can_be_switched_off() {
     let mut fleet = after_a_return(|config| config.balance_per_minute = 0);
     fleet.run(30 * MINUTE);
@@ -484,6 +487,7 @@ fn evening_out_can_be_switched_off() {
 }
 
 #[test]
+#[ignore = "run by scripts/test.sh sim"]
 fn a_small_cluster_does_not_fidget() {
     let mut fleet = Fleet::new(3, |_| {});
     fleet.add_clients(0, 12);

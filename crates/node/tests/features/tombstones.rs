@@ -57,6 +57,7 @@ fn is_remembered(alone: &Alone, n: usize, n_services: usize) -> bool {
 }
 
 #[test]
+#[ignore = "run by scripts/test.sh sim"]
 fn the_oldest_tombstones_give_way_and_all_memory_comes_back() {
     for (n_rows, n_services) in [(300_000, 1), (40_000, 40_000)] {
         let mut alone = alone();

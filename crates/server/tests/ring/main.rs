@@ -21,7 +21,7 @@ mod world;
 use parking_lot::Mutex;
 use world::{Counts, run};
 
-const DEFAULT_SEEDS: u64 = 4;
+const DEFAULT_SEEDS: u64 = 1;
 
 fn from_env(name: &str) -> Option<u64> {
     std::env::var(name).ok().and_then(|text| text.parse().ok())
