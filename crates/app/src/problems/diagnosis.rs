@@ -200,7 +200,7 @@ fn judge(members: &[Observation], complaints: &[Complaint<'_>], found: &mut Vec<
         (
             is(|it| it.is_silent),
             involved.len(),
-            is(|it| it.state != NodeState::Up),
+            is(|it| it.state != NodeState::Up || it.is_recovering),
             is(|it| it.misses_echo),
         )
     };

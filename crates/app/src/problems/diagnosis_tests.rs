@@ -119,3 +119,12 @@ fn followers_that_cannot_reach_the_leader_are_not_named() {
     });
     assert_eq!(found, ["c:1 LinkFailing"]);
 }
+
+#[test]
+fn the_last_bad_link_of_a_recovering_member_is_its_own_fault() {
+    let found = named(|[_, b, _]| {
+        b.is_recovering = true;
+        b.health.bad_links.insert("c:1".into(), "refused".into());
+    });
+    assert_eq!(found, ["b:1 LinkFailing", "b:1 NodeImpaired"]);
+}
