@@ -15,8 +15,6 @@ use crate::turn::Turn;
 pub(super) const STEP: Millis = Millis(1_000);
 /// Largest number of clients to ask in one step.
 const MOST_IN_STEP: usize = 1_000;
-/// Shortest time between two requests to the same client. The time grows with the duration of the fault.
-const REST: Millis = Millis(60_000);
 
 /// The requests to move during one fault.
 pub(super) struct Evacuation {
@@ -41,8 +39,15 @@ impl Evacuation {
         }
     }
 
-    /// Asks some clients to move to the `targets` in turn, after the fault has `lasted` so long. Returns their number.
-    pub(super) fn step(&mut self, targets: &[&SmolStr], lasted: Millis, turn: &mut Turn<'_>) -> usize {
+    /// Asks some clients to move to the `targets` in turn, after the fault has `lasted` so long.
+    /// Clients from before the fault are asked at once, the others after a `rest`. Returns the number of requests.
+    pub(super) fn step(
+        &mut self,
+        targets: &[&SmolStr],
+        lasted: Millis,
+        rest: Millis,
+        turn: &mut Turn<'_>,
+    ) -> usize {
         let n_now = self
             .connections
             .count()
@@ -51,10 +56,8 @@ impl Evacuation {
             .min(MOST_IN_STEP);
         self.n_in_step = self.n_in_step.max(n_now);
         let now = turn.now.mono;
-        let rest = REST.max(Millis(lasted.0 / 2));
         let may_go = |connection: &Arc<Connection>| {
             let stayed = now.since(connection.last_come_or_asked());
-            // Clients from before the fault are asked at once, the others after a rest.
             connection.info.is_sdk && (stayed > lasted || stayed >= rest)
         };
         let n_before = self.n_asked;

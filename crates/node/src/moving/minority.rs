@@ -22,6 +22,8 @@ use crate::turn::Turn;
 
 /// Time for which a member must be in a minority before it asks clients to move. So a short cut moves nobody.
 const LASTS: Millis = Millis(3_000);
+/// Shortest time between two requests to the same client. The time grows with the duration of the cut.
+const REST: Millis = Millis(60_000);
 
 /// Finds out whether this member is in a minority, and then sends its clients to the others.
 pub struct Minority {
@@ -92,7 +94,9 @@ impl Room for Minority {
             });
             Evacuation::new(&self.base, &self.connections, &self.requests)
         });
-        self.moved.add_many(evacuation.step(&sides.beyond, lasted, turn));
+        let rest = REST.max(Millis(lasted.0 / 2));
+        self.moved
+            .add_many(evacuation.step(&sides.beyond, lasted, rest, turn));
         None
     }
 

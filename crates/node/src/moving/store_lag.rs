@@ -20,6 +20,8 @@ use crate::turn::Turn;
 const IMPAIRED_AFTER: Millis = Millis::secs(5);
 /// The same before clients move. Members that have fallen behind together have told each other by then.
 const MOVES_AFTER: Millis = Millis::secs(10);
+/// Time after which a client that has come meanwhile, or has stayed, is asked to move. It has old configurations until then.
+const REST: Millis = Millis::secs(30);
 
 /// Acts while this member's copy of the store is behind.
 pub struct StoreLag {
@@ -74,7 +76,7 @@ impl StoreLag {
             Evacuation::new(&self.base, &self.connections, &self.requests)
         });
         self.moved
-            .add_many(evacuation.step(&targets, turn.now.mono.since(lag.since), turn));
+            .add_many(evacuation.step(&targets, turn.now.mono.since(lag.since), REST, turn));
     }
 }
 

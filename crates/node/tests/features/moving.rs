@@ -701,12 +701,14 @@ fn a_member_whose_store_stays_behind_sends_its_clients_away_and_gets_none() {
     fleet.run_with_whole_lists(MINUTE);
     assert_eq!(fleet.counts(), [18, 18, 0]);
     assert_eq!(fleet.metric(2, "rollcall_behind_moved"), 12);
+    fleet.add_clients(2, 1);
+    fleet.run_until(32_000, |fleet| fleet.counts()[2] == 0);
 
     fleet.set_behind(2, false);
     fleet.run(29_000);
     assert_eq!(fleet.node(2).reports.impairment(), Some(Impairment::Recovering));
     assert_eq!(seen_by_others(&fleet), (MemberState::Up, true));
-    assert_eq!(fleet.asked.len(), 12);
+    assert_eq!(fleet.asked.len(), 13);
     fleet.run_until(10_000, |fleet| fleet.counts()[2] > 0);
 }
 
