@@ -324,6 +324,25 @@ async fn all_disks_may_be_wiped_if_each_node_is_ready_before_the_next() -> Resul
     are_unharmed(&cluster, &PRODUCTION).await
 }
 
+#[tokio::test]
+async fn a_node_whose_data_are_deleted_while_it_runs_refuses_writes_and_gives_a_backup() -> Result<()> {
+    let cluster = Cluster::start(1).await;
+    let node = cluster.node(0);
+    node.http().eventually_publish("g", "a", "prod").await;
+    fs::remove_dir_all(store_folder(node)?)?;
+    let cause = "was deleted or moved while this node runs";
+    prints(node, "status", &[cause]).await;
+    prints(node, "store", &[cause, "leader: none"]).await;
+    node.http().call(WRITE).await?.refused(503, cause)?;
+    let saved = rollcall(node, &["backup", "--with-hashes", "saved"]).await?;
+    ensure!(saved.code == 0, "{saved:?}");
+    node.restart();
+    settled(&cluster, &[0]).await;
+    let restored = rollcall(node, &["restore", "--merge", "saved"]).await?;
+    ensure!(restored.code == 0, "{restored:?}");
+    are_unharmed(&cluster, &[0]).await
+}
+
 /// UR-58
 #[cfg(feature = "full")]
 #[tokio::test]

@@ -137,7 +137,10 @@ enum FoundingWait {
     GroupExists(String),
     #[error("waits for a majority of the listed members: {n_present} of {n_listed} are here")]
     NoQuorum { n_present: usize, n_listed: usize },
-    #[error("waits for a majority of the expected_members: {n_present} of {n_expected} are here")]
+    #[error(
+        "waits for a majority of the expected_members: {n_present} of {n_expected} are here. List and start the others, or correct \
+         that setting"
+    )]
     FewerThanExpected { n_present: usize, n_expected: usize },
     #[error(
         "finds only itself in a member list that may be incomplete, and waits {} s for other members before it creates a \

@@ -216,9 +216,9 @@ impl Group {
                  {own} instead"
             )),
             Standing::RivalOf(rival) => Some(format!(
-                "{own} and {rival} run on copies of one data directory, so both refuse writes. Decide whose data stay. At the \
-                 other one, run `rollcall backup --with-hashes FILE`, stop the node, move its folder of the store away (at \
-                 {own}: {dir}), and start it"
+                "{own} and {rival} run on copies of one data directory, so both refuse writes. Decide whose data stay. If \
+                 those of {rival}: run `rollcall backup --with-hashes FILE` at {own}, stop it, move its folder {dir} away, and \
+                 start it. Otherwise do the same at {rival}"
             )),
         }
     }

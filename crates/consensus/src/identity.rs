@@ -73,6 +73,11 @@ impl Identity {
         self.kept.lock().group
     }
 
+    /// True when the file no longer exists. Blocks.
+    pub(crate) fn is_gone(&self) -> bool {
+        matches!(self.path.try_exists(), Ok(false))
+    }
+
     /// Changes the group, and waits until the disk has it.
     pub(crate) async fn set_group(self: &Arc<Self>, group: Option<GroupId>) -> io::Result<()> {
         let identity = self.clone();

@@ -35,6 +35,7 @@ mod introductions;
 mod leader_reach;
 mod listed;
 mod log;
+mod lost_directory;
 mod membership;
 mod messages;
 mod monitor;

@@ -8,7 +8,7 @@ use tokio::task::JoinSet;
 
 use crate::group::Group;
 use crate::supervision::{supervise, watch_raft};
-use crate::{compaction, elections, founding, leader_reach, membership, monitor};
+use crate::{compaction, elections, founding, leader_reach, lost_directory, membership, monitor};
 
 /// Spawns `writing` and all other tasks on the current runtime. The store fails when one of them ends.
 pub(crate) fn spawn(
@@ -35,6 +35,7 @@ pub(crate) fn spawn(
             founding::run(group.clone(), random.fork()).boxed(),
         ),
         ("command levels", founding::save_levels(group.clone()).boxed()),
+        ("its directory", lost_directory::watch(group.clone()).boxed()),
         ("membership", membership::run(group.clone()).boxed()),
         ("compaction", compaction::run(group.clone(), log_growth).boxed()),
         ("its own progress", monitor::watch_self(group.clone()).boxed()),

@@ -42,7 +42,9 @@ pub(crate) fn finding(problem: &Problem) -> String {
         Kind::DiskFailing => format!("{node} cannot write to data_dir"),
         Kind::CertificateExpired => format!("the certificate of {node} for {message} has expired"),
         Kind::TlsFilesBroken => format!("{node} cannot use its TLS files for {message}"),
-        Kind::UnlistedNodes => format!("{node} hears from nodes that no member lists"),
+        Kind::UnlistedNodes => {
+            format!("{node} hears from nodes that no member lists, and that its log names")
+        }
         Kind::MassExpiry => format!("many clients of {node} fell silent at once"),
         Kind::RefusesClients => format!("{node} keeps refusing clients for lack of CPU or memory"),
         Kind::MemoryShort => format!("{node} is short of memory"),

@@ -74,6 +74,21 @@ async fn a_copy_that_starts_without_its_original_counts_as_moved_and_the_origina
     assert!(cluster.status(0).rejected_messages > 0);
 }
 
+#[tokio::test(start_paused = true)]
+async fn a_leader_whose_directory_is_moved_away_stores_nothing_until_it_is_back() {
+    let cluster = production(3).await;
+    let leader = cluster.leader().unwrap();
+    std::fs::rename(cluster.dir(leader), cluster.dir(3)).unwrap();
+    cluster.reports(leader, "was deleted or moved").await;
+    cluster
+        .until(|| cluster.leader().is_some_and(|now| now != leader))
+        .await;
+    put(&cluster.store((leader + 1) % 3), "a", b"new").await;
+    cluster.reports(leader, "is behind").await;
+    std::fs::rename(cluster.dir(3), cluster.dir(leader)).unwrap();
+    cluster.until_equal(leader, &[("a", b"new")]).await;
+}
+
 /// UR-50
 #[tokio::test(start_paused = true)]
 async fn a_node_that_lists_another_cluster_changes_no_answer_there_and_forgets_it() {

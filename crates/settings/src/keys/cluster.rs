@@ -31,8 +31,8 @@ topic! {
         "DNS name with the addresses of all members, instead of `members`. The port of the members is the port given \
          here, or the main port of this node";
     expected_members: usize = optional "none", "number", count(1, MAX_MEMBERS as u64),
-        "size of the cluster. Empty nodes [create a store](../operate/members.md#who-belongs-to-the-store) only when a \
-         majority of this number answers. Set it with `member_dns` or `address_server`";
+        "size of the cluster, 1 to 256. Empty nodes [create a store](../operate/members.md#who-belongs-to-the-store) only when a \
+         majority of this number answers. It matters most with `member_dns` or `address_server`";
     peer_addresses: Vec<String> = optional "none", "list of member=host:port", any_list,
         "peer ports at other places than `peer_port` says, for relays between members";
     cluster_name: String = value "rollcall", "text", cluster_name, "name of the cluster, the same at all members";
