@@ -84,9 +84,22 @@ pub(super) fn users(
     let is_open = operator_token(draft, bound, data_dir) == TokenPlace::NotNeeded;
     let context_path = &draft.ports.context_path;
     Ok(UserSettings {
-        token_keys: or_file(draft, "token_keys", &draft.access.token_keys, token_keys)?.unwrap_or_default(),
+        token_keys: or_file(
+            draft,
+            "token_keys",
+            &draft.access.token_keys,
+            &draft.access.token_keys_file,
+            token_keys,
+        )?
+        .unwrap_or_default(),
         token_life: draft.access.token_life,
-        admin_password: or_file(draft, "admin_password", &draft.access.admin_password, password)?,
+        admin_password: or_file(
+            draft,
+            "admin_password",
+            &draft.access.admin_password,
+            &draft.access.admin_password_file,
+            password,
+        )?,
         setup_path: (!is_open).then(|| format!("{context_path}/v3/auth/user/admin")),
         closed_paths: closed_paths(draft),
         dns_roles: draft.dns.dns_roles.iter().flatten().cloned().collect(),
@@ -124,6 +137,7 @@ fn ldap(draft: &Draft) -> Result<Option<LdapSettings>, ConfigError> {
         draft,
         "ldap_bind_password",
         &draft.ldap.ldap_bind_password,
+        &draft.ldap.ldap_bind_password_file,
         providers::secret,
     )?;
     let bind = match (draft.ldap.ldap_bind_dn.clone(), password) {
@@ -167,14 +181,22 @@ fn oidc(draft: &Draft) -> Result<Option<OidcSettings>, ConfigError> {
         .oidc_scope
         .split([' ', ','])
         .filter(|scope| !["", "openid"].contains(scope));
-    let secret = |key, value| or_file(draft, key, value, providers::secret);
+    let secret = |key, value, path| or_file(draft, key, value, path, providers::secret);
     let client = OidcCredentials {
         id: client_id.clone(),
-        secret: secret("oidc_client_secret", &draft.oidc.oidc_client_secret)?,
+        secret: secret(
+            "oidc_client_secret",
+            &draft.oidc.oidc_client_secret,
+            &draft.oidc.oidc_client_secret_file,
+        )?,
     };
     let device_client = match (
         draft.oidc.oidc_device_client_id.clone(),
-        secret("oidc_device_client_secret", &draft.oidc.oidc_device_client_secret)?,
+        secret(
+            "oidc_device_client_secret",
+            &draft.oidc.oidc_device_client_secret,
+            &draft.oidc.oidc_device_client_secret_file,
+        )?,
     ) {
         (Some(id), secret) => OidcCredentials { id, secret },
         (None, Some(_)) => return unused(draft, "oidc_device_", "oidc_device_client_id"),
@@ -206,23 +228,25 @@ fn oidc(draft: &Draft) -> Result<Option<OidcSettings>, ConfigError> {
     }))
 }
 
-/// The value of `key`, or the value in the file that `<key>_file` names.
+/// The value of `key`, or the value in the file at `path`, which is that of `<key>_file`.
 pub(super) fn or_file<T: Clone>(
     draft: &Draft,
     key: &str,
     value: &Option<T>,
+    path: &Option<String>,
     read: fn(&str) -> Result<T, ValueError>,
 ) -> Result<Option<T>, ConfigError> {
-    let Some(file) = draft.given(&format!("{key}_file")) else {
+    let Some(path) = path else {
         return Ok(value.clone());
     };
+    let file_key = format!("{key}_file");
     if value.is_some() {
         let rule = format!("is given beside {key}, want only one of the two");
-        return Err(ConfigError::new(&file.key, &file.source_name, rule));
+        return Err(draft.error(&file_key, rule));
     }
-    read(&cluster_secret::from_file(draft, &file.key, file.text.trim())?)
+    read(&cluster_secret::from_file(draft, &file_key, path)?)
         .map(Some)
-        .map_err(|rule| ConfigError::new(&file.key, &file.source_name, rule))
+        .map_err(|rule| draft.error(&file_key, rule))
 }
 
 /// Where the audit log goes.

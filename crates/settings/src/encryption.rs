@@ -16,7 +16,14 @@ const KEYS_FILE: &str = "encryption_keys_file";
 
 /// The keys of the node; none unless they are given.
 pub(super) fn keys(draft: &Draft, data_dir: Option<&Path>) -> Result<EncryptionKeys, ConfigError> {
-    let Some(keys) = or_file(draft, KEYS, &draft.access.encryption_keys, encryption_keys)? else {
+    let Some(keys) = or_file(
+        draft,
+        KEYS,
+        &draft.access.encryption_keys,
+        &draft.access.encryption_keys_file,
+        encryption_keys,
+    )?
+    else {
         return Ok(EncryptionKeys::default());
     };
     let file = draft

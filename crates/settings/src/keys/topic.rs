@@ -34,10 +34,11 @@ macro_rules! topic {
 
             /// Reads the text of a key. Does nothing for a key of another topic.
             pub(crate) fn set(&mut self, key: &str, text: &str) -> Result<(), $crate::error::ValueError> {
-                match key {
-                    $(stringify!($name) => self.$name = topic!(@given $kind $read(text)?),)*
-                    _ => {}
-                }
+                // An assignment to the field would count as a use for `dead_code`.
+                *self = match key {
+                    $(stringify!($name) => Values { $name: topic!(@given $kind $read(text)?), ..self.clone() },)*
+                    _ => return Ok(()),
+                };
                 Ok(())
             }
         }
