@@ -391,6 +391,7 @@ fn the_rows_of_connections_that_are_closed_at_one_moment_go_some_at_a_time() {
             let before = n_rows(&fixture.node);
             fixture.tick();
             most = most.max(before - n_rows(&fixture.node));
+            fixture.node.clients.touch(back, clock(fixture.now)).unwrap();
             assert!(is_listed(&fixture.node));
             assert!(fixture.now < end, "{before} rows are left");
         }
