@@ -485,6 +485,7 @@ mod tests {
     #[test]
     fn a_member_that_answers_stays_when_a_name_leaves_it_out() {
         let status = |address: &str, state| MemberStatus {
+            is_recovering: false,
             address: address.into(),
             state,
             is_self: false,
