@@ -389,7 +389,9 @@ fn the_rows_of_connections_that_are_closed_at_one_moment_go_some_at_a_time() {
         let (mut most, end) = (0, fixture.now + 18 * SECOND);
         while n_rows(&fixture.node) > 1 {
             let before = n_rows(&fixture.node);
-            fixture.tick();
+            // Few ticks are enough until the grace is nearly over.
+            let step = if fixture.now + 3_200 < end { 100 } else { 1 };
+            fixture.run_in_steps(step, step);
             most = most.max(before - n_rows(&fixture.node));
             fixture.node.clients.touch(back, clock(fixture.now)).unwrap();
             assert!(is_listed(&fixture.node));
