@@ -52,7 +52,7 @@ pub(crate) async fn run(call: &Invocation, arguments: Status) -> Result<Outcome,
     Ok(outcome)
 }
 
-/// Ends the problem of a service that has lost its last instance without a deregistration, or has only subscribers
+/// Ends the problem of a service that has lost its last instance, or has only subscribers
 #[derive(Args)]
 pub(crate) struct Dismiss {
     /// name of the service

@@ -57,7 +57,7 @@ pub(crate) struct Restore {
     /// into a cluster with data: replace what the backup has too, and keep the rest
     #[arg(long)]
     merge: bool,
-    /// for a drill or a staging cluster: restore all webhooks as disabled
+    /// for a drill or for staging: restore all webhooks as disabled
     #[arg(long)]
     disable_webhooks: bool,
 }
