@@ -54,7 +54,7 @@ pub(crate) struct Restore {
     /// the backup, also packed with gzip; - for standard input
     #[arg(value_hint = ValueHint::FilePath)]
     file: String,
-    /// into a cluster with data: replace what the backup has too, and keep the rest
+    /// into a cluster with data: replace what the backup has, and keep the rest
     #[arg(long)]
     merge: bool,
     /// for a drill or for staging: restore all webhooks as disabled
