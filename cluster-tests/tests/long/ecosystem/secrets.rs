@@ -91,6 +91,8 @@ async fn a_password_of_spring_applications_becomes_a_secret_and_changes_without_
     }
     println!("ok  spring, rollout of a good password:\n{rollout}");
 
+    // Once its applications are killed, the service is rightly reported as lost.
+    has_no_problems(&cluster).await;
     drop(apps);
     let token = operator.must("tokens add stranger --roles watched", "").await?;
     site.log_in("spring.cloud.nacos", "stranger", token.trim_end());
@@ -106,7 +108,6 @@ async fn a_password_of_spring_applications_becomes_a_secret_and_changes_without_
     }
     assert!(n_refusals > 0.0, "no node has refused the secret");
     println!("ok  spring, secrets: an application without the permission does not start");
-    has_no_problems(&cluster).await;
     Ok(())
 }
 
