@@ -36,6 +36,8 @@ BEHIND = 'rollcall_peer_log_behind{member="b"}'
 BUCKET = 'rollcall_push_sent_seconds_bucket{{le="{}"}}'.format
 UNDECRYPTABLE = "rollcall_secrets_undecryptable"
 EXPIRY = "rollcall_tls_certificate_expiry_timestamp_seconds"
+TOKEN_EXPIRY = "rollcall_token_expiry_timestamp_seconds"
+SECRET_REFUSALS = "rollcall_secret_refusals_total"
 MEMORY, LIMIT = "rollcall_memory_bytes", "rollcall_memory_limit_bytes"
 GATE = "rollcall_gate_limit_reached"
 REFUSALS = ["rollcall_busy_refused_total", "rollcall_memory_refused_total"]
@@ -130,6 +132,8 @@ CASES = [
         nodes("rollcall_auth_enabled", "0x60", "1x60"),
         nodes("rollcall_auth_enabled", "0x20 1x40", "1x60"),
     ),
+    Case("RollcallTokenExpires", 30, {TOKEN_EXPIRY: f"{13 * DAY}x60"}, {TOKEN_EXPIRY: f"1200x19 {15 * DAY}x60"}),
+    Case("RollcallSecretsRefused", 1, {SECRET_REFUSALS: "0 1x60"}, {SECRET_REFUSALS: "7x60"}),
     Case("RollcallSecretsUndecryptable", 2, nodes(UNDECRYPTABLE, "0x60", "3x60"), nodes(UNDECRYPTABLE, "0x60", "3x1 0x60")),
     flag("RollcallPeerPortOpen", 30, "rollcall_peer_port_without_secret", 1),
     Case("RollcallAuditLogFailing", 1, {"rollcall_audit_diverted_total": "0 1x60"}, {"rollcall_audit_diverted_total": "7x60"}),

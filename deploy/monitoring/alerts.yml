@@ -332,6 +332,25 @@ groups:
           summary: Some nodes of {{ $labels.job }} ask for a login, and others serve everybody.
           action: Set `auth` alike on all nodes, and restart those that differ, one at a time.
 
+      # The delay leaves out the tokens of short jobs.
+      - alert: RollcallTokenExpires
+        expr: rollcall_token_expiry_timestamp_seconds - time() < 14 * 86400
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: A machine token that is used at {{ $labels.instance }} ends in {{ $value | humanizeDuration }}.
+          action: >-
+            `rollcall status` names it. Add a token with the same roles, deploy it, and remove the old one.
+
+      - alert: RollcallSecretsRefused
+        expr: increase(rollcall_secret_refusals_total[15m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has refused a configuration with secrets. An application may run without it."
+          action: >-
+            `rollcall status` names the configuration, the login and the address. Give the application a token with the
+            permission, or the node its key. Then restart the application.
+
       - alert: RollcallSecretsUndecryptable
         expr: rollcall_secrets_undecryptable > 0
         for: 2m

@@ -75,6 +75,8 @@ test('a password becomes a secret, which an application gets once it has the per
   await expect(value).toHaveValue('');
 
   await button(page, 'Review').click();
+  await expect(dialog(page)).toContainText('this content cuts off 1 listener: 127.0.0.11');
+  await expectOnlyText(page, 'application');
   await button(dialog(page), 'Publish').click();
   await configurations.expectContent(contentWith(reference('db.1')));
   await expect(rowsOf(page, 'Versions of secrets')).toContainText(
@@ -86,6 +88,10 @@ test('a password becomes a secret, which an application gets once it has the per
   await expect(tab(page, 'Listeners')).toContainText('1');
   await expect(rowsOf(page, 'Listeners')).toHaveText([/Secrets denied/]);
   await expect(page.getByRole('radio', { name: 'Secrets denied 1' })).toBeVisible();
+
+  await sideLink(page, 'Configurations').click();
+  await button(page, 'Export').click();
+  await expect(dialog(page)).toContainText('The file lacks the values of secrets');
 
   await user.open({ path: '/administration?tab=roles' });
   await button(page, 'Add permission').first().click();

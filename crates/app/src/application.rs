@@ -24,10 +24,12 @@ use crate::bridge::NacosBridge;
 use crate::configs::Configurations;
 use crate::events::event_journal::EventJournal;
 use crate::events::refusals::Refusals;
+use crate::key_gate::KeyGate;
 use crate::namespaces::Namespaces;
 use crate::naming::lost_services::LostServices;
 use crate::naming::overview_scans::Overviews;
 use crate::naming::series::Series;
+use crate::problems::refused_queries::RefusedQueries;
 use crate::problems::self_checks::SelfChecks;
 use crate::review::stored_proposals::StoredProposals;
 use crate::rollouts::state::Rollouts;
@@ -89,6 +91,8 @@ struct Features {
     started: Millis,
     serving_time: ServingTime,
     self_checks: SelfChecks,
+    refused_queries: RefusedQueries,
+    key_gate: KeyGate,
     series: Series,
     overviews: Overviews,
 }
@@ -132,6 +136,8 @@ impl Application {
             started: clock.now().wall,
             serving_time: ServingTime::default(),
             self_checks: SelfChecks::default(),
+            refused_queries: RefusedQueries::new(),
+            key_gate: KeyGate::default(),
             series: Series::default(),
             overviews: Overviews::default(),
             events: EventJournal::open(settings.events, executor.clone()),
@@ -161,6 +167,14 @@ impl Application {
         &self.0.store
     }
 
+    pub(crate) fn refused_queries(&self) -> &RefusedQueries {
+        &self.0.refused_queries
+    }
+
+    pub(crate) fn key_gate(&self) -> &KeyGate {
+        &self.0.key_gate
+    }
+
     /// What answers on the DNS port, if the node has one.
     pub fn dns(&self) -> Option<&Responder> {
         self.0.dns.as_deref()
@@ -188,7 +202,11 @@ impl Application {
 
     /// The namespaces.
     pub fn namespaces(&self) -> Namespaces<'_> {
-        Namespaces::new(self.executor(), self.configurations().table())
+        Namespaces::new(
+            self.executor(),
+            self.configurations().table(),
+            self.configurations().vault(),
+        )
     }
 
     /// The users.

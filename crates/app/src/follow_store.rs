@@ -135,13 +135,14 @@ fn start_tasks(app: &Application, failure: oneshot::Sender<InitialError>) {
 /// Tells the node whenever its copy of the store is old, and when it has caught up. The node begins to serve only
 /// then, so the initial configurations come before that.
 async fn keep_up(app: Application, failure: oneshot::Sender<InitialError>) {
-    let gate = store_gate::follow(app.executor().clone(), app.store().clone());
+    let gate = store_gate::follow(app.clone());
     tokio::spawn(SUPERVISOR.job("the gate of the store", gate));
     catch_up(&app).await;
     if let Err(error) = initial::publish(&app).await {
         let _ = failure.send(error); // The process may be ending already.
         return std::future::pending().await;
     }
+    store_gate::update(&app);
     loop {
         app.executor()
             .with_node(|node, turn| node.persistent.caught_up(turn));
@@ -178,6 +179,7 @@ async fn catch_up(app: &Application) {
             heard = Instant::now();
         } else if !serves_old && heard.elapsed() > LEADER {
             warn!("the replicated store has no leader, so this node may serve old persistent data");
+            store_gate::update(app);
             exec.with_node(|node, turn| node.persistent.serve_old(turn));
             serves_old = true;
         }

@@ -14,6 +14,7 @@ mod documents;
 pub mod events;
 mod filter_values;
 pub mod follow_store;
+mod key_gate;
 mod leader_wait;
 pub mod leadership;
 pub mod member_answers;

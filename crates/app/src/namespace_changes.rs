@@ -64,7 +64,14 @@ fn mark(all: &Namespaces<'_>, id: &str, production: Option<bool>) -> Result<(), 
 pub fn remove(all: &Namespaces<'_>, sender: &Sender, id: &str) -> Result<(), NamingError> {
     let present = find_changeable(all, sender, id)?;
     match (present.services.unwrap_or_default(), present.configurations.unwrap_or_default()) {
-        (0, 0) => Ok(all.remove(id)?),
+        (0, 0) => match all.secret_counts().get(id) {
+            None => Ok(all.remove(id)?),
+            Some(count) => Err(ApiError::conflict(format_args!(
+                "the namespace {id} has secrets, which a new one of this id would inherit: destroy their versions ({count}) \
+                 first. See `rollcall secrets list -n {id}`"
+            ))
+            .into()),
+        },
         (services, configurations) => Err(ApiError::conflict(format_args!(
             "the namespace {id} is in use: remove its services ({services}) and its configurations ({configurations}) first"
         ))

@@ -1,5 +1,6 @@
 //! Lists, creates, changes and removes namespaces.
 
+use std::collections::BTreeMap;
 use std::io;
 
 use rollcall_api_types::administration::Namespace;
@@ -13,6 +14,7 @@ use smol_str::SmolStr;
 
 use crate::production_mark;
 use crate::sender::Sender;
+use crate::vault::Vault;
 
 /// Why a namespace is not created.
 #[derive(Debug, thiserror::Error)]
@@ -28,22 +30,46 @@ pub enum NamespaceError {
     Node(#[from] NodeError),
 }
 
-/// The default namespace, all that operators created, and all that have a service or a configuration.
+/// The default namespace, all that operators created, and all that have a service, a configuration or a secret.
 pub struct Namespaces<'a> {
     exec: &'a Executor,
     configurations: &'a Table,
+    vault: &'a Vault,
 }
 
 impl<'a> Namespaces<'a> {
-    pub(crate) fn new(exec: &'a Executor, configurations: &'a Table) -> Self {
-        Namespaces { exec, configurations }
+    pub(crate) fn new(exec: &'a Executor, configurations: &'a Table, vault: &'a Vault) -> Self {
+        Namespaces {
+            exec,
+            configurations,
+            vault,
+        }
+    }
+
+    /// The number of versions of secrets that are not destroyed, for each namespace that has any.
+    pub(crate) fn secret_counts(&self) -> BTreeMap<SmolStr, usize> {
+        let mut counts = BTreeMap::<SmolStr, usize>::new();
+        self.vault.of_all(|all| {
+            for (key, secrets) in all {
+                let kept = secrets
+                    .versions
+                    .values()
+                    .filter(|it| it.stored.ciphertext.is_some());
+                *counts.entry(key.namespace().into()).or_default() += kept.count();
+            }
+        });
+        counts.retain(|_, count| *count > 0);
+        counts
     }
 
     /// All namespaces that `scope` shows, the default one first, each with its number of configurations.
     pub fn list(&self, scope: &Scope) -> Vec<(NamespaceStatus, usize)> {
-        let counts = self.configurations.n_by_namespace();
+        let mut counts = self.configurations.n_by_namespace();
+        for id in self.secret_counts().into_keys() {
+            counts.entry(id).or_default();
+        }
         let mut all = self.exec.node().records.namespaces();
-        // Behind them come those that only have configurations.
+        // Behind them come those that only have configurations or secrets.
         let new = counts
             .keys()
             .filter(|id| !all.iter().any(|status| status.id == **id));
@@ -98,7 +124,9 @@ impl<'a> Namespaces<'a> {
     /// True when a namespace with this id was created or is in use.
     pub fn exists(&self, id: &str) -> bool {
         let all = self.exec.node().records.namespaces();
-        all.iter().any(|status| status.id == id) || self.configurations.has_namespace(id)
+        all.iter().any(|status| status.id == id)
+            || self.configurations.has_namespace(id)
+            || self.secret_counts().contains_key(id)
     }
 
     /// True for the default namespace, and for one that somebody has created. As in Nacos, a namespace that is only in use can
@@ -140,7 +168,7 @@ impl<'a> Namespaces<'a> {
         production_mark::set(self.exec, id, is_production)
     }
 
-    /// Removes the name, the description and the mark of a namespace. Its services and configurations stay.
+    /// Removes the name, the description and the mark of a namespace. Its services, configurations and secrets stay.
     ///
     /// # Errors
     /// The refusal of the node.

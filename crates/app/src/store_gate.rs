@@ -1,29 +1,113 @@
-//! Keeps a starting node unready for as long as the replicated store says so.
+//! Keeps a starting node unready for as long as the replicated store says so, or it lacks keys that another member has.
 
-use futures_util::future::BoxFuture;
-use rollcall_consensus::{Readiness, Store};
-use rollcall_node::StoreGate;
-use rollcall_runtime::executor::Executor;
-use tokio::time::sleep;
+use std::collections::BTreeMap;
+use std::time::Duration;
 
+use futures_util::future::{BoxFuture, join};
+use rollcall_consensus::Readiness;
+use rollcall_node::{MemberState, StoreGate};
+use smol_str::SmolStr;
+use tokio::time::{Instant, sleep};
+use tracing::warn;
+
+use crate::application::Application;
+use crate::key_gate::{KeyHolder, KeyNeeds, KeySet, KeyVerdict};
 use crate::leader_wait::RETRY;
+use crate::member_questions::ask_others;
+use crate::secrets::administration::KeyIds;
+use crate::sender::Sender;
 
-/// Passes on what the store says until the node serves. A node that serves never stops because of the store.
-pub(crate) fn follow(exec: Executor, store: Store) -> BoxFuture<'static, ()> {
+/// Time between two questions for the keys of the other members.
+const KEY_POLL_INTERVAL: Duration = Duration::from_millis(250);
+/// Shortest time between two attempts to give up the lead. Each delays writes.
+const STEP_ASIDE_INTERVAL: Duration = Duration::from_secs(60);
+
+/// Sets the gate until the node serves. A node that serves never stops because of the store.
+pub(crate) fn follow(app: Application) -> BoxFuture<'static, ()> {
     Box::pin(async move {
-        while !exec.node().is_complete() {
-            tell(&exec, store.readiness());
-            sleep(RETRY).await;
-        }
-        tell(&exec, Readiness::Granted);
+        let updating = async {
+            while !app.executor().node().is_complete() {
+                update(&app);
+                sleep(RETRY).await;
+            }
+            app.key_gate().set(KeyVerdict::Started);
+            update(&app);
+        };
+        join(updating, compare_keys(&app)).await;
     })
 }
 
-fn tell(exec: &Executor, readiness: Readiness) {
-    let gate = match readiness {
+/// Sets the gate now. Call this before the node hears that it has caught up, which may have brought new secrets.
+pub(crate) fn update(app: &Application) {
+    // The lock also keeps an older result from replacing a newer one.
+    let verdict = app.key_gate().0.lock();
+    let gate = match app.store().readiness() {
+        _ if matches!(*verdict, KeyVerdict::Started) => StoreGate::Open,
+        _ if !verdict.admits(app.configurations().vault()) => StoreGate::Closed,
         Readiness::Withheld => StoreGate::Closed,
         Readiness::Granted => StoreGate::Open,
         Readiness::SoleMember => StoreGate::OpenAlone,
     };
-    exec.with_node(|node, turn| node.persistent.set_gate(gate, turn));
+    app.executor()
+        .with_node(|node, turn| node.persistent.set_gate(gate, turn));
+}
+
+/// Renews the verdict on missing keys until the node has started.
+async fn compare_keys(app: &Application) {
+    let vault = app.configurations().vault();
+    let mut told = BTreeMap::new();
+    let mut began = None;
+    let mut logged = None;
+    let mut may_step_aside = Instant::now();
+    while !matches!(*app.key_gate().0.lock(), KeyVerdict::Started) {
+        if let Some(needs) = KeyNeeds::if_unmet(vault) {
+            let waited = began.get_or_insert_with(Instant::now).elapsed();
+            let others = key_holders(app, &mut told).await;
+            let better = others
+                .iter()
+                .filter(|other| needs.yields_to(other, waited))
+                .max_by_key(|other| other.is_ready);
+            app.key_gate().set(match better {
+                Some(other) => KeyVerdict::Yields(other.address.clone()),
+                None => KeyVerdict::Serves(needs),
+            });
+            if logged.replace(better.is_some()) != Some(better.is_some())
+                && let Some(problem) = app.key_gate().problem(vault)
+            {
+                warn!("{problem}");
+            }
+            // An unready leader runs neither rollouts nor webhooks.
+            if better.is_some_and(|other| other.is_ready)
+                && app.store().led_term().is_some()
+                && Instant::now() >= may_step_aside
+            {
+                app.store().step_aside().await;
+                may_step_aside = Instant::now() + STEP_ASIDE_INTERVAL;
+            }
+        }
+        sleep(KEY_POLL_INTERVAL).await;
+    }
+}
+
+/// Asks the other members for their keys. `told` keeps the answers, so that one lost message does not open the gate.
+async fn key_holders(app: &Application, told: &mut BTreeMap<SmolStr, KeySet>) -> Vec<KeyHolder> {
+    let answers = ask_others(app, &Sender::default(), KeyIds).await.answers;
+    let mut others = app.executor().node().reports.members(app.executor().now());
+    others.retain(|member| {
+        let has_answered = answers.iter().any(|(address, _)| *address == member.address);
+        !member.is_self && (has_answered || member.state != MemberState::Down)
+    });
+    told.extend(
+        answers
+            .into_iter()
+            .map(|(address, ids)| (address, KeySet::from_iter(ids))),
+    );
+    others
+        .into_iter()
+        .map(|member| KeyHolder {
+            keys: told.get(&member.address).cloned(),
+            is_ready: member.ready,
+            address: member.address,
+        })
+        .collect()
 }

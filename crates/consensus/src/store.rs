@@ -428,6 +428,16 @@ impl Store {
         })
     }
 
+    /// Lets another member lead, if one can. Unlike after [`Store::hand_over`], this node may be elected again.
+    #[inline(never)]
+    pub fn step_aside(&self) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            if let Some(running) = self.running() {
+                elections::step_aside(&running.group).await;
+            }
+        })
+    }
+
     /// Ends all tasks, and closes the files.
     #[inline(never)]
     pub fn stop(&self) -> BoxFuture<'_, ()> {

@@ -367,6 +367,14 @@ impl Node {
             if let Some(identity) = connection.identities().iter().find(has_ended) {
                 let cause = match identity {
                     Identity::User(name, _) if accounts.locked.contains(name) => Cause::AccountLocked,
+                    Identity::Machine(name, created)
+                        if accounts
+                            .machines
+                            .get(name)
+                            .is_some_and(|it| it.created == *created) =>
+                    {
+                        Cause::TokenExpired
+                    }
                     _ => Cause::AccountRemoved,
                 };
                 let by = Some(Arc::new(Author {

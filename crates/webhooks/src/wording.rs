@@ -222,6 +222,7 @@ impl Wording<'_> {
             Cause::Replaced => ("replaced by its client", "已被其客户端替换"),
             Cause::AccountLocked => ("the client's account was locked", "客户端的账号已锁定"),
             Cause::AccountRemoved => ("the client's account was removed", "客户端的账号已删除"),
+            Cause::TokenExpired => ("the client's token has expired", "客户端的令牌已过期"),
             Cause::MoveFailed => (
                 "the client did not arrive at another node",
                 "客户端未能迁移到其他节点",

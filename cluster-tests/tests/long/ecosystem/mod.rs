@@ -11,6 +11,7 @@
 //! | [`older_frameworks`] | Dubbo 2 and Spring Cloud Gateway, with a client 1.x |
 //! | [`rollouts`] | rollouts that watch the actuator |
 //! | [`secrets`] | a password that becomes a secret, and changes |
+//! | [`secrets_manual`] | the examples of the page on secrets, also beside a node without the key |
 //! | [`steps`] | the steps of the tests for both kinds of applications |
 //!
 //! The applications are in `ecosystem/`, with a README. `scripts/ecosystem.sh` builds them and installs Java and Maven
@@ -24,6 +25,7 @@ mod migration;
 mod older_frameworks;
 mod rollouts;
 mod secrets;
+mod secrets_manual;
 mod steps;
 
 use std::time::{Duration, Instant};

@@ -4,7 +4,7 @@ mod accidents;
 mod configurations;
 #[cfg(feature = "all")]
 mod cost;
-mod fake_nacos;
+pub(crate) mod fake_nacos;
 mod operators;
 mod preflight;
 mod transitions;

@@ -5,7 +5,31 @@ use anyhow::{Result, ensure};
 use super::*;
 
 impl World {
-    async fn restart_with(&self, node: usize, keys: &[u8]) -> Result<()> {
+    /// Restarts the nodes with these keys, all at once.
+    fn restart_all_with(&self, keys: &[u8]) -> Result<()> {
+        self.cluster.nodes().iter().for_each(Node::kill);
+        for (node, key) in keys.iter().enumerate() {
+            std::fs::write(self.key_path(node), key_file(&[*key]))?;
+            self.cluster.node(node).start();
+        }
+        Ok(())
+    }
+
+    /// Waits until `rollcall store` says at each running node that this one stays unready, and checks that it does.
+    async fn holds(&self, node: &Node) -> Result<()> {
+        for asked in self.cluster.running() {
+            operator_shell(asked)?
+                .shows("rollcall store", &["lacks the encryption key", "stays unready"])
+                .await?;
+        }
+        operator_shell(node)?
+            .fails("rollcall health", 1, "does not serve yet")
+            .await?;
+        ensure!(node.client().await.is_err() && node.log().contains("stays unready"));
+        Ok(())
+    }
+
+    pub(super) async fn restart_with(&self, node: usize, keys: &[u8]) -> Result<()> {
         std::fs::write(self.key_path(node), key_file(keys))?;
         self.cluster.node(node).restart();
         self.cluster.node(node).ready().await;
@@ -50,7 +74,7 @@ async fn a_node_does_not_start_with_keys_that_protect_nothing() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_member_with_a_wrong_key_serves_all_else_and_says_so() -> Result<()> {
+async fn a_member_with_a_wrong_key_serves_only_when_no_other_has_the_right_one() -> Result<()> {
     let world = World::empty(2, |builder| builder).await?;
     let token = world.fill().await?;
     let other = world.cluster.node(1);
@@ -69,16 +93,10 @@ async fn a_member_with_a_wrong_key_serves_all_else_and_says_so() -> Result<()> {
         .to_owned();
     let refusal = format!("member {} lacks the encryption key {key_id}", other.address());
 
-    world.restart_with(1, &[2]).await?;
-    query(other, &token).await?.refused(503, &refusal)?;
-    let application = Application::connect(other, &token, "127.0.0.2").await?;
-    application.query().await?.refused(503)?;
-    assert!(!application.listen(SERVED).await? && !poll(other, &token, "", false).await?);
-    other
-        .operator()
-        .call(&QUERY_V1.replace("a.yaml", "plain"))
-        .await?
-        .with_status(200)?;
+    std::fs::write(world.key_path(1), key_file(&[2]))?;
+    other.restart();
+    world.holds(other).await?;
+    assert_eq!(query(world.node(), &token).await?.text, SERVED);
     assert_eq!(
         other.operator().metric("rollcall_secrets_undecryptable").await?,
         1.0
@@ -99,7 +117,22 @@ async fn a_member_with_a_wrong_key_serves_all_else_and_says_so() -> Result<()> {
     }
 
     // All keys are lost.
-    world.restart_with(0, &[2]).await?;
+    world.restart_all_with(&[2, 2])?;
+    world.cluster.ready().await;
+    world.cluster.all_vote().await;
+    world
+        .shell
+        .shows("rollcall store", &[&format!("key {key_id}, so it refuses")])
+        .await?;
+    query(other, &token).await?.refused(503, &refusal)?;
+    let application = Application::connect(other, &token, "127.0.0.2").await?;
+    application.query().await?.refused(503)?;
+    assert!(!application.listen(SERVED).await? && !poll(other, &token, "", false).await?);
+    other
+        .operator()
+        .call(&QUERY_V1.replace("a.yaml", "plain"))
+        .await?
+        .with_status(200)?;
     world
         .shell
         .fails("rollcall secrets reencrypt", 1, "1 version not moved")
@@ -107,6 +140,16 @@ async fn a_member_with_a_wrong_key_serves_all_else_and_says_so() -> Result<()> {
     world.set("second").await?;
     world.publish("${rollcall.secret.db.2}").await?;
     assert_eq!(query(world.node(), &token).await?.text, "second");
+    world.shell.shows("rollcall store", &["all is well"]).await?;
+    world
+        .shell
+        .fails(
+            "rollcall config undo a.yaml",
+            0,
+            "lacks the encryption key of db.1",
+        )
+        .await?;
+    world.publish("${rollcall.secret.db.2}").await?;
     world
         .shell
         .ok("rollcall secrets destroy a.yaml db 1; rollcall secrets reencrypt")
@@ -162,6 +205,49 @@ async fn a_restored_cluster_serves_equal_bytes_once_it_has_the_key() -> Result<(
         .shell
         .fails(&restore, 1, "has another value of db.3 than the backup")
         .await
+}
+
+#[cfg(feature = "full")]
+#[tokio::test]
+async fn of_members_that_start_together_only_those_with_the_key_serve_until_they_fall_silent() -> Result<()> {
+    let world = World::empty(3, |builder| builder).await?;
+    let token = world.fill().await?;
+    let [first, second, holder] = [0, 1, 2].map(|node| world.cluster.node(node));
+    world.restart_all_with(&[2, 2, 1])?;
+    holder.ready().await;
+    world.holds(first).await?;
+    world.holds(second).await?;
+    assert_eq!(query(holder, &token).await?.text, SERVED);
+    let leader = format!("leader: {}", holder.address());
+    world.shell.shows("rollcall store", &[&leader]).await?;
+
+    holder.freeze();
+    first.ready().await;
+    query(first, &token)
+        .await?
+        .refused(503, "lacks the encryption key")?;
+    Ok(())
+}
+
+#[cfg(feature = "full")]
+#[tokio::test]
+async fn a_member_that_has_missed_the_first_secret_waits_until_no_release_needs_the_key() -> Result<()> {
+    let world = World::empty(3, |builder| builder).await?;
+    let late = world.cluster.node(2);
+    late.terminate();
+    late.wait_exit(PATIENCE).await;
+    world.fill().await?;
+    let dry_run = format!("echo '{STORED}' | rollcall config put a.yaml - --dry-run");
+    world
+        .shell
+        .fails(&dry_run, 0, &format!("{} does not answer, so", late.address()))
+        .await?;
+    std::fs::write(world.key_path(2), key_file(&[2]))?;
+    late.start();
+    world.holds(late).await?;
+    world.publish("password: none").await?;
+    late.ready().await;
+    Ok(())
 }
 
 /// A client asks one node after the other from before its start, so it meets the moment at which the store is read.

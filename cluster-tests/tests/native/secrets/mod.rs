@@ -9,8 +9,11 @@ mod listening;
 #[cfg(feature = "all")]
 mod previous_release;
 mod serving;
+mod warnings;
+#[cfg(feature = "full")]
+mod way_back;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
@@ -19,7 +22,7 @@ use base64::engine::general_purpose::STANDARD;
 use cluster_tests::client::merged;
 use cluster_tests::connection::Answer;
 use cluster_tests::users::TOKEN_FILE;
-use cluster_tests::{Client, Cluster, ClusterBuilder, Node, Reply};
+use cluster_tests::{Client, Cluster, ClusterBuilder, Node, Reply, binary};
 use md5::{Digest, Md5};
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -71,14 +74,29 @@ struct World {
 impl World {
     /// Nodes with the key 1, and without data.
     async fn empty(n_nodes: usize, adjust: fn(ClusterBuilder) -> ClusterBuilder) -> Result<Self> {
+        Self::of_program(binary::rollcall(), n_nodes, adjust).await
+    }
+
+    async fn of_program(
+        program: &Path,
+        n_nodes: usize,
+        adjust: fn(ClusterBuilder) -> ClusterBuilder,
+    ) -> Result<Self> {
         let keys = tempfile::tempdir()?;
         let mut builder = adjust(Cluster::builder(n_nodes).with_login());
         for node in 0..n_nodes {
             let file = keys.path().join(node.to_string());
             std::fs::write(&file, key_file(&[1]))?;
-            builder = builder.node_flag(node, "--encryption-keys-file", &file.to_string_lossy());
+            builder = builder
+                .node_flag(node, "--encryption-keys-file", &file.to_string_lossy())
+                .hold_back(node);
         }
-        let cluster = builder.start().await;
+        let cluster = builder.launch();
+        for node in cluster.nodes() {
+            node.use_program(program);
+            node.start();
+        }
+        cluster.ready().await;
         cluster.all_vote().await;
         let node = cluster.node(0);
         let shell = operator_shell(node)?;

@@ -1,4 +1,4 @@
-//! Beside a member of 0.2.0, which knows neither secrets nor the baselines of `config apply`.
+//! Beside a member of 0.2.0, which knows neither secrets nor the baselines of `config apply`, and beside one of 0.3.0.
 
 use anyhow::{Result, ensure};
 use cluster_tests::earlier_release::EarlierRelease;
@@ -6,7 +6,7 @@ use cluster_tests::wait::try_eventually;
 use cluster_tests::{Cluster, binary};
 use reqwest::Method;
 
-use super::{CONFIGURATION, PATIENCE, key_file, operator_shell};
+use super::{CONFIGURATION, PATIENCE, World, key_file, operator_shell};
 use crate::api::Api;
 
 #[tokio::test]
@@ -56,4 +56,20 @@ async fn secrets_and_baselines_wait_for_the_last_member() -> Result<()> {
     shell.ok(apply).await?;
     // The upgraded member still has the flags of 0.2.0.
     is_refused(set, "key").await
+}
+
+#[tokio::test]
+#[ignore = "run by scripts/test.sh upgrade"]
+async fn an_upgraded_member_without_the_key_leaves_its_clients_to_an_old_one() -> Result<()> {
+    let world = World::of_program(&EarlierRelease::V0_3.program()?, 2, |builder| builder).await?;
+    world.fill().await?;
+    let upgraded = world.cluster.node(1);
+    std::fs::write(world.key_path(1), key_file(&[2]))?;
+    upgraded.use_program(binary::rollcall());
+    upgraded.restart();
+    let shell = operator_shell(upgraded)?;
+    let reason = format!("leaves its clients to {}", world.node().address());
+    shell.shows("rollcall store", &[&reason]).await?;
+    shell.fails("rollcall health", 1, "does not serve yet").await?;
+    world.restart_with(1, &[1]).await
 }

@@ -2,6 +2,7 @@
 import { Download } from 'lucide-react';
 import { call, type QueryOf } from '@/api/client';
 import { useDownload } from '@/api/download';
+import { usePagedList } from '@/api/paged-list';
 import { FORMATS, type Name } from '@/features/configuration/data';
 import { useMessages } from '@/i18n/messages';
 import { Button } from '@/ui/Button';
@@ -43,6 +44,12 @@ export function ExportDialog({ namespace, filters, chosen, onClose }: Props) {
       : { namespace, text, group, application, tag, type };
   const request = call('GET', 'configurations/export', { query });
   const ready = chosen.length <= MOST_CHOSEN;
+  const secrets = usePagedList(call('GET', 'secrets', { query: { namespace } }));
+  const mayHaveSecrets = secrets.data?.some(
+    (version) =>
+      version.usedBy.length > 0 &&
+      (chosen.length === 0 || chosen.some((one) => one.group === version.group && one.name === version.name)),
+  );
   const footer = (
     <>
       <CopyAsCurl calls={ready ? [request] : []} />
@@ -72,6 +79,7 @@ export function ExportDialog({ namespace, filters, chosen, onClose }: Props) {
         </>
       )}
       {ready ? <p className="muted">{t.exportText}</p> : <Banner tone="warning">{t.exportTooMany(MOST_CHOSEN)}</Banner>}
+      {mayHaveSecrets && <Banner tone="warning">{t.exportLacksSecrets}</Banner>}
       <ErrorNotice error={download.error} />
     </Dialog>
   );

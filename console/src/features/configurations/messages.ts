@@ -60,6 +60,7 @@ export const messages = defineMessages({
     exportTitle: 'Export configurations',
     exportAll: 'All configurations of this namespace.',
     exportText: 'The zip file has the form of Nacos. Gray releases and histories are not in it.',
+    exportLacksSecrets: 'The file lacks the values of secrets. Nacos would serve the bare references to applications.',
     exportTooMany: (most: number) =>
       `At most ${most} can be exported by selection. Clear the selection to export all that match the filter.`,
 
@@ -148,6 +149,7 @@ export const messages = defineMessages({
     exportTitle: '导出配置',
     exportAll: '该命名空间的全部配置。',
     exportText: 'zip 文件与 Nacos 格式相同，不含灰度版本和历史版本。',
+    exportLacksSecrets: '文件中不含机密的值。导入 Nacos 后，应用收到的将是引用本身。',
     exportTooMany: (most) => `按勾选最多导出 ${most} 个。清除勾选即可导出符合筛选条件的全部配置。`,
 
     import: '导入',

@@ -30,8 +30,9 @@ function linkOf(problem: Problem): LinkOptions {
   const { kind, subject } = problem;
   if (kind === 'awaitsImport') return { to: '/configurations' };
   if (kind === 'bridgeFailing' || kind === 'bridgeIncomplete') return { to: '/bridge' };
+  if (kind === 'tokenExpires') return { to: '/administration', search: { tab: 'tokens' } };
   if (!subject) return { to: '/cluster' };
-  if (kind === 'listenersBehind' || kind === 'secretsDenied')
+  if (kind === 'listenersBehind' || kind === 'secretsDenied' || kind === 'secretsRefused')
     return { to: '/configuration', search: { ...subject, tab: 'listeners' } };
   if (kind === 'rolloutPaused') return { to: '/configuration', search: { ...subject, tab: 'rollout' } };
   const tab = kind === 'pushesFailing' || hasOnlySubscribers(problem) ? 'subscribers' : undefined;

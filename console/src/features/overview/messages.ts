@@ -31,6 +31,8 @@ export const overviewMessages = defineMessages({
       rolloutPaused: () => 'has a rollout that waits for a person',
       secretsDenied: (count: number) =>
         `has secrets for which ${plural(count, 'listener')} ${count === 1 ? 'lacks' : 'lack'} the permission`,
+      secretsRefused: () => 'was refused because of its secrets, so a client may run without it',
+      tokenExpires: () => 'A machine token in use expires within 14 days. Replace it, then remove it',
       secretsUndecryptable: (count: number) => `lacks the encryption key for ${plural(count, 'version')} of secrets`,
       clockAhead: (count: number) =>
         `has a clock that is ${formatNumber(count)} s ahead, so the others refuse it. Set its clock`,
@@ -131,6 +133,8 @@ export const overviewMessages = defineMessages({
       listenersBehind: (count) => `尚未送达 ${formatNumber(count)} 个监听者`,
       rolloutPaused: () => '的分批发布正在等待人工处理',
       secretsDenied: (count) => `含有机密，${formatNumber(count)} 个监听者无权获取`,
+      secretsRefused: () => '因含有机密而被拒绝下发，客户端可能在缺少该配置的情况下运行',
+      tokenExpires: () => '使用中的机器令牌将在 14 天内过期。请更换后将其删除',
       secretsUndecryptable: (count) => `缺少 ${formatNumber(count)} 个机密版本的加密密钥`,
       clockAhead: (count) => `的时钟快了 ${formatNumber(count)} 秒，已被其他节点拒绝。请校准时钟`,
       clockBehind: (count) => `的时钟慢了 ${formatNumber(count)} 秒，已被其他节点拒绝。请校准时钟`,

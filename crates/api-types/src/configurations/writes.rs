@@ -139,6 +139,10 @@ pub struct CheckResult {
     /// True when the namespace refuses contents with a mistake, or a reference to a secret is wrong. Otherwise they can be
     /// published.
     pub refuses: bool,
+    /// Who would not get the content or its secrets, in English: listeners without the permission, a missing key, a misspelled
+    /// reference.
+    #[serde(default, rename = "deliveryWarnings", skip_serializing_if = "Vec::is_empty")]
+    pub delivery_warnings: Vec<String>,
 }
 
 /// A mistake in a content.

@@ -25,6 +25,8 @@ pub enum Advice {
     UseBatch,
     /// Unlock the account, or give the application another one.
     CheckAccount,
+    /// Give the application a new machine token.
+    ReplaceToken,
     /// Mend what the refusal of its heartbeats names.
     MendRefusal,
     /// Check whether the process has crashed, or a proxy has dropped its connection.

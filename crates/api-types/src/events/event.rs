@@ -164,6 +164,8 @@ pub enum Cause {
     Mirrored,
     /// The bridge has ended while the instance was still registered at Nacos.
     BridgeEnded,
+    /// The machine token with which the client had logged in has expired. `reason` names it.
+    TokenExpired,
     /// It happened at a member of an earlier version, or while no member recorded events.
     #[serde(other)]
     Unknown,

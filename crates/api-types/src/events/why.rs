@@ -207,6 +207,7 @@ impl ExplainedState {
             (_, Cause::Deregistered) => Advice::StartAgain,
             (_, Cause::Replaced) => Advice::UseBatch,
             (_, Cause::AccountLocked | Cause::AccountRemoved) => Advice::CheckAccount,
+            (_, Cause::TokenExpired) => Advice::ReplaceToken,
             (_, Cause::BeatsRefused) => Advice::MendRefusal,
             (_, Cause::ConnectionClosed) => Advice::CheckCrash,
             (_, Cause::ConnectionSilent) => Advice::CheckHang,

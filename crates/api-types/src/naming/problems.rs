@@ -12,13 +12,13 @@ use crate::{Name, Time};
 pub struct Problem {
     /// What is wrong.
     pub kind: ProblemKind,
-    /// The service, or for `listenersBehind`, `rolloutPaused` and `secretsDenied` the configuration.
+    /// The service, or for `listenersBehind`, `rolloutPaused`, `secretsDenied` and `secretsRefused` the configuration.
     pub subject: Option<Name>,
     /// The member.
     pub node: Option<String>,
     /// Since when, if that is known.
     pub since: Option<Time>,
-    /// The number of instances, subscribers or listeners.
+    /// The number of instances, subscribers, listeners or queries.
     pub count: Option<usize>,
     /// True with `noHealthyInstance` when no service of this name is registered. Then `count` is the number of
     /// subscribers that wait for it.
@@ -30,7 +30,7 @@ pub struct Problem {
     /// Particulars in English, as the kind describes them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub message: Option<String>,
-    /// When the certificate ends, for `certificateExpires`.
+    /// When the certificate or the token ends, for `certificateExpires` and `tokenExpires`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub until: Option<Time>,
 }
@@ -131,12 +131,17 @@ pub enum ProblemKind {
     ListenersBehind,
     /// The rollout of the configuration has paused by itself, and waits for a person.
     RolloutPaused,
-    /// Listeners lack the permission for the secrets in the configuration. They get no change, and fail at their next start.
+    /// Listeners lack the permission for the secrets in the configuration. They get no change, and no content at their next start.
     SecretsDenied,
+    /// Queries for the configuration were refused because of its secrets, the last one within 15 minutes. `message` has the
+    /// address and the login of the caller, which may run without the configuration.
+    SecretsRefused,
     /// The member lacks the key of `count` versions of secrets, and refuses the contents that name them.
     SecretsUndecryptable,
     /// A note: a certificate of the member ends within 14 days. `message` is `clients` or `members`.
     CertificateExpires,
+    /// A note: the machine token in `message` is in use, and ends within 14 days.
+    TokenExpires,
     /// A note: the member uses more than 70 % of `memory_limit`.
     MemoryHigh,
     /// A note: the member has another member list than a peer, or cannot use the newest one.
@@ -169,6 +174,7 @@ impl ProblemKind {
         matches!(
             self,
             Self::CertificateExpires
+                | Self::TokenExpires
                 | Self::MemoryHigh
                 | Self::MemberListsDiffer
                 | Self::LoginsDiffer

@@ -44,6 +44,10 @@ impl Users {
             }
             Some(Credentials::Certificate(user)) => Ok(Identity::User(user.into(), Session::Certificate)),
         };
+        if let Ok(token @ Identity::Machine(..)) = &found {
+            self.expiring_tokens
+                .note_use(token, &self.directory.load().accounts);
+        }
         found.unwrap_or_else(Identity::Unknown)
     }
 

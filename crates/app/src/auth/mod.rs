@@ -16,6 +16,7 @@
 //! | [`administration`] | changes of users, roles and permissions |
 //! | [`changes`] | writes to the store |
 //! | [`first_administrator`], [`machine_tokens`] | how each is created |
+//! | `expiring_tokens.rs` | the machine tokens in use that end soon |
 //! | `warnings.rs` | changes that are valid, but probably a slip |
 
 pub mod accounts;
@@ -25,6 +26,7 @@ pub mod changes;
 mod copies;
 pub mod credentials;
 pub mod directory;
+mod expiring_tokens;
 mod external_names;
 mod external_users;
 pub mod first_administrator;
@@ -57,6 +59,7 @@ use rollcall_settings::features::UserSettings;
 
 use self::copies::Copies;
 use self::directory::{Directory, Rows};
+use self::expiring_tokens::ExpiringTokens;
 use self::passwords::Passwords;
 use self::providers::Providers;
 
@@ -70,6 +73,7 @@ pub struct Users {
     directory: ArcSwap<Directory>,
     passwords: Arc<Passwords>,
     providers: Providers,
+    pub(crate) expiring_tokens: Arc<ExpiringTokens>,
     /// The secret for the first administrator, and its end.
     setup_secret: OnceLock<(OperatorToken, Millis)>,
     /// Signs sessions for this process alone, while the cluster has no key.
@@ -87,6 +91,7 @@ impl Users {
         exec.sources().add(move |_, out| health.metrics(out));
         Users {
             directory: ArcSwap::from_pointee(Directory::new(Rows::new(), &settings)),
+            expiring_tokens: ExpiringTokens::start(&exec),
             settings,
             exec,
             store,

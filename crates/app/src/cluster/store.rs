@@ -2,7 +2,7 @@
 
 use rollcall_api_types::U64;
 use rollcall_api_types::administration::{StoreMember, StoreRole, StoreStatus};
-use rollcall_consensus::Role;
+use rollcall_consensus::{Role, Status};
 use rollcall_node::rights::Scope;
 use serde::{Deserialize, Serialize};
 
@@ -22,9 +22,18 @@ impl Question for StoreView {
     }
 }
 
+/// What the store says of itself, and whether this node can decrypt its present releases.
+pub fn checked_status(app: &Application) -> Status {
+    let mut status = app.store().status();
+    status
+        .problems
+        .extend(app.key_gate().problem(app.configurations().vault()));
+    status
+}
+
 /// The store as this node sees it.
 pub(super) fn status(app: &Application) -> StoreStatus {
-    let status = app.store().status();
+    let status = checked_status(app);
     let members = status.members.into_iter().map(|member| StoreMember {
         id: member.id,
         address: member.address,

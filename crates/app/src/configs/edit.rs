@@ -16,9 +16,10 @@ use rollcall_domain::secrets::SecretError;
 use rollcall_runtime::executor::Executor;
 use smol_str::SmolStr;
 
-use super::Configurations;
 use super::api_values::{author_of, gray_of, key_of, kind_of, leading, name_of, not_found, type_of};
 use super::request_error::RequestError;
+use super::{Configurations, delivery_warnings};
+use crate::application::Application;
 use crate::sender::Sender;
 
 /// Longest note, in characters.
@@ -236,7 +237,12 @@ impl Editor<'_> {
     ///
     /// # Errors
     /// A wrong name, or a content above the limit.
-    pub async fn check(self, name: &Name, body: CheckBody) -> Result<CheckResult, RequestError> {
+    pub async fn check(
+        self,
+        app: &Application,
+        name: &Name,
+        body: CheckBody,
+    ) -> Result<CheckResult, RequestError> {
         let (key, configurations) = (key_of(name)?, self.configurations);
         self.exec
             .node()
@@ -258,6 +264,7 @@ impl Editor<'_> {
             checked => checked.map(|_| None)?,
         };
         let reference_warning = configurations.reference_warning(&key, body.content.as_bytes());
+        let delivery_warnings = delivery_warnings::of(app, self.sender, &key, body.content.as_bytes()).await;
         let draft = self.draft(&key, body.content, attributes);
         let kind = draft.syntax(&configurations.table).unwrap_or(draft::TEXT);
         let (checked, draft) = configurations.syntax_of(kind, draft).await;
@@ -272,6 +279,7 @@ impl Editor<'_> {
             message: error.cause().to_owned(),
         };
         Ok(CheckResult {
+            delivery_warnings,
             kind: body.kind.unwrap_or_else(|| type_of(kind)),
             refuses: wrong_reference.is_some()
                 || configurations.rules.syntax.of(key.namespace()) == Mode::Refuse,

@@ -145,7 +145,11 @@ impl Import<'_> {
 
     pub(super) fn check_namespace(&self, namespace: &str) -> Result<(), ImportError> {
         let id = namespace_of(namespace);
-        let namespaces = Namespaces::new(self.exec, self.configurations.table());
+        let namespaces = Namespaces::new(
+            self.exec,
+            self.configurations.table(),
+            self.configurations.vault(),
+        );
         (id == DEFAULT_NAMESPACE || namespaces.exists(id))
             .then_some(())
             .ok_or(ImportError::NoNamespace)

@@ -13,12 +13,14 @@ use rollcall_domain::configs::draft::{kind_of, store_key};
 use rollcall_domain::configs::writer::Writer;
 use rollcall_domain::import::folder::content::fingerprint;
 use rollcall_domain::import::folder::{Faults, Folder, Layout};
+use rollcall_domain::secrets::references;
 use tokio::task::{JoinError, spawn_blocking};
 use tokio::time::sleep;
 use tracing::{info, warn};
 
 use super::Refusal;
 use super::batch::BatchEdit;
+use super::delivery_warnings::of_near_miss;
 use crate::application::Application;
 use crate::leader_wait::RETRY;
 
@@ -124,6 +126,7 @@ async fn write(app: &Application, batch: &[BatchEdit]) -> Result<(), Refusal> {
     );
     let mut baselines = BTreeMap::new();
     for edit in batch {
+        warn_of_references(app, edit);
         let after = edit.content.as_ref().map(|(content, _)| fingerprint(content));
         let baseline = Baseline {
             before: after.clone(),
@@ -139,4 +142,22 @@ async fn write(app: &Application, batch: &[BatchEdit]) -> Result<(), Refusal> {
         warn!(%error, "`config apply` will take the initial configurations for the work of somebody else");
     }
     Ok(())
+}
+
+/// The folder brings no secrets along, and its writer is exempt from the checks of references.
+fn warn_of_references(app: &Application, BatchEdit { key, content, .. }: &BatchEdit) {
+    let Some((content, _)) = content else {
+        return;
+    };
+    let file = format!("{}/{}/{}", key.namespace(), key.group(), key.data_id());
+    if references::has_any(content.as_bytes()) && !app.configurations().vault().has_secrets(key) {
+        warn!(
+            %file,
+            "an initial configuration names secrets that do not exist, so clients get the references as text. For values, start \
+             without initial_configurations, and run `rollcall secrets set` and `rollcall config apply`"
+        );
+    }
+    if let Some(warning) = of_near_miss(content.as_bytes()) {
+        warn!(%file, "{warning}");
+    }
 }

@@ -112,6 +112,14 @@ impl Listening {
         }
     }
 
+    /// Its address and its application, for people.
+    pub(crate) fn label(&self) -> String {
+        match &self.app {
+            Some(application) => format!("{} {application}", self.ip),
+            None => self.ip.to_string(),
+        }
+    }
+
     pub(crate) fn channel(&self) -> Channel {
         self.connection.map_or(Channel::Http, Channel::Connection)
     }

@@ -8,6 +8,7 @@
 //! | `rule_checks.rs`, `listener_census.rs` | what the store must know to decide on rules, and what a refused writer is told |
 //! | `store_changes.rs`, `group_watch.rs`, `rollout_releases.rs` | the way of each change from the store to the table, indexes and listeners |
 //! | `syntax_check.rs` | refuses a text with a wrong syntax, or warns |
+//! | `delivery_warnings.rs` | who would not get a content because of its secrets |
 //! | [`metadata`] | changes description and tags |
 //! | `promote.rs`, `undo.rs`, `unchanged.rs` | makes a gray release the formal one; undoes the last change; finds publications that change nothing |
 //! | [`import`], [`import_zip`], [`export`] | publishes a batch or a zip file; writes a zip file |
@@ -26,6 +27,7 @@ pub mod batch;
 mod change_counts;
 pub mod clone;
 pub mod compare;
+pub(crate) mod delivery_warnings;
 mod disk_reads;
 pub mod edit;
 pub mod export;

@@ -16,6 +16,7 @@ use rollcall_domain::import::archive::Unknown;
 use rollcall_domain::import::protocol::{Options, Origin, Outcome, Policy};
 
 use super::api_values::{author_of, key_of, namespace_id, not_found};
+use super::delivery_warnings;
 use super::export::Chosen;
 use super::filter::Filter;
 use super::import::{Import, ImportError};
@@ -153,19 +154,20 @@ impl<'a> Transfer<'a> {
         self.write(items).await
     }
 
+    async fn warning(&self, item: &Item) -> Option<String> {
+        let key = draft::key(&item.namespace, &item.group, &item.data_id).ok()?;
+        let content = item.content.as_bytes();
+        let of_reference = self.import.configurations.reference_warning(&key, content);
+        let mut all = Vec::from_iter(of_reference.map(|it| format!("line {}: {}", it.line, it.message)));
+        all.extend(delivery_warnings::of(self.app, self.import.sender, &key, content).await);
+        (!all.is_empty()).then(|| all.join("; "))
+    }
+
     async fn write(&self, items: Vec<Item>) -> Result<TransferReport, RequestError> {
-        let warning = |item: &Item| {
-            let key = draft::key(&item.namespace, &item.group, &item.data_id).ok()?;
-            let warning = self
-                .import
-                .configurations
-                .reference_warning(&key, item.content.as_bytes())?;
-            Some(format!("line {}: {}", warning.line, warning.message))
-        };
-        let names: Vec<_> = items
-            .iter()
-            .map(|item| (item.group.clone(), item.data_id.clone(), warning(item)))
-            .collect();
+        let mut names = Vec::new();
+        for item in &items {
+            names.push((item.group.clone(), item.data_id.clone(), self.warning(item).await));
+        }
         let outcomes = names.into_iter().zip(self.import.run(items).await?);
         let items = outcomes.map(|((group, name, warning), outcome)| {
             let (outcome, reason) = match outcome {

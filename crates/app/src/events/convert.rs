@@ -92,6 +92,7 @@ pub fn cause(cause: CoreCause) -> Cause {
         CoreCause::Replaced => Cause::Replaced,
         CoreCause::AccountLocked => Cause::AccountLocked,
         CoreCause::AccountRemoved => Cause::AccountRemoved,
+        CoreCause::TokenExpired => Cause::TokenExpired,
         CoreCause::MoveFailed => Cause::MoveFailed,
         CoreCause::Mirrored => Cause::Mirrored,
         CoreCause::BridgeEnded => Cause::BridgeEnded,

@@ -98,13 +98,10 @@ pub async fn get(app: &Application, sender: &Sender, query: &OverviewQuery) -> R
         ..Problem::new(ProblemKind::RolloutPaused)
     }));
     let mut counted = pollers::Counted::default();
-    for (_, OverviewPart { clients, .. }) in &parts.answers {
-        counts.clients += clients.n_clients;
-        counts.subscriptions += clients.n_subscriptions;
-        let reported = counted
-            .without_repeats(&clients.problems, &clients.pollers)
-            .into_iter();
-        problems.extend(reported.filter(|problem| shows(&sender.scope, problem)));
+    for (_, part) in &parts.answers {
+        counts.clients += part.clients.n_clients;
+        counts.subscriptions += part.clients.n_subscriptions;
+        problems.extend(part.shown_problems(&sender.scope, &mut counted));
     }
     dubbo::excuse(app, &sender.scope, &mut problems).await;
     problems.retain(|problem| !dismissal::covers(app.executor().node(), problem));
@@ -150,7 +147,7 @@ fn shows(scope: &Scope, problem: &Problem) -> bool {
                 group,
                 name,
             }),
-            ProblemKind::ListenersBehind | ProblemKind::SecretsDenied,
+            ProblemKind::ListenersBehind | ProblemKind::SecretsDenied | ProblemKind::SecretsRefused,
         ) => scope.shows(&ConfigurationKey::new(namespace, group, name)),
         (Some(service), _) => scope.shows(&names::known_key(service)),
     }
@@ -277,6 +274,20 @@ pub(crate) struct OverviewPart {
     unconfirmed_since: Option<Time>,
     #[serde(default)]
     bridge: BridgeHealth,
+    /// Problems and notes that members before 0.4.0 have no words for.
+    #[serde(default)]
+    further_problems: Vec<Problem>,
+}
+
+impl OverviewPart {
+    fn shown_problems(&self, scope: &Scope, counted: &mut pollers::Counted) -> Vec<Problem> {
+        let mut all = counted.without_repeats(&self.clients.problems, &self.clients.pollers);
+        // A kind of a later release may be only a note.
+        let further = self.further_problems.iter();
+        all.extend(further.filter(|it| it.kind != ProblemKind::Other).cloned());
+        all.retain(|problem| shows(scope, problem));
+        all
+    }
 }
 
 impl Question for OverviewHere {
@@ -293,8 +304,13 @@ impl Question for OverviewHere {
         // Members before 0.4.0 look for them here.
         clients.problems.extend(health::released_problems(app));
         let unconfirmed_since = nodes::unconfirmed(app).map(|state| state.since);
+        let is_wanted =
+            |key: &ConfigurationKey| self.within.has_namespace(key.namespace()) && scope.shows(key);
+        let mut further_problems = app.refused_queries().problems(is_wanted, app.executor().now());
+        further_problems.extend(app.users().expiring_tokens.notes(app.executor()));
         OverviewPart {
             clients,
+            further_problems,
             minutes: app.series().newest(self.n_minutes),
             has_unconfirmed_lists: unconfirmed_since.is_some(),
             unconfirmed_since,

@@ -4,6 +4,7 @@
 //! | file | contents |
 //! |---|---|
 //! | `self_checks` | what a node reads in its own metrics |
+//! | `refused_queries` | who has lately not got a configuration because of its secrets |
 //! | `diagnosis` | which node is at fault, when members complain of each other |
 //! | `ranking` | one sorted list from all reports |
 
@@ -11,4 +12,5 @@ pub(crate) mod diagnosis;
 #[cfg(test)]
 mod diagnosis_tests;
 pub(crate) mod ranking;
+pub(crate) mod refused_queries;
 pub(crate) mod self_checks;

@@ -18,6 +18,7 @@ use serde::{Deserialize, Serialize};
 use super::checks::check_fit;
 use crate::application::Application;
 use crate::configs::api_values::{author_of, key_of, name_of, namespace_id};
+use crate::configs::delivery_warnings::MAX_NAMED_LISTENERS;
 use crate::configs::request_error::{RequestError, check_readable};
 use crate::configs::{Refusal, listeners};
 use crate::member_questions::{Question, ask_others};
@@ -26,8 +27,6 @@ use crate::vault::{All, KnownVersion, Secrets};
 
 /// Times that a new version takes the next number, because another one has come first.
 const MAX_ATTEMPTS: usize = 8;
-/// Largest number of listeners that a response names.
-const MAX_NAMED_LISTENERS: usize = 20;
 /// Versions in one command of a re-encryption.
 const REENCRYPTED_AT_A_TIME: usize = 100;
 
@@ -131,10 +130,7 @@ async fn added(
     let named = denied
         .iter()
         .take(MAX_NAMED_LISTENERS)
-        .map(|listener| match &listener.app {
-            Some(application) => format!("{} {application}", listener.ip),
-            None => listener.ip.to_string(),
-        });
+        .map(listeners::Listening::label);
     AddedSecret {
         version: name.number,
         reference: name.reference(),

@@ -64,7 +64,10 @@ impl Query<'_> {
             kind,
         };
         if app.configurations().vault().has_any() {
-            self.expand(app, &mut served)?;
+            self.expand(app, &mut served).inspect_err(|_| {
+                app.refused_queries()
+                    .note(self.key, self.identity, self.from, app.executor().now());
+            })?;
         }
         // A rollout must also know of a process that fails before it listens.
         if let Some(channel) = self.reader.channel.filter(|_| served.release.audience.is_some()) {

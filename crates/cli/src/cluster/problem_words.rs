@@ -71,8 +71,10 @@ pub(crate) fn finding(problem: &Problem) -> String {
         Kind::ListenersBehind => format!("listeners lack the current {name}"),
         Kind::RolloutPaused => format!("the rollout of {name} waits for a person"),
         Kind::SecretsDenied => format!(
-            "listeners lack the permission for the secrets in {name}, so they get no change and cannot start again"
+            "listeners lack the permission for the secrets in {name}, so they get no change, and no content at their next start"
         ),
+        Kind::SecretsRefused => format!("{name} was refused to {message} because of its secrets"),
+        Kind::TokenExpires => format!("the {message} is in use, and expires at {until}"),
         Kind::SecretsUndecryptable => format!(
             "{node} lacks the encryption key for {} of secrets",
             many("version")
@@ -144,6 +146,10 @@ fn advice(problem: &Problem) -> String {
         Kind::PushesFailing => format!("See `rollcall subscribers {subject}`"),
         Kind::ListenersBehind | Kind::SecretsDenied => format!("See `rollcall config listeners {subject}`"),
         Kind::RolloutPaused => format!("See `rollcall config rollout status {subject}`"),
+        Kind::SecretsRefused => {
+            "That client may run without it. Check its token with `rollcall rights`, and restart it".into()
+        }
+        Kind::TokenExpires => "Give its users a new one, then remove it. See `rollcall tokens`".into(),
         Kind::SecretsUndecryptable => {
             format!("It refuses the contents that name them. See `rollcall secrets list --node {node}`")
         }

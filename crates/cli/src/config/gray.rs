@@ -11,6 +11,7 @@ use rollcall_platform::printable::Printable;
 use super::arguments::{GrayAction, OneGrayRelease, Publishing};
 use super::lookup;
 use super::publish::{check_syntax, read_file};
+use super::reference_check::{warn_of_published, warn_of_references};
 use crate::error::CommandError;
 use crate::invocation::{Invocation, Outcome, api_name};
 use crate::naming::selection::{quoted, short_name};
@@ -38,6 +39,7 @@ pub(super) async fn run(call: &Invocation, action: GrayAction) -> Result<Outcome
                 .call::<PromoteGrayRelease>(&query, &body)
                 .await?
                 .version;
+            warn_of_published(connection, &query.name).await;
             let name = short_name(&query.name);
             Output::line(format_args!(
                 "published the gray release of {name} for everybody, as version {version}"
@@ -87,6 +89,7 @@ async fn put(
         .as_ref()
         .map_or(kind_of(&name.name).into(), |it| api_name(&it.attributes.kind));
     let warning = check_syntax(&name, &kind, &content, how.check)?;
+    warn_of_references(&call.connection, &name, &content).await;
     let done = format!(
         "{} for {}",
         short_name(&name),

@@ -101,7 +101,9 @@ pub(crate) async fn run(call: &Invocation, action: ConfigAction) -> Result<Outco
         ConfigAction::Remove { of, why } => publish::remove(call, of.name(call).await?, why.note).await?,
         ConfigAction::Undo(of) => {
             let name = of.name(call).await?;
-            lookup::with_hint(call, &name, undo(server, &name.clone().into()).await).await?
+            let undone = lookup::with_hint(call, &name, undo(server, &name.clone().into()).await).await?;
+            reference_check::warn_of_published(&call.connection, &name).await;
+            undone
         }
         ConfigAction::Gray(it) => gray::run(call, it).await?,
         ConfigAction::Proposal(it) => proposals::run(call, it).await?,
@@ -225,6 +227,7 @@ async fn export(
     }
     new.map_or_else(|| io::stdout().flush(), NewFile::finish)
         .map_err(unwritable)?;
+    reference_check::warn_of_export(&call.connection, namespace, &names).await;
     match tail.warning() {
         Some(warning) if file == STANDARD => note(format_args!("warning: {warning}")),
         Some(warning) => return Ok(format!("warning: {warning}\n")),

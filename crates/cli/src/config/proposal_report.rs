@@ -13,6 +13,7 @@ use rollcall_domain::configs::draft::kind_of;
 use rollcall_domain::configs::{line_diff, syntax};
 use tokio::time::{Instant, sleep};
 
+use super::reference_check::warn_of_references;
 use super::rules::{NamespaceNames, plan_text};
 use super::{lookup, rollout};
 use crate::common_flags::Scope;
@@ -184,6 +185,9 @@ pub(super) async fn show(call: &Invocation, listed: &Proposal) -> Result<Output,
         note("the proposed content is the published one");
     }
     warn_of_syntax(proposal, content, present.as_ref());
+    if proposal.closed.is_none() {
+        warn_of_references(&call.connection, name, content.unwrap_or_default()).await;
+    }
     Ok(Output::line(match proposal.outdated {
         true => format!(
             "outdated: the configuration has changed since. Merge both, and run `rollcall config proposal open {} FILE --replaces {id}`",

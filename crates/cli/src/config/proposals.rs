@@ -13,6 +13,7 @@ use super::lookup;
 use super::proposal_arguments::{OneProposal, Open, ProposalAction};
 use super::proposal_report::{self as report, query_of};
 use super::publish::{read_file, split_tags};
+use super::reference_check::{warn_of_published, warn_of_references};
 use super::rules::wanted_plan;
 use crate::error::CommandError;
 use crate::invocation::{Invocation, Outcome};
@@ -83,6 +84,9 @@ pub(super) async fn run(call: &Invocation, action: ProposalAction) -> Result<Out
                 .connection
                 .call::<ApproveProposal>(&query, &ApprovalBody { digest, remark })
                 .await?;
+            if done.rollout.is_none() {
+                warn_of_published(&call.connection, &query.name).await;
+            }
             call.show(&done, |done| {
                 Output::line(format_args!(
                     "approved proposal {}, and {}",
@@ -148,6 +152,12 @@ async fn open(call: &Invocation, arguments: Open) -> Result<Outcome, CommandErro
         None => {
             let opened = call.connection.call::<OpenProposal>(&name, &body).await?;
             report::warn_of_syntax(&opened, body.content.as_deref(), present.as_ref());
+            warn_of_references(
+                &call.connection,
+                &name,
+                body.content.as_deref().unwrap_or_default(),
+            )
+            .await;
             opened
         }
     };

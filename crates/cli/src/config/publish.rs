@@ -18,7 +18,7 @@ use rollcall_platform::printable::Printable;
 
 use super::arguments::{Attributes, Publishing, Put};
 use super::lookup;
-use super::reference_check::wrong_reference;
+use super::reference_check::{warn_of_published, wrong_reference};
 use super::server::{Configuration, Server};
 use crate::error::CommandError;
 use crate::invocation::{Invocation, Outcome};
@@ -257,6 +257,7 @@ pub(super) async fn roll_back(
     let new = lookup::with_hint(call, name, restored.map_err(Into::into))
         .await?
         .version;
+    warn_of_published(&call.connection, name).await;
     let name = short_name(name);
     Ok(Output::line(format_args!(
         "published version {version} of {name} anew, as version {new}"

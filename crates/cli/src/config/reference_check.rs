@@ -1,20 +1,25 @@
 //! Lets a node check the references to secrets in a content. Only it knows which versions exist.
 
+use std::collections::BTreeSet;
+
 use rollcall_api_types::Name;
-use rollcall_api_types::configurations::{CheckBody, CheckConfiguration, ConfigurationType};
-use rollcall_domain::secrets::references;
+use rollcall_api_types::configurations::{
+    CheckBody, CheckConfiguration, ConfigurationQuery, ConfigurationType, GetConfiguration,
+};
+use rollcall_api_types::secrets::{ListSecrets, SecretVersion, SecretsQuery};
+use rollcall_domain::secrets::{near_miss, references};
 use rollcall_platform::printable::Printable;
 
 use crate::connection::{Connection, Refusal};
 use crate::output::note;
 
-/// Prints the warning of the node about a reference. Returns what is wrong with one that the node would refuse.
+/// Prints the warnings of the node about references. Returns what is wrong with one that the node would refuse.
 pub(super) async fn wrong_reference(
     connection: &Connection,
     name: &Name,
     content: &str,
 ) -> Result<Option<String>, Refusal> {
-    if !references::has_any(content.as_bytes()) {
+    if !references::has_any(content.as_bytes()) && near_miss(content.as_bytes()).is_none() {
         return Ok(None);
     }
     // A text has no syntax, so each finding is one of a reference.
@@ -34,7 +39,53 @@ pub(super) async fn wrong_reference(
             Printable(warning.message)
         ));
     }
+    for warning in result.delivery_warnings {
+        note(format_args!("warning: {name}: {}", Printable(warning)));
+    }
     Ok(result
         .error
         .map(|error| format!("line {}: {}", error.line, error.message)))
+}
+
+/// Prints only the warnings, for a command whose own request refuses a wrong reference.
+pub(super) async fn warn_of_references(connection: &Connection, name: &Name, content: &str) {
+    wrong_reference(connection, name, content).await.ok();
+}
+
+/// The same after a command has published a content that it has not seen.
+pub(super) async fn warn_of_published(connection: &Connection, name: &Name) {
+    let query = ConfigurationQuery {
+        name: name.clone(),
+        version: None,
+    };
+    if let Ok(published) = connection.call::<GetConfiguration>(&query, &()).await {
+        warn_of_references(connection, name, &published.content).await;
+    }
+}
+
+/// Names the configurations whose values an export lacks. Without `chosen` ones, it has the whole namespace.
+pub(super) async fn warn_of_export(connection: &Connection, namespace: &str, chosen: &[Name]) {
+    let query = SecretsQuery {
+        namespace: Some(namespace.into()),
+        ..SecretsQuery::default()
+    };
+    // Nodes before 0.3.0 have no such list.
+    let Ok(versions) = connection
+        .list::<ListSecrets, SecretVersion>(&query, usize::MAX)
+        .await
+    else {
+        return;
+    };
+    let used = versions
+        .items
+        .into_iter()
+        .filter(|version| !version.used_by.is_empty());
+    for name in BTreeSet::from_iter(used.map(|version| version.name)) {
+        if chosen.is_empty() || chosen.contains(&name) {
+            note(format_args!(
+                "warning: {name} is exported without the values of its secrets, and Nacos would serve the bare references. See \
+                 \"Go back to Nacos\" in docs/use/secrets.md"
+            ));
+        }
+    }
 }

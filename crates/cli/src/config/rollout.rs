@@ -14,6 +14,7 @@ use tokio::time::{Instant, sleep};
 use super::arguments::{RolloutAction, RolloutStart};
 use super::lookup;
 use super::publish::{check_syntax, read_file};
+use super::reference_check::warn_of_references;
 use super::rollout_wording::{headline, outlook, tone};
 use super::shared_arguments::OneConfiguration;
 use crate::common_flags::Scope;
@@ -87,6 +88,7 @@ async fn start(call: &Invocation, arguments: RolloutStart) -> Result<Outcome, Co
         |present| api_name(&present.attributes.kind),
     );
     let warning = check_syntax(&name, &kind, &content, arguments.how.check || arguments.dry_run)?;
+    warn_of_references(&call.connection, &name, &content).await;
     let body = RolloutBody {
         content,
         base_version,

@@ -21,10 +21,14 @@ pub(super) fn cause(instance: &InstanceExplanation) -> String {
             let successor = detail("another instance");
             return format!("Its client has replaced it by {successor}: a connection has one registration for each service.");
         }
-        (_, Cause::AccountLocked | Cause::AccountRemoved) => {
-            let fate = if instance.cause == Cause::AccountLocked { "locked" } else { "removed" };
+        (_, Cause::AccountLocked | Cause::AccountRemoved | Cause::TokenExpired) => {
+            let fate = match instance.cause {
+                Cause::AccountLocked => "was locked",
+                Cause::TokenExpired => "has expired",
+                _ => "was removed",
+            };
             let account = detail("an account");
-            return format!("Its client had logged in as {account}, which was {fate}, so {node} has closed the connection.");
+            return format!("Its client had logged in as {account}, which {fate}, so {node} has closed the connection.");
         }
         (_, Cause::BeatsRefused) => return format!("Its heartbeats were refused: {}.", detail("see above")),
         (Quarantined, _) => format!("It was hidden from clients{by}."),
@@ -79,6 +83,7 @@ pub(super) fn advice(instance: &InstanceExplanation) -> Option<String> {
         Advice::StartAgain => format!("start the application at {ip} again, if it should run."),
         Advice::UseBatch => "if both should be listed, register them in one batch (`batchRegisterInstance`), or with a client each.".into(),
         Advice::CheckAccount => format!("see in `rollcall audit` who has done that. Restore the account, or give the application at {ip} another one."),
+        Advice::ReplaceToken => format!("make a new token with `rollcall tokens add`, and restart the application at {ip} with it."),
         Advice::MendRefusal => "mend what the refusal names. The client then registers again by itself.".into(),
         Advice::CheckCrash => format!("check whether the process at {ip} has crashed or was killed, or a proxy has dropped the connection."),
         Advice::CheckHang => format!("check whether the process at {ip} hangs, as in a long GC pause, or its machine or network is down."),

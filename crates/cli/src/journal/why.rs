@@ -409,6 +409,12 @@ mod tests {
             ("gone", "accountRemoved", "which was removed", "`rollcall audit`"),
             (
                 "gone",
+                "tokenExpired",
+                "which has expired",
+                "`rollcall tokens add`",
+            ),
+            (
+                "gone",
                 "moveFailed",
                 "left node n1:1 on request",
                 "addresses of all nodes",

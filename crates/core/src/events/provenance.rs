@@ -52,6 +52,8 @@ pub enum Cause {
     Mirrored = 17,
     /// The bridge has ended while the instance was still registered at Nacos.
     BridgeEnded = 18,
+    /// A machine token of the connection has expired. The reason of the author names it.
+    TokenExpired = 19,
 }
 
 impl Cause {
@@ -76,6 +78,7 @@ impl Cause {
             16 => Cause::MoveFailed,
             17 => Cause::Mirrored,
             18 => Cause::BridgeEnded,
+            19 => Cause::TokenExpired,
             _ => Cause::Unknown,
         }
     }
@@ -90,6 +93,7 @@ impl Cause {
                 | Cause::Replaced
                 | Cause::AccountLocked
                 | Cause::AccountRemoved
+                | Cause::TokenExpired
         )
     }
 }
@@ -179,10 +183,10 @@ mod tests {
 
     #[test]
     fn each_cause_keeps_its_number_and_later_ones_are_unknown() {
-        for code in 0..=18 {
+        for code in 0..=19 {
             assert_eq!(Cause::from_code(code) as u8, code);
         }
-        assert_eq!(Cause::from_code(19), Cause::Unknown);
+        assert_eq!(Cause::from_code(20), Cause::Unknown);
     }
 
     #[test]

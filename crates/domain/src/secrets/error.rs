@@ -67,7 +67,11 @@ pub enum SecretError {
     #[error("somebody else is setting this secret; try again")]
     Contended,
     /// Nacos would serve the references.
-    #[error("secrets and a bridge exclude each other")]
+    #[error(
+        "secrets and a bridge exclude each other, because Nacos would serve the bare references. Finish the bridge \
+         before the first secret. To start one, put the values back and destroy all that `rollcall secrets list -A` shows: see \
+         \"Go back to Nacos\" in docs/use/secrets.md"
+    )]
     Bridge,
     /// The node has no key.
     #[error("set encryption_keys_file first")]

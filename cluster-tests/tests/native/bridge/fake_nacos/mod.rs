@@ -35,7 +35,7 @@ use tonic::body::Body;
 
 use super::PATIENCE;
 
-pub(super) use self::data::{Data, Database, Fault, PASSWORD, Peer, SLOW, md5, persistent_row};
+pub(crate) use self::data::{Data, Database, Fault, PASSWORD, Peer, SLOW, md5, persistent_row};
 
 /// How long Nacos samples the listeners of a configuration, by path.
 const SAMPLING_TIMES: [(&str, Duration); 2] = [
@@ -43,7 +43,7 @@ const SAMPLING_TIMES: [(&str, Duration); 2] = [
     ("/listener", Duration::from_millis(800)),
 ];
 
-pub(super) struct FakeNacos {
+pub(crate) struct FakeNacos {
     data: Arc<Mutex<Data>>,
     addresses: Block,
     /// The tasks of each node.
@@ -51,7 +51,7 @@ pub(super) struct FakeNacos {
 }
 
 impl FakeNacos {
-    pub(super) async fn start() -> Result<Self> {
+    pub(crate) async fn start() -> Result<Self> {
         let addresses = Block::claim(2);
         let members = [0, 1].map(|node| addresses.place(node).address()).into();
         let data = Arc::new(Mutex::new(Data {
@@ -94,7 +94,7 @@ impl FakeNacos {
         self.start_node(1).await
     }
 
-    pub(super) fn url(&self, node: usize) -> String {
+    pub(crate) fn url(&self, node: usize) -> String {
         format!("http://{}/nacos", self.addresses.place(node).address())
     }
 
@@ -107,7 +107,7 @@ impl FakeNacos {
         self.addresses.place(1).peer().to_string()
     }
 
-    pub(super) fn data(&self) -> MutexGuard<'_, Data> {
+    pub(crate) fn data(&self) -> MutexGuard<'_, Data> {
         self.data.lock()
     }
 }

@@ -21,7 +21,8 @@ export function useSyntaxCheck(
   pauseMs = 0,
 ): SyntaxCheck {
   const { hasEnded } = useSession();
-  const isWanted = !hasEnded && type !== 'text' && type !== 'html';
+  // A content without a syntax can still name secrets.
+  const isWanted = !hasEnded && ((type !== 'text' && type !== 'html') || /rollcall.secret/i.test(content ?? ''));
   const request = useMemo(
     () =>
       isWanted && content

@@ -18,6 +18,7 @@ import { type DiffSide, DiffView } from '../editor/DiffView';
 import { SyntaxState, useSyntaxCheck } from '../editor/syntax';
 import { messages } from '../messages';
 import type { Concerned } from './audience';
+import { DeliveryWarnings } from './DeliveryWarnings';
 import { ProcedureFields } from './ProcedureFields';
 import { Reach } from './Reach';
 import type { Procedure } from './use-procedure';
@@ -113,6 +114,7 @@ function Review<T>(props: Props<T>) {
         <Reach name={name} concerned={props.concerned ?? { formal: true }} />
       </div>
       {isRefused && <Banner tone="bad">{t.refusesMistakes}</Banner>}
+      <DeliveryWarnings check={check} />
       {outdated ? (
         <Banner tone="warning">
           <SafeText>{outdated.text}</SafeText>

@@ -1,6 +1,7 @@
 //! `/rollcall/store`: who is in the replicated store, how far each member is, and what is wrong.
 
 use http::StatusCode;
+use rollcall_app::cluster::store::checked_status;
 
 use crate::http::app::HttpApp;
 use crate::http::handler::handlers;
@@ -15,7 +16,7 @@ handlers! {
 
 /// GET: the state of the store, as this node sees it.
 fn get(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
-    Ok(Reply::bare(&app.application().store().status()))
+    Ok(Reply::bare(&checked_status(app.application())))
 }
 
 /// DELETE: removes the member with this `id` for ever. It must not answer, or be off the member list.

@@ -116,7 +116,7 @@ async fn listeners(request: Request<ListConfigurationListeners>) -> Result<Liste
 
 async fn check(request: Request<CheckConfiguration>) -> Result<CheckResult, Failure> {
     Ok(editor(&request.app, &request.sender)
-        .check(&request.query, request.body)
+        .check(request.app.application(), &request.query, request.body)
         .await?)
 }
 

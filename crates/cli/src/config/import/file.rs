@@ -3,7 +3,6 @@
 use std::fs::File;
 use std::io::{self, BufReader, Read, Seek};
 
-use rollcall_api_types::Name;
 use rollcall_core::model::configuration_key::namespace_of;
 use rollcall_core::model::service_key::DEFAULT_NAMESPACE;
 use rollcall_domain::configs::draft::{effective_kind, is_encrypted};
@@ -17,7 +16,6 @@ use rollcall_platform::files::saved_file::{self, STANDARD_INPUT, UnreadableFile}
 
 use super::pipeline::Pipeline;
 use super::{ImportError, accounts, namespaces};
-use crate::config::reference_check::wrong_reference;
 use crate::config::server::Server;
 use crate::output::note;
 
@@ -159,9 +157,6 @@ async fn zip_file(
                 Entry::Configuration(mut item) => {
                     namespace.clone_into(&mut item.namespace);
                     warn_of_syntax(&item);
-                    // The import itself refuses a wrong one.
-                    let name = Name::new(namespace_of(namespace), &item.group, &item.data_id);
-                    wrong_reference(&here.client, &name, &item.content).await.ok();
                     pipeline
                         .add(format!("{}/{}", item.group, item.data_id), *item)
                         .await?;

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, HashMap};
 use std::fmt::Display;
 
+use rollcall_api_types::Name;
 use rollcall_core::model::configuration_key::namespace_of;
 use rollcall_domain::import::protocol::{MAX_BYTES, MAX_ITEMS, Options, Outcome, Policy, only_copy_warning};
 use rollcall_domain::import::{ENCRYPTED_PREFIX, Item};
@@ -10,6 +11,7 @@ use xxhash_rust::xxh3::{xxh3_64, xxh3_128};
 
 use super::report::Report;
 use super::{ImportError, batch};
+use crate::config::reference_check::warn_of_references;
 use crate::config::server::Server;
 use crate::output::note;
 use crate::progress::Progress;
@@ -129,6 +131,8 @@ impl<'a> Pipeline<'a> {
                  with configurations. Use `rollcall migrate import`, or release the version again with its address"
             ));
         }
+        let full_name = Name::new(namespace_of(&item.namespace), &item.group, &item.data_id);
+        warn_of_references(&self.here.client, &full_name, &item.content).await;
         // JSON makes a text up to six times as long, and a node takes a body of three times its limit.
         let size = size_of_item(&item);
         if self.pending.len() == MAX_ITEMS
