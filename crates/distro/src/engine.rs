@@ -124,7 +124,7 @@ impl Engine {
         self.unheard.tick(turn);
         let hearing_due = self.hearing.tick(turn);
         self.hold_down.tick(turn);
-        let mut next = self.members.table().plan_tick();
+        let mut next = self.members.table().next_due();
         for due in [self.links.tick(turn), hearing_due].into_iter().flatten() {
             next = next.min(due);
         }
@@ -391,8 +391,8 @@ impl Engine {
     }
 
     /// Takes note of a beat that `owner` shall hear of.
-    pub fn relay_beat(&self, owner: MemberId, service: &ServiceKey, row: RowKey, now: Now) {
-        self.links.relay_beat(owner, service, row, now);
+    pub fn relay_beat(&self, owner: MemberId, service: &ServiceKey, row: RowKey, turn: &mut Turn<'_>) {
+        self.links.relay_beat(owner, service, row, turn);
     }
 
     /// Tells all members, this one included, who is about to write the persistent instance with this hash to the store.

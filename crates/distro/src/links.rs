@@ -129,10 +129,11 @@ impl Links {
     pub(crate) fn tick(&self, turn: &mut Turn<'_>) -> Option<Millis> {
         let mut next: Option<Millis> = None;
         for peer in self.peers.all().values() {
-            match peer.outbound.lock().next_due(self.config.verify_interval) {
-                Some(due) if due <= turn.now.mono => turn.push(Effect::LinkReady(peer.id)),
-                Some(due) => next = Some(next.map_or(due, |next| next.min(due))),
-                None => {}
+            for due in peer.outbound.lock().deadlines(self.config.verify_interval) {
+                match due <= turn.now.mono {
+                    true => turn.push(Effect::LinkReady(peer.id)),
+                    false => next = Some(next.map_or(due, |next| next.min(due))),
+                }
             }
         }
         next

@@ -3,7 +3,7 @@
 use std::ops::{Deref, DerefMut};
 
 use rollcall_core::registry::Journal;
-use rollcall_core::{MemberId, Now};
+use rollcall_core::{MemberId, Millis, Now};
 
 use crate::life::Basis;
 use crate::members::watch::Death;
@@ -79,8 +79,8 @@ pub struct Turn<'a> {
     pub effects: Vec<Effect>,
     /// How far logs have been applied in this call.
     pub progress: Vec<Progress>,
-    /// Something is due before the time that the last tick named.
-    pub is_woken: bool,
+    /// The earliest time at which this call has left work for a tick.
+    pub deadline: Option<Millis>,
 }
 
 impl<'a> Turn<'a> {
@@ -90,13 +90,18 @@ impl<'a> Turn<'a> {
             registry: rollcall_core::Turn::new(now, journal),
             effects: Vec::new(),
             progress: Vec::new(),
-            is_woken: false,
+            deadline: None,
         }
     }
 
-    /// Asks for a tick soon: something is due before the time that the last tick named.
+    /// Asks for a tick at `deadline` or earlier. Costs nothing if one is planned by then.
+    pub fn wake_at(&mut self, deadline: Millis) {
+        self.deadline = Some(self.deadline.map_or(deadline, |earlier| earlier.min(deadline)));
+    }
+
+    /// Asks for a tick at once. A tick visits every component, so frequent calls use [`Turn::wake_at`].
     pub fn wake(&mut self) {
-        self.is_woken = true;
+        self.wake_at(Millis(0));
     }
 
     /// Asks for an effect. One that equals the last one is left out.

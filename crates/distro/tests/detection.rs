@@ -142,8 +142,8 @@ impl Cluster {
         let engine = &self.engines[at];
         let mut turn = engine.turn(self.clock());
         let result = call(engine, &mut turn);
-        let (effects, is_woken) = (turn.effects, turn.is_woken);
-        if is_woken {
+        let effects = turn.effects;
+        if turn.deadline.is_some_and(|due| due.0 < self.ticks[at]) {
             self.ticks[at] = self.now + 1;
             self.at(self.now + 1, Event::Tick(at));
         }

@@ -33,6 +33,7 @@ pub mod reports;
 pub mod request;
 pub mod rights;
 mod room;
+mod timer;
 mod turn;
 pub mod writes;
 

@@ -48,6 +48,7 @@ use crate::reports::Reports;
 use crate::request::{ConnectionId, ConnectionInfo};
 use crate::rights::{Accounts, Denial, Identity, Rights};
 use crate::room::Room;
+use crate::timer::Timer;
 use crate::turn::Turn;
 use crate::writes::Writes;
 
@@ -101,6 +102,7 @@ pub struct Node {
     deregistrations: Arc<Deregistrations>,
     even_out: EvenOut,
     cleaning: Cleaning,
+    timer: Timer,
     connections: Arc<Connections>,
     base: Arc<Base>,
 }
@@ -148,6 +150,7 @@ impl Node {
             even_out: EvenOut::new(&base, &connections, &moves, seed, now),
             store_lag: StoreLag::new(&base, &connections, &moves),
             cleaning: Cleaning::new(&base, now),
+            timer: Timer::new(),
             lists,
             memory,
             persistent,
@@ -193,13 +196,14 @@ impl Node {
         let mut turn = Turn::new(self.base.engine.turn(now), actions);
         let result = call(&mut turn);
         self.settle(&mut turn);
-        turn.end();
+        turn.end(&self.timer);
         result
     }
 
     /// Does all work that is due. Returns the latest time for the next tick.
     pub fn tick(&self, turn: &mut Turn<'_>) -> Millis {
         let now = turn.now.mono;
+        self.timer.begin_tick();
         let mut next = self.base.engine.tick(turn).min(now + TICK_MAX);
         self.base.registry.release_held(turn);
         for room in self.rooms() {
@@ -208,6 +212,7 @@ impl Node {
             self.settle(turn);
         }
         next = next.min(self.base.registry.next_release().unwrap_or(next));
+        self.timer.end_tick(next);
         next.max(now)
     }
 

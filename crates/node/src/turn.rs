@@ -5,6 +5,7 @@ use std::ops::{Deref, DerefMut};
 use crate::action::{Action, Actions, MovingReport};
 use crate::clients::close_reason::{CloseReason, Ending};
 use crate::request::ConnectionId;
+use crate::timer::Timer;
 
 /// Data of one call: its time, the changes so far, and the actions for the server.
 ///
@@ -48,8 +49,11 @@ impl<'a> Turn<'a> {
     }
 
     /// Ends the turn. Call `Node::settle` before.
-    pub(crate) fn end(self) {
-        if self.distro.is_woken {
+    pub(crate) fn end(self, timer: &Timer) {
+        if self
+            .deadline
+            .is_some_and(|deadline| timer.must_wake_for(deadline))
+        {
             self.actions.push(Action::Wake);
         }
     }

@@ -313,8 +313,6 @@ impl Engine {
         for id in steps.probes {
             self.members.probe(id, turn);
         }
-        if self.members.table().needs_tick() {
-            turn.wake();
-        }
+        turn.wake_at(self.members.table().next_due());
     }
 }

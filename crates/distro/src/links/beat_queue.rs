@@ -16,7 +16,7 @@ const MAX_BEATS: usize = 100_000;
 /// Bytes of rows that may wait.
 const MAX_BYTES: usize = 16 << 20;
 /// How long beats are collected before they are told.
-const BATCH: Millis = Millis(100);
+pub(super) const BATCH: Millis = Millis(100);
 /// Time during which beats that were told may still be lost with the link.
 const IN_DOUBT: Millis = Millis::secs(2);
 

@@ -58,11 +58,10 @@ impl Outbound {
         self.link.is_some()
     }
 
-    /// When the link next has something to send by time alone.
-    pub(super) fn next_due(&self, verify_interval: Millis) -> Option<Millis> {
-        self.link?;
-        let digest = self.digest_due(verify_interval);
-        Some(self.beats.due().map_or(digest, |beats| beats.min(digest)))
+    /// When the link has something to send by time alone: its digest, and its beats.
+    pub(super) fn deadlines(&self, verify_interval: Millis) -> impl Iterator<Item = Millis> {
+        let deadlines = std::iter::once(self.digest_due(verify_interval)).chain(self.beats.due());
+        deadlines.filter(|_| self.is_up())
     }
 
     /// When the next digest is due.

@@ -7,11 +7,12 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use parking_lot::{Mutex, RwLock};
 use rollcall_core::expiry::silence::Silence;
 use rollcall_core::metrics::Value;
-use rollcall_core::{Count, Latencies, LatencyCounts, MemberId, Metrics, Millis, Now, RowKey, ServiceKey};
+use rollcall_core::{Count, Latencies, LatencyCounts, MemberId, Metrics, Millis, RowKey, ServiceKey};
 use smol_str::SmolStr;
 
 use crate::epoch::Process;
 use crate::links::arrivals::Arrivals;
+use crate::links::beat_queue;
 use crate::links::inbound::{Inbound, LinkId};
 use crate::links::outbound::Outbound;
 use crate::links::registration_times::RegistrationTimes;
@@ -177,15 +178,17 @@ impl Peers {
         owner: Option<MemberId>,
         service: &ServiceKey,
         row: RowKey,
-        now: Now,
+        turn: &mut Turn<'_>,
     ) {
         let Some(peer) = self.get(to) else {
             return;
         };
         let beats = &mut peer.outbound.lock().beats;
-        if !beats.add((owner, service.clone()), row, now.mono) {
+        if !beats.add((owner, service.clone()), row, turn.now.mono) {
             self.beats_dropped.add();
         }
+        let due = turn.now.mono + beat_queue::BATCH;
+        turn.wake_at(due);
     }
 
     // === metrics ===

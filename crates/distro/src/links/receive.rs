@@ -155,7 +155,7 @@ impl Links {
         } = frame
         {
             drop(inbound);
-            self.pass_on_beats(MemberId(owner), rows, turn.now);
+            self.pass_on_beats(MemberId(owner), rows, turn);
             return Ok(());
         }
         self.defer_if(is_backlog, turn, |turn| {

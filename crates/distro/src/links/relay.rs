@@ -94,19 +94,24 @@ impl Links {
     }
 
     /// Takes note of a beat that `owner` shall hear of, through a relay if this member cannot reach the owner.
-    pub(crate) fn relay_beat(&self, owner: MemberId, service: &ServiceKey, row: RowKey, now: Now) {
+    pub(crate) fn relay_beat(&self, owner: MemberId, service: &ServiceKey, row: RowKey, turn: &mut Turn<'_>) {
         match self.members.relay_of(owner) {
-            Some(relay) => self.peers.queue_beat(relay, Some(owner), service, row, now),
-            None => self.peers.queue_beat(owner, None, service, row, now),
+            Some(relay) => self.peers.queue_beat(relay, Some(owner), service, row, turn),
+            None => self.peers.queue_beat(owner, None, service, row, turn),
         }
     }
 
     /// Passes on beats of a member that cannot reach their owner.
-    pub(super) fn pass_on_beats(&self, owner: MemberId, rows: Vec<(WireService, Vec<WireRow>)>, now: Now) {
+    pub(super) fn pass_on_beats(
+        &self,
+        owner: MemberId,
+        rows: Vec<(WireService, Vec<WireRow>)>,
+        turn: &mut Turn<'_>,
+    ) {
         for (service, keys) in rows {
             let service = ServiceKey::from(&service);
             for key in keys {
-                self.peers.queue_beat(owner, None, &service, key.into(), now);
+                self.peers.queue_beat(owner, None, &service, key.into(), turn);
             }
         }
     }

@@ -48,23 +48,6 @@ impl MemberTable {
             self.begin_period(now);
         }
         self.look(now);
-        self.detector.next_tick = Millis(0);
-    }
-
-    /// When to come back with the next tick.
-    pub(crate) fn plan_tick(&mut self) -> Millis {
-        self.detector.next_tick = self.next_due();
-        self.detector.next_tick
-    }
-
-    /// True once when something is due before the tick that is planned.
-    pub(crate) fn needs_tick(&mut self) -> bool {
-        let due = self.next_due();
-        let is_earlier = due < self.detector.next_tick;
-        if is_earlier {
-            self.detector.next_tick = due;
-        }
-        is_earlier
     }
 
     /// Takes the time, before anything else. When this process stood still, forgets who seemed silent meanwhile.
@@ -172,7 +155,7 @@ impl MemberTable {
         }
     }
 
-    fn next_due(&self) -> Millis {
+    pub(crate) fn next_due(&self) -> Millis {
         let pace = self.detector.pace;
         let mut next = self.detector.next_period;
         if self.detector.is_tell_due {

@@ -174,8 +174,6 @@ pub(super) struct Detector {
     pub(super) next_period: Millis,
     /// The time at the last call.
     pub(super) last_time: Millis,
-    /// When the next tick is planned; 0 during a tick.
-    pub(super) next_tick: Millis,
     /// Number of the round in which each member has one turn to be probed.
     pub(super) round: u64,
     /// Members whose turn comes in this round, the next one last.
@@ -199,7 +197,6 @@ impl Detector {
             pace,
             next_period: Millis(0),
             last_time: Millis(0),
-            next_tick: Millis(0),
             round: 0,
             order: Vec::new(),
             incarnation: 0,

@@ -215,8 +215,8 @@ impl Cluster {
         let mut turn = engine.turn(self.clock());
         let result = call(engine, &mut turn);
         engine.signal_writes(&mut turn);
-        let (effects, is_woken) = (turn.effects, turn.is_woken);
-        if is_woken {
+        let effects = turn.effects;
+        if turn.deadline.is_some_and(|due| due.0 < self.slots[n].tick_at) {
             self.slots[n].tick_at = self.now + 1;
             self.push(self.now + 1, Event::Tick(n));
         }
@@ -649,7 +649,7 @@ impl Cluster {
                         .hearers(&service(port))
                         .filter(|id| *id != engine.me())
                     {
-                        engine.relay_beat(id, &service(port), row.clone(), turn.now);
+                        engine.relay_beat(id, &service(port), row.clone(), turn);
                     }
                     registry.register_beat_row(&service(port), instance, None, turn)
                 });

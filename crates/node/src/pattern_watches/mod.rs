@@ -193,14 +193,15 @@ impl<K: Watched> Watches<K> {
             .insert(key.clone(), Watch::new(held.collect(), is_initial));
         let entry = state.patterns.entry(key.1.clone()).or_insert((read, 0));
         entry.1 += 1;
-        state.look_at(&key, turn.now.mono + FIRST_AFTER);
+        let first_look = turn.now.mono + FIRST_AFTER;
+        state.look_at(&key, first_look);
         drop(state);
         // If the connection was closed meanwhile, no other code removes the watch.
         if self.connections.get(id).is_none() {
             self.forget(id);
             return Err(NodeError::UnknownConnection);
         }
-        turn.wake();
+        turn.wake_at(first_look);
         Ok(is_over)
     }
 
@@ -241,10 +242,9 @@ impl<K: Watched> Watches<K> {
             .filter(|(_, watch)| watch.sent.is_none() && watch.look.is_none());
         let keys: Vec<Key> = waiting.map(|(key, _)| key.clone()).collect();
         for key in &keys {
-            state.look_at(key, turn.now.mono + COLLECT);
-        }
-        if !keys.is_empty() {
-            turn.wake();
+            let at = turn.now.mono + COLLECT;
+            state.look_at(key, at);
+            turn.wake_at(at);
         }
     }
 
@@ -331,7 +331,7 @@ impl<K: Watched> Watches<K> {
             state.looks.remove(&(deadline, key.clone()));
         }
         state.look_at(&key, at);
-        turn.wake();
+        turn.wake_at(at);
     }
 }
 

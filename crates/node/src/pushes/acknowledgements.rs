@@ -58,7 +58,7 @@ impl Pushes {
         };
         if let Some(at) = next {
             self.topics.schedule(service, &mut topic, at);
-            turn.wake();
+            turn.wake_at(at);
         }
         if outcome == Outcome::Acked {
             self.costs.acked(PushWay::Grpc, push.changed, turn.now);

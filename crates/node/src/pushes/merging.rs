@@ -167,18 +167,21 @@ impl Topics {
         });
     }
 
-    /// Notes `n_changes` changes of a list, and puts the service into the queue. Returns false when the service has no
-    /// subscriber.
-    pub(super) fn changed(&self, service: &ServiceKey, n_changes: usize, now: rollcall_core::Now) -> bool {
-        let Some(topic) = self.get(service) else {
-            return false;
-        };
+    /// Notes `n_changes` changes of a list, and puts the service into the queue. Returns the time of its push; `None` when
+    /// the service has no subscriber.
+    pub(super) fn changed(
+        &self,
+        service: &ServiceKey,
+        n_changes: usize,
+        now: rollcall_core::Now,
+    ) -> Option<Millis> {
+        let topic = self.get(service)?;
         let mut topic = topic.lock();
         topic.recent.add(n_changes as u64, now.mono);
         topic.changed.get_or_insert(now.fine);
         let at = topic.next_slot(now.mono + self.delay.unwrap_or_default());
         self.schedule(service, &mut topic, at);
-        true
+        Some(at)
     }
 
     /// Puts a service into the queue, or makes its entry earlier.

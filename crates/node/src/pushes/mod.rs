@@ -89,9 +89,9 @@ impl Pushes {
         changes.sort();
         for changes in changes.chunk_by(|a, b| a == b) {
             if let Some(service) = changes.first()
-                && self.topics.changed(service, changes.len(), turn.now)
+                && let Some(at) = self.topics.changed(service, changes.len(), turn.now)
             {
-                turn.wake();
+                turn.wake_at(at);
             }
         }
     }

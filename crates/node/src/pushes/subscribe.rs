@@ -69,7 +69,7 @@ impl Pushes {
         if is_first {
             let at = turn.now.mono + FIRST_PUSH_AFTER;
             self.topics.schedule(service, &mut topic, at);
-            turn.wake();
+            turn.wake_at(at);
         }
         Ok(())
     }

@@ -73,7 +73,7 @@ impl Pushes {
         topic.udp.insert(target.clone(), subscriber);
         let at = turn.now.mono + FIRST_PUSH_AFTER;
         self.topics.schedule(service, &mut topic, at);
-        turn.wake();
+        turn.wake_at(at);
     }
 
     /// Sends a list to subscribers over UDP. Returns false when `round` has too few pushes left for all. Then `cut`
@@ -186,7 +186,7 @@ impl Pushes {
         let at = subscriber.progress.failed(unacked.changed, turn.now.mono);
         self.topics.schedule(&service, &mut topic, at);
         self.udp_counts.failed.add();
-        turn.wake();
+        turn.wake_at(at);
     }
 
     /// Ends the wait for an acknowledgement, and returns the push. `None` when nobody waits for the acknowledgement.

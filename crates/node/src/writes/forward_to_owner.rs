@@ -94,7 +94,7 @@ impl Writes {
         if engine.applied(origin) >= seq {
             self.reached(Progress::LogOf(origin, seq), turn);
         }
-        turn.wake();
+        turn.wake_at(deadline);
     }
 
     /// Notes that a forwarded write got no reply. Sends this write, and all other writes that wait for the same

@@ -55,7 +55,7 @@ impl Writes {
             forwarded: None,
         };
         self.pending.add_wait(None, seq, deadline, waiting);
-        turn.wake();
+        turn.wake_at(deadline);
     }
 
     /// Applies a write that its owner has accepted, and whose change has not arrived: the owner may be able to answer, and
@@ -196,8 +196,7 @@ impl Writes {
         }
         let view = engine.view();
         for id in view.hearers(service).filter(|id| *id != engine.me()) {
-            engine.relay_beat(id, service, row.row_key(), turn.now);
-            turn.wake();
+            engine.relay_beat(id, service, row.row_key(), turn);
         }
     }
 

@@ -351,8 +351,14 @@ fn close_at_one_moment(fixture: &mut Alone, n_connections: usize, rows_each: u16
             .unwrap();
     }
     assert_eq!(n_rows(&fixture.node), n_connections * usize::from(rows_each));
+    fixture
+        .node
+        .run(clock(fixture.now), &mut Actions::default(), |turn| {
+            fixture.node.tick(turn)
+        });
+    let actions = &mut Actions::default();
     for id in ids {
-        let (now, actions) = (clock(fixture.now), &mut Actions::default());
+        let now = clock(fixture.now);
         let before = n_rows(&fixture.node);
         fixture
             .node

@@ -20,6 +20,7 @@ mod pushing;
 mod quotas;
 mod relays;
 mod selecting;
+mod timer;
 mod tombstones;
 mod trio;
 mod udp;
