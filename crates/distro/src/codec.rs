@@ -25,7 +25,9 @@ use crate::message::{
 };
 
 /// The newest format version that this code speaks.
-pub const FORMAT: u8 = if cfg!(feature = "next-format") { 7 } else { 6 };
+pub const FORMAT: u8 = if cfg!(feature = "next-format") { 8 } else { 7 };
+/// The first format version in which forwarded writes can share a request.
+pub const BATCH_FORMAT: u8 = 7;
 /// The first format version that has mirrored rows.
 pub const MIRROR_FORMAT: u8 = 6;
 /// The first format version in which writes travel with their provenance.
@@ -108,7 +110,7 @@ impl Message for Frame {
     fn since(&self) -> u8 {
         match self {
             #[cfg(feature = "next-format")]
-            Frame::Nothing => 7,
+            Frame::Nothing => FORMAT,
             Frame::Ops { ops: rows, .. }
             | Frame::TracedOps { ops: rows, .. }
             | Frame::SnapshotRows { rows, .. }

@@ -8,7 +8,7 @@
 //! | `requests/` | forwarded writes, and signed requests for paths of the main port |
 //! | `raft/` | the replicated store and its messages |
 //! | `discovery/` | the member list, and the check of the advertised address |
-//! | `peering.rs` | the state that the tasks share |
+//! | `peering.rs`, `forward_queue.rs` | the state that the tasks share |
 //! | `handshake/` | proofs of the cluster secret |
 //! | `dial.rs`, `protocol.rs` | connections to other members, and the limits of both ends |
 //! | `repeated_failures.rs`, `metrics.rs` | failures that were logged already, and metrics |
@@ -22,6 +22,7 @@ mod config;
 mod dial;
 mod discovery;
 mod error;
+mod forward_queue;
 mod handshake;
 mod link;
 mod metrics;

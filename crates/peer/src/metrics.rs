@@ -49,6 +49,8 @@ counters! {
         namesakes = "rollcall_peer_namesakes",
         /// Writes sent to the owner of their service.
         forwards_sent = "rollcall_peer_forwards_sent",
+        /// Requests that carried the writes sent to owners.
+        forward_requests = "rollcall_peer_forward_requests",
         /// Writes received from other members.
         forwards_received = "rollcall_peer_forwards_received",
         /// Writes sent to the owner of their service without an answer.

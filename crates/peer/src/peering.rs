@@ -23,6 +23,7 @@ use crate::config::PeerConfig;
 use crate::dial::{Client, HttpClient};
 use crate::discovery::link_sources::LinkSources;
 use crate::error::{AddressTaken, PeerError};
+use crate::forward_queue::ForwardQueue;
 use crate::handshake::cluster_secret::Secret;
 use crate::handshake::random;
 use crate::handshake::sessions::{OwnSession, Sessions};
@@ -105,6 +106,7 @@ pub(crate) struct Peer {
     pub(crate) missed: AtomicU32,
     /// The session of the last handshake, for forwarded writes.
     pub(crate) session: Mutex<Option<OwnSession>>,
+    pub(crate) forward_queue: ForwardQueue,
     pub(crate) forwards: Arc<Semaphore>,
     /// Cancelled when the member has left the list, or when the process stops.
     pub(crate) gone: CancellationToken,
@@ -148,6 +150,7 @@ impl Peer {
             probe_client: Mutex::new(None),
             missed: AtomicU32::new(0),
             session: Mutex::new(None),
+            forward_queue: ForwardQueue::default(),
             forwards: Arc::new(Semaphore::new(FORWARDS_AT_ONCE)),
             gone,
             trouble: News::default(),

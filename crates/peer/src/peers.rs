@@ -90,7 +90,7 @@ impl PeerLinks for Peers {
     }
 
     fn forward(&self, id: ForwardId, to: MemberId, forward: Forward, by: Option<Arc<Author>>) {
-        forwarded_writes::send(self.0.clone(), id, to, forward, by);
+        forwarded_writes::send(&self.0, id, to, forward, by.as_deref());
     }
 
     fn probe(&self, to: MemberId, probe: Probe) {

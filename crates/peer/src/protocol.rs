@@ -14,8 +14,12 @@ pub(crate) const STALL: Duration = Duration::from_secs(10);
 /// Largest number of frames or replies that wait in a stream. The number is small, so that the node can merge the
 /// changes that wait longer.
 pub(crate) const STREAM_DEPTH: usize = 2;
-/// Largest number of writes that are forwarded to one member at a time. Further writes wait, within their time limits.
+/// Largest number of open requests with forwarded writes to one member. Further ones wait, within their time limits.
 pub(crate) const FORWARDS_AT_ONCE: usize = 256;
+/// Largest number of forwarded writes in one request.
+pub(crate) const FORWARDS_IN_REQUEST: usize = 256;
+/// Longest time for which changes and forwarded writes wait for the response to those before them.
+pub(crate) const LINGER: Duration = Duration::from_millis(5);
 /// The refusal of clear text. Dialers know the refusal by this text.
 pub(crate) const ONLY_TLS: &str = "this member takes only TLS (peer_tls)";
 /// The beginning of the refusal of an address that is not listed. Dialers know the refusal by this text.

@@ -37,7 +37,9 @@ use crate::peering::Questions;
 use crate::peering::peer_address;
 use crate::peers::Peers;
 use crate::protocol::envelope;
-use crate::requests::forwarded_writes;
+use crate::requests::forward_framing::{BATCH_PATH, SINGLE_PATH};
+
+mod forwarding;
 
 /// Longest wait for anything that must happen.
 const DEADLINE: Duration = Duration::from_secs(30);
@@ -87,12 +89,19 @@ async fn try_start(
     b: &SmolStr,
     secret: &str,
 ) -> Result<Member, PeerError> {
-    let clock = Clock::start();
-    let config = NodeConfig::new(address, &[A, B], 7);
-    let node = Arc::new(Node::new(config, fastrand::u64(..), clock.now()));
-    let executor = Executor::new(node, clock, None);
     let mut config = PeerConfig::new(secret.into());
     config.addresses = [(A.into(), a.clone()), (B.into(), b.clone())].into();
+    start_with(NodeConfig::new(address, &[A, B], 7), config, listener).await
+}
+
+async fn start_with(
+    node: NodeConfig,
+    config: PeerConfig,
+    listener: TcpListener,
+) -> Result<Member, PeerError> {
+    let clock = Clock::start();
+    let node = Arc::new(Node::new(node, fastrand::u64(..), clock.now()));
+    let executor = Executor::new(node, clock, None);
     let shutdown = CancellationToken::new();
     let network = (listener, Arc::new(Tcp) as Arc<dyn Dialer>);
     let peers = Peers::start(
@@ -423,9 +432,14 @@ fn b_to_a() -> (MemberId, MemberId) {
 
 #[tokio::test]
 async fn a_forward_needs_a_session_and_its_own_body_and_is_accepted_once() {
+    check_seals_at(SINGLE_PATH).await;
+    check_seals_at(BATCH_PATH).await;
+}
+
+async fn check_seals_at(path: &str) {
     let (a, target) = lone_member().await;
     let http = dial::http_client(Connector(Arc::new(Tcp)));
-    let url = format!("http://{target}{}", forwarded_writes::PATH);
+    let url = format!("http://{target}{path}");
     let post = async |seal: Option<&Seal>, body: &'static str| {
         let mut request = http::Request::post(&url);
         if let Some(seal) = seal {

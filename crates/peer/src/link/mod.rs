@@ -2,4 +2,5 @@
 
 pub(crate) mod accepted;
 pub(crate) mod inbound;
+mod linger;
 pub(crate) mod outbound;

@@ -23,6 +23,7 @@ use crate::dial::{self, DialError};
 use crate::handshake::cluster_secret::{self, HandshakeError, Transcript};
 use crate::handshake::random;
 use crate::handshake::sessions::OwnSession;
+use crate::link::linger::Linger;
 use crate::peering::{Peer, Peering};
 use crate::protocol::{ONLY_TLS, STALL, STREAM_DEPTH, envelope};
 
@@ -222,6 +223,7 @@ async fn serve(
     redial: &mut watch::Receiver<u64>,
 ) -> End {
     let mut is_waiting = true; // Frames may wait at the node.
+    let mut linger = Linger::default();
     let stall = sleep(STALL);
     tokio::pin!(stall);
     loop {
@@ -229,14 +231,15 @@ async fn serve(
             () = peer.gone.cancelled() => return End::Gone,
             _ = redial.changed() => return End::Redial,
             reply = next(&mut replies) => {
-                if let Err(failure) = reply.and_then(|bytes| apply(peering, link, &bytes)) {
+                if let Err(failure) = reply.and_then(|bytes| apply(peering, link, &bytes, &mut linger)) {
                     return failure.into();
                 }
             }
             room = frames.reserve(), if is_waiting => {
                 let Ok(room) = room else { return Failure::Ended.into() };
                 stall.as_mut().reset(Instant::now() + STALL);
-                match peering.node.peers.poll_link(link, peering.now()).map(|frame| codec::encode_as(format, &frame)) {
+                let frame = peering.node.peers.poll_link(link, peering.now()).inspect(|frame| linger.sent(frame));
+                match frame.map(|frame| codec::encode_as(format, &frame)) {
                     Some(Ok(body)) => {
                         peering.metrics.frames_sent.add();
                         peering.metrics.frame_bytes_sent.add_many(body.len());
@@ -246,7 +249,7 @@ async fn serve(
                     None => is_waiting = false,
                 }
             }
-            () = peer.ready.notified(), if !is_waiting => {
+            () = linger.until_due(&peer.ready), if !is_waiting => {
                 stall.as_mut().reset(Instant::now() + STALL);
                 is_waiting = true;
             }
@@ -259,10 +262,11 @@ async fn serve(
 }
 
 /// Passes one reply to the node.
-fn apply(peering: &Peering, link: LinkId, bytes: &Bytes) -> Result<(), Failure> {
+fn apply(peering: &Peering, link: LinkId, bytes: &Bytes, linger: &mut Linger) -> Result<(), Failure> {
     peering.metrics.replies_received.add();
     peering.metrics.reply_bytes_received.add_many(bytes.len());
     let reply = codec::decode::<Reply>(bytes).inspect_err(|_| peering.metrics.bad_messages.add())?;
+    linger.received(&reply);
     let applied = peering.with_node(|node, turn| node.peers.on_reply(link, reply, turn));
     applied.map_err(|error| match error {
         LinkError::Closed => Failure::Ended,

@@ -34,7 +34,8 @@ use crate::port::unproven_body::{Gate, UnprovenBody};
 use crate::probe;
 use crate::protocol::{MESSAGE_LIMIT, ONLY_TLS, PROBE_LIMIT, STREAM_DEPTH};
 use crate::raft::transport;
-use crate::requests::{forwarded_writes, questions};
+use crate::requests::forward_framing::{BATCH_PATH, SINGLE_PATH};
+use crate::requests::{questions, received_writes};
 
 /// Path of links.
 const LINK: &str = "/rollcall.distro.v1.Distro/Link";
@@ -65,14 +66,12 @@ pub(crate) async fn run(
 
 fn router(peering: &Arc<Peering>) -> Router {
     let distro = |limit| DistroServer::new(Members(peering.clone())).max_decoding_message_size(limit);
-    let receive = |State(peering): State<Arc<Peering>>, headers: HeaderMap, body: Body| {
-        forwarded_writes::receive(peering, headers, body)
-    };
     let store = |State(peering): State<Arc<Peering>>, headers: HeaderMap, body: Body| {
         transport::receive(peering, headers, body)
     };
     Router::new()
-        .route(forwarded_writes::PATH, post(receive))
+        .route(SINGLE_PATH, post(received_writes::single))
+        .route(BATCH_PATH, post(received_writes::batch))
         .route(transport::PATH, post(store))
         .with_state(peering.clone())
         .route_service(LINK, distro(MESSAGE_LIMIT))
@@ -142,7 +141,7 @@ impl App for PeerPort {
                 request.map(|body| Body::new(UnprovenBody::new(body, gate)))
             }
             // These check the seal before they read the body.
-            forwarded_writes::PATH | transport::PATH => request.map(Body::new),
+            SINGLE_PATH | BATCH_PATH | transport::PATH => request.map(Body::new),
             path if path.starts_with(questions::PATHS) => {
                 let (peering, transport) = (self.peering.clone(), transport.clone());
                 return self.guarded(remote, request, |request| async move {

@@ -1,34 +1,32 @@
-//! Sends writes of clients to the owner, and receives them: `POST /forward` on the peer port.
+//! Sends writes of clients to the owner.
 //!
-//! Uses HTTP/1.1 with several connections, so that a request that takes too long delays no other request. Each request
-//! has a seal of the session that the last handshake has begun.
+//! A write leaves at once, unless a request to the same member is on its way. Then it shares the next request with all
+//! writes that come until the response, or for [`LINGER`]. Requests use HTTP/1.1 with several connections, so that a slow one
+//! holds up no other. Each has a seal of the session that the last handshake has begun.
 
 use std::sync::Arc;
-use std::time::Duration;
 
-use axum::body::{Body, to_bytes};
-use axum::response::{IntoResponse, Response};
-use http::{HeaderMap, HeaderValue, Request, StatusCode};
-use http_body_util::{BodyExt, Full, LengthLimitError, Limited};
+use bytes::BytesMut;
+use futures_util::future::join_all;
+use http::{Request, StatusCode};
+use http_body_util::{BodyExt, Full, Limited};
+use hyper::body::Incoming;
 use rollcall_core::MemberId;
 use rollcall_core::events::Author;
-use rollcall_distro::codec::{self, CodecError};
-use rollcall_distro::message::{Forward, ForwardReply, Seal};
+use rollcall_distro::codec::{self, BATCH_FORMAT, CodecError};
+use rollcall_distro::message::Forward;
+use rollcall_node::Turn;
 use rollcall_node::action::ForwardId;
-use rollcall_node::writes::Writes;
 use rollcall_platform::root_cause::root_cause;
 use tokio::time::timeout;
 use tracing::{debug, warn};
 
-use crate::handshake::cluster_secret::is_sealed;
-use crate::handshake::seal_header::{SEAL, from_headers, to_header};
+use crate::forward_queue::QueuedWrite;
+use crate::handshake::seal_header::{SEAL, to_header};
 use crate::peering::{Peer, Peering};
-use crate::protocol::MESSAGE_LIMIT;
+use crate::protocol::LINGER;
+use crate::requests::forward_framing::{self, BATCH_PATH, SINGLE_PATH};
 
-/// Path of forwarded writes.
-pub(crate) const PATH: &str = "/forward";
-/// Longest time in which the node must answer a forwarded write.
-const ANSWER_LIMIT: Duration = Duration::from_secs(3);
 /// Largest reply, in bytes.
 const REPLY_LIMIT: usize = 64 << 10;
 /// Subject of [`Peer::trouble`].
@@ -51,123 +49,148 @@ enum Failure {
     Broken(Box<dyn std::error::Error + Send + Sync>),
     #[error("answered {0}")]
     Status(StatusCode),
-    #[error("reply is larger than {REPLY_LIMIT} bytes")]
-    TooLarge,
+    #[error("the response lacks a reply")]
+    Incomplete,
     #[error("bad reply: {0}")]
     Codec(#[from] CodecError),
 }
 
 /// Sends a write from a separate task, and reports the result to the node.
 pub(crate) fn send(
-    peering: Arc<Peering>,
+    peering: &Arc<Peering>,
     id: ForwardId,
     to: MemberId,
     forward: Forward,
-    by: Option<Arc<Author>>,
+    by: Option<&Author>,
 ) {
-    tokio::spawn(async move {
-        let result = match peering.peer(to) {
-            Some(peer) => send_to(&peering, &peer, forward, by.as_deref()).await,
-            None => Err(Failure::NoMember),
-        };
-        match result {
-            Ok(reply) => {
-                peering.with_node(|node, turn| node.writes.forward_replied(id, reply, turn));
-            }
-            Err(error) => {
-                peering.metrics.forwards_failed.add();
-                debug!(?to, %error, "forward failed");
-                peering.with_node(|node, turn| node.writes.forward_failed(id, turn));
-            }
+    let enqueue = || {
+        let peer = peering.peer(to).ok_or(Failure::NoMember)?;
+        let format = peer.session.lock().as_ref().ok_or(Failure::NoSession)?.format;
+        let message = codec::encode_forward(format, forward, by)?;
+        let write = QueuedWrite { id, message };
+        if format < BATCH_FORMAT {
+            tokio::spawn(send_batch(peering.clone(), peer, vec![write]));
+        } else if peer.forward_queue.push(write) {
+            tokio::spawn(drain_queue(peering.clone(), peer));
         }
-    });
+        Ok::<_, Failure>(())
+    };
+    if let Err(error) = enqueue() {
+        debug!(?to, %error, "forward failed");
+        let peering = peering.clone();
+        tokio::spawn(async move { report_failed(&peering, id) });
+    }
 }
 
-async fn send_to(
+fn report_failed(peering: &Peering, id: ForwardId) {
+    peering.metrics.forwards_failed.add();
+    peering.with_node(|node, turn| node.writes.forward_failed(id, turn));
+}
+
+async fn drain_queue(peering: Arc<Peering>, peer: Arc<Peer>) {
+    loop {
+        // Requests that have arrived already add their writes first.
+        tokio::task::yield_now().await;
+        let Some(batches) = peer.forward_queue.take_batches() else {
+            return;
+        };
+        let spawn = |batch| tokio::spawn(send_batch(peering.clone(), peer.clone(), batch));
+        let requests = join_all(batches.into_iter().map(spawn));
+        let _ = timeout(LINGER, requests).await; // Slower requests go on in their tasks.
+    }
+}
+
+/// Sends one request, and reports the result of each of its writes to the node.
+async fn send_batch(peering: Arc<Peering>, peer: Arc<Peer>, writes: Vec<QueuedWrite>) {
+    peering.metrics.forward_requests.add();
+    peering.metrics.forwards_sent.add_many(writes.len());
+    let mut unanswered = Unanswered(writes.iter().map(|write| Some(write.id)).collect());
+    let exchanged = timeout(
+        peering.limits.forward,
+        exchange(&peering, &peer, writes, &mut unanswered),
+    )
+    .await;
+    let Err(error) = exchanged.unwrap_or(Err(Failure::Late)) else {
+        return peer.trouble.clear(FORWARD);
+    };
+    if peer
+        .trouble
+        .is_new(FORWARD, &error.to_string(), peering.now().mono)
+    {
+        warn!(member = %peer.address, %error, "forward failed");
+    }
+    for id in unanswered.0.into_iter().flatten() {
+        report_failed(&peering, id);
+    }
+}
+
+/// The writes of one request that have no reply yet, by their index.
+struct Unanswered(Vec<Option<ForwardId>>);
+
+impl Unanswered {
+    fn take_reply(
+        &mut self,
+        peering: &Peering,
+        index: u16,
+        message: &[u8],
+        turn: &mut Turn<'_>,
+    ) -> Result<(), Failure> {
+        let reply = codec::decode(message)?;
+        if let Some(id) = self.0.get_mut(usize::from(index)).and_then(Option::take) {
+            peering.node.writes.forward_replied(id, reply, turn);
+        }
+        Ok(())
+    }
+}
+
+async fn exchange(
     peering: &Peering,
     peer: &Peer,
-    forward: Forward,
-    by: Option<&Author>,
-) -> Result<ForwardReply, Failure> {
-    let format = peer.session.lock().as_ref().map(|session| session.format);
-    let body = codec::encode_forward(format.ok_or(Failure::NoSession)?, forward, by)?;
+    mut writes: Vec<QueuedWrite>,
+    unanswered: &mut Unanswered,
+) -> Result<(), Failure> {
+    let _place = peer.forwards.acquire().await; // Never closed.
+    if let [write] = &mut writes[..] {
+        let response = post(peering, peer, SINGLE_PATH, std::mem::take(&mut write.message)).await?;
+        let reply = Limited::new(response, REPLY_LIMIT).collect().await;
+        let reply = reply.map_err(Failure::Broken)?.to_bytes();
+        return peering.with_node(|_, turn| unanswered.take_reply(peering, 0, &reply, turn));
+    }
+    let mut body = Vec::new();
+    for (write, index) in writes.into_iter().zip(0..) {
+        forward_framing::put(&mut body, index, &write.message);
+    }
+    let response = post(peering, peer, BATCH_PATH, body).await?;
+    let mut response = Limited::new(response, REPLY_LIMIT * unanswered.0.len());
+    let mut arrived = BytesMut::new();
+    while let Some(frame) = response.frame().await {
+        arrived.extend_from_slice(&frame.map_err(Failure::Broken)?.into_data().unwrap_or_default());
+        peering.with_node(|_, turn| {
+            std::iter::from_fn(|| forward_framing::take(&mut arrived))
+                .try_for_each(|(index, reply)| unanswered.take_reply(peering, index, &reply, turn))
+        })?;
+    }
+    match unanswered.0.iter().all(Option::is_none) {
+        true => Ok(()),
+        false => Err(Failure::Incomplete),
+    }
+}
+
+async fn post(peering: &Peering, peer: &Peer, path: &str, body: Vec<u8>) -> Result<Incoming, Failure> {
     let members = (peering.own.member, peer.member);
     let seal = peer
         .session
         .lock()
         .as_mut()
-        .map(|session| session.seal(members, &body));
-    let seal = to_header(&seal.ok_or(Failure::NoSession)?)?;
-    peering.metrics.forwards_sent.add();
-    let result = match timeout(peering.limits.forward, post(peering, peer, seal, body)).await {
-        Ok(result) => result,
-        Err(_) => Err(Failure::Late),
-    };
-    match &result {
-        Ok(_) => peer.trouble.clear(FORWARD),
-        Err(error) => {
-            if peer
-                .trouble
-                .is_new(FORWARD, &error.to_string(), peering.now().mono)
-            {
-                warn!(member = %peer.address, %error, "forward failed");
-            }
-        }
-    }
-    result
-}
-
-async fn post(
-    peering: &Peering,
-    peer: &Peer,
-    seal: HeaderValue,
-    body: Vec<u8>,
-) -> Result<ForwardReply, Failure> {
-    let _place = peer.forwards.acquire().await; // Never closed.
-    let url = format!("http://{}{PATH}", peer.target);
-    let request = Request::post(url).header(SEAL, seal).body(Full::from(body))?;
+        .ok_or(Failure::NoSession)?
+        .seal(members, &body);
+    let url = format!("http://{}{path}", peer.target);
+    let request = Request::post(url)
+        .header(SEAL, to_header(&seal)?)
+        .body(Full::from(body))?;
     let response = peering.http.request(request).await?;
-    if response.status() != StatusCode::OK {
-        return Err(Failure::Status(response.status()));
-    }
-    let reply = Limited::new(response.into_body(), REPLY_LIMIT).collect().await;
-    match reply {
-        Ok(reply) => Ok(codec::decode(&reply.to_bytes())?),
-        Err(error) if error.is::<LengthLimitError>() => Err(Failure::TooLarge),
-        Err(error) => Err(Failure::Broken(error)),
-    }
-}
-
-/// Serves a write from another member.
-pub(crate) async fn receive(peering: Arc<Peering>, headers: HeaderMap, body: Body) -> Response {
-    let is_for_us = |seal: &Seal| seal.to == peering.own.member.0 && peering.sessions.accept(seal);
-    let Some(seal) = from_headers(&headers).filter(is_for_us) else {
-        peering.metrics.forwards_denied.add();
-        return StatusCode::UNAUTHORIZED.into_response();
-    };
-    let Ok(bytes) = to_bytes(body, MESSAGE_LIMIT).await else {
-        return StatusCode::PAYLOAD_TOO_LARGE.into_response();
-    };
-    if !is_sealed(&seal, &bytes) {
-        peering.metrics.forwards_denied.add();
-        return StatusCode::UNAUTHORIZED.into_response();
-    }
-    let read = || Ok((codec::format_of(&bytes)?, codec::decode_forward(&bytes)?));
-    let (format, (forward, by)) = match read() {
-        Ok(read) => read,
-        Err::<_, CodecError>(error) => return (StatusCode::BAD_REQUEST, error.to_string()).into_response(),
-    };
-    peering.metrics.forwards_received.add();
-    let (ticket, answer) = peering.executor.ticket();
-    peering.with_node(|node, turn| {
-        turn.by = by.map(Arc::new);
-        node.writes.forwarded(ticket, forward, turn);
-    });
-    let Ok(Ok((result, accepted))) = timeout(ANSWER_LIMIT, answer).await else {
-        return StatusCode::GATEWAY_TIMEOUT.into_response();
-    };
-    match codec::encode_as(format, &Writes::forward_reply(result, accepted)) {
-        Ok(bytes) => bytes.into_response(),
-        Err(error) => (StatusCode::INTERNAL_SERVER_ERROR, error.to_string()).into_response(),
+    match response.status() {
+        StatusCode::OK => Ok(response.into_body()),
+        status => Err(Failure::Status(status)),
     }
 }
