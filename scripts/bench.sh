@@ -10,6 +10,7 @@
 #   query-http, http         HTTP lists; registrations and heartbeats
 #   push, push1000           pushes to 100 and to 1,000 subscribers
 #   hold                     memory of an instance and of a connection
+#   cluster                  registrations and heartbeats spread over three nodes, and the push at another node
 #   scale                    one node with up to a million instances and 14,000 connections
 #   restart                  a killed node among three or five, with up to a million instances
 #   idle                     CPU time of empty members, and of a node with a million instances and few changes

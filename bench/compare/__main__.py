@@ -112,6 +112,8 @@ def run_load(options: argparse.Namespace, load: Load, server: Server) -> dict[st
     staying = options.staying.get(server.name)
     fresh = servers.running(server, options.scratch, load.nodes, settings=load.settings)
     with contextlib.nullcontext(staying) if staying else fresh as target:
+        if load.step == "cluster":
+            servers.wait_until_replicating(load.nodes)
         command = [options.regload, "--json", f"--label={server.name}", *target, *load.arguments.split(), *extra]
         run = subprocess.run(command, capture_output=True, text=True, timeout=LOAD_SECONDS, check=True)
     return dict(json.loads(run.stdout))

@@ -50,8 +50,14 @@ NEW_NODES = Figure("256 writers, new nodes", Kind.WRITES)
 FULL_HISTORY = Figure("256 writers, full history", Kind.WRITES)
 OLD_NODES = Figure("256 writers, all full", Kind.WRITES)
 
+ON_ONE_NODE = {
+    Figure(f"{name}, three nodes", Kind.RATE, row): Figure(f"{name}, one node", Kind.RATE, row)
+    for name, row in (("HTTP registration", 0), ("HTTP heartbeat", 1), ("gRPC registration", 0))
+}
+"""The rates of the step `cluster`, each with the same load on a single node."""
+
 DEFAULT_STEPS = ("query", "register", "query-http", "http", "push", "push1000", "hold")
-STEPS = (*DEFAULT_STEPS, "scale", "restart", "idle", "storm", "publish", "aged")
+STEPS = (*DEFAULT_STEPS, "cluster", "scale", "restart", "idle", "storm", "publish", "aged")
 
 
 def loads(seconds: float, warmup: float, quick: bool) -> list[Load]:
@@ -105,6 +111,22 @@ def loads(seconds: float, warmup: float, quick: bool) -> list[Load]:
         arguments = f"publish --writers 256 --fill {amount(n_earlier)} {timed}"
         return Load("aged", arguments, (figure,), 3, tuple(settings.items()))
 
+    def cluster() -> list[Load]:
+        # Each node must then list each service completely.
+        verified = f"--services {amount(2000)} --instances-per 10 --verify {amount(2000)}"
+        requests = (
+            f"http-register --conns 32 {verified}",
+            f"http-beat --conns 32 --services {amount(1000)} --instances-per 10 {timed}",
+            f"register --grpc --conns 50 {verified}",
+        )
+        rates = [
+            Load("cluster", arguments, (figure,), nodes)
+            for arguments, figures in zip(requests, ON_ONE_NODE.items(), strict=True)
+            for figure, nodes in zip(figures, (3, 1), strict=True)
+        ]
+        remote = f"push --remote --subscribers 2 --instances 10 --flips {amount(20) + 2} --gap-ms 100 --jitter-ms 200"
+        return [*rates, Load("cluster", remote, (Figure("a subscriber at each other node", Kind.PUSH),), 3)]
+
     no_clients = "--conns 0 --services 0 --instances-per 0 --verify 0"
     many_clients = f"--conns {amount(14_000)} --instances-per 10"
 
@@ -125,6 +147,7 @@ def loads(seconds: float, warmup: float, quick: bool) -> list[Load]:
         push("push1000", 1000, 100, 10),
         Load("hold", hold(100, amount(10_000)), (Figure(f"an instance, of {amount(100_000):,}", Kind.INSTANCE, 1),)),
         Load("hold", hold(amount(2000), 1), (Figure(f"a connection, of {amount(2000):,}", Kind.CONNECTION, 1),)),
+        *cluster(),
         scale(amount(100_000), amount(1400)),
         # One address gets three quarters of a node's open files, and many systems allow 20,000.
         scale(amount(1_000_000), amount(14_000)),

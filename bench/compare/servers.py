@@ -1,6 +1,7 @@
 """The servers that are compared: how each starts with empty data on a port of loopback, and ends."""
 
 import contextlib
+import itertools
 import json
 import os
 import shlex
@@ -39,14 +40,19 @@ class Server:
     """For the shell. It runs in an empty directory, and finds its HTTP port in `$PORT`."""
     kinds: frozenset[Kind] = frozenset({Kind.RATE, Kind.PUSH, Kind.INSTANCE, Kind.CONNECTION})
     """What is measured of it."""
+    forms_cluster: bool = False
+    joins_first_node: bool = False
+    """Each node must serve before the next one starts."""
 
     def takes(self, load: Load) -> bool:
+        if load.step == "cluster" and not self.forms_cluster:
+            return False
         return load.kinds <= self.kinds and not (load.step == "aged" and self.name == ETCD)
 
 
 def rollcall(name: str, program: Path, options: str = "") -> Server:
     command = f"exec {shlex.quote(str(program))} --bind 127.0.0.1 --port $PORT --log-level warn {options}"
-    return Server(name, command, frozenset(Kind))
+    return Server(name, command, frozenset(Kind), forms_cluster=True)
 
 
 def rollcall_with_logins(program: Path) -> Server:
@@ -63,9 +69,11 @@ def rnacos(program: Path) -> Server:
     settings = (
         "RUST_LOG=error RNACOS_SDK_HOST=127.0.0.1 RNACOS_HTTP_PORT=$PORT RNACOS_GRPC_PORT=$((PORT + 1000)) "
         "RNACOS_HTTP_CONSOLE_PORT=0 RNACOS_DATA_DIR=$PWD/data RNACOS_RAFT_NODE_ADDR=127.0.0.1:$((PORT + 1000)) "
-        "RNACOS_RAFT_NODE_ID=1 RNACOS_RAFT_AUTO_INIT=true"
+        "RNACOS_RAFT_NODE_ID=$NODE"
     )
-    return Server("r-nacos", f"{settings} {shlex.quote(str(program))}")
+    first = f"127.0.0.1:{PORT + 1000}"
+    role = f"if ((NODE == 1)); then export RNACOS_RAFT_AUTO_INIT=true; else export RNACOS_RAFT_JOIN_ADDR={first}; fi"
+    return Server("r-nacos", f"{role}; {settings} {shlex.quote(str(program))}", forms_cluster=True, joins_first_node=True)
 
 
 def etcd(program: Path) -> Server:
@@ -155,11 +163,13 @@ def cluster(
     log.write_bytes(b"")
     with contextlib.ExitStack() as stack:
         processes = []
-        for port in ports:
+        for number, port in enumerate(ports, 1):
             directory = stack.enter_context(tempfile.TemporaryDirectory(dir=scratch))
-            processes.append(Process(server, port, Path(directory), log, members | dict(settings)))
+            processes.append(Process(server, port, Path(directory), log, members | dict(settings) | {"NODE": str(number)}))
             stack.callback(processes[-1].end)
             processes[-1].start()
+            if server.joins_first_node:
+                processes[-1].wait_until_serving()
         for process in processes:
             process.wait_until_serving()
         yield processes
@@ -173,6 +183,28 @@ def running(
     with cluster(server, size, scratch, first, settings) as processes:
         token = ["--token", token_of_a_client(processes[0].port)] if server.name == WITH_LOGINS else []
         yield [word for process in processes for word in process.target()] + token
+
+
+def wait_until_replicating(size: int) -> None:
+    """Waits until each node lists what each other one has registered. A node may serve before it has joined."""
+    ports = _ports(size)
+    names = (f"joined-{number}" for number in itertools.count())
+
+    def replicates() -> bool:
+        name = next(names)
+
+        def is_listed() -> bool:
+            lists = (json.loads(request(port, f"/nacos/v1/ns/instance/list?serviceName={name}")) for port in ports)
+            return all(len(listed["hosts"]) == size for listed in lists)
+
+        with contextlib.suppress(OSError):
+            for port in ports:
+                request(port, "/nacos/v1/ns/instance", serviceName=name, ip="127.0.0.1", port=str(port))
+            return wait_until(is_listed, 2, 0.05)
+        return False
+
+    if not wait_until(replicates, START_SECONDS, 0.1):
+        raise ServerError(f"the {size} nodes do not list the same instances")
 
 
 def _ports(count: int) -> list[int]:

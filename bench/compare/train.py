@@ -27,7 +27,7 @@ def run_regload(regload: Path, target: list[str], arguments: str) -> None:
 
 def naming(regload: Path, target: list[str], kinds: set[Kind]) -> None:
     for load in loads(seconds=1.5, warmup=0, quick=True):
-        if load.kinds <= kinds:
+        if load.kinds <= kinds and load.step != "cluster":
             run_regload(regload, target, load.arguments)
 
 
