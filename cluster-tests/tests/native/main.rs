@@ -7,6 +7,7 @@ mod administration;
 mod ai;
 mod api;
 mod bridge;
+mod callers;
 mod cli;
 mod clock_steps;
 mod configurations;

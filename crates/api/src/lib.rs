@@ -5,6 +5,7 @@ pub mod grpc_or_http;
 pub mod http;
 pub mod nacos_metrics;
 pub mod native;
+mod request_source;
 #[cfg(test)]
 mod spec_tests;
 pub mod status_codes;

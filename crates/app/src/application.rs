@@ -21,6 +21,8 @@ use crate::ai::index::AiIndex;
 use crate::audit::Audit;
 use crate::auth::Users;
 use crate::bridge::NacosBridge;
+use crate::callers::access_log::AccessLog;
+use crate::callers::counts::CallerCounts;
 use crate::configs::Configurations;
 use crate::events::event_journal::EventJournal;
 use crate::events::refusals::Refusals;
@@ -46,6 +48,8 @@ pub struct FeatureSettings {
     pub users: UserSettings,
     /// The audit log.
     pub audit: AuditPlace,
+    /// The access log.
+    pub access_log: AuditPlace,
     /// The event journal.
     pub events: EventSettings,
     /// Webhooks.
@@ -77,6 +81,8 @@ struct Features {
     bridge: OnceLock<Arc<dyn NacosBridge>>,
     users: Users,
     audit: Audit,
+    access_log: AccessLog,
+    caller_counts: Arc<CallerCounts>,
     events: Arc<EventJournal>,
     refusals: Arc<Refusals>,
     lost_services: LostServices,
@@ -127,6 +133,8 @@ impl Application {
             proposals: StoredProposals::new(store.clone(), &executor),
             users: Users::new(settings.users, executor.clone(), store.clone()),
             audit: Audit::start(settings.audit, node.address().to_owned(), clock.clone(), sources),
+            access_log: AccessLog::new(settings.access_log, &executor),
+            caller_counts: CallerCounts::start(sources),
             scans,
             machine: Machine::new(),
             bridge: OnceLock::new(),
@@ -217,6 +225,16 @@ impl Application {
     /// The audit log.
     pub fn audit(&self) -> &Audit {
         &self.0.audit
+    }
+
+    /// The access log.
+    pub fn access_log(&self) -> &AccessLog {
+        &self.0.access_log
+    }
+
+    /// The requests of each caller in the last minutes.
+    pub(crate) fn caller_counts(&self) -> &CallerCounts {
+        &self.0.caller_counts
     }
 
     /// The last 24 hours of this node.

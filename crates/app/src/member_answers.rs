@@ -23,6 +23,7 @@ pub const fn row<Q: Question>() -> Row {
 
 const QUESTIONS: &[Row] = &[
     // Services, instances and clients.
+    row::<naming::busiest::BusiestHere>(),
     row::<naming::clients::ClientsHere>(),
     row::<naming::graph::GraphHere>(),
     row::<naming::dismissal::IsLost>(),
@@ -42,6 +43,7 @@ const QUESTIONS: &[Row] = &[
     row::<crate::rollouts::survey::PublishersHere>(),
     row::<crate::rollouts::traces::TracesHere>(),
     // The cluster and its administration.
+    row::<cluster::access_logs::AccessLogHere>(),
     row::<cluster::audit_logs::Entries>(),
     row::<cluster::clients::Move>(),
     row::<cluster::health::Echo>(),

@@ -7,7 +7,7 @@ use clap::{Arg, ArgAction, ArgMatches, Args, Command, Subcommand};
 use rollcall_settings::secret_slips;
 
 use crate::ai::AiArguments;
-use crate::cluster::{members, namespaces, status, switches};
+use crate::cluster::{access_log, members, namespaces, status, switches};
 use crate::common_flags::{self, GlobalFlags, json};
 use crate::journal::{events, why};
 use crate::naming::{changes, clients, dns, instances, overrides, services};
@@ -30,7 +30,7 @@ Steer traffic           disable, enable, quarantine, weight
 Register a program      register, deregister
 Configurations          config, secrets, namespaces
 The cluster             members, health, drain, switches, store, verify, backup, restore, settings
-Users                   users, groups, roles, rights, tokens, who-can, audit
+Users                   users, groups, roles, rights, tokens, who-can, audit, access-log
 Move from Nacos         migrate, bridge
 This machine            login, logout, whoami, completion, demo
 
@@ -100,6 +100,7 @@ pub(crate) enum Action {
     /// Prints each setting with which a node would run, and where it comes from
     #[command(after_help = settings::AFTER_HELP)]
     Settings,
+    AccessLog(access_log::AccessLog),
     Groups(groups::Groups),
     Login(login::Login),
     /// Removes the profile, with its tokens

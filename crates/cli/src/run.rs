@@ -11,7 +11,7 @@ use rollcall_settings::{Config, environment};
 
 use crate::arguments::{self, Action};
 use crate::bridge::BridgeAction;
-use crate::cluster::{members, namespaces, status, switches};
+use crate::cluster::{access_log, members, namespaces, status, switches};
 use crate::common_flags::GlobalFlags;
 use crate::config::arguments::ConfigAction;
 use crate::connection::nacos_probe;
@@ -172,6 +172,7 @@ async fn execute(action: Action, mut flags: GlobalFlags) -> Result<Outcome, Comm
         Action::Status(it) => status::run(&call()?, it).await,
         Action::Namespaces(it) => namespaces::run(&call()?, it).await,
         Action::Switches(it) => switches::run(&call()?, it).await,
+        Action::AccessLog(it) => access_log::run(&call()?, it).await,
         Action::Members => members::list(&call()?).await,
         Action::Drain(it) => members::drain(&call()?, it).await,
         Action::Health => health::run(&flags).await,

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use rollcall_core::Millis;
-use rollcall_node::request::ConnectionId;
+use rollcall_node::request::{ConnectionId, ConnectionInfo};
 use rollcall_wire::generation::Generation;
 use smol_str::{SmolStr, format_smolstr};
 use tokio::sync::Notify;
@@ -32,9 +32,21 @@ pub struct Transport {
     local_ip: SmolStr,
     protection: Protection,
     labels: OnceLock<Box<str>>,
+    client: OnceLock<Box<ClientNames>>,
     stage: Mutex<Stage>,
     changed: Notify,
     close: CancellationToken,
+}
+
+/// What a gRPC client has said about itself in its set-up.
+#[derive(Debug)]
+pub struct ClientNames {
+    /// Its IP address.
+    pub ip: SmolStr,
+    /// Its application; empty for none.
+    pub application: SmolStr,
+    /// Name and version of its SDK.
+    pub version: SmolStr,
 }
 
 /// A connection that is set up.
@@ -69,6 +81,7 @@ impl Transport {
             local_ip: format_smolstr!("{}", local.ip().to_canonical()),
             protection: Protection::ClearText,
             labels: OnceLock::new(),
+            client: OnceLock::new(),
             stage: Mutex::new(Stage::Fresh),
             changed: Notify::new(),
             close: CancellationToken::new(),
@@ -88,6 +101,25 @@ impl Transport {
     /// Keeps the labels of the first set-up, a JSON object.
     pub fn set_labels(&self, labels: Box<str>) {
         self.labels.get_or_init(|| labels);
+    }
+
+    /// Keeps the names of the first set-up, so that a request finds them without a lock.
+    pub fn set_client(&self, info: &ConnectionInfo) {
+        let _ = self.client.set(Box::new(ClientNames {
+            ip: info.client_ip.clone(),
+            application: if matches!(info.app.as_str(), "-" | "unknown") {
+                SmolStr::default()
+            } else {
+                info.app.clone()
+            },
+            version: info.client_version.clone(),
+        }));
+    }
+
+    /// The names of the set-up, if there was one.
+    #[inline]
+    pub fn client(&self) -> Option<&ClientNames> {
+        self.client.get().map(Box::as_ref)
     }
 
     /// The labels of the set-up, as a JSON object.

@@ -153,7 +153,12 @@ async fn end(process: Process, replicated: ReplicatedStore, drain_time: Option<D
         );
     }
     process.stop().await;
-    tokio::join!(replicated.stop(), app.audit().flush(), app.events().close());
+    tokio::join!(
+        replicated.stop(),
+        app.audit().flush(),
+        app.access_log().flush(),
+        app.events().close()
+    );
     if drain_time.is_some() {
         write_last_copy(exec.clone()).await;
     }
@@ -383,6 +388,7 @@ fn features(config: &Config, log_levels: &Arc<LogLevels>) -> FeatureSettings {
         configurations: config.configurations.clone(),
         users: config.users.clone(),
         audit: config.audit.clone(),
+        access_log: config.access_log.clone(),
         events: config.events.clone(),
         webhooks: config.webhooks.clone(),
     }

@@ -249,9 +249,14 @@ pub(super) fn or_file<T: Clone>(
         .map_err(|rule| draft.error(&file_key, rule))
 }
 
-/// Where the audit log goes.
-pub(super) fn audit(draft: &Draft, bound: SocketAddr, data_dir: Option<&Path>) -> AuditPlace {
-    let size = draft.access.audit_size as u64;
+/// Where the audit log or the access log goes, with at most `size` bytes, or else `audit_size`.
+pub(super) fn log_place(
+    draft: &Draft,
+    bound: SocketAddr,
+    data_dir: Option<&Path>,
+    size: Option<usize>,
+) -> AuditPlace {
+    let size = size.unwrap_or(draft.access.audit_size) as u64;
     match (draft.access.audit_log.as_deref(), data_dir) {
         (Some("none"), _) | (None, None) => AuditPlace::Nowhere,
         (Some("stdout"), _) => AuditPlace::Output,

@@ -69,6 +69,8 @@ pub struct Config {
     pub users: UserSettings,
     /// Where the audit log goes.
     pub audit: AuditPlace,
+    /// Where the access log goes while it is switched on.
+    pub access_log: AuditPlace,
     /// Settings for the event journal.
     pub events: EventSettings,
     /// Settings for webhooks.

@@ -57,10 +57,8 @@ pub fn config(draft: Draft) -> Result<Config, ConfigError> {
     let members = first_members(&draft, &source, &rules)?;
     let is_cluster = members.len() > 1 || source != MemberSource::Fixed;
     if port == 0 && is_cluster {
-        return Err(draft.error(
-            "port",
-            "0 is only for a single node, because members must know each other's ports",
-        ));
+        let rule = "0 is only for a single node, because members must know each other's ports";
+        return Err(draft.error("port", rule));
     }
     let (cluster_secret, only_listed_members) = cluster_secret::read(&draft, bind, is_cluster)?;
     let data_dir = data_dir(&draft);
@@ -91,7 +89,8 @@ pub fn config(draft: Draft) -> Result<Config, ConfigError> {
         names_token_file: draft.access.operator_token_file.is_some(),
         operator_token: auth::operator_token(&draft, bound, dir),
         users: auth::users(&draft, bound, dir)?,
-        audit: auth::audit(&draft, bound, dir),
+        audit: auth::log_place(&draft, bound, dir, None),
+        access_log: auth::log_place(&draft, bound, dir, draft.access.access_log_size),
         events: events(&draft, dir.map(|dir| FileNames::new(dir, bound).event_journal())),
         webhooks: webhooks(&draft, bind, &node),
         context_path: draft.ports.context_path.clone(),

@@ -12,6 +12,7 @@ use anyhow::{Result, ensure};
 use cluster_tests::node::READY_WITHIN;
 use cluster_tests::wait::try_eventually;
 use cluster_tests::{Cluster, binary};
+use reqwest::Method;
 use serde_json::{Value, json};
 
 use self::callgrind::{Callgrind, Scope};
@@ -61,6 +62,10 @@ const WITHOUT_LOGIN: &[(&str, Path)] = &[
 const WITH_LOGIN: &[(&str, Path)] = &[
     ("gRPC query, 10 hosts, with a token", Path::GrpcQuery(10)),
     ("HTTP list, 10 hosts, with a token", Path::HttpList(10)),
+];
+const WITH_ACCESS_LOG: &[(&str, Path)] = &[
+    ("gRPC query, 10 hosts, with the access log", Path::GrpcQuery(10)),
+    ("HTTP list, 10 hosts, with the access log", Path::HttpList(10)),
 ];
 
 fn ip(number: usize) -> String {
@@ -179,7 +184,7 @@ fn cluster(has_login: bool) -> Cluster {
     if has_login { builder.with_login() } else { builder }.launch()
 }
 
-async fn count(paths: &[(&str, Path)], has_login: bool) -> Result<Counts> {
+async fn count(paths: &[(&str, Path)], has_login: bool, access_log: &str) -> Result<Counts> {
     let cluster = cluster(has_login);
     let node = cluster.node(0);
     let callgrind = Callgrind::start(node, Scope::Requests)?;
@@ -190,6 +195,12 @@ async fn count(paths: &[(&str, Path)], has_login: bool) -> Result<Counts> {
         try_eventually(READY_WITHIN, || operator.token_of("nacos")).await?;
         token = Some(operator.add_user("orders", &[("public:*:*", "rw")]).await?);
     }
+    let operator = node.operator();
+    let switch = operator.request(Method::PUT, "/rollcall/v1/switch?name=accessLog");
+    operator
+        .send(switch.json(&json!({"value": access_log})))
+        .await?
+        .with_status(200)?;
     let connect = || Grpc::connect(node.grpc_address(), token.clone());
     let mut clients = Clients {
         grpc: connect().await?,
@@ -267,8 +278,10 @@ async fn no_hot_path_needs_more_instructions_than_its_baseline() -> Result<()> {
         println!("skipped: {obstacle}");
         return Ok(());
     }
-    let (mut counts, with_login) = tokio::try_join!(count(WITHOUT_LOGIN, false), count(WITH_LOGIN, true))?;
+    let (mut counts, with_login) =
+        tokio::try_join!(count(WITHOUT_LOGIN, false, "off"), count(WITH_LOGIN, true, "off"))?;
     counts.extend(with_login);
+    counts.extend(count(WITH_ACCESS_LOG, false, "all").await?);
     let of_process = whole_process::count(cluster(false)).await?;
     counts.extend(
         whole_process::PATHS

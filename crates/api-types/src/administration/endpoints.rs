@@ -1,5 +1,6 @@
 //! The endpoints for the session, the cluster, namespaces and users.
 
+use super::access_log::{AccessLogQuery, AccessLogSummary};
 use super::audit::{AuditEntry, AuditQuery, BackupQuery};
 use super::cluster::{
     Agreement, AtNode, ClientMove, ClusterNode, LogFilter, LogLevelChange, MovedClients, NodeSettings,
@@ -121,6 +122,10 @@ crate::endpoints! {
 
     /// Lists the entries of the audit logs of all members, the newest first.
     ListAudit: GET "audit" (AuditQuery, Nothing) -> Json<Page<AuditEntry>>;
+    /// Sums up the access logs of all members: each different request once, with its count.
+    ///
+    /// The switch `accessLog` starts the log.
+    SummarizeAccessLog: GET "access-log" (AccessLogQuery, Nothing) -> Json<AccessLogSummary>;
     /// Downloads a backup, for `rollcall restore`.
     DownloadBackup: GET "backup" (BackupQuery, Nothing) -> JsonLines;
 }

@@ -1,5 +1,6 @@
 //! The session, the cluster, namespaces, users and their rights.
 
+mod access_log;
 mod audit;
 mod cluster;
 mod endpoints;
@@ -8,6 +9,7 @@ mod providers;
 mod session;
 mod users;
 
+pub use self::access_log::*;
 pub use self::audit::*;
 pub use self::cluster::*;
 pub use self::endpoints::*;

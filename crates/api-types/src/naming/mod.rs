@@ -1,5 +1,6 @@
 //! Services, instances, overrides, subscribers and clients.
 
+mod busiest;
 mod clients;
 mod graph;
 mod instances;
@@ -12,6 +13,7 @@ mod search;
 mod selector;
 mod services;
 
+pub use busiest::*;
 pub use clients::*;
 pub use graph::*;
 pub use instances::*;
@@ -84,6 +86,10 @@ crate::endpoints! {
     ///
     /// Asks all members. An instance with heartbeats has no client here: see `instances`.
     ListClients: GET "clients" (ClientsQuery, Nothing) -> Json<Page<ClientInfo>>;
+    /// Lists the callers with the most requests or errors in the last five minutes, over gRPC and HTTP.
+    ///
+    /// Asks all members, each for its first 1,000. Needs the right to read the cluster.
+    ListBusiestCallers: GET "clients/busiest" (BusiestQuery, Nothing) -> Json<Page<BusyCaller>>;
     /// Shows who subscribes to whom. It does not show traffic, nor services that subscribe to themselves.
     ///
     /// Asks all members.

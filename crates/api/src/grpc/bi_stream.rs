@@ -168,6 +168,7 @@ impl Up {
             Some(established) => self.attach_again(established),
             None => {
                 self.stream.transport.set_labels(setup.labels);
+                self.stream.transport.set_client(&setup.info);
                 self.is_attached = self.establish(setup.info);
                 if !self.is_attached {
                     return;

@@ -8,6 +8,8 @@ use std::sync::Arc;
 use rollcall_app::application::Application;
 use rollcall_app::audit::{Target, Verdict};
 use rollcall_app::audited_change;
+use rollcall_app::callers::observation::Observation;
+use rollcall_app::callers::request_record::RequestRecord;
 use rollcall_app::events::refusals::Refused;
 use rollcall_app::sender::Sender;
 use rollcall_core::{Limit, Limits};
@@ -39,6 +41,7 @@ use crate::grpc::handler::subscribe::SubscribeServiceRequest;
 use crate::grpc::handler::{Answer, Context, Reply, Request, server_check};
 use crate::grpc::message::Message;
 use crate::grpc::request_metrics::GrpcCalls;
+use crate::request_source;
 use crate::status_codes::{GrpcFailure, left_out, text_in_v3};
 
 /// Serves unary requests.
@@ -71,10 +74,16 @@ impl Unary {
     pub async fn answer_to(&self, transport: &Transport, payload: &Payload) -> Message {
         let request_type = RequestType::of(payload::type_name(payload));
         let began = self.exec.clock().fine();
-        let answer = self.answer(transport, request_type, payload).await;
+        let record = RequestRecord::new(request_source::of_grpc(transport), "", request_type.name());
+        let mut observed = Observation::begin(&self.app, record, began);
+        let answer = self
+            .answer(transport, request_type, payload, &mut observed.record)
+            .await;
+        let ended = self.exec.clock().fine();
         let error_code = answer.as_ref().err().map_or(0, |failure| failure.error_code);
-        self.calls
-            .record(request_type, error_code, began, self.exec.clock().fine());
+        self.calls.record(request_type, error_code, began, ended);
+        observed.record.error = answer.is_err().then_some(error_code);
+        observed.responded(200, ended);
         match answer {
             Ok(body) => Message::answer(request_type.answer_type(), body),
             Err(mut failure) => {
@@ -98,37 +107,40 @@ impl Unary {
         }
     }
 
-    async fn answer(&self, transport: &Transport, request_type: RequestType, payload: &Payload) -> Answer {
+    async fn answer(
+        &self,
+        transport: &Transport,
+        request_type: RequestType,
+        payload: &Payload,
+        record: &mut RequestRecord<'_>,
+    ) -> Answer {
         let limits = self.exec.node().limits();
         limits.check(
             Limit::Headers,
             payload::headers(payload).map_or(0, |headers| headers.n),
         )?;
+        macro_rules! serve {
+            ($request:ident) => {
+                self.serve::<$request<'_>>(transport, payload, record).await
+            };
+        }
         match request_type {
-            RequestType::Instance => self.serve::<InstanceRequest<'_>>(transport, payload).await,
-            RequestType::ServiceQuery => self.serve::<ServiceQueryRequest<'_>>(transport, payload).await,
-            RequestType::Subscribe => {
-                self.serve::<SubscribeServiceRequest<'_>>(transport, payload)
-                    .await
-            }
-            RequestType::FuzzyWatch => {
-                self.serve::<NamingFuzzyWatchRequest<'_>>(transport, payload)
-                    .await
-            }
+            RequestType::Instance => serve!(InstanceRequest),
+            RequestType::ServiceQuery => serve!(ServiceQueryRequest),
+            RequestType::Subscribe => serve!(SubscribeServiceRequest),
+            RequestType::FuzzyWatch => serve!(NamingFuzzyWatchRequest),
             RequestType::HealthCheck => {
-                let served = self.serve::<HealthCheckRequest<'_>>(transport, payload).await;
+                let served = serve!(HealthCheckRequest);
                 served.map_err(GrpcFailure::of_health_check)
             }
-            RequestType::BatchInstance => self.serve::<BatchInstanceRequest<'_>>(transport, payload).await,
-            RequestType::ServiceList => self.serve::<ServiceListRequest<'_>>(transport, payload).await,
-            RequestType::PersistentInstance => {
-                self.serve::<PersistentInstanceRequest<'_>>(transport, payload)
-                    .await
-            }
+            RequestType::BatchInstance => serve!(BatchInstanceRequest),
+            RequestType::ServiceList => serve!(ServiceListRequest),
+            RequestType::PersistentInstance => serve!(PersistentInstanceRequest),
             RequestType::ServerCheck => {
                 // This is the first request of a new client. From a connected client, it only shows that the client
                 // lives.
                 let verb = transport.established().map_or(Verb::Connect, |_| Verb::Renew);
+                record.describe(&ANONYMOUS, verb, None);
                 self.admit(transport, &ANONYMOUS, verb, None, "")?;
                 Ok(server_check::answer(transport))
             }
@@ -138,38 +150,17 @@ impl Unary {
                 self.admit(transport, &ANONYMOUS, Verb::Remove, None, "")?;
                 Err(GrpcFailure::forbidden(payload::type_name(payload)))
             }
-            RequestType::ConfigurationQuery => self.serve::<ConfigQueryRequest<'_>>(transport, payload).await,
-            RequestType::ConfigurationPublish => {
-                self.serve::<ConfigPublishRequest<'_>>(transport, payload).await
-            }
-            RequestType::ConfigurationRemove => {
-                self.serve::<ConfigRemoveRequest<'_>>(transport, payload).await
-            }
-            RequestType::ConfigurationListen => {
-                self.serve::<ConfigBatchListenRequest<'_>>(transport, payload)
-                    .await
-            }
-            RequestType::ConfigurationFuzzyWatch => {
-                self.serve::<ConfigFuzzyWatchRequest<'_>>(transport, payload)
-                    .await
-            }
-            RequestType::McpQuery => self.serve::<QueryMcpServerRequest<'_>>(transport, payload).await,
-            RequestType::McpRelease => {
-                self.serve::<ReleaseMcpServerRequest<'_>>(transport, payload)
-                    .await
-            }
-            RequestType::McpEndpoint => {
-                self.serve::<McpServerEndpointRequest<'_>>(transport, payload)
-                    .await
-            }
-            RequestType::AgentQuery => self.serve::<QueryAgentCardRequest<'_>>(transport, payload).await,
-            RequestType::AgentRelease => {
-                self.serve::<ReleaseAgentCardRequest<'_>>(transport, payload)
-                    .await
-            }
-            RequestType::AgentEndpoint | RequestType::BatchAgentEndpoint => {
-                self.serve::<AgentEndpointRequest<'_>>(transport, payload).await
-            }
+            RequestType::ConfigurationQuery => serve!(ConfigQueryRequest),
+            RequestType::ConfigurationPublish => serve!(ConfigPublishRequest),
+            RequestType::ConfigurationRemove => serve!(ConfigRemoveRequest),
+            RequestType::ConfigurationListen => serve!(ConfigBatchListenRequest),
+            RequestType::ConfigurationFuzzyWatch => serve!(ConfigFuzzyWatchRequest),
+            RequestType::McpQuery => serve!(QueryMcpServerRequest),
+            RequestType::McpRelease => serve!(ReleaseMcpServerRequest),
+            RequestType::McpEndpoint => serve!(McpServerEndpointRequest),
+            RequestType::AgentQuery => serve!(QueryAgentCardRequest),
+            RequestType::AgentRelease => serve!(ReleaseAgentCardRequest),
+            RequestType::AgentEndpoint | RequestType::BatchAgentEndpoint => serve!(AgentEndpointRequest),
             RequestType::Unknown => {
                 self.admit(transport, &ANONYMOUS, Verb::Remove, None, "")?;
                 Err(GrpcFailure::no_handler(payload::type_name(payload)))
@@ -178,7 +169,12 @@ impl Unary {
     }
 
     /// Serves a request that needs a connection.
-    async fn serve<'a, R: Request<'a>>(&self, transport: &Transport, payload: &'a Payload) -> Answer {
+    async fn serve<'a, R: Request<'a>>(
+        &self,
+        transport: &Transport,
+        payload: &'a Payload,
+        record: &mut RequestRecord<'_>,
+    ) -> Answer {
         let (exec, name) = (&self.exec, payload::type_name(payload));
         let request = lenient_json::parse::<R>(payload::body(payload)).map_err(GrpcFailure::from);
         let subject = request.as_ref().ok().map(R::subject);
@@ -189,6 +185,7 @@ impl Unary {
             false => Identity::default(),
         };
         let verb = request.as_ref().map_or(R::VERB, R::verb);
+        record.describe(&identity, verb, subject);
         let note = |failure: &GrpcFailure| {
             if R::REGISTERS {
                 self.note_refusal::<R>(transport, payload, &identity, failure);

@@ -83,7 +83,7 @@ pub async fn serve(
 /// The reason in a reply that says "failed" with the status 200, as some replies of Nacos do.
 fn failure_in(reply: &Reply) -> Option<String> {
     let answer: Value = match reply {
-        Reply::Json(document) => serde_json::from_slice(document).ok()?,
+        Reply::Json(document) | Reply::Failed(_, document) => serde_json::from_slice(document).ok()?,
         _ => return None,
     };
     match answer["code"].as_u64() {

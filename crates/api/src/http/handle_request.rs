@@ -8,6 +8,8 @@ use http::header::{ACCEPT, CONNECTION};
 use http::request::Parts;
 use http::{HeaderMap, HeaderValue, Method, Request, Response, StatusCode, Uri, Version};
 use rollcall_app::audit::Verdict;
+use rollcall_app::callers::observation::Observation;
+use rollcall_app::callers::request_record::RequestRecord;
 use rollcall_app::sender::Sender;
 use rollcall_core::Limit;
 use rollcall_net::listen::long_queries::QueryTail;
@@ -30,7 +32,11 @@ use crate::http::router::RouteMatch;
 use crate::http::rule_override;
 use crate::http::{audited, configs, console, refusals, router};
 use crate::native::{self, Failure};
+use crate::request_source;
 use crate::status_codes::{HttpFailure, HttpForm, left_out};
+
+/// Stands for a path without a route, which may have any text of the caller.
+const NO_ROUTE: &str = "UNKNOWN";
 
 impl HttpApp {
     /// Answers a request.
@@ -38,6 +44,10 @@ impl HttpApp {
         let (parts, body) = request.into_parts();
         let accepted = accepted_form(&parts.headers);
         let (exec, began) = (self.exec(), self.exec().clock().fine());
+        let method = method_name(&parts.method);
+        let from = client_address::nearest_address(&parts, &self.settings().trusted_proxies);
+        let record = RequestRecord::new(request_source::of_http(from, &parts.headers), method, NO_ROUTE);
+        let mut observed = Observation::begin(self.application(), record, began);
         let (route, mut response) = if let Some(QueryTail::TooLong) = parts.extensions.get() {
             let (found, _) = self.find_route(parts.uri.path());
             let limit = found.map_or(Limit::FormBytes, |(route, _)| route.form_limit());
@@ -51,7 +61,7 @@ impl HttpApp {
             });
             (None, response)
         } else {
-            self.route(&parts, body, accepted).await
+            self.route(&parts, body, accepted, &mut observed.record).await
         };
         self.settings()
             .browser_rules
@@ -61,10 +71,11 @@ impl HttpApp {
             configs::complete_content_type(response.headers_mut());
         }
         let status = response.status();
-        let path = route.unwrap_or("UNKNOWN");
-        let method = method_name(&parts.method);
-        self.calls()
-            .record(path, method, status, began, exec.clock().fine());
+        let path = route.unwrap_or(NO_ROUTE);
+        let ended = exec.clock().fine();
+        self.calls().record(path, method, status, began, ended);
+        observed.record.route = path;
+        observed.responded(status.as_u16(), ended);
         if is_cut_short(status) && parts.version < Version::HTTP_2 {
             let close = HeaderValue::from_static("close");
             response.headers_mut().insert(CONNECTION, close);
@@ -82,6 +93,7 @@ impl HttpApp {
         parts: &Parts,
         body: impl RequestBody,
         accepted: AcceptedForm,
+        record: &mut RequestRecord<'_>,
     ) -> (Option<&'static str>, Response<Body>) {
         if let Some((path, response)) = console::answer(self, parts, accepted).await {
             return (Some(path), response);
@@ -92,7 +104,7 @@ impl HttpApp {
         let Some((route, in_path)) = found else {
             return match native::serve::native_path(self, path) {
                 // Few requests are native, so the others need no room for this future.
-                Some(path) => Box::pin(native::serve::answer(self, path, parts, body)).await,
+                Some(path) => Box::pin(native::serve::answer(self, path, parts, body, record)).await,
                 None => (None, self.no_such_path(&parts.method, path, below, accepted)),
             };
         };
@@ -107,9 +119,19 @@ impl HttpApp {
                 reply::method_not_allowed(&route.methods(), method, route.api, accepted, path, now());
             return (Some(route.path), response);
         };
-        let response = match self.handle((route, operation), &in_path, parts, body).await {
-            Ok(success) => reply::success(success, accepted),
+        record.route = route.path;
+        let response = match self
+            .handle((route, operation), &in_path, parts, body, record)
+            .await
+        {
+            Ok(success) => {
+                if let Reply::Failed(code, _) = &success {
+                    record.error = Some(code.cast_signed());
+                }
+                reply::success(success, accepted)
+            }
             Err(mut failure) => {
+                record.error = Some(failure.code.number.cast_signed());
                 if route.path.ends_with("/login") {
                     failure = login::temporary_as_json(failure, route.api);
                 }
@@ -180,6 +202,7 @@ impl HttpApp {
         in_path: &[(&'static str, &str)],
         parts: &Parts,
         body: impl RequestBody,
+        record: &mut RequestRecord<'_>,
     ) -> Result<Reply, HttpFailure> {
         let params = self.read(route, in_path, parts, body).await;
         let verb = operation.verb.verb(self, params.as_ref().ok());
@@ -193,6 +216,7 @@ impl HttpApp {
                 (verb, is_audited),
                 parts,
                 params.as_ref().ok(),
+                record,
             )
             .await?;
         let mut params = params?;
@@ -222,11 +246,10 @@ impl HttpApp {
         (verb, is_audited): (Verb, bool),
         parts: &Parts,
         params: Option<&Params>,
+        record: &mut RequestRecord<'_>,
     ) -> Result<Sender, HttpFailure> {
-        let (exec, from) = (
-            self.exec(),
-            client_address::nearest_address(parts, &self.settings().trusted_proxies),
-        );
+        let exec = self.exec();
+        let from = record.source.from;
         let subject = params.map(|params| match operation.subject.subject(params) {
             Subject::FirstAdministrator if verb == Verb::Read => Subject::Public,
             subject => subject,
@@ -250,6 +273,7 @@ impl HttpApp {
         } else {
             Identity::default() // Nothing depends on the identity.
         };
+        record.describe(&identity, verb, subject);
         if identity != Identity::Member {
             // Changes of namespaces and passwords are work of operators too, although they need another right.
             let is_of_operators =

@@ -11,6 +11,7 @@ use rollcall_api_types::endpoint::PREFIX;
 use rollcall_api_types::{ApiError, ErrorCode};
 use rollcall_app::audit::{Target, Verdict, short};
 use rollcall_app::audited_change;
+use rollcall_app::callers::request_record::RequestRecord;
 use rollcall_app::sender::Sender;
 use rollcall_core::Limit;
 use rollcall_core::limits;
@@ -42,6 +43,7 @@ pub(crate) async fn answer(
     path: &str,
     parts: &Parts,
     body: impl RequestBody,
+    record: &mut RequestRecord<'_>,
 ) -> (Option<&'static str>, Response<Body>) {
     let rows = table::rows_of(path.strip_suffix('/').unwrap_or(path));
     let method = if parts.method == Method::HEAD {
@@ -50,12 +52,14 @@ pub(crate) async fn answer(
         parts.method.as_str()
     };
     let mut response = match rows.iter().find(|row| row.declaration.method == method) {
-        Some(row) => serve(app, row, parts, body).await.unwrap_or_else(|failure| {
-            if let Some(limit) = failure.uncounted {
-                app.exec().node().limits().refuse(limit);
-            }
-            failure.into_response()
-        }),
+        Some(row) => serve(app, row, parts, body, record)
+            .await
+            .unwrap_or_else(|failure| {
+                if let Some(limit) = failure.uncounted {
+                    app.exec().node().limits().refuse(limit);
+                }
+                failure.into_response()
+            }),
         None => without_row(rows, path, method),
     };
     let headers = response.headers_mut();
@@ -85,8 +89,10 @@ async fn serve(
     row: &Row,
     parts: &Parts,
     body: impl RequestBody,
+    record: &mut RequestRecord<'_>,
 ) -> Result<Response<Body>, Failure> {
-    let (params, decoded, sender) = match admit(app, row, parts).await {
+    record.route = row.declaration.path;
+    let (params, decoded, sender) = match admit(app, row, parts, record).await {
         Ok(admitted) => admitted,
         Err(failure) => {
             discard(body).await;
@@ -139,6 +145,7 @@ async fn admit(
     app: &HttpApp,
     row: &Row,
     parts: &Parts,
+    record: &mut RequestRecord<'_>,
 ) -> Result<(Params, Box<dyn Decoded>, Sender), Failure> {
     let (exec, limits) = (app.exec(), app.exec().node().limits());
     let query = app.read_query(parts, Limit::FormBytes)?;
@@ -149,6 +156,7 @@ async fn admit(
     let from = client_address::nearest_address(parts, &app.settings().trusted_proxies);
     let identity = identity::identify(app, parts, from).await;
     let (subject, needs_login) = (decoded.subject(), app.consoles_need_login());
+    record.describe(&identity, row.verb, Some(subject));
     let call = Call {
         who: Who::Request,
         verb: row.verb,

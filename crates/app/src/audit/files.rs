@@ -1,16 +1,14 @@
-//! The files of the audit log. `changes.jsonl` is the newest file of its kind, `changes.1.jsonl` the one before, and so on.
+//! The files of the audit log.
 
 use std::collections::VecDeque;
-use std::fs::{self, File};
+use std::fs::File;
 use std::io::{self, BufRead, BufReader, Write};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use rollcall_domain::audit_entry::Entry;
-use rollcall_os::files::{PositionalIo, make_private_directory, private_options};
 use rollcall_settings::features::AuditPlace;
 
-/// Number of files of each kind.
-const N_FILES: u64 = 8;
+use crate::rotating_log::{self, RotatingLog};
 
 /// A kind of entries. Each kind has half of the space.
 #[derive(Clone, Copy)]
@@ -20,18 +18,17 @@ pub(super) enum Kind {
     Access,
 }
 
-fn path(dir: &Path, kind: Kind, age: u64) -> PathBuf {
-    let name = ["changes", "access"][kind as usize];
-    match age {
-        0 => dir.join(format!("{name}.jsonl")),
-        _ => dir.join(format!("{name}.{age}.jsonl")),
+/// The names of the files, by [`Kind`].
+const NAMES: [&str; 2] = ["changes", "access"];
+
+/// The writers of both kinds.
+pub(super) struct Files([RotatingLog; 2]);
+
+impl Default for Files {
+    fn default() -> Self {
+        Files(NAMES.map(RotatingLog::new))
     }
 }
-
-/// The files that have entries since the last sync, with their lengths. They are opened anew after each sync, so another
-/// program may move them away.
-#[derive(Default)]
-pub(super) struct Files([Option<(File, u64)>; 2]);
 
 impl Files {
     pub(super) fn write(&mut self, place: &AuditPlace, kind: Kind, line: &str) -> io::Result<()> {
@@ -39,53 +36,17 @@ impl Files {
         let AuditPlace::Directory(dir, size) = place else {
             return io::stdout().write_all(line.as_bytes());
         };
-        let (mut file, mut length) = self.0[kind as usize].take().map_or_else(|| open(dir, kind), Ok)?;
-        if length > 0 && length + line.len() as u64 > size / 2 / N_FILES {
-            file.sync_data()?;
-            for age in (1..N_FILES).rev() {
-                unless_missing(fs::rename(path(dir, kind, age - 1), path(dir, kind, age)))?;
-            }
-            (file, length) = open(dir, kind)?;
-        }
-        file.write_all(line.as_bytes())?;
-        self.0[kind as usize] = Some((file, length + line.len() as u64));
-        Ok(())
+        self.0[kind as usize].append(dir, size / 2, line.as_bytes())
     }
 
     pub(super) fn sync(&mut self) -> io::Result<()> {
-        self.0
-            .iter_mut()
-            .filter_map(Option::take)
-            .try_for_each(|(file, _)| file.sync_data())
+        self.0.iter_mut().try_for_each(RotatingLog::sync)
     }
 }
 
-fn open(dir: &Path, kind: Kind) -> io::Result<(File, u64)> {
-    make_private_directory(dir)?;
-    let mut file = private_options()
-        .read(true)
-        .append(true)
-        .create(true)
-        .open(path(dir, kind, 0))?;
-    let (length, mut last) = (file.metadata()?.len(), *b"\n");
-    file.read_at(&mut last, length.saturating_sub(1))?;
-    if last != *b"\n" {
-        file.write_all(b"\n")?; // A crash or a full disk has cut off the last line.
-    }
-    Ok((file, length))
-}
-
-fn unless_missing<T>(result: io::Result<T>) -> io::Result<Option<T>> {
-    match result {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-        result => result.map(Some),
-    }
-}
-
-/// The files of a kind. All are opened at once, because a rotation renames them.
+/// The files of a kind.
 pub(super) fn newest_first(dir: &Path, kind: Kind) -> io::Result<Vec<File>> {
-    let files = (0..N_FILES).map(|age| unless_missing(File::open(path(dir, kind, age))));
-    files.filter_map(Result::transpose).collect()
+    rotating_log::newest_first(dir, NAMES[kind as usize])
 }
 
 /// The newest `limit` entries of each kind that contain `text`. Within a kind, the oldest comes first.

@@ -1,5 +1,6 @@
 //! What operators see of the nodes, and do with them. Each question works for any member, from any member.
 
+pub mod access_logs;
 pub mod audit_logs;
 pub mod clients;
 pub mod health;

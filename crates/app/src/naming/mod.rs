@@ -8,13 +8,14 @@
 //! | `registrations` | writes of clients over HTTP |
 //! | `override_changes`, `instance_changes`, `service_changes`, `record_changes` | writes of operators |
 //! | `followed_values` | overrides that repeat what an operator has set at Nacos |
-//! | `member_pages`, `subscribers`, `clients`, `graph`, `search`, `series`, `overview` | questions to all members |
+//! | `member_pages`, `subscribers`, `clients`, `busiest`, `graph`, `search`, `series`, `overview` | questions to all members |
 //! | `shared_results`, `overview_scans`, `similar_names` | one scan for many callers; what a mistyped name may mean |
 //! | `lost_services`, `dismissal` | the services whose last instance went without a deregistration; the end of that problem |
 //! | `dubbo`, `pollers` | subscriptions that are no problem; subscribers that several members count |
 //! | `upkeep` | the task that ends overrides and takes samples |
 
 mod aspects;
+pub mod busiest;
 pub mod clients;
 pub mod dismissal;
 pub(crate) mod dubbo;

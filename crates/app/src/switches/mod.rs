@@ -5,7 +5,7 @@ pub mod push_versions;
 
 use std::collections::BTreeMap;
 
-use rollcall_api_types::administration::Switch;
+use rollcall_api_types::administration::{AccessLogLevel, Switch};
 use rollcall_core::model::instance::DEFAULT_BEAT_TIMEOUT;
 use rollcall_core::{Limit, Limits};
 use rollcall_node::moving::drained_members::DRAIN_SWITCH;
@@ -49,6 +49,9 @@ pub fn set(exec: &Executor, name: &str, value: &str) -> Result<Switch, SwitchErr
     exec.with_node(|node, turn| node.switches.set(name, value.as_str().into(), false, turn))?;
     Ok(Switch { value, ..switch })
 }
+
+/// Which requests go to the access log. Nacos has no such switch, so its APIs neither show nor set it.
+pub(crate) const ACCESS_LOG: &str = "accessLog";
 
 /// Name of the entry that sets the oldest version of clients that get pushes.
 const PUSH_VERSION: &str = "pushVersion";
@@ -213,6 +216,11 @@ pub(crate) fn check(name: &str, value: &str, limits: &Limits) -> Result<(), Swit
 
 /// The text to store for a value of the switch that is stored under `name`.
 fn stored(name: &str, value: &str, limits: &Limits) -> Result<String, SwitchError> {
+    if name == ACCESS_LOG {
+        limits.check(Limit::SwitchBytes, value.len())?;
+        let level = AccessLogLevel::named(value).map(|level| level.name().to_owned());
+        return level.ok_or_else(|| SwitchError::Unfit(value.to_owned(), "off, configurations or all"));
+    }
     if let Some(version) = PUSH_VERSIONS.iter().find(|version| version.field == name) {
         return push_version(&format!("{}:{value}", version.kind)).map(|_| value.to_owned());
     }
@@ -225,7 +233,8 @@ fn stored(name: &str, value: &str, limits: &Limits) -> Result<String, SwitchErro
 /// All switches by the names under which they are stored, with their values as texts.
 pub fn listed(node: &Node) -> Vec<Switch> {
     let set = node.switches.all();
-    let defaults = object(Api::V1, node.switches.default_beat_interval().0, &BTreeMap::new());
+    let mut defaults = object(Api::V1, node.switches.default_beat_interval().0, &BTreeMap::new());
+    defaults[ACCESS_LOG] = AccessLogLevel::default().name().into();
     let entries = ENTRIES.map(|(name, field, _)| (name, field, HEEDED.contains(&name)));
     let versions = PUSH_VERSIONS.map(|version| (version.field, version.field, true));
     let switch = |(name, field, has_effect): (&str, &str, bool)| {
@@ -241,7 +250,12 @@ pub fn listed(node: &Node) -> Vec<Switch> {
             has_effect,
         }
     };
-    entries.into_iter().chain(versions).map(switch).collect()
+    entries
+        .into_iter()
+        .chain(versions)
+        .chain([(ACCESS_LOG, ACCESS_LOG, true)])
+        .map(switch)
+        .collect()
 }
 
 /// Checks a boolean.

@@ -1,5 +1,6 @@
 //! The commands about the cluster as a whole.
 
+pub(crate) mod access_log;
 pub(crate) mod members;
 pub(crate) mod namespaces;
 pub(crate) mod problem_words;

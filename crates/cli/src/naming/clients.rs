@@ -2,9 +2,11 @@
 
 use clap::Args;
 use rollcall_api_types::naming::{
-    ClientInfo, ClientsQuery, ListClients, ListSubscribers, PushState, SubscriberInfo, SubscribersQuery,
+    BusiestQuery, CallerOrder, ClientInfo, ClientsQuery, ListClients, ListSubscribers, PushState,
+    SubscriberInfo, SubscribersQuery,
 };
 
+use super::busiest;
 use super::selection::{Selection, Subject, short_name};
 use crate::common_flags::{FirstOnes, json};
 use crate::error::CommandError;
@@ -35,6 +37,12 @@ pub(crate) struct Subscribers {
 pub(crate) struct Clients {
     /// only clients whose address, application, SDK or id has this text
     text: Option<String>,
+    /// the 20 callers with the most requests in five minutes, also over HTTP
+    #[arg(long, conflicts_with = "namespace")]
+    busiest: bool,
+    /// with --busiest: those with the most errors
+    #[arg(long, requires = "busiest")]
+    errors: bool,
     /// only this IP address or network
     #[arg(long, value_name = "address")]
     ip: Option<String>,
@@ -100,6 +108,17 @@ fn subscriber_row(subscriber: &SubscriberInfo) -> Vec<Cell> {
 
 /// `rollcall clients`.
 pub(crate) async fn list(call: &Invocation, arguments: Clients) -> Result<Outcome, CommandError> {
+    if arguments.busiest {
+        let query = BusiestQuery {
+            by: arguments.errors.then_some(CallerOrder::Errors),
+            ip: arguments.ip,
+            application: arguments.application,
+            node: arguments.member,
+            text: arguments.text,
+            ..BusiestQuery::default()
+        };
+        return busiest::list(call, &query, arguments.first.limit).await;
+    }
     let query = ClientsQuery {
         namespace: call.namespace_if_named(arguments.namespace.as_deref()).await?,
         ip: arguments.ip,

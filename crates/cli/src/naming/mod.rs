@@ -1,5 +1,6 @@
 //! The commands about services, instances and their clients.
 
+mod busiest;
 pub(crate) mod changes;
 pub(crate) mod clients;
 pub(crate) mod dns;

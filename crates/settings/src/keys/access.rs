@@ -35,9 +35,11 @@ topic! {
         "file with `encryption_keys`, one in each line, outside `data_dir`";
     token_life: Millis = value "5h", "time", token_life, "time for which the token of a login is valid";
     audit_log: String = optional "data_dir", "path", filled,
-        "directory in which the node makes its folder for the audit log, or `stdout`, or `none`";
+        "directory in which the node makes its folder for the audit log and the access log, or `stdout`, or `none`";
     audit_size: usize = value "256MiB", "size", audit_size,
         "largest size of all files of the audit log together. The oldest file is removed first";
+    access_log_size: usize = optional "audit_size", "size", audit_size,
+        "largest size of all files of the access log, which the switch `accessLog` starts";
 }
 
 /// Reads the value of `auth`.
@@ -78,7 +80,7 @@ pub(crate) fn password(text: &str) -> Result<Secret, ValueError> {
     rules::password(text).map_err(|_| ValueError::PasswordLength)
 }
 
-/// Reads the value of `audit_size`.
+/// Reads the value of `audit_size` or `access_log_size`.
 fn audit_size(text: &str) -> Result<usize, ValueError> {
     Some(size(text)?)
         .filter(|size| *size >= 1 << 20)

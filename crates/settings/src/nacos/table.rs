@@ -184,7 +184,7 @@ pub(crate) static ROWS: &[Row] = &[
     row(&["nacos.plugin.*", "nacos.core.config.plugin.*", "nacos.cmdb.*"],
         &["NACOS_PLUGIN_*", "NACOS_CORE_CONFIG_PLUGIN_*", "NACOS_CMDB_*"], Effect::Nothing("this server loads no plug-ins")),
     row(&["server.tomcat.accesslog.*"], &["TOMCAT_ACCESSLOG_*"],
-        Effect::Nothing("this server has no access log; the audit log has changes, logins and refusals")),
+        Effect::Nothing("the access log is a switch here: `rollcall switches set accessLog all`")),
     row(&["management.metrics.export.*", "management.elastic.*", "management.influx.*"], &[],
         Effect::Nothing("this server sends its metrics nowhere; Prometheus can always scrape them")),
 

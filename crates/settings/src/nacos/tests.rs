@@ -467,7 +467,7 @@ fn a_setting_of_a_missing_function_gets_its_true_reason() {
         ("nacos.core.auth.ldap.url", "type of authentication"),
         ("nacos.ai.mcp.registry.enabled", "no AI registry"),
         ("nacos.core.config.plugin.webhook.enabled", "no plug-ins"),
-        ("server.tomcat.accesslog.enabled", "no access log"),
+        ("server.tomcat.accesslog.enabled", "set accessLog"),
         ("management.metrics.export.influx.enabled", "metrics nowhere"),
     ] {
         let home = Home::new(&[(PROPERTIES, &format!("{key}=true"))]);

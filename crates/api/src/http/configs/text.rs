@@ -159,9 +159,9 @@ async fn get_v3_client(app: &HttpApp, params: &Params) -> Result<Reply, HttpFail
     };
     let found = match find(app, params, &reader).await {
         Err(failure) if failure.code == Code::NOT_FOUND => {
-            return Ok(Reply::bare(&serde_json::json!({
-                "code": Code::NOT_FOUND.number, "message": Code::NOT_FOUND.message, "data": null,
-            })));
+            let Code { number, message } = Code::NOT_FOUND;
+            let body = serde_json::json!({"code": number, "message": message, "data": null});
+            return Ok(Reply::Failed(number, body.to_string().into_bytes().into()));
         }
         found => found?,
     };

@@ -28,6 +28,8 @@ pub enum Reply {
     Owned(String),
     /// A JSON document.
     Json(Document),
+    /// A JSON document that has this error code, with the status 200.
+    Failed(u32, Document),
     /// A page for people.
     Page(&'static str),
     /// The health of the process: JSON with a special content type.
@@ -149,7 +151,9 @@ pub fn success(reply: Reply, accepted: AcceptedForm) -> Response<Body> {
         Reply::Text(text) => (accepted.text(), Bytes::from_static(text.as_bytes())),
         Reply::Owned(text) => (accepted.text(), accepted.body(text).into()),
         Reply::Page(page) => (TEXT_HTML, Bytes::from_static(page.as_bytes())),
-        Reply::Json(document) => return with_type(document.into_response(None), JSON),
+        Reply::Json(document) | Reply::Failed(_, document) => {
+            return with_type(document.into_response(None), JSON);
+        }
         Reply::Actuator(document) => (ACTUATOR, Bytes::from_static(document.as_bytes())),
         Reply::Metrics(metrics) => {
             let form = match accepted {

@@ -5,7 +5,7 @@
 use std::borrow::Cow;
 
 use http::HeaderMap;
-use http::header::{AsHeaderName, CONTENT_TYPE, HeaderName};
+use http::header::{AsHeaderName, CONTENT_TYPE, HeaderName, HeaderValue, USER_AGENT};
 
 use crate::status_codes::HttpFailure;
 
@@ -51,6 +51,15 @@ pub fn compared(headers: &HeaderMap, name: impl AsHeaderName) -> Option<Cow<'_, 
     let value = headers.get(name)?.as_bytes();
     // The strict check is several times faster.
     Some(str::from_utf8(value).map_or_else(|_| String::from_utf8_lossy(value), Cow::Borrowed))
+}
+
+/// Name and version of the client: `User-Agent`, or else `Client-Version`. Empty without both.
+pub fn agent(headers: &HeaderMap) -> &[u8] {
+    static CLIENT_VERSION: HeaderName = HeaderName::from_static("client-version");
+    let agent = headers.get(USER_AGENT).filter(|agent| !agent.is_empty());
+    agent
+        .or_else(|| headers.get(&CLIENT_VERSION))
+        .map_or(&[], HeaderValue::as_bytes)
 }
 
 /// The items of a header that is a list with commas, over all its lines, from the last to the first.

@@ -2,6 +2,7 @@
 
 mod audit;
 mod backup;
+mod callers;
 mod cluster;
 mod namespaces;
 mod providers;
@@ -19,6 +20,7 @@ pub(super) fn rows() -> Vec<Row> {
         cluster::rows(),
         switches::rows(),
         audit::rows(),
+        callers::rows(),
         namespaces::rows(),
         users::rows(),
         providers::rows(),

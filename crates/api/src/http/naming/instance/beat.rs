@@ -211,7 +211,10 @@ fn answer(done: WriteDone, has_light_beat: bool) -> Reply {
     json::member(&mut out, "lightBeatEnabled");
     json::boolean(&mut out, has_light_beat);
     out.push(b'}');
-    Reply::json(out)
+    match done {
+        WriteDone::BeatUnknown { .. } => Reply::Failed(20404, out.into()),
+        _ => Reply::json(out),
+    }
 }
 
 #[cfg(test)]
@@ -222,7 +225,9 @@ mod tests {
 
     fn text(reply: Reply) -> String {
         match reply {
-            Reply::Json(json) => String::from_utf8_lossy(&json.into_bytes()).into_owned(),
+            Reply::Json(json) | Reply::Failed(_, json) => {
+                String::from_utf8_lossy(&json.into_bytes()).into_owned()
+            }
             other => format!("{other:?}"),
         }
     }

@@ -1,0 +1,182 @@
+//! Sums up the access log of one node. Lines that differ only in time and duration are parsed once.
+
+use std::io::{self, BufRead, BufReader};
+use std::path::Path;
+
+use foldhash::HashMap;
+use memchr::memmem::Finder;
+use rollcall_api_types::Time;
+use rollcall_api_types::administration::{AccessLogQuery, RepeatedRequest};
+use rollcall_wire::json;
+
+use super::access_log::FILE_NAME;
+use crate::rotating_log;
+
+/// Largest size of the different lines in a summary.
+const SUMMARY_BYTES: usize = 4 << 20;
+
+/// A time as a line has it. Such texts sort as their times do.
+type TimeText = [u8; "2030-01-31T08:00:00.000Z".len()];
+
+/// What the files of one node have for a query.
+#[derive(Default)]
+pub(crate) struct FileSummary {
+    pub(crate) requests: Vec<RepeatedRequest>,
+    /// The time of the oldest line, whether it matches or not.
+    pub(crate) oldest: Option<Time>,
+    /// True when there are too many different requests.
+    pub(crate) is_cut: bool,
+}
+
+/// The filters of a query, for lines that are not parsed.
+struct LineFilter {
+    since: String,
+    until: String,
+    text: Finder<'static>,
+    /// One of these must be in a line. Empty for all callers.
+    callers: Vec<Finder<'static>>,
+}
+
+impl LineFilter {
+    fn new(query: &AccessLogQuery) -> Self {
+        let mut text = Vec::new();
+        json::escaped(&mut text, query.text.as_deref().unwrap_or_default().as_bytes());
+        let names = query
+            .who
+            .iter()
+            .flat_map(|who| ["", "user ", "token "].map(|kind| format!("{kind}{who}")));
+        let field = |name: String| {
+            let mut field = Vec::new();
+            json::member(&mut field, "who");
+            json::string(&mut field, &name);
+            Finder::new(&field).into_owned()
+        };
+        LineFilter {
+            since: query.since.unwrap_or_default().to_string(),
+            until: query.until.unwrap_or(Time(u64::MAX)).to_string(),
+            text: Finder::new(&text).into_owned(),
+            callers: names.map(field).collect(),
+        }
+    }
+
+    fn matches(&self, time: &[u8], fields: &[u8]) -> bool {
+        (self.since.as_bytes()..=self.until.as_bytes()).contains(&time)
+            && self.text.find(fields).is_some()
+            && (self.callers.is_empty() || self.callers.iter().any(|caller| caller.find(fields).is_some()))
+    }
+}
+
+/// The time of a line, and its fields between that and the duration. `None` for a line that is cut off.
+fn split(line: &[u8]) -> Option<(TimeText, &[u8])> {
+    let inside = line.strip_prefix(br#"{"time":""#)?.strip_suffix(b"}\n")?;
+    let (time, rest) = inside.split_first_chunk()?;
+    let fields = rest.strip_prefix(b"\",")?;
+    Some((*time, fields.get(..memchr::memrchr(b',', fields)?)?))
+}
+
+fn parse_time(text: TimeText) -> Option<Time> {
+    str::from_utf8(&text).ok()?.parse().ok()
+}
+
+/// Reads all files in `dir`.
+pub(crate) fn summarize(dir: &Path, query: &AccessLogQuery) -> io::Result<FileSummary> {
+    let filter = LineFilter::new(query);
+    let mut groups: HashMap<Vec<u8>, (u64, TimeText, TimeText)> = HashMap::default();
+    let mut oldest: Option<TimeText> = None;
+    let mut n_bytes = 0;
+    let mut is_cut = false;
+    let mut line = Vec::new();
+    for file in rotating_log::newest_first(dir, FILE_NAME)? {
+        let mut file = BufReader::with_capacity(256 << 10, file);
+        loop {
+            line.clear();
+            if file.read_until(b'\n', &mut line)? == 0 {
+                break;
+            }
+            let Some((time, fields)) = split(&line) else {
+                continue;
+            };
+            oldest = Some(oldest.unwrap_or(time).min(time));
+            if !filter.matches(&time, fields) {
+                continue;
+            }
+            if let Some((count, first, last)) = groups.get_mut(fields) {
+                *count += 1;
+                *first = time.min(*first);
+                *last = time.max(*last);
+            } else if n_bytes < SUMMARY_BYTES {
+                n_bytes += line.len();
+                groups.insert(fields.to_vec(), (1, time, time));
+            } else {
+                is_cut = true;
+            }
+        }
+    }
+    let requests = groups.into_iter().filter_map(|(fields, (count, first, last))| {
+        Some(RepeatedRequest {
+            request: serde_json::from_slice(&[b"{", fields.as_slice(), b"}"].concat()).ok()?,
+            count,
+            first: parse_time(first)?,
+            last: parse_time(last)?,
+        })
+    });
+    Ok(FileSummary {
+        requests: requests.collect(),
+        oldest: oldest.and_then(parse_time),
+        is_cut,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn line(time: u64, who: &str, subject: &str) -> String {
+        let fields = r#""from":"::1","sdk":"","application":"","call":"c","status":200"#;
+        format!(
+            r#"{{"time":"{}","node":"n","who":"{who}","subject":"{subject}",{fields},"micros":{time}}}"#,
+            Time(time)
+        ) + "\n"
+    }
+
+    #[test]
+    fn the_lines_of_one_caller_are_summed_over_rotated_and_damaged_files() {
+        let dir = tempfile::tempdir().unwrap();
+        let own = |time| line(time, "token ci", "a");
+        let older = [
+            own(1),
+            own(2),
+            own(3)[..70].to_owned() + "\n",
+            line(3, "token ci2", "ci"),
+        ];
+        std::fs::write(dir.path().join("requests.1.jsonl"), older.concat()).unwrap();
+        std::fs::write(dir.path().join("requests.jsonl"), own(4) + &own(5)).unwrap();
+        let query = AccessLogQuery {
+            who: Some("ci".into()),
+            text: None,
+            since: Some(Time(2)),
+            until: Some(Time(4)),
+        };
+        let summary = summarize(dir.path(), &query).unwrap();
+        let found: Vec<_> = summary
+            .requests
+            .iter()
+            .map(|it| (it.count, it.first.0, it.last.0))
+            .collect();
+        assert_eq!(
+            (found, summary.oldest, summary.is_cut),
+            (vec![(2, 2, 4)], Some(Time(1)), false)
+        );
+    }
+
+    #[test]
+    fn a_summary_that_lacks_requests_says_so() {
+        let dir = tempfile::tempdir().unwrap();
+        let lines: String = (0..5_000)
+            .map(|n| line(1, "anonymous", &format!("{n:800}")))
+            .collect();
+        std::fs::write(dir.path().join("requests.jsonl"), lines).unwrap();
+        let summary = summarize(dir.path(), &AccessLogQuery::default()).unwrap();
+        assert!(summary.is_cut && (4_000..5_000).contains(&summary.requests.len()));
+    }
+}
