@@ -302,6 +302,14 @@ async fn has_baseline(node: &Node, release: &str) -> Result<()> {
         let item = json!({"name": "stepwise", "baseline": {"before": md5, "after": md5}});
         let path = "/rollcall/v1/configurations/baselines";
         expect(&node.operator(), path, json!({"items": [item]})).await;
+        let group = node.dir().join("folder/public/DEFAULT_GROUP");
+        fs::create_dir_all(&group)?;
+        fs::write(group.join("stepwise"), "1")?;
+        for flags in ["", "--source shop --revision 1"] {
+            let command = format!("config apply folder --prune --dry-run --exit-code {flags}");
+            let drift = rollcall_with(node, TOKEN_FILE, &Vec::from_iter(command.split_whitespace())).await?;
+            ensure!(drift.code == 0 && drift.output == "1 unchanged\n", "{drift:?}");
+        }
     }
     Ok(())
 }

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::{Paging, default_namespace};
+use crate::{Paging, U64, default_namespace};
 
 /// Largest number of baselines in one request.
 pub const MAX_BASELINES: usize = 100;
@@ -21,6 +21,44 @@ pub struct Baseline {
     /// True when a proposal or a rollout was opened for the change.
     #[serde(default)]
     pub submitted: bool,
+    /// Where its file is. A request without this leaves it as it is.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub owner: Option<BaselineOwner>,
+}
+
+/// Where the file of a baseline is.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+pub struct BaselineOwner {
+    /// The name that the runs give their folder, in 1 to 256 characters.
+    pub source: Option<String>,
+    /// The newest revision of that source; 0 for none.
+    pub revision: U64,
+    /// What the folder calls the namespace, in 1 to 256 characters; null if that is its id.
+    pub alias: Option<String>,
+}
+
+/// A folder that has baselines in a namespace.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+pub struct AppliedFolder {
+    /// The id of the namespace.
+    pub namespace: String,
+    /// The source of the baselines.
+    pub source: Option<String>,
+    /// What the folder calls the namespace; null if that is its id.
+    pub alias: Option<String>,
+}
+
+/// The folders of all baselines that the caller may read.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct AppliedFolders {
+    /// Sorted by namespace.
+    pub folders: Vec<AppliedFolder>,
+    /// False while a member runs a version that cannot store the owner of a baseline.
+    pub stores_owners: bool,
 }
 
 /// The baseline of a configuration, which need not exist.

@@ -8,7 +8,10 @@ mod listeners;
 mod transfer;
 mod writes;
 
-pub use self::baselines::{Baseline, BaselinesBody, BaselinesQuery, MAX_BASELINES, NamedBaseline};
+pub use self::baselines::{
+    AppliedFolder, AppliedFolders, Baseline, BaselineOwner, BaselinesBody, BaselinesQuery, MAX_BASELINES,
+    NamedBaseline,
+};
 pub use self::compare::{
     CompareQuery, ComparedBy, ComparedSide, Comparison, ComparisonResult, Difference, TakeOverBody,
     TakeOverResult,
@@ -29,7 +32,7 @@ pub use self::writes::{
     AUTHOR, CheckBody, CheckResult, GrayBody, PromoteBody, PublishBody, Published, RemoveQuery, RestoreBody,
     SyntaxMistake, WithdrawQuery,
 };
-use crate::{InNamespace, Json, Name, Nothing, Page, Zip};
+use crate::{InNamespace, Json, Name, NoQuery, Nothing, Page, Zip};
 
 crate::endpoints! {
     /// Lists configurations, or searches their contents.
@@ -82,5 +85,9 @@ crate::endpoints! {
     /// Lists what `rollcall config apply` remembers of the configurations of a namespace, in descending order of group and name.
     ListBaselines: GET "configurations/baselines" (BaselinesQuery, Nothing) -> Json<Page<NamedBaseline>>;
     /// Sets baselines, all or none. Needs the right to write their configurations, and changes none of these.
+    ///
+    /// 409 if one has a lower revision than its source has stored.
     SetBaselines: PUT "configurations/baselines" (InNamespace, Json<BaselinesBody>) -> Nothing;
+    /// Says which folders `rollcall config apply` has applied to which namespaces.
+    GetAppliedFolders: GET "configurations/folders" (NoQuery, Nothing) -> Json<AppliedFolders>;
 }

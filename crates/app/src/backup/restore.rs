@@ -12,7 +12,7 @@ use rollcall_node::NodeError;
 
 use crate::application::Application;
 use crate::configs::Refusal;
-use crate::configs::baselines::check_fingerprints;
+use crate::configs::baselines::{check_fingerprints, check_owner};
 use crate::configs::request_error::RequestError;
 use crate::persistent_instances;
 use crate::review::backup::{restorable_proposal, restorable_rule, restore_proposal};
@@ -93,10 +93,11 @@ impl Restore<'_> {
                     .clone()
                     .check(self.0.configurations().table(), node.limits())?;
             }
-            Known::Baseline(key, baseline) => {
+            Known::Baseline(key, baseline, owner) => {
                 self.0.store().check().map_err(RestoreError::NoStore)?;
                 draft::key(&key.namespace, &key.group, &key.data_id)?;
                 check_fingerprints(baseline)?;
+                check_owner(owner)?;
             }
             Known::Rollout(item) => restorable_rollout(self.0, item).map(drop)?,
             Known::Secret(item) => restorable_secret(self.0, item).map(drop)?,
@@ -156,8 +157,8 @@ impl Restore<'_> {
                 administration::restore(self.0.webhooks(), &item, exec.now().wall).await?
             }
             Known::Configuration(draft) => self.0.configurations().restore(*draft, exec).await?,
-            Known::Baseline(key, baseline) => {
-                let baselines = [(store_key(&table_key(&key)), baseline)].into();
+            Known::Baseline(key, baseline, owner) => {
+                let baselines = [(store_key(&table_key(&key)), (baseline, Some(*owner)))].into();
                 self.0
                     .configurations()
                     .write_baselines(baselines, exec.node().limits())

@@ -316,10 +316,9 @@ impl Backup {
             .read(move |rows| baselines::page(rows, None, below.as_ref(), BASELINES_PER_PART, &|_| true))
             .await
             .map_err(BackupError::Store)?;
-        let next = found.last().map(|(key, _)| Step::Baselines(Some(key.clone())));
-        for (key, baseline) in found {
-            self.writer
-                .item(out, &Item::Baseline(BaselineItem::new(key, baseline)));
+        let next = found.last().map(|(key, ..)| Step::Baselines(Some(key.clone())));
+        for row in found {
+            self.writer.item(out, &Item::Baseline(BaselineItem::new(row)));
         }
         Ok(next)
     }

@@ -1,10 +1,11 @@
 //! Reads and sets the baselines of `rollcall config apply`. They change no configuration, so no rule holds for them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use rollcall_api_types::configurations::{self as api, BaselinesQuery, MAX_BASELINES, NamedBaseline};
-use rollcall_api_types::{ApiError, Page};
-use rollcall_consensus::parts::baselines::{self as part, Baseline, Command, Outcome};
+use rollcall_api_types::{ApiError, Page, U64};
+use rollcall_consensus::StoreError;
+use rollcall_consensus::parts::baselines::{self as part, Baseline, Command, OWNERS_LEVEL, Outcome, Owner};
 use rollcall_consensus::parts::configurations::Key;
 use rollcall_core::{Limit, Limits};
 use rollcall_domain::configs::draft::{self, store_key, table_key};
@@ -14,6 +15,14 @@ use super::api_values::namespace_id;
 use super::request_error::RequestError;
 use super::{Configurations, Refusal};
 use crate::sender::Sender;
+
+/// Longest source or alias, in characters.
+const MAX_NAME: usize = 256;
+/// Number of baselines that a scan holds at a time.
+const SCAN_STEP: usize = 1_000;
+
+/// New baselines. One without an owner keeps the one that it has.
+type Baselines = BTreeMap<Key, (Baseline, Option<Owner>)>;
 
 impl Configurations {
     /// A page of the baselines that `sender` may read. Afterwards this member has all that was acknowledged before the call.
@@ -46,24 +55,62 @@ impl Configurations {
                 &is_readable,
             )
         });
-        let items = found.await?.into_iter().map(|(key, stored)| NamedBaseline {
-            group: key.group.into(),
-            name: key.data_id.into(),
-            baseline: api::Baseline {
-                before: stored.before,
-                after: stored.after,
-                submitted: stored.submitted,
-            },
-        });
+        let items = found
+            .await?
+            .into_iter()
+            .map(|(key, stored, owner)| NamedBaseline {
+                group: key.group.into(),
+                name: key.data_id.into(),
+                baseline: api::Baseline {
+                    before: stored.before,
+                    after: stored.after,
+                    submitted: stored.submitted,
+                    owner: (owner != Owner::default()).then_some(api::BaselineOwner {
+                        source: owner.source,
+                        revision: U64(owner.revision),
+                        alias: owner.alias,
+                    }),
+                },
+            });
         Ok(Page::first(items, limit, |item| {
             (item.group.clone(), item.name.clone())
         }))
     }
 
+    /// The folders of the baselines that `sender` may read.
+    ///
+    /// # Errors
+    /// An error of the store.
+    pub async fn applied_folders(&self, sender: &Sender) -> Result<api::AppliedFolders, RequestError> {
+        self.store.catch_up().await?;
+        let scope = sender.scope.clone();
+        let found = self.read_rows(move |rows| {
+            let is_readable = |key: &Key| scope.shows(&table_key(key));
+            let mut folders = BTreeSet::new();
+            let mut below = None;
+            loop {
+                let page = part::page(rows, None, below.as_ref(), SCAN_STEP, &is_readable)?;
+                let Some((last, ..)) = page.last() else {
+                    return Ok(folders);
+                };
+                below = Some(last.clone());
+                folders.extend(page.into_iter().map(|(key, _, owner)| api::AppliedFolder {
+                    namespace: key.namespace.into(),
+                    source: owner.source,
+                    alias: owner.alias,
+                }));
+            }
+        });
+        Ok(api::AppliedFolders {
+            folders: found.await?.into_iter().collect(),
+            stores_owners: self.store.check_level(OWNERS_LEVEL).is_ok(),
+        })
+    }
+
     /// Sets all of these baselines, or none.
     ///
     /// # Errors
-    /// A broken rule, a configuration that `sender` may not write, or an error of the store.
+    /// A broken rule, a configuration that `sender` may not write, an old revision, or an error of the store.
     pub async fn set_baselines(
         &self,
         namespace: &str,
@@ -91,22 +138,74 @@ impl Configurations {
                 submitted: baseline.submitted,
             };
             check_fingerprints(&stored)?;
-            baselines.insert(store_key(&key), stored);
+            let owner = baseline.owner.map(|owner| Owner {
+                source: owner.source,
+                revision: owner.revision.0,
+                alias: owner.alias,
+            });
+            owner.iter().try_for_each(check_owner)?;
+            baselines.insert(store_key(&key), (stored, owner));
         }
-        Ok(self.write_baselines(baselines, limits).await?)
+        if let Outcome::Superseded(newer) = self.execute_baselines(baselines, true, limits).await? {
+            let why = format!("this source has applied the newer revision {newer} meanwhile");
+            return Err(ApiError::conflict(why).into());
+        }
+        Ok(())
     }
 
-    /// Sets checked baselines. There may be as many as configurations.
-    pub(crate) async fn write_baselines(
+    /// Sets checked baselines, whatever revisions they replace.
+    pub(crate) async fn write_baselines(&self, baselines: Baselines, limits: &Limits) -> Result<(), Refusal> {
+        self.execute_baselines(baselines, false, limits).await.map(drop)
+    }
+
+    /// There may be as many baselines as configurations.
+    async fn execute_baselines(
         &self,
-        baselines: BTreeMap<Key, Baseline>,
+        baselines: Baselines,
+        only_forward: bool,
         limits: &Limits,
-    ) -> Result<(), Refusal> {
+    ) -> Result<Outcome, Refusal> {
         let limit = limits.max(Limit::Configurations) as u64;
-        match self.store.execute(Command::Set { baselines, limit }).await? {
-            Outcome::Done => Ok(()),
+        let has_owners = baselines
+            .values()
+            .flat_map(|(_, owner)| owner)
+            .any(|owner| *owner != Owner::default());
+        let command = match self.store.check_level(OWNERS_LEVEL) {
+            Err(StoreError::OlderMembers(_)) if !has_owners => Command::Set {
+                baselines: baselines
+                    .into_iter()
+                    .map(|(key, (baseline, _))| (key, baseline))
+                    .collect(),
+                limit,
+            },
+            _ => Command::SetOwned {
+                baselines,
+                limit,
+                only_forward,
+            },
+        };
+        match self.store.execute(command).await? {
             Outcome::TooMany => Err(limits.refuse(Limit::Configurations).into()),
+            outcome => Ok(outcome),
         }
+    }
+}
+
+pub(crate) fn check_owner(owner: &Owner) -> Result<(), ApiError> {
+    for (field, name) in [("source", &owner.source), ("alias", &owner.alias)] {
+        if name
+            .as_ref()
+            .is_some_and(|name| !(1..=MAX_NAME).contains(&name.chars().count()))
+        {
+            return Err(ApiError::invalid(
+                field,
+                format_args!("want 1 to {MAX_NAME} characters"),
+            ));
+        }
+    }
+    match owner.source.is_none() && owner.revision > 0 {
+        true => Err(ApiError::invalid("revision", "it needs a source")),
+        false => Ok(()),
     }
 }
 

@@ -94,7 +94,10 @@ fn read(path: &Path) -> Result<Vec<BatchEdit>, Faults> {
         .namespaces
         .iter()
         .filter_map(|it| it.check_id(&it.name).err());
-    Faults::of(id_faults.chain(folder.syntax_faults()).collect())?;
+    Faults::of(id_faults.chain(folder.content_faults()).collect())?;
+    for warning in &folder.warnings {
+        warn!("initial_configurations: {warning}");
+    }
     let mut batch = Vec::new();
     for namespace in folder.namespaces {
         for file in namespace.files {
@@ -133,7 +136,7 @@ async fn write(app: &Application, batch: &[BatchEdit]) -> Result<(), Refusal> {
             after,
             submitted: false,
         };
-        baselines.insert(store_key(&edit.key), baseline);
+        baselines.insert(store_key(&edit.key), (baseline, None));
     }
     if let Err(error) = configurations
         .write_baselines(baselines, exec.node().limits())

@@ -327,11 +327,11 @@ pub(crate) struct TakeKeys {
 /// Saves the configurations of a namespace in a zip file, or those of all in a folder
 #[derive(Args)]
 pub(crate) struct Export {
-    /// the zip file, - for standard output
+    /// the zip file, - for standard output; none with --dir
     #[arg(value_hint = ValueHint::FilePath, required_unless_present = "dir")]
     pub file: Option<String>,
     /// write NAMESPACE/GROUP/DATA_ID for `apply`; with -n, GROUP/DATA_ID
-    #[arg(long, value_name = "folder", value_hint = ValueHint::DirPath, conflicts_with = "file")]
+    #[arg(long, value_name = "folder", value_hint = ValueHint::DirPath)]
     pub dir: Option<PathBuf>,
     #[command(flatten)]
     pub chosen: Several,
@@ -447,7 +447,7 @@ mod tests {
             ("apply d --dry-run --exit-code", true),
             ("apply d --exit-code", false),
             ("export --dir d -g G", true),
-            ("export --dir d f", false),
+            ("export --dir d f", true),
             ("export", false),
             ("clone a", false),
             ("gray put a f --tag t --ip 10.0.0.7", false),

@@ -10,6 +10,7 @@
 //! | `rules.rs`, `proposals.rs`, `proposal_report.rs` | rules that ask for a review or a rollout; the review |
 //! | `secrets.rs`, `reference_check.rs` | `rollcall secrets`; checks the references in a content |
 //! | `apply/`, `export_folder.rs` | publishes a folder; writes one |
+//! | `folder_names.rs`, `folder_namespaces.rs` | which configurations their arguments mean; which namespace a folder means |
 //! | `import/` | the way of all imports into the cluster, and imports of files |
 //! | `take_over/` | the import from a running Nacos server |
 
@@ -19,6 +20,8 @@ pub(crate) mod arguments;
 mod clone;
 mod compare;
 mod export_folder;
+mod folder_names;
+mod folder_namespaces;
 mod gray;
 pub(crate) mod import;
 mod lists;
@@ -113,7 +116,10 @@ pub(crate) async fn run(call: &Invocation, action: ConfigAction) -> Result<Outco
         ConfigAction::TakeOver(it) => take_keys::run(call, it).await?,
         ConfigAction::Import(it) => import(call, server, it).await?.into(),
         ConfigAction::Export(Export { file, dir, chosen }) => match dir {
-            Some(dir) => export_folder::run(call, server, &dir, &chosen.place).await?,
+            Some(dir) => {
+                let names: Vec<_> = file.into_iter().chain(chosen.data_id).collect();
+                Box::pin(export_folder::run(call, server, &dir, &chosen.place, &names)).await?
+            }
             None => export(call, server, &file.unwrap_or_default(), &chosen)
                 .await?
                 .into(),

@@ -11,7 +11,7 @@ use rollcall_api_types::{Name, U64};
 use rollcall_domain::configs::draft::{ENCRYPTED_PREFIX, kind_of};
 use rollcall_domain::configs::refusal::Refusal;
 use rollcall_domain::configs::syntax;
-use rollcall_domain::import::{broken_rule, content_of};
+use rollcall_domain::import::{broken_rule, saved_content_of};
 use rollcall_os::child_process::{DEFAULT_EDITOR, run_on_file};
 use rollcall_platform::files::saved_file::STANDARD_INPUT;
 use rollcall_platform::printable::Printable;
@@ -293,6 +293,6 @@ pub(super) fn read_file(file: &str) -> Result<String, CommandError> {
         STANDARD_INPUT => io::stdin().read_to_end(&mut bytes),
         file => fs::File::open(file).and_then(|mut file| file.read_to_end(&mut bytes)),
     };
-    let text = read.map_err(Into::into).and_then(|_| content_of(bytes));
+    let text = read.map_err(Into::into).and_then(|_| saved_content_of(bytes));
     text.map_err(|error| CommandError::Read(file.to_owned(), error))
 }

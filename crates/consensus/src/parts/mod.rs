@@ -219,6 +219,7 @@ impl Command {
                 proposals::ClosedCommand::Keep(..) | proposals::ClosedCommand::Forget(_),
             ) => 6,
             Command::Baselines(baselines::Command::Set { .. }) => 6,
+            Command::Baselines(baselines::Command::SetOwned { .. }) => baselines::OWNERS_LEVEL,
             Command::Secrets(command) => match command {
                 secrets::Command::Add(..)
                 | secrets::Command::Destroy(_)

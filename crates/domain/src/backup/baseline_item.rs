@@ -1,6 +1,6 @@
 //! The baseline of a configuration as a line of a backup.
 
-use rollcall_consensus::parts::baselines::Baseline;
+use rollcall_consensus::parts::baselines::{Baseline, Owner, Row};
 use rollcall_consensus::parts::configurations::Key;
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
@@ -15,11 +15,13 @@ pub struct BaselineItem {
     before: Option<String>,
     after: Option<String>,
     submitted: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    owner: Option<Owner>,
 }
 
 impl BaselineItem {
     /// The item for a row of the store.
-    pub fn new(key: Key, baseline: Baseline) -> Self {
+    pub fn new((key, baseline, owner): Row) -> Self {
         BaselineItem {
             namespace: key.namespace,
             group: key.group,
@@ -27,11 +29,12 @@ impl BaselineItem {
             before: baseline.before,
             after: baseline.after,
             submitted: baseline.submitted,
+            owner: (owner != Owner::default()).then_some(owner),
         }
     }
 
     /// The row, unchecked.
-    pub(super) fn into_row(self) -> (Key, Baseline) {
+    pub(super) fn into_row(self) -> Row {
         let key = Key {
             namespace: self.namespace,
             group: self.group,
@@ -42,6 +45,6 @@ impl BaselineItem {
             after: self.after,
             submitted: self.submitted,
         };
-        (key, baseline)
+        (key, baseline, self.owner.unwrap_or_default())
     }
 }

@@ -1,6 +1,6 @@
 //! One item of a backup, as a line of JSON.
 
-use rollcall_consensus::parts::baselines::Baseline;
+use rollcall_consensus::parts::baselines::{Baseline, Owner};
 use rollcall_consensus::parts::configurations::Key;
 use rollcall_core::registry::{
     ClusterSettings, GUARD_MAX, Guarded, HiddenRows, Override, Quarantine, Record, RecordKey, RowOp,
@@ -82,7 +82,7 @@ pub enum Known {
     /// A rollout with its gray release.
     Rollout(Box<RolloutItem>),
     /// What `config apply` remembers of a configuration.
-    Baseline(Key, Baseline),
+    Baseline(Key, Baseline, Box<Owner>),
     /// A version of a secret.
     Secret(Box<SecretItem>),
 }
@@ -201,8 +201,8 @@ impl Item {
             Item::Rule(item) => return Ok(Known::Rule(item)),
             Item::Proposal(item) => return Ok(Known::Proposal(item)),
             Item::Baseline(item) => {
-                let (key, baseline) = item.into_row();
-                return Ok(Known::Baseline(key, baseline));
+                let (key, baseline, owner) = item.into_row();
+                return Ok(Known::Baseline(key, baseline, Box::new(owner)));
             }
             Item::Namespace(item) => item.record()?,
             Item::Service(item) => item.record(limits)?,

@@ -16,10 +16,12 @@ fn median<T: Ord + Copy>(mut all: Vec<T>) -> T {
 }
 
 /// Time and peak memory in KiB of one run that changes nothing.
-async fn unchanged_run(shell: &Shell, n_files: usize) -> Result<(Duration, u64)> {
+async fn unchanged_run(shell: &Shell, n_files: usize, flags: &str) -> Result<(Duration, u64)> {
     let began = Instant::now();
     let output = shell
-        .ok("env time -f %M -o peak rollcall config apply conf")
+        .ok(&format!(
+            "env time -f %M -o peak rollcall config apply conf {flags}"
+        ))
         .await?;
     let took = began.elapsed();
     ensure!(output == format!("{n_files} unchanged\n"), "{output}");
@@ -45,7 +47,7 @@ async fn unchanged_folders_of_1_000_and_10_000_files() -> Result<()> {
     }
     for _ in 0..N_RUNS {
         for (_, shell, n_files, runs) in &mut sides {
-            runs.push(unchanged_run(shell, *n_files).await?);
+            runs.push(unchanged_run(shell, *n_files, "").await?);
         }
     }
     let (small, large) = (median(sides[0].3.clone()), median(sides[1].3.clone()));
@@ -54,6 +56,15 @@ async fn unchanged_folders_of_1_000_and_10_000_files() -> Result<()> {
         "unchanged, as time and KiB: 1,000 files {small:.2?}, 10,000 files {large:.2?}; ratios {ratios:.1?}"
     );
     speed::ensure_within("1,000 unchanged files", small.0, Duration::from_secs(2))?;
+    // A new revision rewrites each baseline.
+    let mut named = Vec::new();
+    for revision in 0..N_RUNS {
+        let flags = format!("--source shop --revision {revision}");
+        named.push(unchanged_run(&sides[0].1, 1_000, &flags).await?.0);
+    }
+    let named = median(named);
+    println!("1,000 unchanged files with a new revision: {named:.2?}");
+    speed::ensure_within("a new revision", named, Duration::from_secs(2))?;
     ensure!(!speed::is_judged() || ratios.iter().all(|ratio| *ratio <= 10.0));
     Ok(())
 }

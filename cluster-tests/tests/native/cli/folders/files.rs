@@ -42,7 +42,6 @@ async fn each_bad_file_is_named_with_its_cause() -> Result<()> {
         ("conf/public/G/%2E%2E%2Fa", b"a: 1"),
         ("conf/public/G/%61", b"1"),
         ("conf/public/G/a", b"2"),
-        ("conf/public/G/blank", b"\xef\xbb\xbf\r\n"),
         ("conf/public/G/cipher-a", b"1"),
         ("conf/public/G/gbk", b"a: 1\nb: \xc4\xe3"),
     ] {
@@ -53,13 +52,12 @@ async fn each_bad_file_is_named_with_its_cause() -> Result<()> {
     shell.ok(special).await?;
     let printed = shell.run(CHECK).await?;
     for line in [
-        "rollcall: 14 files have a mistake",
+        "rollcall: 13 files have a mistake",
         "conf/G/shallow.yaml: want files NAMESPACE/GROUP/DATA_ID",
         "G/deep: want files",
         ".yaml: the data id may have only",
         "G/%2E%2E%2Fa: the data id may have only",
         "G/a: it stands for the same name as conf/public/G/%61",
-        "G/blank: the content is blank",
         "G/cipher-a: the configuration is encrypted",
         "G/gbk: line 2 is neither UTF-8 nor UTF-16",
         "G/out: the link leads out of the folder",
@@ -76,4 +74,44 @@ async fn each_bad_file_is_named_with_its_cause() -> Result<()> {
         "{printed:?}"
     );
     Ok(())
+}
+
+#[tokio::test]
+async fn accidents_of_a_checkout_are_mistakes_and_similar_contents_are_none() -> Result<()> {
+    let shell = Shell::new()?;
+    for (name, content) in [
+        ("common.yaml", "a: 1"),
+        ("active", "common.yaml"),
+        ("logs", "../logs"),
+        ("meant", "../G/common.yaml\n"),
+        ("banner.txt", ">>>>>>> welcome\n"),
+        ("heading.txt", "Heading\n=======\n"),
+    ] {
+        write(&shell, &format!("conf/public/G/{name}"), content)?;
+    }
+    shell.ok(CHECK).await?;
+    for (name, content, cause) in [
+        ("a.yaml", "common.yaml", "it has only the path"),
+        ("a.properties", "../gone/a.properties", "it has only the path"),
+        ("a", "../G/logs", "it has only the path"),
+        (
+            "a",
+            "1\r\n<<<<<<< HEAD\r\n2\r\n=======\r\n3\r\n>>>>>>> b\r\n",
+            "line 2: the marker",
+        ),
+        ("a.properties", "a=1\nb=2\n>>>>>>> b\n", "line 3: the marker"),
+        ("a.properties", "a=1\nb\0=\0", "it has a zero byte"),
+    ] {
+        write(&shell, &format!("conf/public/G/{name}"), content)?;
+        shell.fails(CHECK, 1, &format!("G/{name}: {cause}")).await?;
+        shell.ok(&format!("rm conf/public/G/{name}")).await?;
+    }
+    shell.ok("mkdir conf/public/PAY").await?;
+    shell.fails(CHECK, 0, "PAY: the folder is empty").await?;
+    write(
+        &shell,
+        ".gitmodules",
+        "[submodule \"pay\"]\r\n\tpath = \"conf/public/PAY\"\r\n",
+    )?;
+    shell.fails(CHECK, 1, "PAY: it is a submodule").await
 }

@@ -4,8 +4,17 @@ mod changes;
 #[cfg(feature = "all")]
 mod cost;
 mod files;
+#[cfg(feature = "full")]
+mod histories;
 mod initial;
 mod interruptions;
+mod namespaces;
+mod owners;
+#[cfg(feature = "all")]
+mod previous_release;
+#[cfg(feature = "full")]
+mod real_git;
+mod reverts;
 mod round_trip;
 mod rules;
 
@@ -27,6 +36,23 @@ async fn start(builder: ClusterBuilder) -> Result<(Cluster, Shell, Api)> {
     let shell = Shell::new()?.with("ROLLCALL_NODE", &cluster.node(0).address());
     let api = Api::of(cluster.node(0));
     Ok((cluster, shell, api))
+}
+
+/// A shell for a new user who may write all of the namespace `public`, and the API as that user.
+async fn writer(cluster: &Cluster, user: &str) -> Result<(Shell, Api)> {
+    let node = cluster.node(0);
+    let token = node.operator().add_user(user, &[("public:*:*", "rw")]).await?;
+    let shell = Shell::new()?
+        .with("ROLLCALL_NODE", &node.address())
+        .with("ROLLCALL_TOKEN", &token);
+    Ok((shell, Api::anonymous(node).with_token(&token)))
+}
+
+/// Checks that `rollcall config` succeeds with these arguments, and has this text on standard error.
+async fn warns(shell: &Shell, arguments: &str, text: &str) -> Result<()> {
+    shell
+        .fails(&format!("rollcall config {arguments}"), 0, text)
+        .await
 }
 
 /// Writes a file below the home of the shell.
@@ -90,7 +116,7 @@ async fn get(api: &Api, name: &str) -> Result<Value> {
 /// Makes the shell's address a listener of a configuration of the group `G`, for a minute.
 async fn listen(shell: &Shell, name: &str) -> Result<()> {
     let poll = format!(
-        "--data 'Listening-Configs={name}%02G%02stale%01' $ROLLCALL_NODE/nacos/v1/cs/configs/listener"
+        "--data 'Listening-Configs={name}%02G%02stale%01' $ROLLCALL_NODE/nacos/v1/cs/configs/listener?accessToken=$ROLLCALL_TOKEN"
     );
     shell
         .ok(&format!("curl -sSf --noproxy '*' {poll}"))

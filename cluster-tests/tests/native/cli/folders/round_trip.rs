@@ -6,7 +6,7 @@ use anyhow::Result;
 use cluster_tests::Cluster;
 use serde_json::json;
 
-use super::{applies, get, start, tree, write};
+use super::{applies, get, start, tree, warns, write};
 use crate::api::query;
 
 #[tokio::test]
@@ -156,6 +156,70 @@ async fn an_export_and_an_import_name_a_content_with_a_wrong_syntax() -> Result<
     ] {
         let printed = shell.ok(&format!("rollcall config {command} 2>&1")).await?;
         assert!(printed.contains("G/template.json is no json"), "{printed}");
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_flat_folder_is_applied_as_editors_have_saved_it() -> Result<()> {
+    let (_cluster, shell, api) = start(Cluster::builder(1)).await?;
+    shell.ok("printf default | rollcall config put -g G tx -").await?;
+    write(&shell, "conf/tx", "default\n")?;
+    write(&shell, "conf/LICENSE", "free")?;
+    write(&shell, "conf/later.yaml", "\u{feff}\r\n")?;
+    write(&shell, "conf/wide.properties", "a\0=\0b\0\n\0")?;
+    applies(&shell, "-g G", 0, json!({"wide.properties": "created"})).await?;
+    assert_eq!(get(&api, "wide.properties").await?["content"], "a=b\n");
+    warns(
+        &shell,
+        "apply conf -g G --check",
+        "later.yaml: the content is blank",
+    )
+    .await?;
+    write(&shell, "conf/tx", "east\r\n")?;
+    applies(&shell, "-g G -n public", 0, json!({"tx": "updated"})).await?;
+    assert_eq!(get(&api, "tx").await?["content"], "east");
+    shell
+        .ok("echo a=c | rollcall config put -g G wide.properties -")
+        .await?;
+    shell
+        .shows("rollcall config export --dir conf -g G", &["1 file changed"])
+        .await?;
+    applies(&shell, "-g G", 0, json!({})).await?;
+    write(&shell, "conf/tx", "")?;
+    shell
+        .fails(
+            "rollcall config apply conf -g G --prune",
+            1,
+            "blank, but its configuration is published",
+        )
+        .await
+}
+
+#[tokio::test]
+async fn an_export_keeps_new_edits_renews_an_old_copy_and_leaves_out_mcp_servers() -> Result<()> {
+    let (_cluster, shell, _) = start(Cluster::builder(1)).await?;
+    write(&shell, "conf/public/G/a", "1")?;
+    shell.ok("rollcall config apply conf && cp -r conf copy").await?;
+    write(&shell, "conf/public/G/a", "2")?;
+    warns(
+        &shell,
+        "export --dir conf",
+        "G/a is left out, because the folder has a change",
+    )
+    .await?;
+    applies(&shell, "", 0, json!({"a": "updated"})).await?;
+    shell
+        .ok("echo {} | rollcall config put -g mcp-tools tools.json -")
+        .await?;
+    warns(&shell, "export --dir copy", "tools.json is left out").await?;
+    write(&shell, "conf/public/G/a", "3")?;
+    shell.ok("rollcall config export --dir conf G/a").await?;
+    for folder in ["copy", "conf"] {
+        assert_eq!(
+            tree(&shell.home().join(folder))?,
+            [("public/G/a".into(), "2".into())].into()
+        );
     }
     Ok(())
 }

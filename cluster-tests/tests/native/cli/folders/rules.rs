@@ -8,11 +8,15 @@ use super::{Shell, applies, get, listen, start, write};
 use crate::api::Api;
 
 /// Approves or rejects the only open proposal.
-async fn review(api: &Api, verdict: &str) -> Result<()> {
+pub(super) async fn review(api: &Api, verdict: &str) -> Result<()> {
     let open = api.all("proposals").await?;
     let [proposal] = open.as_slice() else {
         anyhow::bail!("want one proposal: {open:?}");
     };
+    close(api, proposal, verdict).await
+}
+
+pub(super) async fn close(api: &Api, proposal: &Value, verdict: &str) -> Result<()> {
     let text = |field: &str| proposal[field].as_str().context("no such field");
     let path = format!(
         "proposal/{verdict}?group=G&name={}&id={}",

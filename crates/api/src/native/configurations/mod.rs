@@ -2,13 +2,13 @@
 
 use axum::body::Body;
 use rollcall_api_types::configurations::{
-    CheckConfiguration, CheckResult, CloneConfigurations, CompareConfigurations, Comparison, Configuration,
-    ConfigurationFilters, ConfigurationSummary, ConfigurationVersion, ExportConfigurations, GetConfiguration,
-    GetConfigurationFilters, GetGrayRelease, GrayReleaseWithContent, ImportConfigurations, ListBaselines,
-    ListConfigurationListeners, ListConfigurationVersions, ListConfigurations, ListenersPage, NamedBaseline,
-    PreviewTakeOver, PromoteGrayRelease, PublishConfiguration, PublishGrayRelease, Published,
-    RemoveConfiguration, RestoreConfiguration, SetBaselines, TakeOverResult, TransferReport,
-    WithdrawGrayRelease,
+    AppliedFolders, CheckConfiguration, CheckResult, CloneConfigurations, CompareConfigurations, Comparison,
+    Configuration, ConfigurationFilters, ConfigurationSummary, ConfigurationVersion, ExportConfigurations,
+    GetAppliedFolders, GetConfiguration, GetConfigurationFilters, GetGrayRelease, GrayReleaseWithContent,
+    ImportConfigurations, ListBaselines, ListConfigurationListeners, ListConfigurationVersions,
+    ListConfigurations, ListenersPage, NamedBaseline, PreviewTakeOver, PromoteGrayRelease,
+    PublishConfiguration, PublishGrayRelease, Published, RemoveConfiguration, RestoreConfiguration,
+    SetBaselines, TakeOverResult, TransferReport, WithdrawGrayRelease,
 };
 use rollcall_api_types::{ApiError, ErrorCode, Page};
 use rollcall_app::configs::edit::Editor;
@@ -48,6 +48,7 @@ pub(super) fn rows() -> Vec<Row> {
         row::<CloneConfigurations, _>(Write, |q| Subject::Configurations(Some(&q.namespace)), clone)
             .with_texts(),
         row::<ListBaselines, _>(Read, |q| Subject::Configurations(Some(&q.namespace)), baselines),
+        row::<GetAppliedFolders, _>(Read, |_| Subject::Configurations(None), applied_folders),
         row::<SetBaselines, _>(
             Write,
             |q| Subject::Configurations(Some(&q.namespace)),
@@ -178,6 +179,14 @@ async fn baselines(request: Request<ListBaselines>) -> Result<Page<NamedBaseline
         .app
         .configurations()
         .baselines(&request.query, &request.sender)
+        .await?)
+}
+
+async fn applied_folders(request: Request<GetAppliedFolders>) -> Result<AppliedFolders, Failure> {
+    Ok(request
+        .app
+        .configurations()
+        .applied_folders(&request.sender)
         .await?)
 }
 

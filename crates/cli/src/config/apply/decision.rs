@@ -3,7 +3,7 @@
 use std::fmt;
 
 use rollcall_api_types::U64;
-use rollcall_api_types::configurations::Baseline;
+use rollcall_api_types::configurations::{Baseline, BaselineOwner};
 
 /// What the flags allow.
 #[derive(Clone, Copy, Debug, Default)]
@@ -13,15 +13,44 @@ pub(super) struct Wishes {
     pub overrides_rules: bool,
 }
 
+/// Whose baseline it is.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum Claim {
+    /// The run names no source, so it cannot tell.
+    #[default]
+    Unknown,
+    Own,
+    /// The run names a source, and the baseline none.
+    Nobody,
+    Other,
+}
+
+impl Claim {
+    pub(super) fn of(source: Option<&str>, owner: &BaselineOwner) -> Self {
+        match (source, owner.source.as_deref()) {
+            (None, _) => Claim::Unknown,
+            (_, None) => Claim::Nobody,
+            (own, stored) if own == stored => Claim::Own,
+            _ => Claim::Other,
+        }
+    }
+}
+
 /// What is known of a configuration. Contents stand as fingerprints, and `None` means that there is none.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Facts {
     pub file: Option<String>,
     pub published: Option<String>,
+    /// Without its owner.
     pub baseline: Baseline,
-    pub has_gray_release: bool,
-    /// The rollout whose content only some listeners have, and whether that is the content of the file.
-    pub rollout: Option<(U64, bool)>,
+    pub claim: Claim,
+    /// True when the folder of its group is gone.
+    pub lacks_folder: bool,
+    /// True when the change of the baseline has been in effect, and somebody has taken it back.
+    pub is_undone: bool,
+    /// The tag of each gray release that is no rollout; `None` for the one by addresses.
+    pub gray_releases: Vec<Option<String>>,
+    pub rollout: Option<OpenRollout>,
     pub proposals: Vec<OpenChange>,
 }
 
@@ -34,17 +63,45 @@ pub(super) struct OpenChange {
     pub is_own: bool,
 }
 
+/// A rollout whose content only some listeners have.
+#[derive(Clone, Debug)]
+pub(super) struct OpenRollout {
+    pub id: U64,
+    pub content: Option<String>,
+}
+
+/// Ends a change that an earlier run has begun.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Ending {
+    Withdraw(U64),
+    /// For a proposal of another login.
+    Reject(U64),
+    Abort(U64),
+}
+
+impl fmt::Display for Ending {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Ending::Withdraw(id) => write!(f, "withdraw proposal {id}"),
+            Ending::Reject(id) => write!(f, "reject proposal {id}"),
+            Ending::Abort(id) => write!(f, "abort rollout {id}"),
+        }
+    }
+}
+
 /// What a run does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Step {
     /// Nothing, as the file and the configuration are equal, or both gone.
     Unchanged,
-    /// Nothing, as the file is gone and `--prune` is not given.
+    /// Nothing, as the file is gone and the run may not prune it.
     Orphan,
     /// Nothing, as this proposal has the change.
     AwaitProposal(U64),
     /// Nothing, as this rollout has the change.
     AwaitRollout(U64),
+    /// Nothing, as a removal may be half of a rename whose other half is not in effect.
+    AwaitCreations,
     /// Nothing, unless `--overwrite` is given.
     Conflict(Conflict),
     /// It publishes or removes, in the way that the rules ask for.
@@ -60,6 +117,7 @@ pub(super) enum Conflict {
     Declined,
     Rollout(U64),
     GrayRelease,
+    OtherSource,
 }
 
 impl fmt::Display for Conflict {
@@ -73,6 +131,7 @@ impl fmt::Display for Conflict {
             }
             Conflict::Rollout(id) => write!(f, "rollout {id} is under way with another content"),
             Conflict::GrayRelease => f.write_str("it has a gray release"),
+            Conflict::OtherSource => f.write_str("it belongs to another source"),
         }
     }
 }
@@ -83,23 +142,27 @@ pub(super) fn settled(content: Option<&String>) -> Baseline {
         before: content.cloned(),
         after: content.cloned(),
         submitted: false,
+        owner: None,
     }
 }
 
 impl Facts {
     pub(super) fn step(&self, wishes: Wishes) -> Step {
+        if self.claim == Claim::Other && !wishes.overwrites {
+            return Step::Conflict(Conflict::OtherSource);
+        }
         if self.file == self.published {
             return Step::Unchanged;
         }
-        if self.file.is_none() && !wishes.prunes {
+        if self.file.is_none() && (!wishes.prunes || self.lacks_folder || self.claim == Claim::Nobody) {
             return Step::Orphan;
         }
         let proposal = self
             .proposals
             .iter()
             .find(|open| open.content == self.file && !open.is_outdated);
-        let awaited = match self.rollout {
-            Some((id, true)) => Some(Step::AwaitRollout(id)),
+        let awaited = match &self.rollout {
+            Some(open) if open.content == self.file => Some(Step::AwaitRollout(open.id)),
             _ => proposal.map(|open| Step::AwaitProposal(open.id)),
         };
         let conflict = self.conflict().filter(|_| !wishes.overwrites);
@@ -111,37 +174,50 @@ impl Facts {
 
     fn conflict(&self) -> Option<Conflict> {
         let is_open = self.rollout.is_some() || self.proposals.iter().any(|open| open.content == self.file);
-        Some(match self.rollout {
+        Some(match &self.rollout {
             _ if !self.is_own_work() && self.baseline == Baseline::default() => Conflict::NeverApplied,
             _ if !self.is_own_work() && self.published.is_none() => Conflict::Removed,
             _ if !self.is_own_work() => Conflict::Changed,
-            Some((id, false)) => Conflict::Rollout(id),
+            Some(open)
+                if open.content != self.file
+                    && !(self.claim == Claim::Own && self.has_begun(&open.content)) =>
+            {
+                Conflict::Rollout(open.id)
+            }
             _ if self.baseline.submitted && self.baseline.after == self.file && !is_open => {
                 Conflict::Declined
             }
-            _ if self.file.is_none() && self.has_gray_release => Conflict::GrayRelease,
+            _ if self.file.is_none() && !self.gray_releases.is_empty() => Conflict::GrayRelease,
             _ => return None,
         })
     }
 
     fn is_own_work(&self) -> bool {
-        [&self.baseline.before, &self.baseline.after].contains(&&self.published)
+        !self.is_undone && [&self.baseline.before, &self.baseline.after].contains(&&self.published)
     }
 
     /// The baseline to store before the step.
-    pub(super) fn baseline_for(&self, step: Step) -> Baseline {
+    pub(super) fn baseline_for(&self, step: Step, endings: &[Ending]) -> Baseline {
         let towards_file = |before: &Option<String>, submitted| Baseline {
             before: before.clone(),
             after: self.file.clone(),
             submitted,
+            owner: None,
         };
         match step {
-            // The rollout of an earlier file may still be promoted.
-            Step::Unchanged if self.rollout.is_some() && self.baseline.before != self.baseline.after => {
+            // The change of an earlier file may still take effect.
+            Step::Unchanged if self.abandoned().any(|ending| !endings.contains(&ending)) => {
                 self.baseline.clone()
             }
             Step::Unchanged => settled(self.file.as_ref()),
-            Step::Orphan | Step::Conflict(_) => self.baseline.clone(),
+            // The proposal or rollout that tells this is kept only for some days.
+            Step::Conflict(Conflict::Changed | Conflict::Removed) if self.is_undone => {
+                settled(self.baseline.after.as_ref())
+            }
+            Step::Orphan | Step::AwaitCreations if !endings.is_empty() => {
+                settled(self.baseline.before.as_ref())
+            }
+            Step::Orphan | Step::AwaitCreations | Step::Conflict(_) => self.baseline.clone(),
             Step::AwaitProposal(_) | Step::AwaitRollout(_) => match self.is_own_work() {
                 true => towards_file(&self.published, true),
                 false => towards_file(&self.baseline.before, true),
@@ -150,14 +226,41 @@ impl Facts {
         }
     }
 
-    /// The proposals of an earlier run that nobody should approve any more.
-    pub(super) fn stale_proposals(&self, step: Step) -> impl Iterator<Item = U64> {
-        let moves_on =
-            self.baseline.before != self.baseline.after && !matches!(step, Step::Orphan | Step::Conflict(_));
-        self.proposals
-            .iter()
-            .filter(move |open| moves_on && open.is_own && open.content == self.baseline.after)
-            .map(|open| open.id)
-            .filter(move |id| step != Step::AwaitProposal(*id))
+    /// Whether an earlier run has begun the change to this content, and has not seen it in effect.
+    pub(super) fn has_begun(&self, content: &Option<String>) -> bool {
+        self.baseline.before != self.baseline.after && *content == self.baseline.after
+    }
+
+    fn begun(&self) -> impl Iterator<Item = Ending> {
+        let proposals = self.proposals.iter().filter(|open| self.has_begun(&open.content));
+        let rollout = self.rollout.iter().filter(|open| self.has_begun(&open.content));
+        proposals
+            .map(|open| match open.is_own {
+                true => Ending::Withdraw(open.id),
+                false => Ending::Reject(open.id),
+            })
+            .chain(rollout.map(|open| Ending::Abort(open.id)))
+    }
+
+    /// What an earlier run has begun, and the folder no longer has.
+    pub(super) fn abandoned(&self) -> impl Iterator<Item = Ending> {
+        self.begun().filter(|_| self.baseline.after != self.file)
+    }
+
+    /// What the run ends before the step.
+    pub(super) fn endings(&self, step: Step, wishes: Wishes) -> Vec<Ending> {
+        // Otherwise another repository may have the file.
+        let is_responsible = self.file.is_some()
+            || self.claim == Claim::Own
+            || (self.claim == Claim::Unknown && wishes.prunes);
+        let ends = |ending: &Ending| match (step, *ending) {
+            (Step::Conflict(_), _) => false,
+            _ if is_responsible && self.baseline.after != self.file => true,
+            (Step::Orphan | Step::AwaitCreations, _) | (_, Ending::Reject(_) | Ending::Abort(_)) => false,
+            (_, Ending::Withdraw(id)) => {
+                step != Step::AwaitProposal(id) && (is_responsible || self.claim == Claim::Unknown)
+            }
+        };
+        self.begun().filter(ends).collect()
     }
 }

@@ -8,11 +8,15 @@ use rollcall_api_types::configurations::{
     Baseline, BaselinesBody, MAX_BASELINES, NamedBaseline, PublishBody, PublishConfiguration,
     RemoveConfiguration, RemoveQuery, SetBaselines,
 };
-use rollcall_api_types::review::{OpenProposal, ProposalBody, ProposalQuery, WithdrawProposal};
-use rollcall_api_types::rollouts::{RolloutBody, StartRollout};
+use rollcall_api_types::review::{
+    OpenProposal, ProposalBody, ProposalQuery, RejectProposal, RejectionBody, WithdrawProposal,
+};
+use rollcall_api_types::rollouts::{
+    ControlRollout, RolloutAction, RolloutBody, RolloutControl, StartRollout,
+};
 use rollcall_api_types::{InNamespace, Name, U64};
 
-use super::decision::{Step, settled};
+use super::decision::{Ending, Step, settled};
 use super::plan::{Item, Route};
 use crate::connection::{CONCURRENT_REQUESTS, Refusal};
 use crate::invocation::Invocation;
@@ -21,71 +25,117 @@ use crate::progress::Progress;
 
 /// Stores each change as begun. This needs the right to write all of them, so a missing right publishes nothing.
 pub(super) async fn begin(call: &Invocation, items: &[Item]) -> Result<(), Refusal> {
-    // These come first, as only the former baseline tells which proposals are those of a run.
-    for Item {
-        name, target, step, ..
-    } in items
-    {
-        for id in target.facts.stale_proposals(*step) {
-            let query = ProposalQuery {
-                name: name.clone(),
-                id,
-            };
-            call.connection.call::<WithdrawProposal>(&query, &()).await?;
-            note(format_args!(
-                "withdrew proposal {id} for {name}, which an earlier run had opened"
-            ));
+    // These come first, as only the former baseline tells which proposals and rollouts are those of a run.
+    for Item { name, endings, .. } in items {
+        for ending in endings {
+            end(call, name, *ending).await.map_err(|refusal| Refusal {
+                text: format!("cannot {ending} for {name}: {}", refusal.text),
+                ..refusal
+            })?;
         }
     }
-    let begun = items.iter().filter_map(
-        |Item {
-             name, target, step, ..
-         }| {
-            let baseline = target.facts.baseline_for(*step);
-            (*step == Step::Change || baseline != target.facts.baseline).then_some((name, baseline))
-        },
-    );
-    store(call, begun.collect()).await
+    let mut begun = Vec::new();
+    let mut aliases = Vec::new();
+    for item in items {
+        let facts = &item.target.facts;
+        let baseline = facts.baseline_for(item.step, &item.endings);
+        let new_owner = item.owner.as_ref().filter(|owner| **owner != item.target.owner);
+        match new_owner.filter(|_| baseline != Baseline::default()) {
+            _ if item.step == Step::Change || baseline != facts.baseline => begun.push(owned(item, baseline)),
+            Some(owner) if owner.source.is_some() => begun.push(owned(item, baseline)),
+            Some(_) => aliases.push(owned(item, baseline)),
+            None => {}
+        }
+    }
+    store(call, begun).await?;
+    match store(call, aliases).await {
+        // Without a source, unchanged files need only the right to read.
+        Err(refusal) if refusal.status == Some(StatusCode::FORBIDDEN) => {
+            note(format_args!(
+                "warning: cannot store for which namespace the folder stands: {refusal}"
+            ));
+            Ok(())
+        }
+        stored => stored,
+    }
+}
+
+fn owned(item: &Item, baseline: Baseline) -> (&Name, Baseline) {
+    let owner = item.owner.clone();
+    (&item.name, Baseline { owner, ..baseline })
+}
+
+async fn end(call: &Invocation, name: &Name, ending: Ending) -> Result<(), Refusal> {
+    let connection = &call.connection;
+    let proposal = |id| ProposalQuery {
+        name: name.clone(),
+        id,
+    };
+    let done = match ending {
+        Ending::Withdraw(id) => {
+            connection.call::<WithdrawProposal>(&proposal(id), &()).await?;
+            format!("withdrew proposal {id}")
+        }
+        Ending::Reject(id) => {
+            let remark = Some("the folder of `config apply` no longer has this change".to_owned());
+            connection
+                .call::<RejectProposal>(&proposal(id), &RejectionBody { remark })
+                .await?;
+            format!("rejected proposal {id}")
+        }
+        Ending::Abort(id) => {
+            let action = RolloutAction::Abort;
+            connection
+                .call::<ControlRollout>(name, &RolloutControl { id, action })
+                .await?;
+            format!("aborted rollout {id}")
+        }
+    };
+    note(format_args!("{done} for {name}, which an earlier run had opened"));
+    Ok(())
 }
 
 /// Makes the changes, gives each item its result, and stores those that are done.
 pub(super) async fn finish(call: &Invocation, items: &mut [Item], why: Option<&str>) -> Result<(), Refusal> {
-    let changes: Vec<_> = items
-        .iter_mut()
-        .filter(|item| item.step == Step::Change)
-        .collect();
-    let progress = &RefCell::new(Progress::new("Applied", Some(changes.len() as u64)));
+    let n_changes = items.iter().filter(|item| item.step == Step::Change).count();
+    let progress = &RefCell::new(Progress::new("Applied", Some(n_changes as u64)));
     let is_stopped = &Cell::new(false);
-    let each = stream::iter(changes).for_each_concurrent(CONCURRENT_REQUESTS, |item| async move {
-        if is_stopped.get() {
-            return;
-        }
-        let result = change(call, item, why.map(String::from)).await;
-        if result.as_ref().is_err_and(ends_the_run) {
-            is_stopped.set(true);
-        }
-        item.result = Some(result);
-        progress.borrow_mut().add(1);
-    });
-    each.await;
-    let done = items.iter().filter(|item| matches!(item.result, Some(Ok(_))));
-    let baselines = done.map(
-        |Item {
-             name, target, route, ..
-         }| match route {
-            Route::Direct => (name, settled(target.facts.file.as_ref())),
-            Route::Proposal | Route::Rollout => {
-                let begun = target.facts.baseline_for(Step::Change);
-                (
-                    name,
-                    Baseline {
-                        submitted: true,
-                        ..begun
-                    },
-                )
+    // Removals come last, so that a renamed configuration always exists under one of its names.
+    for removes in [false, true] {
+        let changes = items
+            .iter_mut()
+            .filter(|item| item.step == Step::Change && item.removes_at_once() == removes);
+        let each = stream::iter(changes).for_each_concurrent(CONCURRENT_REQUESTS, |item| async move {
+            if is_stopped.get() {
+                return;
             }
-        },
-    );
+            let result = change(call, item, why.map(String::from)).await;
+            if result.as_ref().is_err_and(ends_the_run) {
+                is_stopped.set(true);
+            }
+            item.result = Some(result);
+            progress.borrow_mut().add(1);
+        });
+        each.await;
+        if items
+            .iter()
+            .any(|item| item.is_creation() && matches!(item.result, Some(Err(_))))
+        {
+            break;
+        }
+    }
+    let done = items.iter().filter(|item| matches!(item.result, Some(Ok(_))));
+    let baselines = done.map(|item| {
+        let facts = &item.target.facts;
+        let baseline = match item.route {
+            Route::Direct => settled(facts.file.as_ref()),
+            Route::Proposal | Route::Rollout => Baseline {
+                submitted: true,
+                ..facts.baseline_for(Step::Change, &[])
+            },
+        };
+        owned(item, baseline)
+    });
     store(call, baselines.collect()).await
 }
 
@@ -150,7 +200,7 @@ async fn change(call: &Invocation, item: &Item, note: Option<String>) -> Result<
 }
 
 /// Sets baselines, which are sorted by name.
-async fn store(call: &Invocation, baselines: Vec<(&Name, Baseline)>) -> Result<(), Refusal> {
+pub(super) async fn store(call: &Invocation, baselines: Vec<(&Name, Baseline)>) -> Result<(), Refusal> {
     let by_namespace = baselines.chunk_by(|(a, _), (b, _)| a.namespace == b.namespace);
     for batch in by_namespace.flat_map(|all| all.chunks(MAX_BASELINES)) {
         let namespace = batch

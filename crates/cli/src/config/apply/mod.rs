@@ -6,55 +6,66 @@
 //!
 //! | file | contents |
 //! |---|---|
+//! | `scope.rs` | the namespaces of a run |
 //! | `survey.rs` | reads what the cluster has of the folder's configurations |
+//! | `submissions.rs` | reads their proposals and rollouts |
 //! | `decision.rs` | what to do with one configuration; no I/O |
 //! | `plan.rs` | checks each change, and finds the way that the rules ask for |
 //! | `execution.rs` | writes |
+//! | `forget.rs` | gives up baselines |
 //! | `report.rs` | what the command prints |
 
 mod decision;
 mod execution;
+mod forget;
 mod plan;
 mod report;
+mod scope;
+mod submissions;
 mod survey;
 
-use rollcall_domain::import::folder::{Faults, Folder, Layout};
+use rollcall_domain::import::folder::{Faults, Folder};
 
-use self::decision::Wishes;
+use self::scope::Scope;
 use super::apply_arguments::Apply;
-use super::lookup;
 use crate::error::CommandError;
 use crate::invocation::{Invocation, Outcome};
-use crate::output::{Output, counted};
+use crate::output::{Output, counted, note};
 
-/// The levels of a folder for this value of `--namespace`. Neither a variable nor a profile changes what a folder means.
-pub(super) fn layout(namespace: Option<&str>) -> Layout {
-    namespace.map_or(Layout::Namespaces, |_| Layout::Groups)
+fn read(arguments: &Apply) -> Result<Folder, Faults> {
+    let mut folder = match &arguments.group {
+        Some(group) => Folder::read_flat(&arguments.dir, group)?,
+        None => Folder::read(&arguments.dir, arguments.layout())?,
+    };
+    if let Some((only, name)) = folder.namespaces.first_mut().zip(arguments.only_namespace()) {
+        only.name = name;
+    }
+    for warning in &folder.warnings {
+        note(format_args!("warning: {warning}"));
+    }
+    Ok(folder)
 }
 
 /// `config apply --check`.
 pub(crate) fn check(arguments: &Apply) -> Result<Outcome, CommandError> {
-    let folder = Folder::read(&arguments.dir, layout(arguments.namespace.as_deref()))?;
-    Faults::of(folder.syntax_faults().collect())?;
+    let folder = read(arguments)?;
+    Faults::of(folder.content_faults().collect())?;
     let n_files = counted(folder.files().count(), "file");
     Ok(Output::line(format_args!("found no mistake in {n_files}")).into())
 }
 
 pub(super) async fn run(call: &Invocation, arguments: Apply) -> Result<Outcome, CommandError> {
-    let folder = Folder::read(&arguments.dir, layout(arguments.namespace.as_deref()))?;
-    let given = call.namespace_if_named(arguments.namespace.as_deref()).await?;
-    if let Some(id) = &given {
-        lookup::check_namespace(call, id).await?;
+    if arguments.forget {
+        return Box::pin(forget::run(call, &arguments)).await;
     }
-    let wishes = Wishes {
-        prunes: arguments.prune,
-        overwrites: arguments.overwrite,
-        overrides_rules: call.connection.override_reason.is_some(),
-    };
-    let targets = Box::pin(survey::targets(call, folder, given)).await?;
-    let mut items = Box::pin(plan::items(call, targets, wishes)).await?;
+    let folder = read(&arguments)?;
+    let names: Vec<_> = folder.namespaces.iter().map(|it| it.name.clone()).collect();
+    let scope = Box::pin(Scope::find(call, &arguments, &names)).await?;
+    let targets = Box::pin(survey::targets(call, folder, &scope)).await?;
+    let mut items = Box::pin(plan::items(call, targets, &scope)).await?;
+    items.iter().for_each(report::warn_of_other_contents);
     if arguments.dry_run {
-        return Box::pin(report::preview(call, &items, arguments.exit_code)).await;
+        return Box::pin(report::preview(call, &items, &arguments)).await;
     }
     let note = arguments.why.note.as_deref();
     Box::pin(execution::begin(call, &items)).await?;

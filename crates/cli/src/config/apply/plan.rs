@@ -2,15 +2,17 @@
 
 use futures_util::stream::{self, TryStreamExt};
 use reqwest::StatusCode;
-use rollcall_api_types::configurations::{CheckBody, CheckConfiguration};
+use rollcall_api_types::configurations::{BaselineOwner, CheckBody, CheckConfiguration};
 use rollcall_api_types::review::GetRequirements;
 use rollcall_api_types::{Name, U64};
 use rollcall_domain::configs::draft::kind_of;
 use rollcall_domain::configs::syntax::odd_space;
 use rollcall_domain::import::folder::{Cause, Fault, Faults, check_syntax};
 
-use super::decision::{Step, Wishes};
+use super::decision::{Claim, Conflict, Ending, Step, Wishes};
+use super::scope::Scope;
 use super::survey::{Target, Targets};
+use crate::config::folder_names::chosen;
 use crate::config::reference_check::wrong_reference;
 use crate::connection::{CONCURRENT_REQUESTS, Refusal};
 use crate::error::CommandError;
@@ -31,6 +33,9 @@ pub(super) struct Item {
     pub name: Name,
     pub target: Target,
     pub step: Step,
+    pub endings: Vec<Ending>,
+    /// The owner to store; `None` leaves the present one.
+    pub owner: Option<BaselineOwner>,
     /// Only for [`Step::Change`].
     pub route: Route,
     /// What the request for a change has given: a version unless it has removed, or the id of a proposal or rollout. `None`
@@ -38,21 +43,65 @@ pub(super) struct Item {
     pub result: Option<Result<Option<U64>, Refusal>>,
 }
 
+impl Item {
+    pub(super) fn is_creation(&self) -> bool {
+        self.target.facts.file.is_some() && self.target.facts.published.is_none()
+    }
+
+    pub(super) fn removes_at_once(&self) -> bool {
+        self.step == Step::Change && self.route == Route::Direct && self.target.content.is_none()
+    }
+
+    fn creates_later(&self) -> bool {
+        self.is_creation()
+            && match self.step {
+                Step::Change => self.route != Route::Direct,
+                step => step != Step::Conflict(Conflict::Removed),
+            }
+    }
+}
+
 pub(super) async fn items(
     call: &Invocation,
     targets: Targets,
-    wishes: Wishes,
+    scope: &Scope<'_>,
 ) -> Result<Vec<Item>, CommandError> {
-    let item = |(name, target): (Name, Target)| Item {
-        step: target.facts.step(wishes),
-        route: Route::Direct,
-        result: None,
-        name,
-        target,
+    let arguments = scope.arguments;
+    let revision = revision(&targets, scope)?;
+    let all = Vec::from_iter(targets.keys());
+    let named = chosen(
+        &arguments.names,
+        &arguments.dir,
+        &scope.places,
+        &all,
+        "file or baseline of this folder",
+    )?;
+    let overrides_rules = call.connection.override_reason.is_some();
+    let item = |(name, target): (Name, Target)| {
+        let wishes = Wishes {
+            prunes: arguments.prune,
+            overwrites: arguments.overwrite && (arguments.names.is_empty() || named.contains(&name)),
+            overrides_rules,
+        };
+        let step = target.facts.step(wishes);
+        Item {
+            step,
+            endings: target.facts.endings(step, wishes),
+            owner: (scope.stores_owners && sets_owner(&target, step)).then(|| BaselineOwner {
+                source: arguments.source.clone(),
+                revision,
+                alias: scope.alias(&name.namespace),
+            }),
+            route: Route::Direct,
+            result: None,
+            name,
+            target,
+        }
     };
     let mut items: Vec<_> = targets.into_iter().map(item).collect();
     let changes = || items.iter().filter(|item| item.step == Step::Change);
-    Faults::of(changes().filter_map(|item| check(item).err()).collect())?;
+    let mistakes = changes().filter_map(|item| check(item).err());
+    Faults::of(mistakes.chain(items.iter().filter_map(emptied)).collect())?;
     let mut faults = Vec::new();
     for Item { name, target, .. } in changes() {
         if let (Some(path), Some(content)) = (&target.path, &target.content) {
@@ -66,11 +115,47 @@ pub(super) async fn items(
     }
     let ruled = items
         .iter_mut()
-        .filter(|item| item.step == Step::Change && !wishes.overrides_rules);
+        .filter(|item| item.step == Step::Change && !overrides_rules);
     stream::iter(ruled.map(Ok))
         .try_for_each_concurrent(CONCURRENT_REQUESTS, |item| find_route(call, item))
         .await?;
+    if items.iter().any(Item::creates_later) {
+        for item in items.iter_mut().filter(|item| item.removes_at_once()) {
+            item.step = Step::AwaitCreations;
+        }
+    }
     Ok(items)
+}
+
+/// The revision to store. A run that names none keeps the newest one of its source.
+fn revision(targets: &Targets, scope: &Scope<'_>) -> Result<U64, CommandError> {
+    let own = targets.values().filter(|target| target.facts.claim == Claim::Own);
+    let newest = own.map(|target| target.owner.revision).max().unwrap_or_default();
+    match scope.arguments.revision.map_or(newest, U64) {
+        given if given < newest => Err(CommandError::Failed(format!(
+            "revision {given} is older than revision {newest}, which this source has applied. To go back, revert the commit"
+        ))),
+        given => Ok(given),
+    }
+}
+
+/// A source gets the baselines of its files. A run without a source takes none away from one.
+fn sets_owner(target: &Target, step: Step) -> bool {
+    match target.facts.claim {
+        Claim::Own => !target.facts.lacks_folder,
+        Claim::Other => step != Step::Conflict(Conflict::OtherSource),
+        Claim::Unknown | Claim::Nobody => target.path.is_some() && target.owner.source.is_none(),
+    }
+}
+
+/// A file that has become blank is more likely cut off than meant as a removal.
+fn emptied(Item { target, .. }: &Item) -> Option<Fault> {
+    let path = target.placeholder.as_ref()?;
+    target
+        .facts
+        .published
+        .is_some()
+        .then(|| Fault::new(path, Cause::Blank))
 }
 
 /// A content that is published already is not checked, so that an old mistake blocks no other change.
@@ -78,6 +163,9 @@ fn check(Item { name, target, .. }: &Item) -> Result<(), Fault> {
     let (Some(path), Some(content)) = (&target.path, &target.content) else {
         return Ok(());
     };
+    if let Some(accident) = target.accident {
+        return Err(Fault::new(path, accident));
+    }
     let kind = match &target.present {
         Some(present) if present.attributes.encrypted => return Err(Fault::new(path, Cause::Encrypted)),
         Some(present) => api_name(&present.attributes.kind),

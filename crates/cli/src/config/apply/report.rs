@@ -10,8 +10,9 @@ use rollcall_domain::configs::line_diff;
 use rollcall_platform::printable::Printable;
 use serde::Serialize;
 
-use super::decision::{Conflict, Step};
+use super::decision::{Claim, Conflict, Ending, Facts, Step};
 use super::plan::{Item, Route};
+use crate::config::apply_arguments::Apply;
 use crate::connection::{CONCURRENT_REQUESTS, Refusal};
 use crate::error::CommandError;
 use crate::exit_code::{FAILURE, SUCCESS};
@@ -33,6 +34,7 @@ enum Effect {
     Conflict,
     Failed,
     NotTried,
+    Forgotten,
 }
 
 impl Effect {
@@ -43,6 +45,7 @@ impl Effect {
             Effect::Removed => ("removed", "to remove"),
             Effect::Proposed => ("proposed", "to propose"),
             Effect::RollingOut => ("rolling out", "to roll out"),
+            Effect::Forgotten => ("forgotten", "to forget"),
             Effect::Waiting => return "waiting",
             Effect::Orphaned => return "without a file",
             Effect::Conflict => return "in conflict",
@@ -91,7 +94,7 @@ struct Report<'a> {
 pub(super) async fn preview(
     call: &Invocation,
     items: &[Item],
-    finds_drift: bool,
+    arguments: &Apply,
 ) -> Result<Outcome, CommandError> {
     let mut report = Report::of(items, true);
     let differing = items.iter().filter(|item| item.step != Step::Unchanged);
@@ -118,16 +121,14 @@ pub(super) async fn preview(
     }
     let mut has_drift = report.items.iter().any(|entry| entry.outcome != Effect::Orphaned);
     for item in items {
-        for id in item.target.facts.stale_proposals(item.step) {
+        has_drift |= arguments.prune && item.step == Step::Orphan && item.target.facts.lacks_folder;
+        for ending in &item.endings {
             has_drift = true;
-            note(format_args!(
-                "a run would withdraw proposal {id} for {}",
-                item.name
-            ));
+            note(format_args!("a run would {ending} for {}", item.name));
         }
     }
     let outcome = Outcome::without(call.show(&report, |report| Output::Diff(report.text())), &missing);
-    Ok(match finds_drift && has_drift {
+    Ok(match arguments.exit_code && has_drift {
         true => Outcome {
             code: FAILURE,
             ..outcome
@@ -172,13 +173,62 @@ async fn add_preview(call: &Invocation, entry: &mut Entry<'_>, item: &Item) -> R
     Ok(())
 }
 
+/// Names what gives clients another content than that of the folder, and stays after the run.
+pub(super) fn warn_of_other_contents(item: &Item) {
+    let name = &item.name;
+    let facts = &item.target.facts;
+    for tag in facts.gray_releases.iter().filter(|_| facts.file.is_some()) {
+        let clients = tag
+            .as_ref()
+            .map_or_else(|| "some addresses".to_owned(), |tag| format!("the tag {tag}"));
+        note(format_args!(
+            "warning: {name} has a gray release for {clients}; those clients do not get the file"
+        ));
+    }
+    if !matches!(item.step, Step::Unchanged | Step::Orphan | Step::AwaitProposal(_)) {
+        return;
+    }
+    let foreign = facts
+        .rollout
+        .iter()
+        .filter(|open| !facts.has_begun(&open.content));
+    let open = facts
+        .abandoned()
+        .chain(foreign.map(|open| Ending::Abort(open.id)));
+    for ending in open.filter(|ending| !item.endings.contains(ending)) {
+        note(format_args!(
+            "warning: a change of {name} is under way that the folder does not have. To stop it, {ending}"
+        ));
+    }
+}
+
+/// Says which baselines `--forget` has removed.
+pub(super) fn forgotten(call: &Invocation, names: &BTreeSet<Name>, dry_run: bool) -> Outcome {
+    let entries = names.iter().map(|name| Entry {
+        name,
+        file: None,
+        outcome: Effect::Forgotten,
+        reason: Some("a run that still has its file takes it again".to_owned()),
+        version: None,
+        proposal: None,
+        rollout: None,
+        preview: None,
+    });
+    let report = Report {
+        dry_run,
+        unchanged: 0,
+        items: entries.collect(),
+    };
+    call.show(&report, |report| Output::Text(report.text())).into()
+}
+
 /// Says what a run has done. `finished` tells whether it has stored its baselines at the end.
 pub(super) fn conclude(call: &Invocation, items: &[Item], finished: Result<(), Refusal>) -> Outcome {
     let report = Report::of(items, false);
     let (n_conflicts, n_failed) = (report.count(Effect::Conflict), report.count(Effect::Failed));
     if n_conflicts > 0 {
         note(format_args!(
-            "{} left in conflict. See the differences with --dry-run; then change the files, or add --overwrite",
+            "{} left in conflict. See the differences with --dry-run; then change the files, or add --overwrite with their names. --forget leaves one to others",
             counted(n_conflicts, "configuration")
         ));
     }
@@ -247,10 +297,15 @@ impl<'a> Entry<'a> {
             (Step::Unchanged, _) => return None,
             (Step::Orphan, _) => (
                 Effect::Orphaned,
-                Some("it stays without --prune".to_owned()),
+                Some(why_it_stays(&target.facts).to_owned()),
                 None,
             ),
             (Step::AwaitProposal(id) | Step::AwaitRollout(id), _) => (Effect::Waiting, None, Some(id)),
+            (Step::AwaitCreations, _) => (
+                Effect::Waiting,
+                Some("a later run removes it, once the new files are in effect".to_owned()),
+                None,
+            ),
             (Step::Conflict(conflict), _) => (Effect::Conflict, Some(explained(conflict, item)), None),
             (Step::Change, Some(Err(refusal))) => (Effect::Failed, Some(refusal.to_string()), None),
             (Step::Change, Some(Ok(number))) => (effect_of_change(item), None, *number),
@@ -294,6 +349,14 @@ impl<'a> Entry<'a> {
     }
 }
 
+fn why_it_stays(facts: &Facts) -> &'static str {
+    match facts.claim {
+        _ if facts.lacks_folder => "its group has no folder; --prune needs one with a .gitkeep",
+        Claim::Nobody => "it stays, as this source has not applied it",
+        _ => "it stays without --prune",
+    }
+}
+
 fn effect_of_change(Item { route, target, .. }: &Item) -> Effect {
     match route {
         Route::Proposal => Effect::Proposed,
@@ -304,7 +367,7 @@ fn effect_of_change(Item { route, target, .. }: &Item) -> Effect {
     }
 }
 
-/// The conflict, with the author of the published content if that is its cause.
+/// The conflict, with who has caused it or what ends it.
 fn explained(conflict: Conflict, item: &Item) -> String {
     let revision = item.target.present.as_ref().map(|present| &present.revision);
     match revision.filter(|_| matches!(conflict, Conflict::Changed | Conflict::NeverApplied)) {
@@ -316,6 +379,13 @@ fn explained(conflict: Conflict, item: &Item) -> String {
                 exact(revision.time)
             )
         }
-        None => conflict.to_string(),
+        None => match (conflict, &item.target.owner.source) {
+            (Conflict::OtherSource, Some(source)) => format!("{conflict}: {source}"),
+            (Conflict::Rollout(_), _) => format!(
+                "{conflict}; `rollcall config rollout abort {}` ends it",
+                item.name
+            ),
+            _ => conflict.to_string(),
+        },
     }
 }

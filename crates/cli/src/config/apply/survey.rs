@@ -4,111 +4,136 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use futures_util::stream::{self, TryStreamExt};
+use rollcall_api_types::Name;
 use rollcall_api_types::configurations::{
-    BaselinesQuery, Configuration, ConfigurationsQuery, ListBaselines, ListConfigurations, NamedBaseline,
+    BaselineOwner, Configuration, ConfigurationsQuery, ListConfigurations,
 };
-use rollcall_api_types::review::{
-    GetProposal, ListProposals, Proposal, ProposalLookup, ProposalQuery, ProposalsQuery,
-};
-use rollcall_api_types::rollouts::{ListRollouts, Rollout, RolloutsQuery};
-use rollcall_api_types::{ErrorCode, Name, Paging};
-use rollcall_domain::import::folder::content::{fingerprint, in_style_of, md5};
-use rollcall_domain::import::folder::{Cause, Fault, Faults, Folder, NamespaceFolder};
+use rollcall_domain::import::folder::content::{as_bare_as, fingerprint, in_style_of, md5};
+use rollcall_domain::import::folder::{Accident, Cause, Fault, Faults, Folder, NamespaceFolder};
 
-use super::decision::{Facts, OpenChange};
+use super::decision::{Claim, Facts};
+use super::scope::Scope;
+use super::submissions::Submissions;
+use crate::config::folder_namespaces::baselines;
 use crate::config::lookup;
 use crate::connection::CONCURRENT_REQUESTS;
 use crate::error::CommandError;
 use crate::invocation::Invocation;
 use crate::output::note;
 
-/// A configuration that has a file, or that an earlier run has applied in one of the folder's groups.
+/// Number of configurations that the warning about a group names.
+const MAX_NAMED: usize = 10;
+
+/// A configuration that has a file, or a baseline that may be of this folder.
 #[derive(Debug, Default)]
 pub(super) struct Target {
     pub path: Option<PathBuf>,
     /// What a publication would have.
     pub content: Option<String>,
+    pub accident: Option<Accident>,
+    /// Its blank file, which counts as none.
+    pub placeholder: Option<PathBuf>,
     /// The published configuration, unless its MD5 has shown that it equals the file.
     pub present: Option<Box<Configuration>>,
+    /// That of the stored baseline.
+    pub owner: BaselineOwner,
     pub facts: Facts,
 }
 
 pub(super) type Targets = BTreeMap<Name, Target>;
 
-/// `given` is the id of the only namespace, if the folder does not name it.
 pub(super) async fn targets(
     call: &Invocation,
     folder: Folder,
-    given: Option<String>,
+    scope: &Scope<'_>,
 ) -> Result<Targets, CommandError> {
     let mut by_id = BTreeMap::<String, NamespaceFolder>::new();
     for namespace in folder.namespaces {
-        let id = match &given {
-            Some(id) => id.clone(),
-            None => id_of(call, &namespace).await?,
-        };
+        let id = scope
+            .places
+            .get(&namespace.name)
+            .unwrap_or(&namespace.name)
+            .clone();
+        if scope.unknown.contains(&id) {
+            namespace.check_id(&id).map_err(Faults::from)?;
+            note(format_args!("warning: there is no namespace {id} yet"));
+        }
         if let Some(first) = by_id.get(&id) {
             return Err(Faults::from(Fault::new(&namespace.path, Cause::Twice(first.path.clone()))).into());
         }
         by_id.insert(id, namespace);
     }
     let mut all = Targets::new();
-    for (id, namespace) in by_id {
-        let mut targets = with_baselines(call, &id, namespace).await?;
-        // A change passes these in this order, so it is seen also if it moves on meanwhile.
-        add_proposals(call, &id, &mut targets).await?;
-        let rollouts = rollouts(call, &id).await?;
-        add_published(call, &id, &mut targets).await?;
-        add_rollouts(rollouts, &mut targets);
+    for id in &scope.ids {
+        let mut targets = with_baselines(call, id, by_id.remove(id).unwrap_or_default(), scope).await?;
+        let submissions = Submissions::read(call, id).await?;
+        add_published(call, id, &mut targets).await?;
+        for name in submissions.names() {
+            if let Some(target) = targets.get_mut(name) {
+                submissions.add_to(call, name, &mut target.facts).await?;
+            }
+        }
         all.extend(targets);
     }
     Ok(all)
 }
 
-async fn id_of(call: &Invocation, folder: &NamespaceFolder) -> Result<String, CommandError> {
-    if let Some(id) = call.find_namespace(&folder.name).await? {
-        return Ok(id);
-    }
-    folder.check_id(&folder.name).map_err(Faults::from)?;
-    note(format_args!("warning: there is no namespace {} yet", folder.name));
-    Ok(folder.name.clone())
-}
-
-/// Call this first: the node catches up with the leader for it, so that no later list is older than the run.
+/// Call this first, so that no later list is older than the run.
 async fn with_baselines(
     call: &Invocation,
     id: &str,
     folder: NamespaceFolder,
+    scope: &Scope<'_>,
 ) -> Result<Targets, CommandError> {
-    let query = BaselinesQuery {
-        namespace: id.into(),
-        paging: Paging::default(),
-    };
-    let baselines = call
-        .connection
-        .list::<ListBaselines, _>(&query, usize::MAX)
-        .await?;
     let mut targets = Targets::new();
     for file in folder.files {
         let target = targets
             .entry(Name::new(id, file.group, file.data_id))
             .or_default();
         target.facts.file = Some(fingerprint(&file.content));
+        target.accident = file.accident;
         (target.path, target.content) = (Some(file.path), Some(file.content));
     }
-    for NamedBaseline {
-        group,
-        name,
-        baseline,
-    } in baselines.items
-    {
-        if folder.groups.contains(&group) {
-            targets
-                .entry(Name::new(id, group, name))
-                .or_default()
-                .facts
-                .baseline = baseline;
+    let mut without_folder = BTreeMap::<String, Vec<String>>::new();
+    for (name, mut baseline) in baselines(call, id).await? {
+        let owner = baseline.owner.take().unwrap_or_default();
+        let claim = Claim::of(scope.arguments.source.as_deref(), &owner);
+        let lacks_folder = !folder.groups.contains(&name.group);
+        if !scope.covers(&name) || (claim == Claim::Other && !targets.contains_key(&name)) {
+            continue;
         }
+        if lacks_folder && claim != Claim::Own {
+            let remark = if baseline.submitted {
+                " (its proposal or rollout may be open)"
+            } else {
+                ""
+            };
+            without_folder
+                .entry(name.group)
+                .or_default()
+                .push(name.name + remark);
+            continue;
+        }
+        let target = targets.entry(name).or_default();
+        target.owner = owner;
+        target.facts.baseline = baseline;
+        target.facts.claim = claim;
+        target.facts.lacks_folder = lacks_folder;
+    }
+    for file in folder.placeholders {
+        if let Some(target) = targets.get_mut(&Name::new(id, file.group, file.data_id)) {
+            target.placeholder = Some(file.path);
+        }
+    }
+    for (group, mut names) in without_folder {
+        if let n_more @ 1.. = names.len().saturating_sub(MAX_NAMED) {
+            names.truncate(MAX_NAMED);
+            names.push(format!("and {n_more} more"));
+        }
+        note(format_args!(
+            "warning: {id}/{group} was applied, but has no folder here. These stay: {}",
+            names.join(", ")
+        ));
     }
     Ok(targets)
 }
@@ -127,7 +152,10 @@ async fn add_published(call: &Invocation, id: &str, targets: &mut Targets) -> Re
         let Some(Target { content, facts, .. }) = targets.get_mut(&summary.name) else {
             continue;
         };
-        facts.has_gray_release = !summary.gray.is_empty();
+        facts.gray_releases = summary.gray.into_iter().map(|gray| gray.tag).collect();
+        if summary.revision.version.0 == 0 {
+            continue;
+        }
         let listed_md5 = Some(summary.revision.md5);
         if facts.file == listed_md5 || content.as_deref().map(md5) == listed_md5 {
             facts.published.clone_from(&facts.file);
@@ -145,72 +173,16 @@ async fn read(call: &Invocation, name: &Name, target: &mut Target) -> Result<(),
     let (version, present) = lookup::present(call, name).await?;
     if let Some(present) = present.filter(|_| version.0 > 0) {
         target.facts.published = Some(fingerprint(&present.content));
-        target.content = target
-            .content
-            .as_deref()
-            .map(|content| in_style_of(&present.content, content));
-        target.present = Some(Box::new(present));
-    }
-    Ok(())
-}
-
-async fn rollouts(call: &Invocation, id: &str) -> Result<Vec<Rollout>, CommandError> {
-    let query = RolloutsQuery {
-        namespace: Some(id.into()),
-        ..RolloutsQuery::default()
-    };
-    let rollouts = call
-        .connection
-        .list::<ListRollouts, _>(&query, usize::MAX)
-        .await?;
-    Ok(rollouts.items)
-}
-
-/// Needs the contents in the style of the published ones.
-fn add_rollouts(rollouts: Vec<Rollout>, targets: &mut Targets) {
-    for rollout in rollouts.into_iter().filter(|rollout| rollout.state.is_gray()) {
-        if let Some(Target { content, facts, .. }) = targets.get_mut(&rollout.name) {
-            let has_file = [content.as_deref().map(md5), facts.file.clone()].contains(&Some(rollout.md5));
-            facts.rollout = Some((rollout.id, has_file));
+        if let Some(saved) = target.content.take() {
+            // A change that is under way keeps the line end with which it was begun.
+            let content = match target.facts.has_begun(&target.facts.file) {
+                true => saved.as_str(),
+                false => as_bare_as(&present.content, &saved),
+            };
+            target.facts.file = Some(fingerprint(content));
+            target.content = Some(in_style_of(&present.content, content));
         }
-    }
-}
-
-async fn add_proposals(call: &Invocation, id: &str, targets: &mut Targets) -> Result<(), CommandError> {
-    let query = ProposalsQuery {
-        namespace: Some(id.into()),
-        ..ProposalsQuery::default()
-    };
-    let proposals = call
-        .connection
-        .list::<ListProposals, _>(&query, usize::MAX)
-        .await?;
-    for Proposal {
-        name,
-        id,
-        outdated,
-        may_withdraw,
-        ..
-    } in proposals.items
-    {
-        let Some(target) = targets.get_mut(&name) else {
-            continue;
-        };
-        let query = ProposalLookup {
-            proposal: ProposalQuery { name, id },
-            include_closed: false,
-        };
-        let content = match call.connection.call::<GetProposal>(&query, &()).await {
-            Ok(found) => found.content,
-            Err(refusal) if refusal.code == Some(ErrorCode::NotFound) => continue,
-            Err(refusal) => return Err(refusal.into()),
-        };
-        target.facts.proposals.push(OpenChange {
-            id,
-            content: content.as_deref().map(fingerprint),
-            is_outdated: outdated,
-            is_own: may_withdraw,
-        });
+        target.present = Some(Box::new(present));
     }
     Ok(())
 }

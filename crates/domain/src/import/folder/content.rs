@@ -9,7 +9,7 @@ use rollcall_consensus::COMMAND_MAX;
 use rollcall_consensus::parts::configurations::hex;
 use rollcall_platform::files::saved_file::{TextError, with_unix_line_ends};
 
-use crate::import::content_of;
+use crate::import::saved_content_of;
 
 const BYTE_ORDER_MARK: &str = "\u{feff}";
 
@@ -19,7 +19,7 @@ pub(super) fn read(path: &Path) -> Result<String, TextError> {
     File::open(path)?.take(max + 1).read_to_end(&mut bytes)?;
     match bytes.len() > COMMAND_MAX {
         true => Err(TextError::TooLarge(max)),
-        false => content_of(bytes),
+        false => saved_content_of(bytes),
     }
 }
 
@@ -44,6 +44,17 @@ pub fn in_style_of(published: &str, content: &str) -> String {
         ""
     };
     mark.to_owned() + &plain(content).replace('\n', if has_crlf { "\r\n" } else { "\n" })
+}
+
+/// A single line without the line end that editors add, if the published content has none. Programs take such a content as
+/// one value.
+pub fn as_bare_as<'a>(published: &str, content: &'a str) -> &'a str {
+    const LINE_ENDS: [char; 2] = ['\r', '\n'];
+    let line = content.trim_end_matches(LINE_ENDS);
+    match published.contains(LINE_ENDS) || line.contains(LINE_ENDS) {
+        true => content,
+        false => line,
+    }
 }
 
 fn plain(content: &str) -> String {

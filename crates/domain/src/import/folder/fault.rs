@@ -6,6 +6,7 @@ use std::{fmt, io};
 use rollcall_platform::files::saved_file::TextError;
 use rollcall_platform::printable::Printable;
 
+use super::checkout::Accident;
 use crate::configs::syntax::SyntaxError;
 
 /// Largest number of faults that a message names.
@@ -35,8 +36,16 @@ pub enum Cause {
     Twice(PathBuf),
     #[error("{0}")]
     Rule(String),
-    #[error("the content is blank")]
+    #[error("the content is blank, but its configuration is published. To remove that, delete the file")]
     Blank,
+    #[error("the content is blank, so it is not published")]
+    Placeholder,
+    #[error("it is a submodule that is not checked out; run `git submodule update --init --recursive`")]
+    Submodule,
+    #[error("the folder is empty, so the checkout may be incomplete. If that is meant, add a .gitkeep")]
+    EmptyFolder,
+    #[error(transparent)]
+    Accident(#[from] Accident),
     #[error(
         "the configuration is encrypted, so only a client with the plug-in for encryption can publish it"
     )]

@@ -35,7 +35,7 @@ fn is_device(name: &str) -> bool {
 }
 
 /// The name for which a file name stands.
-pub(super) fn decoded(file_name: &str) -> String {
+pub fn decoded(file_name: &str) -> String {
     percent_decode_str(file_name).decode_utf8_lossy().into_owned()
 }
 

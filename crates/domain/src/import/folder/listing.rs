@@ -6,8 +6,10 @@ use std::fs::{self, DirEntry, FileType};
 use std::io;
 use std::path::{Path, PathBuf};
 
-use super::fault::{Cause, Fault};
+use super::checkout::is_submodule;
+use super::fault::{Cause, Fault, Faults};
 use super::file_names::{CONTINUED, decoded, is_passed_over};
+use crate::configs::draft::kind_of;
 use crate::import::archive::paths::is_note;
 
 /// Which levels a folder has.
@@ -17,20 +19,24 @@ pub enum Layout {
     Namespaces,
     /// `GROUP/DATA_ID`, for one namespace.
     Groups,
+    /// `DATA_ID`, for one group.
+    Flat,
 }
 
 impl Layout {
     /// Number of names in the path of a configuration.
-    pub(super) fn depth(self) -> usize {
+    pub fn depth(self) -> usize {
         match self {
             Layout::Namespaces => 3,
             Layout::Groups => 2,
+            Layout::Flat => 1,
         }
     }
 
     pub(super) fn pattern(self) -> &'static str {
         match self {
             Layout::Namespaces => "NAMESPACE/GROUP/DATA_ID, such as public/DEFAULT_GROUP/shop.yaml",
+            Layout::Flat => "DATA_ID, such as shop.yaml, because the group is given",
             Layout::Groups => {
                 "GROUP/DATA_ID, such as DEFAULT_GROUP/shop.yaml, because the namespace is given"
             }
@@ -50,6 +56,28 @@ pub(super) struct Listing {
     /// All links, and what they lead to.
     pub(super) linked: HashSet<PathBuf>,
     pub(super) faults: Vec<Fault>,
+    pub(super) warnings: Vec<Fault>,
+}
+
+/// The names of the folders of namespaces. Blocks.
+///
+/// # Errors
+/// The folder has what no reader would take.
+pub fn namespace_folders(root: &Path) -> Result<Vec<String>, Faults> {
+    let listing = Listing::read(root, Layout::Namespaces);
+    Faults::of(listing.faults)?;
+    Ok(listing
+        .paths
+        .into_keys()
+        .filter(|names| names.len() == 1)
+        .flatten()
+        .collect())
+}
+
+/// Whether the folder has files of configurations, and no folders. Blocks.
+pub fn is_flat(root: &Path) -> bool {
+    let listing = Listing::read(root, Layout::Flat);
+    listing.faults.is_empty() && !listing.paths.is_empty()
 }
 
 /// A path as a system that ignores letter case sees it.
@@ -67,6 +95,7 @@ impl Listing {
             taken: HashSet::new(),
             linked: HashSet::new(),
             faults: Vec::new(),
+            warnings: Vec::new(),
         };
         listing.visit(root, Path::new(""), &[], "");
         listing
@@ -80,6 +109,10 @@ impl Listing {
         });
         match entries {
             Err(error) => self.faults.push(Fault::new(folder, error)),
+            Ok(entries) if entries.keys().all(|name| name == ".git") => match is_submodule(folder) {
+                true => self.faults.push(Fault::new(folder, Cause::Submodule)),
+                false => self.warnings.push(Fault::new(folder, Cause::EmptyFolder)),
+            },
             Ok(entries) => {
                 for (file_name, entry) in entries {
                     if let Err(cause) = self.take(&entry, relative.join(file_name), names, beginning) {
@@ -100,8 +133,8 @@ impl Listing {
         let file_name = entry.file_name().to_string_lossy().into_owned();
         let (is_configuration, own_kind) = (above.len() + 1 == self.layout.depth(), entry.file_type()?);
         self.taken.insert(folded(&relative));
-        if is_passed_over(&file_name) || (!is_configuration && is_note(&file_name) && !entry.path().is_dir())
-        {
+        let may_be_note = !is_configuration || (above.is_empty() && kind_of(&file_name) == "text");
+        if is_passed_over(&file_name) || (may_be_note && is_note(&file_name) && !entry.path().is_dir()) {
             return Ok(());
         }
         // A link is never continued, so no loop of links makes the walk endless.

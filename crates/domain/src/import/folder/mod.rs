@@ -4,11 +4,13 @@
 //! |---|---|
 //! | this file | reads a folder, and checks its files |
 //! | `listing.rs` | finds the files, and follows only links that stay inside |
+//! | `checkout.rs` | recognises the accidents of a git checkout |
 //! | `file_names.rs` | how names are spelled, so that all systems keep them apart |
 //! | [`content`] | compares contents without their line ends |
 //! | `writer.rs` | writes a folder |
 //! | `fault.rs` | what can be wrong |
 
+mod checkout;
 pub mod content;
 mod fault;
 mod file_names;
@@ -20,9 +22,11 @@ use std::path::{Path, PathBuf};
 
 use rollcall_core::limits;
 
+pub use self::checkout::Accident;
 pub use self::fault::{Cause, Fault, Faults};
-pub use self::listing::Layout;
+pub use self::file_names::decoded;
 use self::listing::Listing;
+pub use self::listing::{Layout, is_flat, namespace_folders};
 pub use self::writer::{FolderWriter, Written};
 use super::broken_rule;
 use crate::configs::draft::{self, ENCRYPTED_PREFIX, kind_of};
@@ -31,8 +35,10 @@ use crate::configs::syntax;
 /// A folder with at least one configuration, and all its contents.
 #[derive(Debug)]
 pub struct Folder {
-    /// Sorted by name. With [`Layout::Groups`] there is one, whose name is empty.
+    /// Sorted by name. Without [`Layout::Namespaces`] there is one, whose name is empty.
     pub namespaces: Vec<NamespaceFolder>,
+    /// Blank files and empty folders.
+    pub warnings: Vec<Fault>,
 }
 
 /// The files of one namespace.
@@ -46,9 +52,11 @@ pub struct NamespaceFolder {
     pub groups: BTreeSet<String>,
     /// Sorted by group and data id.
     pub files: Vec<ConfigurationFile>,
+    /// The blank files, which are not among `files`.
+    pub placeholders: Vec<ConfigurationFile>,
 }
 
-/// A file with a valid name, and a content that is not blank.
+/// A file with a valid name.
 #[derive(Debug)]
 pub struct ConfigurationFile {
     /// The group.
@@ -59,15 +67,36 @@ pub struct ConfigurationFile {
     pub path: PathBuf,
     /// The content, with its line ends and its byte order mark.
     pub content: String,
+    /// Why the content must not be published, whatever its type is.
+    pub accident: Option<Accident>,
 }
 
 impl Folder {
     /// Reads all files. Blocks.
     ///
     /// # Errors
-    /// All that is wrong, except for the syntax of contents.
+    /// All that is wrong, except for [`Folder::content_faults`].
     pub fn read(root: &Path, layout: Layout) -> Result<Self, Faults> {
-        let listing = Listing::read(root, layout);
+        Self::of(Listing::read(root, layout))
+    }
+
+    /// As [`Folder::read`], for the files of one group.
+    ///
+    /// # Errors
+    /// As there.
+    pub fn read_flat(root: &Path, group: &str) -> Result<Self, Faults> {
+        let mut listing = Listing::read(root, Layout::Flat);
+        let entries = listing.paths.into_iter().chain([(Vec::new(), PathBuf::new())]);
+        listing.paths = entries
+            .map(|(names, path)| ([vec![group.to_owned()], names].concat(), path))
+            .collect();
+        Self::of(listing)
+    }
+
+    fn of(listing: Listing) -> Result<Self, Faults> {
+        let root = listing.root.as_path();
+        let layout = listing.layout;
+        let mut warnings = listing.warnings;
         let (mut faults, mut namespaces) = (listing.faults, BTreeMap::<String, NamespaceFolder>::new());
         for (names, relative) in listing.paths {
             let path = root.join(relative);
@@ -84,12 +113,11 @@ impl Folder {
                 });
             match below {
                 [group, data_id] => match read_file(&path, group, data_id) {
-                    Ok(content) => namespace.files.push(ConfigurationFile {
-                        group: group.clone(),
-                        data_id: data_id.clone(),
-                        path,
-                        content,
-                    }),
+                    Ok(file) if file.content.trim_start_matches('\u{feff}').trim().is_empty() => {
+                        warnings.push(Fault::new(&path, Cause::Placeholder));
+                        namespace.placeholders.push(file);
+                    }
+                    Ok(file) => namespace.files.push(file),
                     Err(cause) => faults.push(Fault { path, cause }),
                 },
                 [group] => drop(namespace.groups.insert(group.clone())),
@@ -102,6 +130,7 @@ impl Folder {
         }
         Ok(Folder {
             namespaces: namespaces.into_values().collect(),
+            warnings,
         })
     }
 
@@ -110,10 +139,12 @@ impl Folder {
         self.namespaces.iter().flat_map(|namespace| &namespace.files)
     }
 
-    /// The files whose content is not what the end of their name says.
-    pub fn syntax_faults(&self) -> impl Iterator<Item = Fault> {
-        self.files()
-            .filter_map(|file| check_syntax(&file.path, kind_of(&file.data_id), &file.content).err())
+    /// The files whose content is an accident, or not what the end of their name says.
+    pub fn content_faults(&self) -> impl Iterator<Item = Fault> {
+        self.files().filter_map(|file| match file.accident {
+            Some(accident) => Some(Fault::new(&file.path, accident)),
+            None => check_syntax(&file.path, kind_of(&file.data_id), &file.content).err(),
+        })
     }
 }
 
@@ -137,14 +168,17 @@ pub fn check_syntax(path: &Path, kind: &str, content: &str) -> Result<(), Fault>
     syntax::check(kind, content).map_err(|mistake| Fault::new(path, Cause::Syntax(kind.to_owned(), mistake)))
 }
 
-fn read_file(path: &Path, group: &str, data_id: &str) -> Result<String, Cause> {
+fn read_file(path: &Path, group: &str, data_id: &str) -> Result<ConfigurationFile, Cause> {
     draft::key("", group, data_id).map_err(|refusal| Cause::Rule(broken_rule(&refusal)))?;
     if data_id.starts_with(ENCRYPTED_PREFIX) {
         return Err(Cause::Encrypted);
     }
-    let text = content::read(path)?;
-    match text.trim_start_matches('\u{feff}').trim().is_empty() {
-        true => Err(Cause::Blank),
-        false => Ok(text),
-    }
+    let content = content::read(path)?;
+    Ok(ConfigurationFile {
+        group: group.to_owned(),
+        data_id: data_id.to_owned(),
+        path: path.to_owned(),
+        accident: Accident::find(path, data_id, &content),
+        content,
+    })
 }

@@ -5,7 +5,7 @@ use std::fs::{self, File};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
-use super::content::{self, fingerprint};
+use super::content::{self, as_bare_as, fingerprint, in_style_of};
 use super::fault::{Cause, Fault, Faults};
 use super::file_names::spelled;
 use super::listing::{Layout, Listing, folded};
@@ -38,9 +38,20 @@ impl FolderWriter {
         Ok(FolderWriter(listing))
     }
 
-    /// The names of the folders on the first level.
-    pub fn first_level(&self) -> impl Iterator<Item = &String> {
-        self.0.paths.keys().filter(|names| names.len() == 1).flatten()
+    /// Whether the folder has nothing yet.
+    pub fn is_empty(&self) -> bool {
+        self.0.paths.is_empty()
+    }
+
+    /// Whether there is a file or folder for these names.
+    pub fn has(&self, names: &[String]) -> bool {
+        self.0.paths.contains_key(names)
+    }
+
+    /// The content of the file for these names, as it would replace `published`.
+    pub fn content(&self, names: &[String], published: &str) -> Option<String> {
+        let saved = content::read(&self.0.root.join(self.0.paths.get(names)?)).ok()?;
+        Some(in_style_of(published, as_bare_as(published, &saved)))
     }
 
     /// Writes these contents, each under as many names as the layout has levels.
@@ -51,12 +62,14 @@ impl FolderWriter {
         let (mut changed, mut faults) = (Vec::new(), Vec::new());
         // In this order, lower case comes first and gets the plain spelling.
         for (names, new) in contents.iter().rev() {
-            let exists = self.0.paths.contains_key(names);
-            let relative = self.place(names);
-            let path = self.0.root.join(&relative);
-            if exists && content::read(&path).is_ok_and(|old| fingerprint(&old) == fingerprint(new)) {
+            if self
+                .content(names, new)
+                .is_some_and(|old| fingerprint(&old) == fingerprint(new))
+            {
                 continue;
             }
+            let relative = self.place(names);
+            let path = self.0.root.join(&relative);
             match relative.ancestors().any(|part| self.0.linked.contains(part)) {
                 true => faults.push(Fault::new(&path, Cause::Shared)),
                 false => changed.push((path, new)),

@@ -1,0 +1,90 @@
+//! Recognises what git leaves behind when a checkout or a merge is incomplete. Needs neither git nor its index.
+
+use std::path::Path;
+
+use rollcall_platform::files::saved_file::{self, MAX_BYTES, with_unix_line_ends};
+
+use crate::configs::draft::kind_of;
+
+/// Longest target of a link, in bytes.
+const MAX_LINK: usize = 4096;
+
+/// A content that nobody has meant to publish.
+#[derive(Clone, Copy, Debug, thiserror::Error)]
+#[allow(missing_docs, reason = "the messages describe the cases")]
+pub enum Accident {
+    #[error(
+        "it has only the path of another file, as a link that git has checked out as text. \
+         Clone with core.symlinks=true; if the path is the content, add a line end"
+    )]
+    LinkAsText,
+    #[error("line {0}: the marker of a merge conflict")]
+    MergeMarker(usize),
+    #[error("it has a zero byte, so it is no text or mixes encodings; save the file as UTF-8")]
+    ZeroByte,
+}
+
+impl Accident {
+    pub(super) fn find(path: &Path, data_id: &str, content: &str) -> Option<Self> {
+        let kind = kind_of(data_id);
+        if content.contains('\0') {
+            return Some(Accident::ZeroByte);
+        }
+        if is_link_as_text(path, kind, content) {
+            return Some(Accident::LinkAsText);
+        }
+        merge_marker(kind, content).map(Accident::MergeMarker)
+    }
+}
+
+/// Git writes the target without a line end. A plain text may well be a path, or the name of its neighbour.
+fn is_link_as_text(path: &Path, kind: &str, content: &str) -> bool {
+    let target = Path::new(content);
+    if content.len() > MAX_LINK || content.contains('\n') || target.has_root() {
+        return false;
+    }
+    let exists = path.with_file_name(target).is_file();
+    let has_same_ending = target.extension().is_some() && target.extension() == path.extension();
+    match kind {
+        "text" => exists && (content.contains('/') || has_same_ending),
+        _ => exists || (content.starts_with("../") && !content.contains([':', '='])),
+    }
+}
+
+/// The line of the first marker. One alone may be an ornament, but in properties it would be a key.
+fn merge_marker(kind: &str, content: &str) -> Option<usize> {
+    const OUTER: [&str; 2] = ["<<<<<<<", ">>>>>>>"];
+    if !OUTER.iter().any(|marker| content.contains(marker)) {
+        return None;
+    }
+    let text = with_unix_line_ends(content.trim_start_matches('\u{feff}'));
+    let first_words = || {
+        text.lines()
+            .map(|line| line.split(' ').next().unwrap_or_default())
+    };
+    let at = first_words().position(|word| OUTER.contains(&word))?;
+    (kind == "properties" || first_words().any(|word| word == "=======")).then_some(at + 1)
+}
+
+/// Whether a `.gitmodules` above the folder names it.
+pub(super) fn is_submodule(folder: &Path) -> bool {
+    let Ok(folder) = folder.canonicalize() else {
+        return false;
+    };
+    folder.ancestors().skip(1).any(|above| {
+        let modules = saved_file::read_lossy(&above.join(".gitmodules"), MAX_BYTES).unwrap_or_default();
+        modules
+            .lines()
+            .filter_map(submodule_path)
+            .any(|path| above.join(path) == folder)
+    })
+}
+
+fn submodule_path(line: &str) -> Option<&str> {
+    let (key, value) = line.split_once('=')?;
+    let path = match value.trim().strip_prefix('"') {
+        Some(quoted) => quoted.split('"').next()?,
+        None => value.split(['#', ';']).next()?.trim(),
+    };
+    key.trim().eq_ignore_ascii_case("path").then_some(path)
+}
