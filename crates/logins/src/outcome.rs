@@ -17,6 +17,8 @@ pub struct Profile {
     pub aliases: Vec<String>,
     /// What outlasts a new name: where the id is from, a blank, and the id. Empty if a directory shows no id.
     pub subject: String,
+    /// `ldap_id_attribute`, if it is set and the entry does not show it.
+    pub missing_id: Option<String>,
     /// The subject under which 0.2.0 has stored this user, if that is another one.
     pub former_subject: Option<String>,
     /// The groups.

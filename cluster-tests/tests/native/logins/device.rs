@@ -65,3 +65,13 @@ async fn a_client_of_its_own_does_not_send_the_secret_of_the_console() -> Result
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn a_429_is_an_outage_unless_it_says_slow_down() -> Result<()> {
+    let provider = FakeProvider::start().await?;
+    let (_cluster, admin) = start(with_oidc(1, &provider.issuer)).await?;
+    provider.respond(DEVICE_POLL, 429, &json!({"error": "slow_down"}));
+    admin.shows("rollcall login check", &["device ok"]).await?;
+    provider.respond(DEVICE_POLL, 429, &json!({"error": "too_many_requests"}));
+    check_fails(&admin, "", "device", "status 429").await
+}

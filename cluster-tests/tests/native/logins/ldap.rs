@@ -295,3 +295,41 @@ async fn a_wrong_password_is_sent_once_until_the_policy_notes_a_new_one() -> Res
         .await?;
     logs_in_as(cluster.node(0), ("c3", "early"), "LDAP_c2").await
 }
+
+#[tokio::test]
+async fn an_id_attribute_must_name_one_entry() -> Result<()> {
+    let slapd = Slapd::start(
+        &[
+            user("carl", "employeeNumber: x0"),
+            user("dora", "employeeNumber: *"),
+        ]
+        .concat(),
+    )
+    .await?;
+    let nodes = Cluster::builder(1)
+        .with_ldap(&slapd.url("ldap"))
+        .flag("--ldap-id-attribute", "employeeNumber");
+    let (cluster, admin) = start(nodes.flag("--ldap-user-filter", "(sn=s)")).await?;
+    let log_in = async |name: &str, wanted: &str| {
+        logs_in_as(cluster.node(0), (name, &password_of(name)), wanted).await
+    };
+    let modify = async |name: &str, change: &str| {
+        slapd
+            .change(&format!("dn: {}\nchangetype: modify\n{change}\n", user_dn(name)))
+            .await
+    };
+    log_in("carl", "LDAP_carl").await?;
+    log_in("dora", "LDAP_dora").await?;
+    admin.ok("rollcall roles add LDAP_carl ROLE_ADMIN").await?;
+
+    modify("bob", "add: employeeNumber\nemployeeNumber: X0").await?;
+    log_in("bob", "").await?;
+    check_fails(&admin, "bob", "id", &user_dn("carl")).await?;
+    check_fails(&admin, "carl", "id", "the same employeeNumber").await?;
+    // An account that may no longer log in leaves its roles to nobody.
+    modify("carl", "replace: sn\nsn: disabled").await?;
+    check_fails(&admin, "bob", "id", &user_dn("carl")).await?;
+
+    modify("dora", "delete: employeeNumber").await?;
+    check_fails(&admin, "dora", "user", "shows no employeeNumber").await
+}

@@ -85,7 +85,13 @@ impl Directory {
             (None, Some(user))
                 if self.external(&user.name).is_some() || !user.may_be_claimed_by(provider) =>
             {
-                Err(taken(&user.name))
+                Err(match &profile.missing_id {
+                    Some(attribute) => ProviderError::Refused(format!(
+                        "the entry shows no {attribute} (ldap_id_attribute), so it cannot be recognised as {}",
+                        user.name
+                    )),
+                    None => taken(&user.name),
+                })
             }
             (None, _) => rules::name("username", &own_name)
                 .map_err(|_| ProviderError::Refused("the name of the user is too long".into())),

@@ -216,11 +216,7 @@ impl LdapClient {
             trace.pass("accepted");
         }
         let (name, aliases) = self.names(&mut connection, &entry, inquiry.name, trace).await?;
-        trace.begin("id");
-        let subject = names::subject(&self.settings, &entry);
-        trace.pass(subject.as_deref().unwrap_or(
-            "none, so a later entry with this name would be the same user. Set ldap_id_attribute",
-        ));
+        let subject = self.subject(&mut connection, &entry, trace).await?;
         let groups = self
             .groups(&mut connection, (&entry, name), inquiry.groups, trace)
             .await?;
@@ -230,10 +226,52 @@ impl LdapClient {
                 false => name.to_owned(),
             },
             aliases,
+            missing_id: self.settings.id_attribute.clone().filter(|_| subject.is_none()),
             subject: subject.unwrap_or_default(),
             groups,
             ..Profile::default()
         })
+    }
+
+    /// The subject of an entry, if it shows an id. A server keeps only its own ids unique, so any other takes a search.
+    async fn subject(
+        &self,
+        connection: &mut Connection,
+        entry: &Entry,
+        trace: &mut Trace,
+    ) -> Result<Option<String>, ProviderError> {
+        trace.begin("id");
+        let attribute = self.settings.id_attribute.as_deref();
+        let Some(subject) = names::subject(&self.settings, entry) else {
+            let advice = attribute.map_or("Set ldap_id_attribute".into(), |name| {
+                format!("The entry shows no {name}")
+            });
+            trace.pass(format_args!(
+                "none, so a later entry with this name would be the same user. {advice}"
+            ));
+            return Ok(None);
+        };
+        if let Some(attribute) = attribute
+            && let Some(filter) = names::id_filter(&self.settings, entry, attribute)
+        {
+            let found = connection
+                .search(&self.settings.base_dn, &filter, &[attribute], 2)
+                .await?;
+            if let Some(other) = found.iter().find(|other| other.dn != entry.dn) {
+                return Err(refused(format_args!(
+                    "the same {attribute} is in both {} and {}",
+                    entry.dn, other.dn
+                )));
+            }
+            if found.is_empty() {
+                return Err(refused(format_args!(
+                    "a search by {attribute} finds nothing, so the id of {} may not be unique",
+                    entry.dn
+                )));
+            }
+        }
+        trace.pass(&subject);
+        Ok(Some(subject))
     }
 
     /// The one entry with this name.

@@ -57,10 +57,34 @@ pub(super) fn shows(settings: &LdapSettings, entry: &Entry, name: &str) -> bool 
     all.any(|own| folded(own) == folded(name))
 }
 
+fn id_in<'a>(entry: &'a Entry, attribute: &str) -> Option<&'a [u8]> {
+    entry.raw_values(attribute).min()
+}
+
+/// The filter for the entries that have the id of this one in `attribute`.
+///
+/// It finds them outside `ldap_user_filter` too, because the user of a disabled account keeps its roles. But an id that is the
+/// name needs to be only as unique as a name.
+pub(super) fn id_filter(settings: &LdapSettings, entry: &Entry, attribute: &str) -> Option<String> {
+    let escaped: String = id_in(entry, attribute)?
+        .iter()
+        .map(|byte| format!("\\{byte:02x}"))
+        .collect();
+    let name = &settings.user_attribute;
+    let further = settings
+        .user_filter
+        .as_deref()
+        .filter(|_| attribute.eq_ignore_ascii_case(name));
+    Some(format!(
+        "(&({attribute}={escaped})({name}=*){})",
+        further.unwrap_or_default()
+    ))
+}
+
 /// As [`Profile::subject`](crate::Profile::subject).
 pub(super) fn subject(settings: &LdapSettings, entry: &Entry) -> Option<String> {
     let id = id_attributes(settings).into_iter().find_map(|attribute| {
-        let value = entry.raw_values(attribute).min()?;
+        let value = id_in(entry, attribute)?;
         Some(match str::from_utf8(value) {
             Ok(text) if !attribute.eq_ignore_ascii_case(OBJECT_GUID) => folded(text),
             _ => value.iter().map(|byte| format!("{byte:02x}")).collect(),

@@ -7,6 +7,7 @@ use serde_json::Value;
 
 use super::discovery::{Metadata, url_in};
 use super::key_set::seconds;
+use super::requests::SLOW_DOWN;
 use super::{
     OidcClient, ProfileNeeds, SecretPlace, TOKEN_ENDPOINT, check_length, derived, field, hashed, oauth_error,
 };
@@ -15,7 +16,6 @@ use crate::outcome::{Profile, ProviderError, Trace, refused, unavailable};
 const DEVICE_ENDPOINT: &str = "device_authorization_endpoint";
 const DEVICE_GRANT: &str = "urn:ietf:params:oauth:grant-type:device_code";
 const PENDING: &str = "authorization_pending";
-const SLOW_DOWN: &str = "slow_down";
 const NOT_OFFERED: &str = "the provider has no device flow, so `rollcall login --oidc` cannot work";
 
 /// How far a device login is.

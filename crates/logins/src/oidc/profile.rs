@@ -83,6 +83,7 @@ impl ProfileReader<'_> {
             name: name.unwrap_or(sub).to_owned(),
             aliases: Vec::new(),
             subject,
+            missing_id: None,
             former_subject,
             groups,
             issued: seconds(&verified["iat"]).unwrap_or_default(),

@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use http::Request;
 use http::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE};
 use http::request::Builder;
+use http::{Method, Request};
 use rollcall_outbound::webhook_client::{DeliveryError, WebhookClient};
 use rollcall_platform::destinations::Destinations;
 use rollcall_settings::providers::OidcSettings;
@@ -24,6 +24,8 @@ use crate::outcome::{ProviderError, unavailable};
 const MAX_BYTES: usize = 256 << 10;
 /// Largest number of requests of one method at a time. Anybody can cause a POST, so these cannot hold up the keys.
 const AT_ONCE: usize = 16;
+/// The error with which a provider asks for fewer polls (RFC 8628, 3.5).
+pub(super) const SLOW_DOWN: &str = "slow_down";
 
 /// Sends requests. Follows no redirect.
 pub(super) struct Requests {
@@ -90,6 +92,7 @@ impl Requests {
         let _place = timeout(self.wait, places.acquire())
             .await
             .map_err(|_| failed("too many requests wait"))?;
+        let is_post = request.method_ref() == Some(&Method::POST);
         let reply = self
             .client
             .request(url, request.header(ACCEPT, "application/json"), body)
@@ -105,10 +108,12 @@ impl Requests {
         if reply.body.len() > MAX_BYTES {
             return Err(failed(&format!("the response has more than {MAX_BYTES} bytes")));
         }
-        match (reply.status, serde_json::from_slice(&reply.body)) {
+        match (reply.status, serde_json::from_slice::<Value>(&reply.body)) {
             (200, Err(_)) => Err(failed("the response is not JSON")),
             // Some providers say with 428 that a device login is pending.
             (status @ (200 | 400 | 401 | 403 | 428), json) => Ok((status, json.unwrap_or_default())),
+            // Auth0 says it with this status. Any other 429 tells nothing about the login.
+            (429, Ok(json)) if is_post && json["error"] == SLOW_DOWN => Ok((429, json)),
             (status, _) => Err(failed(&format!("status {status}"))),
         }
     }
