@@ -289,6 +289,9 @@ pub struct BridgePushed {
     pub failed: Vec<String>,
     /// Differences that stay, in English: users and permissions, and what only Nacos has.
     pub not_written: Vec<String>,
+    /// Instances whose registration had no effect at Nacos, and that got an override there. It hides later registrations.
+    #[serde(default)]
+    pub overridden: Vec<String>,
 }
 
 /// One change at Nacos.

@@ -15,6 +15,7 @@
 //! | `copier`, `listener` | the leader's copying: by lists, and by pushes |
 //! | `lifecycle` | starts and stops all that as the store says |
 //! | `preflight`, `start`, `push`, `finish` | checks a Nacos; the use cases of these names |
+//! | `hidden_registrations` | the overrides that a push needs |
 //! | `status`, `survey`, `applications`, `findings` | the status; what is still at Nacos; clients by application; the verdict |
 
 mod applications;
@@ -24,6 +25,7 @@ mod copier;
 mod error;
 mod findings;
 mod finish;
+mod hidden_registrations;
 mod holds;
 mod hooks;
 mod lifecycle;

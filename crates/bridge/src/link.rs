@@ -78,6 +78,13 @@ pub(crate) fn is_equal(here: &Release, there: &Publication) -> bool {
     here.md5 == there.md5 && values(&here.attributes) == values(&there.attributes)
 }
 
+/// Nacos 3 stores three attributes that it does not return. So their absence is no difference, and a copy must not erase them.
+fn keep_unshown(there: &mut Attributes, here: &Attributes) {
+    there.purpose = there.purpose.take().or_else(|| here.purpose.clone());
+    there.effect = there.effect.take().or_else(|| here.effect.clone());
+    there.schema = there.schema.take().or_else(|| here.schema.clone());
+}
+
 impl Link {
     /// A link that logs in anew, and so notices a changed password.
     pub(crate) fn new(app: &Application, bridge: Bridge) -> Result<Self, BridgeError> {
@@ -121,9 +128,14 @@ impl Link {
     /// The formal release at Nacos, checked by the rules of this cluster.
     pub(crate) async fn there(&self, key: &ConfigurationKey) -> Result<Option<Found>, BridgeError> {
         let name = nacos::admin_name(&self.nacos, key).await?;
-        let Some(stored) = self.nacos.configuration(&name).await? else {
+        let Some(mut stored) = self.nacos.configuration(&name).await? else {
             return Ok(None);
         };
+        if self.nacos.read(|node| node.is_v3()).await?
+            && let Some(here) = self.here(key)
+        {
+            keep_unshown(&mut stored.item.attributes, &here.attributes);
+        }
         let draft = draft_of(stored.item, Condition::None, Writer::default());
         let checked = draft.check(
             self.app.configurations().table(),

@@ -21,6 +21,7 @@ use rollcall_outbound::nacos::{AdminClient, ErrorKind, NacosError, ServiceName};
 
 use crate::comparison::{Comparison, formal_releases, unless_unfit};
 use crate::error::BridgeError;
+use crate::hidden_registrations::{Registered, override_hidden};
 use crate::link::{Link, is_equal};
 use crate::marks::Marks;
 use crate::mirror::{self, members};
@@ -69,7 +70,7 @@ pub async fn push(app: &Application, request: BridgePush) -> Result<BridgePushed
     if !request.apply {
         return Ok(report);
     }
-    report.failed = Box::pin(write_holdings(&link, &differences)).await?;
+    Box::pin(write_holdings(&link, &differences, &mut report)).await?;
     report
         .failed
         .extend(Box::pin(write_configurations(&link, &writes, !is_new)).await?);
@@ -170,21 +171,28 @@ async fn plan_holdings<'a>(
     Ok(planned)
 }
 
-/// Writes them in their order, in which each finds what it belongs to. Returns what Nacos refuses, each with the reason.
-async fn write_holdings(link: &Link, differences: &[Difference<'_>]) -> Result<Vec<String>, BridgeError> {
+/// Writes them in their order, in which each finds what it belongs to. Reports what Nacos refuses, each with the reason.
+async fn write_holdings(
+    link: &Link,
+    differences: &[Difference<'_>],
+    report: &mut BridgePushed,
+) -> Result<(), BridgeError> {
     let node = link.nacos.live_node().await?;
-    let mut failed = Vec::new();
+    let mut registered = Registered::new();
     for difference in differences {
         match write_one(link, node, difference).await {
             Err(error) if matches!(error.kind, ErrorKind::Unreachable(_)) => return Err(error.into()),
-            result => failed.extend(
-                result
-                    .err()
-                    .map(|error| format!("{}: {error}", difference.subject)),
-            ),
+            Err(error) => report.failed.push(format!("{}: {error}", difference.subject)),
+            Ok(()) => {
+                if let Subject::Instance(service, ..) = difference.subject
+                    && let Some(Value::Instance(instance)) = difference.here
+                {
+                    registered.entry(service).or_default().push(instance);
+                }
+            }
         }
     }
-    Ok(failed)
+    Ok(override_hidden(&link.nacos, registered, report).await?)
 }
 
 async fn write_one(link: &Link, node: &AdminClient, difference: &Difference<'_>) -> Result<(), NacosError> {
@@ -216,14 +224,7 @@ async fn write_one(link: &Link, node: &AdminClient, difference: &Difference<'_>)
             node.set_cluster(service, name, settings).await
         }
         (Subject::Instance(service, ..), Some(Value::Instance(instance))) => {
-            node.register_persistent(service, instance).await?;
-            match difference.there {
-                // An override at Nacos would hide the registered values.
-                Some(Value::Instance(there)) if there.cluster == instance.cluster => {
-                    node.override_instance(service, instance, true).await
-                }
-                _ => Ok(()),
-            }
+            node.register_persistent(service, instance).await
         }
         (Subject::Instance(service, ip, port), None) => {
             node.deregister_persistent(service, &Instance::at(ip, *port).row_key())

@@ -222,6 +222,10 @@ fn changes(pushed: &BridgePushed, request: &BridgePush) -> Output {
             "These differences stay. A push cannot write users and permissions:",
             &pushed.not_written,
         ),
+        (
+            "Nacos kept other values, so these got an override there, which hides later registrations:",
+            &pushed.overridden,
+        ),
         ("Nacos has refused these changes:", &pushed.failed),
     ] {
         lines.extend((!items.is_empty()).then(|| title.to_owned()));

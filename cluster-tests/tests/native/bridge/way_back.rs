@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::fake_nacos::persistent_row;
 use super::{
-    all_callers_get, both_sides, finds, path_of, publish, read, start, try_start, with_login,
+    all_callers_get, becomes, both_sides, finds, path_of, publish, read, start, try_start, with_login,
     write_persistent,
 };
 
@@ -101,5 +101,77 @@ async fn the_way_back_undoes_nothing_here() -> Result<()> {
         assert_eq!((here.status == 200).then_some(here.text.as_str()), content);
         assert_eq!(nacos.data().content(name).as_deref(), content);
     }
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_push_leaves_an_override_only_where_nacos_has_one() -> Result<()> {
+    let (nacos, cluster) = both_sides(1).await?;
+    let node = cluster.node(0);
+    nacos
+        .data()
+        .stored
+        .checks
+        .insert("database".into(), json!({"type": "NONE"}));
+    for port in [1, 2] {
+        nacos
+            .data()
+            .write_persistent("database", port, Some(persistent_row(port)));
+    }
+    start(node, &nacos).await?;
+    rollcall(node, &["bridge", "finish"]).await?.ok()?;
+    nacos.data().set("database", 2, json!({"weight": 7.0}));
+    for port in [1, 2] {
+        write_persistent(node, "POST", port, "&weight=4&metadata=role%3Dprimary").await?;
+    }
+    let printed = with_login(node, "push", &[&nacos.url(0), "--apply"])
+        .await?
+        .ok()?;
+    all_callers_get(node, &nacos, "database", &[(1, 4.0), (2, 4.0)]).await;
+
+    for port in [1, 2] {
+        write_persistent(node, "POST", port, "&weight=5&metadata=role%3Dreplica").await?;
+    }
+    let rows = nacos.data().rows("database");
+    ensure!(
+        rows.iter().all(|row| row["metadata"]["role"] == "replica"),
+        "{rows:?}"
+    );
+    all_callers_get(node, &nacos, "database", &[(1, 5.0), (2, 4.0)]).await;
+    let (_, named) = printed.split_once("got an override").unwrap_or_default();
+    ensure!(
+        named.contains("127.0.0.1:2") && !named.contains("127.0.0.1:1"),
+        "{printed}"
+    );
+    Ok(())
+}
+
+#[tokio::test]
+async fn attributes_that_nacos_3_does_not_return_neither_differ_nor_vanish() -> Result<()> {
+    let (nacos, cluster) = both_sides(1).await?;
+    let node = cluster.node(0);
+    let url = nacos.url(0);
+    let request = format!(
+        "POST {}&content=first&type=text&use=u&effect=e&schema=s",
+        path_of("a")
+    );
+    node.http().call(&request).await?.with_status(200)?;
+    nacos.data().publish("a", "first");
+    for (version, differs) in [("2.5.1", true), ("3.0.3", false)] {
+        nacos.data().version = version;
+        let preview = with_login(node, "push", &[&url]).await?.ok()?;
+        ensure!(preview.contains("replace ") == differs, "{version}: {preview}");
+    }
+    start(node, &nacos).await?;
+    nacos.data().publish("a", "second");
+    becomes(node, "a", "second").await;
+    let here = node
+        .http()
+        .get_json(&format!("{}&show=all", path_of("a")))
+        .await?;
+    assert_eq!(
+        ["use", "effect", "schema"].map(|name| &here[name]),
+        ["u", "e", "s"]
+    );
     Ok(())
 }

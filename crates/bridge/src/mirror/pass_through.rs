@@ -12,6 +12,7 @@ use rollcall_outbound::nacos::{AdminClient, NacosError};
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 use crate::attached::Attached;
+use crate::hidden_registrations::has_same_values;
 use crate::mirror::members::await_services;
 
 /// Time for the write and its way back. Clients give up after 3 s.
@@ -53,10 +54,7 @@ pub(crate) async fn register(
         let found = rows
             .get(&instance.row_key())
             .and_then(|row| row.instance.as_ref());
-        found.is_some_and(|it| {
-            (it.enabled, it.weight) == (instance.enabled, instance.weight)
-                && it.metadata.has_same_pairs(&instance.metadata)
-        })
+        found.is_some_and(|it| has_same_values(it, instance))
     };
     let coming_back = async {
         await_services(app, std::slice::from_ref(service)).await;

@@ -201,6 +201,7 @@ impl Data {
             "modifyTime": self.counter,
             "tenant": "", "group": GROUP, "dataId": data_id, "content": content, "md5": md5(content),
             "type": more["type"].as_str().unwrap_or("text"), "desc": more["desc"], "configTags": more["config_tags"],
+            "use": more["use"], "effect": more["effect"], "schema": more["schema"],
         });
         self.stored.configurations.insert(data_id.into(), stored);
     }

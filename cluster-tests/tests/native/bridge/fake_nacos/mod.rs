@@ -8,6 +8,7 @@
 //! - The history has each removal, and each change of a content has a later time. What an operator sets outlives the instance.
 
 mod admin_api;
+mod admin_api_v3;
 mod data;
 mod grpc;
 
@@ -165,7 +166,11 @@ async fn respond(
             sleep(time).await;
         }
     }
-    let (status, text) = match admin_api::respond(&mut data.lock(), peer.node, &head, &parameters) {
+    let api = match data.lock().version {
+        "3.0.3" => admin_api_v3::respond,
+        _ => admin_api::respond,
+    };
+    let (status, text) = match api(&mut data.lock(), peer.node, &head, &parameters) {
         Ok(json) => (http::StatusCode::OK, json.to_string()),
         Err(status) => (status, "refused".into()),
     };
