@@ -99,7 +99,7 @@ tier_interop() {
   scripts/identity-providers.sh slapd >/dev/null
   scripts/identity-providers.sh oidc >/dev/null
   with_program
-  all_tests --test native -- dns:: logins:: rollouts::python:: rollouts::layouts:: webhooks::events:: cli::recipes::
+  all_tests --test native -- balancers:: dns:: logins:: rollouts::python:: rollouts::layouts:: webhooks::events:: cli::recipes::
   ignored_tests --test native -- rollouts::python::
   if unshare --mount true 2>/dev/null; then
     scripts/identity-providers.sh samba >/dev/null

@@ -103,6 +103,14 @@ def keeps_restarts_apart():
     assert "lifecycle" not in old["containers"][0]
 
 
+def probes_without_http_where_a_proxy_header_may_be_required() -> None:
+    for ports, has_http in (("grpc", True), ("main,grpc", False), (["grpc", "main"], False)):
+        values = {"settings": {"trusted_proxies": "10.0.0.0/8", "proxy-protocol": ports}}
+        (spec,) = [found["spec"] for found in objects(values) if found["kind"] == "StatefulSet"]
+        (container,) = spec["template"]["spec"]["containers"]
+        assert all(("httpGet" in container[probe]) == has_http for probe in ("readinessProbe", "livenessProbe")), ports
+
+
 def refuses_wrong_values():
     for name, (values, reason) in REFUSED.items():
         code, text = helm("template", values)
@@ -302,6 +310,7 @@ def main():
             is_the_source_of_the_plain_manifests, keeps_its_secret_when_upgraded, starts_a_cluster_and_adds_nodes_to_it,
             takes_the_password_of_the_first_administrator_from_a_secret, keeps_restarts_apart,
             answers_dns_where_its_service_leads, refuses_a_large_step_in_its_job,
+            probes_without_http_where_a_proxy_header_may_be_required,
         ]  # fmt: skip
         failed = 0
         for test in tests:

@@ -15,6 +15,7 @@ mod oidc;
 mod operators;
 mod passwords;
 mod peer_port;
+mod proxy_headers;
 mod publishers;
 mod raw_http;
 mod reading;

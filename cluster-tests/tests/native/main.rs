@@ -6,6 +6,7 @@
 mod administration;
 mod ai;
 mod api;
+mod balancers;
 mod bridge;
 mod callers;
 mod cli;

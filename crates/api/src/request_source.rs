@@ -16,7 +16,7 @@ pub(crate) fn of_http(from: IpAddr, headers: &HeaderMap) -> RequestSource<'_> {
 }
 
 pub(crate) fn of_grpc(transport: &Transport) -> RequestSource<'_> {
-    let from = transport.remote().ip();
+    let from = transport.caller(None).nearest();
     transport
         .client()
         .map_or(RequestSource::at(from), |client| RequestSource {

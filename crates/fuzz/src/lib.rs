@@ -193,7 +193,6 @@ impl Target {
             log_levels: Arc::new(LogLevels::new("info", |_| Ok(()))),
             cluster_name: "rollcall".into(),
             main_port: 8848,
-            trusted_proxies: Vec::new(),
             browser_rules: BrowserRules::default(),
         };
         #[expect(clippy::expect_used, reason = "without a runtime there is nothing to test")]

@@ -4,9 +4,10 @@
 //! it. When the TCP connection ends, all registrations and subscriptions of its client end.
 
 use std::net::SocketAddr;
-use std::sync::OnceLock;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use http::HeaderMap;
 use parking_lot::Mutex;
 use rollcall_core::Millis;
 use rollcall_node::request::{ConnectionId, ConnectionInfo};
@@ -15,6 +16,7 @@ use smol_str::{SmolStr, format_smolstr};
 use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 
+use crate::caller_address::{CallerAddress, TrustedProxies};
 use crate::tls::CertifiedUser;
 use crate::tls::handshake::Protection;
 
@@ -28,6 +30,8 @@ const SETUP_WAIT: Duration = Duration::from_millis(500);
 pub struct Transport {
     text_id: SmolStr,
     remote: SocketAddr,
+    /// The proxies of the port, if `remote` stands for one of them.
+    proxies: Option<Arc<TrustedProxies>>,
     local: SocketAddr,
     local_ip: SmolStr,
     protection: Protection,
@@ -77,6 +81,7 @@ impl Transport {
         Transport {
             text_id: format_smolstr!("{}_{}_{}", accepted.0, ip, remote.port()),
             remote: SocketAddr::new(ip, remote.port()),
+            proxies: None,
             local,
             local_ip: format_smolstr!("{}", local.ip().to_canonical()),
             protection: Protection::ClearText,
@@ -93,7 +98,19 @@ impl Transport {
         &self.text_id
     }
 
-    /// Address of the client.
+    /// The same connection, from one of these proxies.
+    pub(crate) fn through(self, proxies: Option<Arc<TrustedProxies>>) -> Self {
+        Transport { proxies, ..self }
+    }
+
+    /// The address of the caller of an HTTP request with these headers. gRPC calls give none, because they all belong to the
+    /// one client of their connection.
+    #[inline]
+    pub fn caller(&self, headers: Option<&HeaderMap>) -> CallerAddress {
+        CallerAddress::decide(self.remote.ip(), self.proxies.as_deref(), headers)
+    }
+
+    /// The other end, by the PROXY header or else the socket. [`Transport::caller`] says who is calling.
     pub fn remote(&self) -> SocketAddr {
         self.remote
     }
@@ -253,8 +270,6 @@ impl Transport {
 
 #[cfg(test)]
 mod tests {
-    use std::sync::Arc;
-
     use super::*;
 
     fn transport() -> Arc<Transport> {

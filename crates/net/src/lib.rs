@@ -1,5 +1,7 @@
 //! Listening ports: sockets, TLS, and the limits on connections and bytes.
 
+mod bad_request;
+pub mod caller_address;
 pub mod client_connection;
 pub mod listen;
 pub mod log_pause;

@@ -32,6 +32,16 @@ pub struct Accepted<S> {
     pub local: SocketAddr,
 }
 
+impl<S: Duplex> Accepted<S> {
+    pub(crate) fn boxed(self) -> Accepted<Dialed> {
+        Accepted {
+            stream: Box::new(self.stream),
+            remote: self.remote,
+            local: self.local,
+        }
+    }
+}
+
 /// A port that accepts connections.
 pub trait Listener: Send + Sync + 'static {
     /// The type of its connections.

@@ -15,6 +15,7 @@ use rollcall_app::webhooks;
 use rollcall_consensus::Store;
 use rollcall_core::Millis;
 use rollcall_core::registry::RowOp;
+use rollcall_net::caller_address::TrustedProxies;
 use rollcall_net::listen::newcomers::Newcomers;
 use rollcall_net::listen::{self, Port, sockets_per_address};
 use rollcall_net::sockets::{Listener, raise_file_limit};
@@ -34,7 +35,7 @@ use rollcall_runtime::health_checks::Prober;
 use rollcall_runtime::task_wait;
 use rollcall_runtime::udp_push::Udp;
 use rollcall_settings::data_dir_names::{FileNames, StrangeData};
-use rollcall_settings::{Config, TokenPlace, address, operator_token};
+use rollcall_settings::{ClientPort, Config, TokenPlace, address, operator_token};
 use smol_str::SmolStr;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
@@ -266,20 +267,17 @@ impl Process {
         let mut port = Port::new(app, clock, stop.clone());
         limit_port(&mut port, config, &exec);
         port.tls = tls.main;
-        let serve = |name, serving| drop(tasks.spawn(SUPERVISOR.service(name, serving)));
+        let serve = |name, which, listener: L, mut port: Port| {
+            port.proxies = TrustedProxies::of(config, which);
+            tasks.spawn(SUPERVISOR.service(name, listen::serve(listener, port, tasks.clone())));
+        };
         if let Some(console) = sockets.console {
             let port = port.with_app(for_consoles);
-            tasks.spawn(SUPERVISOR.service(
-                "the port for consoles",
-                listen::serve(console, port, tasks.clone()),
-            ));
+            serve("the port for consoles", ClientPort::Console, console, port);
         }
-        serve(
-            "the main port",
-            listen::serve(sockets.main, port.clone(), tasks.clone()),
-        );
+        serve("the main port", ClientPort::Main, sockets.main, port.clone());
         port.tls = tls.grpc;
-        serve("the gRPC port", listen::serve(sockets.grpc, port, tasks.clone()));
+        serve("the gRPC port", ClientPort::Grpc, sockets.grpc, port);
         log_start(config, n_members);
         Ok(Process {
             application,
@@ -319,6 +317,7 @@ fn limit_port(port: &mut Port, config: &Config, exec: &Executor) {
     port.sockets = sockets_per_address::Sockets::new(exec.node().clone(), n_open_files());
     port.newcomers = Newcomers::new(config.newcomer_limit);
     port.newcomers.add_metrics(exec.sources());
+    port.refused_headers.clone().add_metrics(exec.sources());
 }
 
 /// Creates the node with its data from the disk, and the executor of its actions. `members` replaces the member list of
@@ -409,7 +408,6 @@ fn client_app(config: &Config, application: &Application, log_levels: Arc<LogLev
             main_port: config.port,
             log_levels,
             has_web_console: config.has_web_console,
-            trusted_proxies: config.trusted_proxies.clone(),
             browser_rules: BrowserRules {
                 origins: config.allowed_origins.clone(),
                 own_host: host(&config.node.self_address).to_owned(),

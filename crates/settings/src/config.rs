@@ -12,6 +12,7 @@ use rollcall_os::memory_use::MemoryLimit;
 use rollcall_platform::ip_network::Network;
 use smol_str::SmolStr;
 
+use crate::client_port::ClientPort;
 use crate::dns::DnsSettings;
 use crate::draft::Draft;
 use crate::features::{AuditPlace, EventSettings, Rules, UserSettings};
@@ -77,6 +78,10 @@ pub struct Config {
     pub webhooks: WebhookSettings,
     /// Proxies that may name the address of a client.
     pub trusted_proxies: Vec<Network>,
+    /// Ports at which they name it in HTTP headers.
+    pub forwarded_headers: Vec<ClientPort>,
+    /// Ports at which they name it by the PROXY protocol, and not in headers.
+    pub proxy_protocol: Vec<ClientPort>,
     /// Networks in which nodes check the health of persistent instances; `None` for all.
     pub health_check_networks: Option<Vec<Network>>,
     /// Origins of web pages that may change data.

@@ -11,6 +11,7 @@ use rollcall_platform::destinations::Destinations;
 use smol_str::SmolStr;
 
 use crate::address::{address, join};
+use crate::client_port::ClientPort;
 use crate::cluster_conf::{self, Entry};
 use crate::config::{Config, Console, MemberSource};
 use crate::data_dir_names::FileNames;
@@ -48,11 +49,7 @@ pub fn config(draft: Draft) -> Result<Config, ConfigError> {
     let rules = MemberRules {
         advertise: advertised(&draft, bind, port, is_alone)?,
         port,
-        distances: [
-            0,
-            i32::from(grpc_port) - i32::from(port),
-            i32::from(peer_port) - i32::from(port),
-        ],
+        distances: [port, grpc_port, peer_port].map(|own| i32::from(own) - i32::from(port)),
     };
     let members = first_members(&draft, &source, &rules)?;
     let is_cluster = members.len() > 1 || source != MemberSource::Fixed;
@@ -84,6 +81,8 @@ pub fn config(draft: Draft) -> Result<Config, ConfigError> {
         cluster_secret,
         only_listed_members,
         trusted_proxies: draft.ports.trusted_proxies.clone().unwrap_or_default(),
+        forwarded_headers: draft.ports.forwarded_headers.clone(),
+        proxy_protocol: proxy_protocol(&draft)?,
         health_check_networks: draft.naming.health_check_networks.clone(),
         allowed_origins: draft.ports.allowed_origins.clone().unwrap_or_default(),
         names_token_file: draft.access.operator_token_file.is_some(),
@@ -117,6 +116,17 @@ pub fn config(draft: Draft) -> Result<Config, ConfigError> {
 fn warnings(draft: &Draft, tls: &TlsSettings) -> Vec<String> {
     let all = [auth::lost_logins(draft), encryption::warning(draft, tls)];
     all.into_iter().flatten().collect()
+}
+
+fn proxy_protocol(draft: &Draft) -> Result<Vec<ClientPort>, ConfigError> {
+    let ports = &draft.ports.proxy_protocol;
+    if !ports.is_empty() && draft.ports.trusted_proxies.as_ref().is_none_or(Vec::is_empty) {
+        return Err(draft.error(
+            "proxy_protocol",
+            "needs trusted_proxies, the addresses that may send the header",
+        ));
+    }
+    Ok(ports.clone())
 }
 
 fn data_dir(draft: &Draft) -> Option<PathBuf> {

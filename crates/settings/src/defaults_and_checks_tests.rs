@@ -520,3 +520,9 @@ fn secrets_get_no_warning_of_clear_text_when_a_certificate_requires_tls() {
         assert_eq!(load(&settings[..n_settings]).unwrap().warnings.len(), n_warnings);
     }
 }
+
+#[test]
+fn the_proxy_protocol_needs_names_of_ports_and_trusted_proxies() {
+    assert!(error(&[("proxy_protocol", "Main, gRPC")]).contains("needs trusted_proxies"));
+    assert!(error(&[("proxy_protocol", "true")]).contains("main, grpc and console"));
+}

@@ -9,6 +9,7 @@
 
 pub mod address;
 mod auth;
+mod client_port;
 pub mod cluster_conf;
 mod cluster_secret;
 mod config;
@@ -37,6 +38,7 @@ pub mod values;
 pub mod webhooks;
 
 pub use self::auth::TOKEN_FILE;
+pub use self::client_port::ClientPort;
 pub use self::config::{Config, Console, MemberSource, TokenPlace};
 pub use self::error::{ConfigError, ValueError};
 pub use self::log_format::LogFormat;

@@ -27,6 +27,24 @@ pub(super) fn servers(cluster: &Cluster) -> String {
     Vec::from_iter(cluster.nodes().iter().map(Node::address)).join(",")
 }
 
+/// Installs the SDK for `grpc` or `http`, and returns the path of its Python.
+pub(crate) async fn python_with_sdk(protocol: &str) -> Result<String> {
+    static ONE_AT_A_TIME: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());
+    let _turn = ONE_AT_A_TIME.lock().await;
+    let script =
+        r#"source ../scripts/lib.sh; venv "client-$0" "cluster-tests/clients/python/requirements-$0.txt""#;
+    let mut install = Command::new("bash");
+    install
+        .args(["-c", script, protocol])
+        .current_dir(env!("CARGO_MANIFEST_DIR"));
+    let installed = binary::output(install).await?;
+    ensure!(installed.status.success(), "{installed:?}");
+    Ok(format!(
+        "{}/bin/python",
+        String::from_utf8(installed.stdout)?.trim()
+    ))
+}
+
 /// Running processes. Dropping it ends them.
 pub(super) struct Fleet {
     process: Child,
@@ -35,25 +53,12 @@ pub(super) struct Fleet {
 
 impl Fleet {
     pub(super) async fn start(protocol: &str, servers: &str, processes: &[Value]) -> Result<Self> {
-        static ONE_AT_A_TIME: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());
-        let _turn = ONE_AT_A_TIME.lock().await;
-        let script = r#"source ../scripts/lib.sh; venv "client-$0" "cluster-tests/clients/python/requirements-$0.txt""#;
-        let mut install = Command::new("bash");
-        install
-            .args(["-c", script, protocol])
-            .current_dir(env!("CARGO_MANIFEST_DIR"));
-        let installed = binary::output(install).await?;
-        ensure!(installed.status.success(), "{installed:?}");
-
         let dir = tempfile::tempdir()?;
         let contents = std::fs::File::options()
             .create(true)
             .append(true)
             .open(dir.path().join("contents"))?;
-        let mut command = Command::new(format!(
-            "{}/bin/python",
-            String::from_utf8(installed.stdout)?.trim()
-        ));
+        let mut command = Command::new(python_with_sdk(protocol).await?);
         command
             .arg(concat!(
                 env!("CARGO_MANIFEST_DIR"),

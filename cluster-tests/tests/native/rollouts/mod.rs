@@ -6,7 +6,7 @@ mod control;
 mod cost;
 mod faults;
 #[cfg(feature = "all")]
-mod fleet;
+pub(crate) mod fleet;
 #[cfg(feature = "all")]
 mod layouts;
 #[cfg(feature = "all")]

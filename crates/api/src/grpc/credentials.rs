@@ -31,6 +31,6 @@ pub(crate) async fn identify(app: &Application, transport: &Transport, payload: 
     let shown = in_envelope.or_else(|| Credentials::read(NAMES.map(|name| body.as_ref()?.headers.get(name))));
     let shown = shown.or_else(|| credentials::of_connection(transport));
     app.users()
-        .identify(shown, transport.remote().ip(), app.audit())
+        .identify(shown, transport.caller(None).nearest(), app.audit())
         .await
 }

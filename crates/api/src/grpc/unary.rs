@@ -253,7 +253,7 @@ impl Unary {
             subject: request.subject_of_refusal(),
             address: request.address(),
             identity,
-            from: transport.remote().ip(),
+            from: transport.caller(None).nearest(),
             denial: failure.denial,
             message: &failure.message,
         };
@@ -285,7 +285,7 @@ impl Unary {
             &self.exec,
             self.app.audit(),
             &call,
-            transport.remote().ip(),
+            transport.caller(None).nearest(),
             || name.to_owned(),
         )
         .inspect_err(|_| {

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use rollcall_app::application::Application;
 use rollcall_app::auth::Users;
 use rollcall_app::configs::Configurations;
-use rollcall_platform::ip_network::Network;
 use rollcall_platform::log::levels::LogLevels;
 use rollcall_platform::opaque_arc::OpaqueArc;
 use rollcall_runtime::executor::Executor;
@@ -57,8 +56,6 @@ pub struct HttpSettings {
     pub main_port: u16,
     /// Levels of the log.
     pub log_levels: Arc<LogLevels>,
-    /// Proxies that may name the address of a client.
-    pub trusted_proxies: Vec<Network>,
     /// What web pages may do.
     pub browser_rules: BrowserRules,
 }

@@ -45,7 +45,7 @@ impl HttpApp {
         let accepted = accepted_form(&parts.headers);
         let (exec, began) = (self.exec(), self.exec().clock().fine());
         let method = method_name(&parts.method);
-        let from = client_address::nearest_address(&parts, &self.settings().trusted_proxies);
+        let from = client_address::nearest_address(&parts);
         let record = RequestRecord::new(request_source::of_http(from, &parts.headers), method, NO_ROUTE);
         let mut observed = Observation::begin(self.application(), record, began);
         let (route, mut response) = if let Some(QueryTail::TooLong) = parts.extensions.get() {
@@ -333,7 +333,7 @@ impl HttpApp {
         // The response of a node that is cut off to a heartbeat depends on the client.
         let is_cut_off = !self.exec().node().is_confirmed();
         if route.is_about_configurations() || params.has(udp_poll::port_name(route.api)) || is_cut_off {
-            params.set_caller(Caller::of(parts, &self.settings().trusted_proxies));
+            params.set_caller(Caller::of(parts));
         }
         Ok(params)
     }

@@ -153,7 +153,7 @@ async fn admit(
     let params = Params::read(&query, &Bytes::new(), &BodyKind::Ignored)?;
     limits.check(Limit::FormParameters, params.len())?;
     let decoded = row.decode(&params)?;
-    let from = client_address::nearest_address(parts, &app.settings().trusted_proxies);
+    let from = client_address::nearest_address(parts);
     let identity = identity::identify(app, parts, from).await;
     let (subject, needs_login) = (decoded.subject(), app.consoles_need_login());
     record.describe(&identity, row.verb, Some(subject));

@@ -11,13 +11,16 @@ use crate::sockets::{Dialed, Duplex};
 /// Returns the first byte, and a stream that still begins with this byte.
 pub(super) async fn peek(mut stream: impl Duplex) -> io::Result<(u8, Dialed)> {
     let byte = stream.read_u8().await?;
-    let first = Some(byte);
-    Ok((byte, Box::new(Rewound { first, stream })))
+    Ok((byte, rewind(vec![byte], stream)))
 }
 
-/// A stream that gives its first byte once more.
+/// A stream that begins with bytes that were read from it before.
+pub(super) fn rewind(unread: Vec<u8>, stream: impl Duplex) -> Dialed {
+    Box::new(Rewound { unread, stream })
+}
+
 struct Rewound<S> {
-    first: Option<u8>,
+    unread: Vec<u8>,
     stream: S,
 }
 
@@ -27,8 +30,10 @@ impl<S: Duplex> AsyncRead for Rewound<S> {
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        if let Some(first) = self.first.take_if(|_| buffer.remaining() > 0) {
-            buffer.put_slice(&[first]);
+        if !self.unread.is_empty() {
+            let length = self.unread.len().min(buffer.remaining());
+            buffer.put_slice(&self.unread[..length]);
+            self.unread = self.unread[length..].to_vec();
             return Poll::Ready(Ok(()));
         }
         Pin::new(&mut self.stream).poll_read(context, buffer)

@@ -8,6 +8,7 @@
 //! | `protocols.rs` | the limits of the HTTP library, and why it ends a connection |
 //! | `frame_pacing.rs` | how much of HTTP/2 the library reads at a time; floods of resets |
 //! | `first_byte.rs` | waits until a connection sends anything |
+//! | `proxy_protocol.rs` | the header in which a load balancer names its client |
 //! | `newcomers.rs` | connections that have not asked anything yet |
 //! | `bytes_in_flight.rs`, `budget_sum.rs` | one budget for requests, answers and pushes of all connections |
 //! | `unread_answers.rs` | clients that do not read their answers |
@@ -31,6 +32,7 @@ mod malformed_requests;
 pub mod newcomers;
 mod one_length;
 mod protocols;
+pub mod proxy_protocol;
 pub mod sockets_per_address;
 pub mod unread_answers;
 pub mod unread_bytes;
@@ -55,7 +57,6 @@ use hyper_util::rt::TokioIo;
 use parking_lot::Mutex;
 use rollcall_node::CloseReason;
 use rollcall_platform::clock::Clock;
-use tokio::io::{AsyncRead, AsyncReadExt};
 use tokio::sync::Notify;
 use tokio_io_timeout::TimeoutStream;
 use tokio_util::sync::CancellationToken;
@@ -69,9 +70,12 @@ use self::inline_streams::InlineStreams;
 use self::long_queries::{LongQueries, Tails};
 use self::malformed_requests::Explain;
 use self::newcomers::{Newcomers, Place};
+use self::proxy_protocol::RefusedHeaders;
 use self::sockets_per_address::Sockets;
 use self::unread_answers::{Unread, Watched};
 use self::when_woken::when_woken;
+use crate::bad_request;
+use crate::caller_address::{Forwarding, TrustedProxies};
 use crate::client_connection::Transport;
 use crate::sockets::{Accepted, Dialed, Duplex, Listener};
 use crate::tls::handshake::{PortTls, Protection};
@@ -137,6 +141,10 @@ pub struct Port {
     pub in_flight: InFlight,
     /// TLS of the port, if it has TLS.
     pub tls: Option<PortTls>,
+    /// The proxies that may name a client.
+    pub proxies: Arc<TrustedProxies>,
+    /// Connections that break the rules of the PROXY protocol.
+    pub refused_headers: Arc<RefusedHeaders>,
 }
 
 impl Port {
@@ -151,6 +159,8 @@ impl Port {
             sockets: Sockets::default(),
             newcomers: Newcomers::new(NEWCOMERS),
             tls: None,
+            proxies: Arc::default(),
+            refused_headers: Arc::default(),
         }
     }
 
@@ -175,6 +185,10 @@ pub async fn serve(listener: impl Listener, port: Port, tasks: TaskTracker) {
             () = port.stop.cancelled() => return,
         };
         match accepted {
+            Ok(accepted) if port.proxies.forwarding == Forwarding::ProxyProtocol => {
+                let place = port.newcomers.silent.place(accepted.remote.ip());
+                tasks.spawn(proxied_connection(accepted.boxed(), place, port.clone()));
+            }
             Ok(Accepted {
                 stream,
                 remote,
@@ -194,6 +208,33 @@ pub async fn serve(listener: impl Listener, port: Port, tasks: TaskTracker) {
             }
         }
     }
+}
+
+/// Serves a connection at a port with the PROXY protocol. It counts for the limits of an address only after its header, or all
+/// clients would share those of their load balancer. Until then, the places bound such connections.
+#[inline(never)]
+fn proxied_connection(accepted: Accepted<Dialed>, place: Place, mut port: Port) -> BoxFuture<'static, ()> {
+    Box::pin(async move {
+        let Accepted { remote, local, .. } = accepted;
+        let lost_place = place.lost();
+        let opening = proxy_protocol::open(accepted, &port.proxies, &port.refused_headers, &port.clock);
+        let opened = tokio::select! {
+            biased;
+            opened = Box::pin(tokio::time::timeout(port.header_limit, opening)) => opened.ok().flatten(),
+            () = lost_place.notified() => None,
+            () = port.stop.cancelled() => None,
+        };
+        drop(place);
+        let Some((stream, client)) = opened else { return };
+        if client.is_some() {
+            port.proxies = Arc::default(); // A named client is no proxy, even in a network of proxies.
+        }
+        let remote = client.unwrap_or(remote);
+        if let Some(_socket) = port.sockets.open(remote.ip()) {
+            let place = port.newcomers.silent.place(remote.ip());
+            connection(stream, remote, local, place, port).await;
+        }
+    })
 }
 
 async fn connection(stream: impl Duplex, remote: SocketAddr, local: SocketAddr, place: Place, port: Port) {
@@ -253,7 +294,8 @@ fn handshake_and_requests(
         };
         if let Some((stream, protection)) = opened {
             let transport = Transport::new(remote, local, port.clock.now().wall).protected_by(protection);
-            requests(stream, Arc::new(transport), place, port).await;
+            let proxies = port.proxies.has(remote.ip()).then(|| port.proxies.clone());
+            requests(stream, Arc::new(transport.through(proxies)), place, port).await;
         }
     })
 }
@@ -332,16 +374,10 @@ async fn requests(stream: Dialed, transport: Arc<Transport>, place: Place, port:
         debug!(connection = %shared.transport.text_id(), %error, "connection broke off");
         guard.reason = guard.reason.or(protocols::close_reason(&*error));
         if protocols::is_head_too_large(&*error) {
-            Box::pin(discard_rest(socket.clone())).await;
+            let rest = bad_request::discard_rest(socket.clone(), REFUSED_BYTES);
+            let _ = Box::pin(tokio::time::timeout(CLOSE_GRACE, rest)).await;
         }
     }
-}
-
-/// Reads what a refused caller still sends, for a short time. The kernel resets a connection that is closed with unread
-/// bytes, and the caller may then lose the answer.
-async fn discard_rest(socket: impl AsyncRead + Unpin) {
-    let (mut rest, mut nowhere) = (socket.take(REFUSED_BYTES), tokio::io::sink());
-    let _ = tokio::time::timeout(CLOSE_GRACE, tokio::io::copy(&mut rest, &mut nowhere)).await;
 }
 
 type BoxError = Box<dyn std::error::Error + Send + Sync>;

@@ -3,18 +3,17 @@
 //! `listen` calls this in the task of the connection, which has a socket of its address and a place for newcomers. So
 //! these limits also bound the number of handshakes.
 
-use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
 use rollcall_core::Count;
 use rollcall_platform::clock::Clock;
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::timeout;
 use tracing::{debug, warn};
 
 use super::certificate::CertifiedUser;
+use crate::bad_request;
 use crate::log_pause::LogPause;
 use crate::sockets::{Dialed, Dialing};
 
@@ -22,11 +21,6 @@ use crate::sockets::{Dialed, Dialing};
 pub(super) const LIMIT: Duration = Duration::from_secs(10);
 /// First byte of each TLS connection. No HTTP request begins with this byte.
 pub(super) const HANDSHAKE: u8 = 0x16;
-/// Largest number of bytes that are read from a refused connection.
-const REFUSED_BYTES: u64 = 64 << 10;
-/// The answer to clear text where TLS is required.
-const ONLY_TLS: &str = "HTTP/1.1 400 Bad Request\r\nconnection: close\r\ncontent-type: text/plain;charset=UTF-8\r\n\r\n\
-                        this port takes only TLS: use https\n";
 
 /// How a connection is protected.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -100,7 +94,11 @@ impl PortTls {
                 return Some((stream, Protection::ClearText));
             }
             self.handshakes.log(remote, "the caller sends clear text");
-            let _ = timeout(LIMIT, refuse(stream)).await;
+            let _ = timeout(
+                LIMIT,
+                bad_request::refuse(stream, "this port takes only TLS: use https"),
+            )
+            .await;
             return None;
         }
         let accepted = timeout(LIMIT, self.acceptor.accept(stream)).await;
@@ -116,11 +114,4 @@ impl PortTls {
             }
         }
     }
-}
-
-async fn refuse(mut stream: Dialed) -> io::Result<u64> {
-    stream.write_all(ONLY_TLS.as_bytes()).await?;
-    stream.shutdown().await?;
-    // The kernel resets a connection that is closed with unread bytes, and the caller may then lose the answer.
-    tokio::io::copy(&mut stream.take(REFUSED_BYTES), &mut tokio::io::sink()).await
 }

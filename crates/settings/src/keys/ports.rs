@@ -4,6 +4,7 @@ use std::net::IpAddr;
 
 use rollcall_platform::ip_network::Network;
 
+use crate::client_port::{ClientPort, client_ports};
 use crate::error::ValueError;
 use crate::keys::topic::topic;
 use crate::values::{list, networks, own_address, port, port_or_zero, truth};
@@ -28,8 +29,11 @@ topic! {
         "path before all paths on `console_port`. `/` for none";
     context_path: String = value "/nacos", "path", context_path, "path before all paths of the Nacos API. `/` for none";
     trusted_proxies: Vec<Network> = optional "none", "list of networks", networks,
-        "proxies in front of the node, such as `10.0.0.5` or `10.1.0.0/16`. Their header `X-Forwarded-For` or `X-Real-IP` \
-         names the address of a client, for pushes over UDP and for configurations";
+        "[load balancers](../operate/load-balancers.md) that may name the address of a client, such as `10.0.0.5` or `10.1.0.0/28`";
+    forwarded_headers: Vec<ClientPort> = value "main", "list of port names", client_ports,
+        "ports at which `X-Forwarded-For` or `X-Real-IP` of a trusted proxy counts: `main`, `grpc`, `console`, or `none`";
+    proxy_protocol: Vec<ClientPort> = value "none", "list of port names", client_ports,
+        "ports at which trusted proxies must send a PROXY header of version 1 or 2. HTTP headers do not count there";
     allowed_origins: Vec<String> = optional "none", "list of origins", origins,
         "origins that may use the API [from a browser](../operate/security.md#browsers) (CORS, CSRF), such as \
          `https://console.example.com`";

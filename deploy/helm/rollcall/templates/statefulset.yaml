@@ -84,9 +84,10 @@ spec:
             - { name: dns-tcp, containerPort: 8600, protocol: TCP }
             {{- end }}
           {{- $wants := include "rollcall.wants" . }}
+          {{- $refusesHttpProbes := or (eq $wants "certificate") (contains "main" (lower (toString .Values.settings.proxy_protocol))) }}
           readinessProbe:
-            {{- if eq $wants "certificate" }}
-            # Probes over HTTP cannot show a certificate.
+            {{- if $refusesHttpProbes }}
+            # Probes over HTTP cannot show a certificate, or send a PROXY header.
             exec: { command: [/usr/bin/rollcall, health] }
             {{- else }}
             httpGet: { port: http, path: {{ include "rollcall.path" . }}/v2/console/health/readiness{{ if $wants }}, scheme: HTTPS{{ end }} }
@@ -95,7 +96,7 @@ spec:
             timeoutSeconds: 2
             failureThreshold: 2
           livenessProbe:
-            {{- if eq $wants "certificate" }}
+            {{- if $refusesHttpProbes }}
             tcpSocket: { port: http }
             {{- else }}
             httpGet: { port: http, path: {{ include "rollcall.path" . }}/v2/console/health/liveness{{ if $wants }}, scheme: HTTPS{{ end }} }

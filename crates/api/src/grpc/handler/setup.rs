@@ -60,7 +60,7 @@ pub fn read(transport: &Transport, client_ip: &str, body: &[u8]) -> Result<Setup
     if !request.labels.is_complete() {
         return Err(GrpcFailure::invalid("the set-up has too many labels"));
     }
-    let remote_ip = format_smolstr!("{}", transport.remote().ip());
+    let remote_ip = format_smolstr!("{}", transport.caller(None).nearest());
     let label = |key: &str| request.labels.get(key);
     let info = ConnectionInfo {
         text_id: transport.text_id().clone(),

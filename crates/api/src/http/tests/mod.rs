@@ -56,7 +56,6 @@ fn app_over(exec: Executor) -> HttpApp {
         cluster_name: "rollcall".into(),
         main_port: 8848,
         log_levels: Arc::new(LogLevels::new("info", |_| Ok(()))),
-        trusted_proxies: Vec::new(),
         browser_rules: BrowserRules::default(),
     };
     HttpApp::new(rollcall_app::application::Application::alone(exec), settings)

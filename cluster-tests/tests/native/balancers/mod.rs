@@ -1,0 +1,5 @@
+//! The address of a caller behind a load balancer.
+
+#[cfg(feature = "all")]
+mod documented;
+mod ports;
