@@ -16,7 +16,7 @@ LEFT_OUT = {"StreamEvents", "DrainNode"}
 # These need a Nacos; tests/native/bridge calls them.
 LEFT_OUT |= {"StartBridge", "GetBridgeStatus", "PruneBridge", "PushBridge", "FinishBridge"}
 # These need keys and logins; tests/native/secrets calls them.
-LEFT_OUT |= {"SetSecret", "ReencryptSecrets"}
+LEFT_OUT |= {"SetSecret", "ReencryptSecrets", "CopySecrets"}
 # These need a provider; tests/native/logins calls them.
 LEFT_OUT |= {"BeginOidcLogin", "BeginDeviceLogin", "PollDeviceLogin"}
 PASSWORD = "a password"

@@ -51,7 +51,9 @@ const CHINESE: [RegExp, string][] = [
   [/^member (\S+) lacks the encryption key (\w+)$/, '节点 $1 缺少加密密钥 $2'],
   [/^the name of a secret has .*$/, '机密名称应以字母开头，由 1 到 63 个 a-z、0-9 或 - 组成'],
   [/^the value must have 1 to (\d+) bytes$/, '值的长度应为 1 到 $1 字节'],
-  [/^the value may need escaping: .*$/, '该值可能需要转义：请按它在配置内容中应有的写法输入，并勾选“原样使用”'],
+  [/^the value has (\$\{), .*$/, '该值含有 $1，应用会将其视为占位符：请换一个值，或自行转义并勾选“原样使用”'],
+  [/^the value has a control character .*$/, '该值含有控制字符：请换一个值，或自行转义并勾选“原样使用”'],
+  [/^all secrets together may have (\d+) bytes.*$/, '所有机密合计最多 $1 字节：请销毁旧版本，或提高 memory_limit'],
   [/^(\S+) already has text like a reference: .*$/, '$1 中已有形似引用的文本，请先删除'],
   [/^secrets and a bridge exclude each other.*$/, '机密与 Nacos 桥接不能同时使用'],
   [
@@ -64,6 +66,11 @@ const CHINESE: [RegExp, string][] = [
   [/^the namespace (\S+) has secrets, .*\((\d+)\) first.*$/, '命名空间 $1 中仍有机密，请先销毁其 $2 个版本'],
   [/^line (\d+): (.*)$/, '第 $1 行：$2'],
   [/^(\S+) has no secret (\S+)$/, '$1 没有机密 $2'],
+  [/^(\S+) needs escaping, so it fits only .*$/, '$1 需要转义，只能用于 YAML、JSON、properties 和 XML'],
+  [/^(\S+) needs escaping, so the content must be valid (\w+)$/, '$1 需要转义，配置内容必须是有效的 $2'],
+  [/^(\S+) needs escaping, so it must stand in a value.*$/, '$1 需要转义，只能用在值中，不能用在键、注释或转义序列中'],
+  [/^(\S+) needs escaping, so a value that also .*$/, '$1 需要转义，与原样版本同在一个值中时，该值须加双引号'],
+  [/^(\S+) needs escaping, and could form .*$/, '$1 需要转义，不能紧跟在美元符号或另一个引用之后'],
   [/^(\S+) is destroyed$/, '$1 已销毁'],
   [/^malformed reference, want (\S+)$/, '引用格式有误，应为 $1'],
   [

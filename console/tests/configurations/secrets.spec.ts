@@ -128,15 +128,15 @@ test('the panel of secrets names what is wrong with a value or a key, in both la
   await paste('first\r\nsecond');
   await expect(panel(page)).toContainText('This field takes one line');
   await expect(value).toHaveValue('');
-  await paste('two words\r\n');
-  await expect(value).toHaveValue('two words');
+  await paste('two ${words\r\n');
+  await expect(value).toHaveValue('two ${words');
   await button(page, 'Add version').click();
-  await expect(panel(page).getByRole('alert')).toContainText('the value may need escaping');
+  await expect(panel(page).getByRole('alert')).toContainText('read as a placeholder');
   await button(page, '中文').click();
-  await expect(panel(page, '机密').getByRole('alert')).toContainText('该值可能需要转义');
+  await expect(panel(page, '机密').getByRole('alert')).toContainText('视为占位符');
   await page.getByLabel('原样使用').check();
   await button(page, '添加版本').click();
-  await expect(rowsOf(page, '机密的版本')).toHaveText([/db\.1.*可用/]);
+  await expect(rowsOf(page, '机密的版本')).toHaveText([/db\.1.*原样可用/]);
   await button(page, '放弃').click();
 
   await page.goto('about:blank');

@@ -330,6 +330,7 @@ pub enum ProposalOutcome {
 /// A proposal with its content.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[cfg_attr(test, derive(JsonSchema))]
+#[serde(rename_all = "camelCase")]
 pub struct ProposalWithContent {
     /// The proposal.
     #[serde(flatten)]
@@ -339,6 +340,9 @@ pub struct ProposalWithContent {
     /// The plan of the rollout that an approval would start now; absent if it would change the configuration at once.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rollout: Option<RolloutPlan>,
+    /// The verbatim versions of secrets that the content names, such as `db.1`. Each can add keys that no reviewer sees.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub verbatim_secrets: Vec<String>,
 }
 
 /// The approval of a proposal.

@@ -24,6 +24,10 @@ crate::endpoints! {
     DestroySecret: DELETE "secret" (SecretVersionQuery, Nothing) -> Nothing;
     /// Encrypts all versions with the first key. Only for administrators. Can be repeated.
     ReencryptSecrets: POST "secrets/reencrypt" (NoQuery, Nothing) -> Json<Reencrypted>;
+    /// Gives another configuration all versions of this one, with their numbers. Only for administrators. Can be repeated.
+    ///
+    /// Responds with 409 if the target has used one of the numbers for a version of its own.
+    CopySecrets: POST "secrets/copy" (Name, Json<CopySecretsBody>) -> Json<CopiedSecrets>;
 }
 
 /// Which versions are wanted.
@@ -67,7 +71,7 @@ pub struct SecretVersionQuery {
 pub struct SecretBody {
     /// 1 byte to 16 KiB.
     pub value: String,
-    /// True when the value is escaped as it must stand in the content. Otherwise characters that may need that are refused.
+    /// True inserts the value byte for byte. Otherwise nodes escape it for the place of each reference.
     #[serde(default)]
     pub verbatim: bool,
 }
@@ -123,6 +127,41 @@ pub struct SecretVersion {
     pub key_id: Option<String>,
     /// The versions of the present releases that name it.
     pub used_by: Vec<U64>,
+    /// How it is inserted; null once it is destroyed.
+    pub class: Option<SecretClass>,
+}
+
+/// How a value is inserted, and where its reference may stand.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub enum SecretClass {
+    /// Anywhere. It is escaped in YAML, JSON, properties and XML.
+    Simple,
+    /// Only in a value of these four types, where it is escaped.
+    Text,
+    /// Anywhere, and byte for byte, so it can add keys to a content. All versions of 0.3.0 have this class.
+    #[default]
+    Verbatim,
+}
+
+/// Where secrets are copied to.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+#[serde(deny_unknown_fields)]
+pub struct CopySecretsBody {
+    /// The other configuration, which need not exist yet.
+    pub to: Name,
+}
+
+/// What a copy has done.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+pub struct CopiedSecrets {
+    /// The number of versions that the target has got.
+    pub copied: usize,
+    /// The number of those that it had from an earlier copy.
+    pub present: usize,
 }
 
 /// Whether a version has a value.
@@ -151,6 +190,9 @@ pub struct AddedSecret {
     pub denied_listeners: Vec<String>,
     /// The number of all such listeners that the caller may see, at the members that have responded.
     pub denied_count: usize,
+    /// How it is inserted. Beside a member of 0.3.0, a simple value becomes verbatim.
+    #[serde(default)]
+    pub class: SecretClass,
 }
 
 /// What a re-encryption has done.

@@ -6,11 +6,14 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use parking_lot::RwLock;
-use rollcall_consensus::parts::secrets::{Change, Version, VersionName};
+use rollcall_consensus::parts::configurations::Release;
+use rollcall_consensus::parts::secrets::{Change, Class, Version, VersionName};
 use rollcall_core::{ConfigurationKey, Metrics};
 use rollcall_domain::configs::draft::table_key;
 use rollcall_domain::configs::table::Releases;
-use rollcall_domain::secrets::{EncryptionKeys, Expansion, ReferenceFault, SecretError, SecretValue};
+use rollcall_domain::secrets::{
+    EncryptionKeys, Expansion, ReferenceFault, SecretError, SecretValue, escaped_kind,
+};
 use rollcall_platform::metrics::counters;
 use smol_str::SmolStr;
 
@@ -24,12 +27,18 @@ counters! {
 }
 
 /// A version with its value, if this node can decrypt it.
+#[derive(Clone)]
 pub(crate) struct KnownVersion {
     pub(crate) stored: Version,
     pub(crate) value: Option<SecretValue>,
 }
 
 impl KnownVersion {
+    /// The size of its ciphertext.
+    pub(crate) fn n_bytes(&self) -> usize {
+        self.stored.ciphertext.as_ref().map_or(0, |it| it.bytes.len())
+    }
+
     pub(crate) fn is_undecryptable(&self) -> bool {
         self.stored.ciphertext.is_some() && self.value.is_none()
     }
@@ -78,6 +87,11 @@ impl Secrets {
         }
     }
 
+    /// `None` for a version without a ciphertext.
+    pub(crate) fn class(&self, name: &VersionName) -> Option<Class> {
+        self.versions.get(name)?.stored.class()
+    }
+
     pub(crate) fn prepared(&self, release: u64) -> Option<&Arc<Prepared>> {
         self.releases.get(&release)?.as_ref()
     }
@@ -85,7 +99,7 @@ impl Secrets {
     fn prepare(
         &mut self,
         key: &ConfigurationKey,
-        release: u64,
+        release: &Release,
         content: &[u8],
         member: &SmolStr,
     ) -> Option<Arc<Prepared>> {
@@ -101,18 +115,18 @@ impl Secrets {
             })
         };
         let prepared = (found != Ok(Vec::new())).then(|| {
-            let insertions = found.and_then(|all| {
-                all.into_iter()
-                    .map(|(place, name)| Ok((place, value(&name)?)))
-                    .collect()
+            let expansion = found.and_then(|all| {
+                let values: Result<Vec<_>, _> = all.iter().map(|(_, name)| value(name)).collect();
+                let kind = escaped_kind(key.data_id(), release.attributes.kind.as_deref());
+                Expansion::new(kind, content, &all, &values?)
             });
             Arc::new(Prepared {
-                expansion: insertions.map(|insertions| Expansion::new(content, insertions)),
+                expansion,
                 listed: Vec::from_iter(names.iter().map(ToString::to_string)).join(","),
                 names,
             })
         });
-        self.releases.insert(release, prepared.clone());
+        self.releases.insert(release.version, prepared.clone());
         prepared
     }
 }
@@ -136,7 +150,7 @@ impl State {
 pub(crate) struct Vault {
     pub(crate) keys: EncryptionKeys,
     /// The address of this node.
-    member: SmolStr,
+    pub(crate) member: SmolStr,
     /// False until there is a secret, so that other clusters take no lock.
     has_any: AtomicBool,
     state: RwLock<State>,
@@ -197,11 +211,11 @@ impl Vault {
     pub(crate) fn for_content(
         &self,
         key: &ConfigurationKey,
-        release: u64,
+        release: &Release,
         content: &[u8],
     ) -> Option<Arc<Prepared>> {
         // It is unknown if it has just been replaced, or the disk has not given its content.
-        self.of(key, |secrets| secrets.releases.get(&release).cloned())?
+        self.of(key, |secrets| secrets.releases.get(&release.version).cloned())?
             .unwrap_or_else(|| {
                 let mut state = self.state.write();
                 state
@@ -267,7 +281,7 @@ impl Vault {
     }
 
     /// Works out how a release is served. Returns true when it has references, and a value for each.
-    pub(crate) fn prepare(&self, key: &ConfigurationKey, release: u64, content: &[u8]) -> bool {
+    pub(crate) fn prepare(&self, key: &ConfigurationKey, release: &Release, content: &[u8]) -> bool {
         let mut state = self.state.write();
         let prepared = state
             .newest()

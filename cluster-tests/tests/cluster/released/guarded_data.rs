@@ -31,7 +31,7 @@ fn settings(release: &str) -> Result<ClusterBuilder> {
 
 async fn has_secrets(node: &Node, release: &str) -> Result<()> {
     const READ: &str = "GET /nacos/v1/cs/configs?group=DEFAULT_GROUP&dataId=orders";
-    let versions = json!([{"version": 2, "secret": "db", "state": "usable"}]); // The first one is destroyed.
+    let versions = json!([{"version": 2, "secret": "db", "state": "usable", "class": "verbatim"}]); // The first one is destroyed.
     expect(
         &node.operator(),
         "/rollcall/v1/secrets",

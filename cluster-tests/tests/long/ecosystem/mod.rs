@@ -24,6 +24,7 @@ mod login;
 mod migration;
 mod older_frameworks;
 mod rollouts;
+mod secret_values;
 mod secrets;
 mod secrets_manual;
 mod steps;

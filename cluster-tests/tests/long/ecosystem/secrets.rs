@@ -13,7 +13,7 @@ use crate::ecosystem::rollouts::{all_are_watched, watched};
 use crate::ecosystem::steps::{JVM_STARTS, has_no_problems};
 
 /// 32 bytes in Base64.
-const KEY: &str = "dGhpcnR5LXR3by1ieXRlcy1mb3ItdGhlLXRlc3RzISE=";
+pub(super) const KEY: &str = "dGhpcnR5LXR3by1ieXRlcy1mb3ItdGhlLXRlc3RzISE=";
 const PLACES: [(u8, u16); 3] = [(101, 8080), (102, 8080), (103, 8080)];
 const PUT: &str = "config put watched.properties input";
 const ROLL_OUT: &str =

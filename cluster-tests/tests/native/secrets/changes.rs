@@ -33,6 +33,7 @@ async fn a_password_is_extracted_changed_and_destroyed() -> Result<()> {
         printed.code == 0 && printed.error.contains("change this password"),
         "{printed:?}"
     );
+    assert_eq!(world.admin.all("secrets").await?[0]["class"], "text");
     let extracted = std::fs::read_to_string(shell.home().join("new.yaml"))?;
     assert_eq!(
         extracted,
@@ -53,7 +54,7 @@ async fn a_password_is_extracted_changed_and_destroyed() -> Result<()> {
 
     let set = "rollcall secrets set a.yaml db --value-file";
     shell
-        .fails(&format!("echo 'a b' | {set} -"), 1, "the value may need escaping")
+        .fails(&format!("echo 'a${{b}}' | {set} -"), 1, "the value has ${")
         .await?;
     shell
         .fails(&format!("echo | {set} -"), 1, "1 to 16384 bytes")

@@ -1,4 +1,4 @@
-//! The CPU time of a query with five references, against that of a plain one with the same response.
+//! The CPU time of a query with five escaped values, against that of a plain one with the same response.
 
 use anyhow::{Result, ensure};
 use cluster_tests::speed;
@@ -18,8 +18,8 @@ async fn a_query_with_five_references_costs_at_most_one_and_a_half_plain_ones() 
     let node = world.node();
     let mut content = format!("# {}\n", "-".repeat(900));
     for number in 1..=5 {
-        world.set(&format!("{number:032}")).await?;
-        content += &format!("key{number}: ${{rollcall.secret.db.{number}}}\n");
+        let added = world.set(&format!("\"{number:029}\\\n")).await?;
+        content += &format!("key{number}: {}\n", added["reference"].as_str().unwrap());
     }
     world.publish(&content).await?;
     let served = query(node, &token).await?.text;

@@ -9,6 +9,7 @@ mod listening;
 #[cfg(feature = "all")]
 mod previous_release;
 mod serving;
+mod values;
 mod warnings;
 #[cfg(feature = "full")]
 mod way_back;

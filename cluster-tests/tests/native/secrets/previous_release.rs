@@ -6,7 +6,7 @@ use cluster_tests::wait::try_eventually;
 use cluster_tests::{Cluster, binary};
 use reqwest::Method;
 
-use super::{CONFIGURATION, PATIENCE, World, key_file, operator_shell};
+use super::{CONFIGURATION, PATIENCE, World, key_file, operator_shell, query};
 use crate::api::Api;
 
 #[tokio::test]
@@ -72,4 +72,51 @@ async fn an_upgraded_member_without_the_key_leaves_its_clients_to_an_old_one() -
     shell.shows("rollcall store", &[&reason]).await?;
     shell.fails("rollcall health", 1, "does not serve yet").await?;
     world.restart_with(1, &[1]).await
+}
+
+#[tokio::test]
+#[ignore = "run by scripts/test.sh upgrade"]
+async fn versions_are_verbatim_beside_0_3_and_keep_their_bytes_afterwards() -> Result<()> {
+    let world = World::of_program(&EarlierRelease::V0_3.program()?, 2, |builder| builder).await?;
+    let old = world.cluster.node(1);
+    world.node().replace_program(binary::rollcall(), PATIENCE).await;
+    world.cluster.ready().await;
+    let shell = &world.shell;
+    try_eventually(PATIENCE, || world.publish("a: 1")).await?;
+    let set_text = "echo 'a b' | rollcall secrets set a.yaml text --value-file -";
+    try_eventually(PATIENCE, || shell.fails(set_text, 1, "older version")).await?;
+    let token = world
+        .token(
+            "orders",
+            &[("public:*:config/*", "r"), ("public:*:secret/*", "r")],
+        )
+        .await?;
+    assert_eq!(world.set("0123").await?["class"], "verbatim");
+    world
+        .publish("a: ${rollcall.secret.db.1}\nb: 'it''s'\nc: x y\n")
+        .await?;
+    for (node, key) in [(world.node(), "b"), (old, "c")] {
+        let shell = operator_shell(node)?;
+        let extract = format!(
+            "rollcall secrets extract a.yaml {key} --key {key} >new && rollcall config put a.yaml new"
+        );
+        shell.ok(&extract).await?;
+    }
+    let all_serve = async |wanted: &str| {
+        for node in world.cluster.nodes() {
+            let reply = query(node, &token).await?;
+            ensure!(reply.text == wanted, "{reply:?}");
+        }
+        Ok(())
+    };
+    let as_before = "a: 0123\nb: 'it''s'\nc: x y\n";
+    try_eventually(PATIENCE, || all_serve(as_before)).await?;
+
+    old.replace_program(binary::rollcall(), PATIENCE).await;
+    world.cluster.ready().await;
+    try_eventually(PATIENCE, || shell.ok(set_text)).await?;
+    all_serve(as_before).await?;
+    assert_eq!(world.set("0123").await?["class"], "simple");
+    world.publish("a: ${rollcall.secret.db.2}").await?;
+    try_eventually(PATIENCE, || all_serve("a: \"0123\"")).await
 }

@@ -34,6 +34,9 @@ export function Effects({ bench, proposal }: Props) {
   return (
     <>
       {proposal.remove && <Banner tone="warning">{t.removal}</Banner>}
+      {proposal.verbatimSecrets && (
+        <Banner tone="warning">{t.verbatimSecrets(proposal.verbatimSecrets.join(', '))}</Banner>
+      )}
       {plan && <Facts facts={[[rollout, <PlanSummary key="plan" plan={plan} />]]} />}
       <AttributeChanges
         before={bench.configuration ? bench.attributes : undefined}

@@ -24,6 +24,8 @@ export const proposalMessages = defineMessages({
     },
     removal: 'This proposal removes the configuration.',
     outdated: 'Outdated',
+    verbatimSecrets: (versions: string) =>
+      `Verbatim secrets are inserted without escaping, and can add keys that you do not see: ${versions}`,
     outdatedText: 'The configuration has changed since. Only a new proposal can be approved.',
     baseIsGone: 'The version that the author saw is no longer in the history',
     hasDraft: 'To edit this proposal, first publish or discard your draft.',
@@ -54,6 +56,7 @@ export const proposalMessages = defineMessages({
     outcomes: { approved: '已批准', rejected: '已驳回', withdrawn: '已撤销', replaced: '已被取代', expired: '已过期' },
     removal: '此申请将删除该配置。',
     outdated: '已过时',
+    verbatimSecrets: (versions) => `以下机密按原样插入，不经转义，可能添加你看不到的配置项：${versions}`,
     outdatedText: '配置在此之后已被修改，须重新提交申请才能批准。',
     baseIsGone: '申请所基于的版本已不在历史版本中',
     hasDraft: '若要编辑此申请，请先发布或放弃你的草稿。',

@@ -55,6 +55,7 @@ export function SecretsPanel({ secrets: { name, list, mayAdd }, onInsert }: Prop
                 <SafeText mono>{labelOf(row)}</SafeText>
                 <small className="muted">
                   <SafeText limit={60}>{row.author ?? t.anonymous}</SafeText> · <Time value={row.time} />
+                  {row.class && ` · ${t.classes[row.class]}`}
                 </small>
               </div>
             ),

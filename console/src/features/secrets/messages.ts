@@ -9,6 +9,7 @@ export const secretMessages = defineMessages({
     noneText: 'The content has only a reference. Permitted machine tokens get the value in its place.',
     version: 'Version',
     states: { usable: 'Usable', undecryptable: 'Key is missing', destroyed: 'Destroyed' },
+    classes: { simple: 'Simple', text: 'Text', verbatim: 'Verbatim' },
     usedBy: (versions: string) => `Used by version ${versions}`,
     unused: 'In no release',
     anonymous: 'anonymous',
@@ -20,7 +21,7 @@ export const secretMessages = defineMessages({
     add: 'Add version',
     name: 'Secret',
     value: 'Value',
-    verbatim: 'Verbatim: escaped as it must stand in the content',
+    verbatim: 'Verbatim: insert it without escaping',
     severalLines: 'This field takes one line. For several, use rollcall secrets set --value-file.',
     added: (version: string) =>
       `${version} is stored, and cannot be shown again. Applications get it once a published content names it.`,
@@ -35,6 +36,7 @@ export const secretMessages = defineMessages({
     noneText: '配置内容中只保存引用。有权限的机器令牌获取配置时，引用会被替换为值。',
     version: '版本',
     states: { usable: '可用', undecryptable: '缺少加密密钥', destroyed: '已销毁' },
+    classes: { simple: '简单值', text: '文本', verbatim: '原样' },
     usedBy: (versions) => `被配置版本 ${versions} 引用`,
     unused: '未被已发布的内容引用',
     anonymous: '匿名',
@@ -46,7 +48,7 @@ export const secretMessages = defineMessages({
     add: '添加版本',
     name: '机密名称',
     value: '值',
-    verbatim: '原样使用（verbatim）：已按配置内容的格式转义',
+    verbatim: '原样使用（verbatim）：插入时不转义',
     severalLines: '此处只能输入一行。多行的值请使用 rollcall secrets set --value-file。',
     added: (version) => `${version} 已保存，其值不会再次显示。发布引用它的内容后，应用才会获取到。`,
     denied: (count, resource) =>

@@ -2,10 +2,10 @@
 
 use rollcall_api_types::Page;
 use rollcall_api_types::secrets::{
-    AddedSecret, DestroySecret, ListSecrets, ReencryptSecrets, Reencrypted, SecretQuery, SecretVersion,
-    SetSecret,
+    AddedSecret, CopiedSecrets, CopySecrets, DestroySecret, ListSecrets, ReencryptSecrets, Reencrypted,
+    SecretQuery, SecretVersion, SetSecret,
 };
-use rollcall_app::secrets::administration;
+use rollcall_app::secrets::{administration, copying};
 use rollcall_node::{Subject, Verb};
 
 use crate::native::{Failure, Request, Row, row};
@@ -17,6 +17,7 @@ pub(super) fn rows() -> Vec<Row> {
         row::<SetSecret, _>(Verb::Write, subject, set),
         row::<DestroySecret, _>(Verb::Remove, |query| subject(&query.of), destroy),
         row::<ReencryptSecrets, _>(Verb::Operate, |_| Subject::Users, reencrypt),
+        row::<CopySecrets, _>(Verb::Operate, |_| Subject::Users, copy),
     ]
 }
 
@@ -52,5 +53,13 @@ async fn reencrypt(request: Request<ReencryptSecrets>) -> Result<Reencrypted, Fa
     let done = administration::reencrypt(request.app.application(), &request.sender).await?;
     request.notes.parameter("keyId", &done.key_id);
     request.notes.parameter("moved", done.moved);
+    Ok(done)
+}
+
+async fn copy(request: Request<CopySecrets>) -> Result<CopiedSecrets, Failure> {
+    let target = &request.body.to;
+    request.notes.parameter("to", target);
+    let done = copying::copy(request.app.application(), &request.sender, &request.query, target).await?;
+    request.notes.parameter("copied", done.copied);
     Ok(done)
 }

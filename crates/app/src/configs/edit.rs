@@ -252,8 +252,10 @@ impl Editor<'_> {
             kind: body.kind.map(|kind| kind_of(kind).into()),
             ..Attributes::default()
         };
+        let draft = self.draft(&key, body.content, attributes);
+        let kind = draft.syntax(&configurations.table).unwrap_or(draft::TEXT);
         let wrong_reference = match configurations
-            .checked_references(&key, body.content.as_bytes())
+            .checked_references(&key, Some(kind), draft.text.as_bytes())
             .await
         {
             Err(Refusal::Secret(SecretError::Reference { line, column, fault })) => Some(SyntaxMistake {
@@ -263,10 +265,8 @@ impl Editor<'_> {
             }),
             checked => checked.map(|_| None)?,
         };
-        let reference_warning = configurations.reference_warning(&key, body.content.as_bytes());
-        let delivery_warnings = delivery_warnings::of(app, self.sender, &key, body.content.as_bytes()).await;
-        let draft = self.draft(&key, body.content, attributes);
-        let kind = draft.syntax(&configurations.table).unwrap_or(draft::TEXT);
+        let reference_warning = configurations.reference_warning(&key, draft.text.as_bytes());
+        let delivery_warnings = delivery_warnings::of(app, self.sender, &key, draft.text.as_bytes()).await;
         let (checked, draft) = configurations.syntax_of(kind, draft).await;
         let warning = configurations
             .checks

@@ -119,7 +119,7 @@ pub struct Configurations {
     texts: Texts,
     vault: Vault,
     history: DiskReads,
-    checks: WorkLimit,
+    pub(crate) checks: WorkLimit,
     transfer: WorkLimit,
     pub(crate) searches: WorkLimit,
     pub(crate) exports: WorkLimit,

@@ -62,7 +62,10 @@ impl Proposals<'_> {
             (Some(content), None) => self.planned_rollout(&proposal, content).await?,
             _ => None,
         };
+        let key = table_key(&stored.proposal().key);
+        let text = content.as_deref().unwrap_or_default();
         Ok(ProposalWithContent {
+            verbatim_secrets: self.app.configurations().verbatim_secrets(&key, text.as_bytes()),
             proposal,
             content,
             rollout,

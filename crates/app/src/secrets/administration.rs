@@ -1,13 +1,13 @@
 //! Sets, lists, destroys and re-encrypts secrets. Admission control has checked the permission for each change.
 
 use rollcall_api_types::secrets::{
-    AddedSecret, Reencrypted, SecretBody, SecretQuery, SecretState, SecretVersion, SecretVersionQuery,
-    SecretsQuery,
+    AddedSecret, Reencrypted, SecretBody, SecretClass, SecretQuery, SecretState, SecretVersion,
+    SecretVersionQuery, SecretsQuery,
 };
 use rollcall_api_types::{Page, Time, U64};
 use rollcall_consensus::StoreError;
 use rollcall_consensus::parts::configurations::hex;
-use rollcall_consensus::parts::secrets::{Command, Outcome, Version, VersionId, VersionName};
+use rollcall_consensus::parts::secrets::{Class, Command, Outcome, Version, VersionId, VersionName};
 use rollcall_core::ConfigurationKey;
 use rollcall_domain::configs::draft::store_key;
 use rollcall_domain::secrets::{KeyId, SecretError, SecretValue, references};
@@ -29,6 +29,10 @@ use crate::vault::{All, KnownVersion, Secrets};
 const MAX_ATTEMPTS: usize = 8;
 /// Versions in one command of a re-encryption.
 const REENCRYPTED_AT_A_TIME: usize = 100;
+/// All ciphertexts together may have this number of bytes, or `memory_limit` divided by [`MEMORY_PER_BYTE`] if that is more.
+const TOTAL_BYTES: usize = 16 << 20;
+/// A node needs up to six times their size, so they get a quarter of its memory.
+const MEMORY_PER_BYTE: usize = 24;
 
 /// Asks a member for the ids of its keys.
 #[derive(Serialize, Deserialize)]
@@ -44,7 +48,7 @@ impl Question for KeyIds {
 }
 
 /// The id of the key that encrypts, if each member that responds has that key. Afterwards this member has all secrets.
-async fn shared_key(app: &Application, sender: &Sender) -> Result<KeyId, Refusal> {
+pub(super) async fn shared_key(app: &Application, sender: &Sender) -> Result<KeyId, Refusal> {
     let first = app
         .configurations()
         .vault()
@@ -85,14 +89,10 @@ pub async fn set(
 ) -> Result<AddedSecret, Refusal> {
     let key = key_of(&query.name)?;
     let mut id = version_id(&key, &query.secret, 0)?;
-    let value = SecretValue::new(&body.value, body.verbatim)?;
+    let mut value = SecretValue::new(&body.value, body.verbatim)?;
     shared_key(app, sender).await?;
     let configurations = app.configurations();
-    let formal = configurations.table().releases(&key).formal().cloned();
-    check_fit(
-        &key,
-        &formal.map(|formal| formal.attributes.clone()).unwrap_or_default(),
-    )?;
+    check_takes(app, &key, body.value.len())?;
     for _ in 0..MAX_ATTEMPTS {
         let highest = configurations
             .vault()
@@ -103,20 +103,62 @@ pub async fn set(
             created: app.executor().now().wall.0,
             ciphertext: Some(configurations.vault().keys.encrypt(&id, &value)?),
         };
-        match app
-            .store()
-            .execute(Command::Add(id.clone(), Box::new(version)))
-            .await
-        {
-            Ok(Outcome::Done) => return Ok(added(app, sender, &key, &id.name).await),
-            Ok(Outcome::HasReference) => return Err(SecretError::HasReference(key.data_id().into()).into()),
-            Ok(Outcome::TooMany) => return Err(SecretError::TooMany.into()),
-            Ok(_) => {}
-            Err(StoreError::SecretsBesideBridge) => return Err(SecretError::Bridge.into()),
-            Err(error) => return Err(error.into()),
+        match add(app, &key, Command::adding(id.clone(), version)).await {
+            Ok(true) => return Ok(added(app, sender, &key, &id.name, value.class()).await),
+            Ok(false) => {}
+            // Until all members are upgraded, such a value is stored as in 0.3.0.
+            Err(Refusal::Store(StoreError::OlderMembers(_))) if value.class() == Class::Simple => {
+                value = SecretValue::new(&body.value, true)?;
+            }
+            Err(refusal) => return Err(refusal),
         }
     }
     Err(SecretError::Contended.into())
+}
+
+/// Checks that a configuration can have secrets, and that this node has room for `n_bytes` more of them.
+pub(super) fn check_takes(
+    app: &Application,
+    key: &ConfigurationKey,
+    n_bytes: usize,
+) -> Result<(), SecretError> {
+    let configurations = app.configurations();
+    let formal = configurations.table().releases(key).formal().cloned();
+    check_fit(
+        key,
+        &formal.map(|formal| formal.attributes.clone()).unwrap_or_default(),
+    )?;
+    let n_present: usize = configurations
+        .vault()
+        .of_all(|all| versions(all).map(|(.., known)| known.n_bytes()).sum());
+    let limit = TOTAL_BYTES.max(app.executor().node().memory.limit() / MEMORY_PER_BYTE);
+    match n_present + n_bytes <= limit {
+        true => Ok(()),
+        false => Err(SecretError::TooLarge(limit)),
+    }
+}
+
+/// Writes a command that adds a version. Returns false if its number is taken.
+pub(super) async fn add(
+    app: &Application,
+    key: &ConfigurationKey,
+    command: Command,
+) -> Result<bool, Refusal> {
+    match app.store().execute(command).await {
+        Ok(Outcome::HasReference) => Err(SecretError::HasReference(key.data_id().into()).into()),
+        Ok(Outcome::TooMany) => Err(SecretError::TooMany.into()),
+        Ok(outcome) => Ok(outcome == Outcome::Done),
+        Err(StoreError::SecretsBesideBridge) => Err(SecretError::Bridge.into()),
+        Err(error) => Err(error.into()),
+    }
+}
+
+fn shown_class(class: Class) -> SecretClass {
+    match class {
+        Class::Verbatim => SecretClass::Verbatim,
+        Class::Simple => SecretClass::Simple,
+        Class::Text => SecretClass::Text,
+    }
 }
 
 async fn added(
@@ -124,6 +166,7 @@ async fn added(
     sender: &Sender,
     key: &ConfigurationKey,
     name: &VersionName,
+    class: Class,
 ) -> AddedSecret {
     let (mut denied, _) = listeners::present(app, sender, key).await;
     denied.retain(|listener| !listener.receives_secrets);
@@ -132,6 +175,7 @@ async fn added(
         .take(MAX_NAMED_LISTENERS)
         .map(listeners::Listening::label);
     AddedSecret {
+        class: shown_class(class),
         version: name.number,
         reference: name.reference(),
         denied_listeners: named.collect(),
@@ -273,6 +317,7 @@ fn shown<'a>(key: &'a ConfigurationKey, secrets: &'a Secrets) -> impl Iterator<I
                 None => SecretState::Destroyed,
             },
             key_id: known.stored.ciphertext.as_ref().map(|it| hex(&it.key_id)),
+            class: known.stored.class().map(shown_class),
             used_by: secrets
                 .releases
                 .keys()

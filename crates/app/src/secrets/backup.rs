@@ -16,6 +16,8 @@ pub(crate) fn restorable_secret(
 ) -> Result<Option<(VersionId, Version)>, Refusal> {
     let (id, saved) = item.row()?;
     app.store().check()?;
+    let command = rollcall_consensus::Command::from(Command::restoring(id.clone(), saved.clone()));
+    app.store().check_level(command.level())?;
     if app.configurations().has_upstream() {
         return Err(SecretError::Bridge.into());
     }
@@ -37,11 +39,7 @@ pub(crate) async fn restore_secret(app: &Application, item: &SecretItem) -> Resu
     let Some((id, saved)) = restorable_secret(app, item)? else {
         return Ok(());
     };
-    match app
-        .store()
-        .execute(Command::Restore(id.clone(), Box::new(saved)))
-        .await?
-    {
+    match app.store().execute(Command::restoring(id.clone(), saved)).await? {
         Outcome::Done => Ok(()),
         Outcome::TooMany => Err(SecretError::TooMany.into()),
         // This member has the other ciphertext now, and can compare the values.

@@ -1,16 +1,17 @@
 //! Checks a content before it is published or proposed. Only the stored content is looked at: a check of the expanded one would
 //! answer guesses at a value.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 use rollcall_ai::layout::is_own_group;
 use rollcall_api_types::configurations::SyntaxMistake;
 use rollcall_consensus::parts::configurations::{Action, Attributes};
-use rollcall_consensus::parts::secrets::VersionName;
+use rollcall_consensus::parts::secrets::{Class, VersionName};
 use rollcall_core::ConfigurationKey;
 use rollcall_domain::configs::draft::{is_encrypted, table_key};
 use rollcall_domain::configs::writer::Writer;
-use rollcall_domain::secrets::{Expansion, SecretError, position, references};
+use rollcall_domain::secrets::{Expansion, SecretError, escaped_kind, position, references};
 use rollcall_runtime::executor::Executor;
 
 use crate::configs::{Configurations, Refusal};
@@ -50,7 +51,8 @@ impl Configurations {
                 return Err(SecretError::RecipientWrites(key.data_id().into()).into());
             }
         }
-        if !Box::pin(self.checked_references(&key, &publication.text))
+        let kind = publication.attributes.kind.as_deref();
+        if !Box::pin(self.checked_references(&key, kind, &publication.text))
             .await?
             .is_empty()
         {
@@ -59,10 +61,11 @@ impl Configurations {
         Ok(())
     }
 
-    /// The references of a content. A node without keys finds none in a configuration without secrets.
+    /// The references of a content of this type. A node without keys finds none in a configuration without secrets.
     pub(crate) async fn checked_references(
         &self,
         key: &ConfigurationKey,
+        kind: Option<&str>,
         content: &[u8],
     ) -> Result<Vec<(Range<usize>, VersionName)>, Refusal> {
         if !self.vault().is_in_use() || !references::has_any(content) {
@@ -71,11 +74,36 @@ impl Configurations {
         // A version may just have been set at another member.
         self.catch_up_with_store().await?;
         let check = |secrets: &Secrets| Expansion::references(content, |name| secrets.check(key, name));
-        Ok(match self.vault().of(key, check) {
+        let found = match self.vault().of(key, check) {
             Some(checked) => checked?,
             None if self.vault().keys.is_empty() => Vec::new(),
             None => check(&Secrets::default())?,
-        })
+        };
+        let classes = Vec::from_iter(
+            found
+                .iter()
+                .map(|(_, name)| self.class(key, name).unwrap_or_default()),
+        );
+        if !classes.contains(&Class::Text) {
+            return Ok(found);
+        }
+        let kind = escaped_kind(key.data_id(), kind).to_owned();
+        let content = content.to_vec();
+        let check = move || Expansion::check_places(&kind, &content, &found, &classes).map(|()| found);
+        Ok(self.checks.take().await.run(check).await?)
+    }
+
+    fn class(&self, key: &ConfigurationKey, name: &VersionName) -> Option<Class> {
+        self.vault().of(key, |secrets| secrets.class(name))?
+    }
+
+    /// The verbatim versions that a content names, each once.
+    pub(crate) fn verbatim_secrets(&self, key: &ConfigurationKey, content: &[u8]) -> Vec<String> {
+        let mut names: BTreeSet<_> = references::find(content)
+            .filter_map(|reference| reference.version)
+            .collect();
+        names.retain(|name| self.class(key, name) == Some(Class::Verbatim));
+        names.iter().map(ToString::to_string).collect()
     }
 
     /// Warns of the first reference that a publication would accept, but that its author hardly means: one to a version that is

@@ -3,10 +3,11 @@
 
 use std::collections::BTreeSet;
 
-use rollcall_consensus::parts::configurations::Change as ConfigurationChange;
+use rollcall_consensus::parts::configurations::{Change as ConfigurationChange, Release};
 use rollcall_consensus::{Change, Update};
 use rollcall_core::ConfigurationKey;
 use rollcall_domain::configs::draft::table_key;
+use rollcall_domain::secrets::escaped_kind;
 use rollcall_node::{Node, Turn};
 use tracing::warn;
 
@@ -16,7 +17,7 @@ use crate::configs::Configurations;
 #[derive(Default)]
 pub(crate) struct Aftermath {
     touched: BTreeSet<ConfigurationKey>,
-    /// A release of these has not changed, and can be served now.
+    /// A release of these has the same stored content, and can be served now, or is escaped in another way.
     completed: BTreeSet<ConfigurationKey>,
 }
 
@@ -41,7 +42,7 @@ pub(crate) async fn prepare(configurations: &Configurations, update: &Update) ->
                     && let key = table_key(key)
                     && vault.has_secrets(&key)
                 {
-                    new_releases.extend(now.as_ref().map(|release| (key.clone(), release.version)));
+                    new_releases.extend(now.as_ref().map(|release| (key.clone(), release)));
                     after.touched.insert(key);
                 }
             }
@@ -50,14 +51,16 @@ pub(crate) async fn prepare(configurations: &Configurations, update: &Update) ->
     }
     for key in &after.touched {
         let releases = configurations.table().coming_releases(key);
-        for version in Vec::from_iter(releases.all().map(|release| release.version)) {
-            if prepare_release(configurations, key, version).await {
+        for release in Vec::from_iter(releases.all()) {
+            if prepare_release(configurations, key, release).await {
                 after.completed.insert(key.clone());
             }
         }
     }
-    for (key, version) in new_releases {
-        prepare_release(configurations, &key, version).await;
+    for (key, release) in new_releases {
+        if prepare_release(configurations, &key, release).await && is_retyped(configurations, &key, release) {
+            after.completed.insert(key);
+        }
     }
     if *update == Update::Complete {
         vault.complete();
@@ -65,14 +68,23 @@ pub(crate) async fn prepare(configurations: &Configurations, update: &Update) ->
     after
 }
 
+/// True when a present release has the content of this one, with the escapes of another type. The table sees no change in that.
+fn is_retyped(configurations: &Configurations, key: &ConfigurationKey, release: &Release) -> bool {
+    let kind = escaped_kind(key.data_id(), release.attributes.kind.as_deref());
+    let releases = configurations.table().releases(key);
+    releases.all().any(|present| {
+        present.md5 == release.md5 && escaped_kind(key.data_id(), present.attributes.kind.as_deref()) != kind
+    })
+}
+
 /// Returns true when the release has got its values now.
-async fn prepare_release(configurations: &Configurations, key: &ConfigurationKey, version: u64) -> bool {
+async fn prepare_release(configurations: &Configurations, key: &ConfigurationKey, release: &Release) -> bool {
     let vault = configurations.vault();
-    if !vault.awaits(key, version) {
+    if !vault.awaits(key, release.version) {
         return false;
     }
-    match configurations.texts().read(version).await {
-        Ok(content) => content.is_some_and(|content| vault.prepare(key, version, &content)),
+    match configurations.texts().read(release.version).await {
+        Ok(content) => content.is_some_and(|content| vault.prepare(key, release, &content)),
         Err(error) => {
             warn!(configuration = %key, %error, "a content with secrets cannot be read; the next query tries again");
             false

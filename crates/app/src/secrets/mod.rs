@@ -5,11 +5,12 @@
 //! | `follow` | keeps the vault, which is this member's copy of all versions, in step with the store |
 //! | [`serving`], [`listening`] | what a query gets; how the MD5 of a listener is compared and shown |
 //! | `checks` | what a publication must not do |
-//! | [`administration`], `backup` | sets, lists, destroys and re-encrypts; restores |
+//! | [`administration`], [`copying`], `backup` | sets, lists, destroys and re-encrypts; copies to another configuration; restores |
 
 pub mod administration;
 pub(crate) mod backup;
 mod checks;
+pub mod copying;
 pub(crate) mod follow;
 pub mod listening;
 pub mod serving;

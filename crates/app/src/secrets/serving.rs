@@ -85,7 +85,7 @@ impl Query<'_> {
 
     fn expand(self, app: &Application, served: &mut ServedContent) -> Result<(), SecretError> {
         let (exec, vault) = (app.executor(), app.configurations().vault());
-        let Some(prepared) = vault.for_content(self.key, served.release.version, &served.text) else {
+        let Some(prepared) = vault.for_content(self.key, &served.release, &served.text) else {
             return Ok(());
         };
         let mut entry = Entry::new(

@@ -188,6 +188,14 @@ pub(super) async fn show(call: &Invocation, listed: &Proposal) -> Result<Output,
     if proposal.closed.is_none() {
         warn_of_references(&call.connection, name, content.unwrap_or_default()).await;
     }
+    if !found.verbatim_secrets.is_empty() {
+        note(format_args!(
+            "warning: verbatim secrets are inserted without escaping, and can add keys that you do not see: {}. \
+             `rollcall secrets list {}` shows who has set them",
+            found.verbatim_secrets.join(", "),
+            arguments_for(name)
+        ));
+    }
     Ok(Output::line(match proposal.outdated {
         true => format!(
             "outdated: the configuration has changed since. Merge both, and run `rollcall config proposal open {} FILE --replaces {id}`",

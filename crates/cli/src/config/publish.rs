@@ -101,7 +101,9 @@ async fn publish(
     let content = new.content.as_deref().filter(|_| refuse_encrypted(&new).is_ok());
     let warning = content.map(|content| check_syntax(name, &kind, content, how.check || is_dry_run));
     let warning = warning.transpose()?.unwrap_or_default();
-    if let Some(wrong) = wrong_reference(&call.connection, name, content.unwrap_or_default()).await? {
+    if let Some(wrong) =
+        wrong_reference(&call.connection, name, Some(&kind), content.unwrap_or_default()).await?
+    {
         return Err(CommandError::Failed(wrong));
     }
     match how.why.note {

@@ -7,6 +7,7 @@ use rollcall_api_types::configurations::{
     CheckBody, CheckConfiguration, ConfigurationQuery, ConfigurationType, GetConfiguration,
 };
 use rollcall_api_types::secrets::{ListSecrets, SecretVersion, SecretsQuery};
+use rollcall_domain::configs::draft::{TEXT, kind_of};
 use rollcall_domain::secrets::{near_miss, references};
 use rollcall_platform::printable::Printable;
 
@@ -14,18 +15,24 @@ use crate::connection::{Connection, Refusal};
 use crate::output::note;
 
 /// Prints the warnings of the node about references. Returns what is wrong with one that the node would refuse.
+/// Without a `kind`, the published type counts.
 pub(super) async fn wrong_reference(
     connection: &Connection,
     name: &Name,
+    kind: Option<&str>,
     content: &str,
 ) -> Result<Option<String>, Refusal> {
     if !references::has_any(content.as_bytes()) && near_miss(content.as_bytes()).is_none() {
         return Ok(None);
     }
-    // A text has no syntax, so each finding is one of a reference.
+    // A text has no syntax, so each finding is one of a reference. Only without an extension, escaping depends on the type.
+    let kind = match kind_of(&name.name) {
+        TEXT => kind.and_then(|kind| serde_json::from_value(kind.into()).ok()),
+        _ => Some(ConfigurationType::Text),
+    };
     let body = CheckBody {
         content: content.to_owned(),
-        kind: Some(ConfigurationType::Text),
+        kind,
     };
     let result = match connection.call::<CheckConfiguration>(name, &body).await {
         // The caller may only write. The publication has the same check.
@@ -44,12 +51,13 @@ pub(super) async fn wrong_reference(
     }
     Ok(result
         .error
+        .filter(|_| result.refuses)
         .map(|error| format!("line {}: {}", error.line, error.message)))
 }
 
 /// Prints only the warnings, for a command whose own request refuses a wrong reference.
 pub(super) async fn warn_of_references(connection: &Connection, name: &Name, content: &str) {
-    wrong_reference(connection, name, content).await.ok();
+    wrong_reference(connection, name, None, content).await.ok();
 }
 
 /// The same after a command has published a content that it has not seen.

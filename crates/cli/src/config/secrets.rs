@@ -5,20 +5,21 @@ use std::path::Path;
 
 use clap::{Args, Subcommand, ValueHint};
 use rollcall_api_types::secrets::{
-    AddedSecret, DestroySecret, ListSecrets, ReencryptSecrets, SecretBody, SecretQuery, SecretState,
-    SecretVersion, SecretVersionQuery, SecretsQuery, SetSecret,
+    AddedSecret, CopySecrets, CopySecretsBody, DestroySecret, ListSecrets, ReencryptSecrets, SecretBody,
+    SecretClass, SecretQuery, SecretState, SecretVersion, SecretVersionQuery, SecretsQuery, SetSecret,
 };
 use rollcall_api_types::{Name, NoQuery};
 use rollcall_domain::configs::differences::{Typed, locate};
 use rollcall_domain::configs::syntax;
-use rollcall_domain::secrets::{MAX_VALUE_BYTES, SecretError, references};
+use rollcall_domain::secrets::{MAX_VALUE_BYTES, SecretError, escaped_kind, references, true_value};
 use rollcall_platform::files::saved_file::{self, TextError};
 use rollcall_platform::printable::Printable;
 use serde::Serialize;
 
 use super::lookup;
 use super::shared_arguments::OneConfiguration;
-use crate::common_flags::{InGroup, json};
+use crate::common_flags::{InGroup, Scope, json};
+use crate::connection::Refusal;
 use crate::error::CommandError;
 use crate::exit_code::{FAILURE, SUCCESS};
 use crate::invocation::{Invocation, Outcome, api_name};
@@ -26,6 +27,9 @@ use crate::naming::selection::{arguments_for, short_name};
 use crate::output::colour::Tone;
 use crate::output::table::{Cell, Table, cell, maybe};
 use crate::output::{Output, counted, note, times};
+
+/// How a node of 0.3.0, and a member beside one, refuse a value that needs escaping. Neither has a code of its own.
+const REFUSALS_BESIDE_0_3: [&str; 2] = ["may need escaping", "runs an older version"];
 
 /// Keeps the passwords of configurations, which only permitted applications get
 #[derive(Subcommand)]
@@ -38,7 +42,7 @@ pub(crate) enum SecretAction {
         /// file with the value, - for standard input [default: ask]
         #[arg(long, value_name = "path", value_hint = ValueHint::FilePath)]
         value_file: Option<String>,
-        /// the value is escaped as it must stand in the content
+        /// insert the value byte for byte, without escaping
         #[arg(long)]
         verbatim: bool,
     },
@@ -55,9 +59,22 @@ pub(crate) enum SecretAction {
     #[command(arg = json())]
     List {
         /// name of a configuration [default: all of the namespace]
+        #[arg(conflicts_with = "all_namespaces")]
         data_id: Option<String>,
         #[command(flatten)]
-        place: InGroup,
+        scope: Scope,
+    },
+    /// Gives another configuration the same versions; for administrators
+    #[command(arg = json())]
+    Copy {
+        #[command(flatten)]
+        source: OneConfiguration,
+        /// the other configuration, as NAME or GROUP@@NAME [default: the same name]
+        #[arg(required_unless_present = "to")]
+        target: Option<String>,
+        /// its namespace [default: the same]
+        #[arg(long, value_name = "namespace")]
+        to: Option<String>,
     },
     /// Removes the value of a version for ever
     #[command(arg = json())]
@@ -104,11 +121,28 @@ pub(crate) async fn run(call: &Invocation, action: SecretAction) -> Result<Outco
             let query = secret.query(call).await?;
             lookup::check_namespace(call, &query.name.namespace).await?;
             let value = read_value(value_file.as_deref(), &query.secret)?;
+            if !verbatim && value.trim() != value {
+                note("warning: the value begins or ends with white space, which applications get too");
+            }
             let added = add(call, &query, SecretBody { value, verbatim }).await?;
             Ok(call.show(&added, |added| Output::line(&added.reference)).into())
         }
         SecretAction::Extract { secret, key } => extract(call, &secret.query(call).await?, &key).await,
-        SecretAction::List { data_id, place } => list(call, data_id, place).await,
+        SecretAction::List { data_id, scope } => list(call, data_id, scope).await,
+        SecretAction::Copy { source, target, to } => {
+            let source = source.name(call).await?;
+            let namespace = to.as_deref().unwrap_or(&source.namespace);
+            let body = CopySecretsBody {
+                to: lookup::counterpart(call, &source, namespace, target.as_deref()).await?,
+            };
+            lookup::check_namespace(call, &body.to.namespace).await?;
+            let done = call.connection.call::<CopySecrets>(&source, &body).await?;
+            let line = match done.copied {
+                0 => format!("{} has all versions already", body.to),
+                n_copied => format!("copied {} to {}", counted(n_copied, "version"), body.to),
+            };
+            Ok(call.show(&done, |_| Output::line(line)).into())
+        }
         SecretAction::Destroy { secret, version } => {
             let query = SecretVersionQuery {
                 of: secret.query(call).await?,
@@ -170,8 +204,11 @@ fn read_value(file: Option<&str>, secret: &str) -> Result<String, CommandError> 
     Ok(line.unwrap_or(&text).to_owned())
 }
 
-async fn add(call: &Invocation, query: &SecretQuery, body: SecretBody) -> Result<AddedSecret, CommandError> {
+async fn add(call: &Invocation, query: &SecretQuery, body: SecretBody) -> Result<AddedSecret, Refusal> {
     let added = call.connection.call::<SetSecret>(query, &body).await?;
+    if added.class == SecretClass::Verbatim && !body.verbatim {
+        note("warning: this version is verbatim, and is never escaped, because a member runs 0.3.0");
+    }
     if added.denied_count > 0 {
         let Name {
             namespace,
@@ -212,11 +249,11 @@ async fn extract(call: &Invocation, query: &SecretQuery, path: &str) -> Result<O
         return Err(failure(&"its value has a reference already"));
     }
     // The expansion gives the original bytes, if a node finds the reference where the value was.
-    let sample = references::VersionName {
+    let first = references::VersionName {
         secret: query.secret.as_str().into(),
         number: 1,
-    }
-    .reference();
+    };
+    let sample = first.reference();
     let tried = [before, &sample, after].concat();
     let is_found =
         references::find(tried.as_bytes()).any(|it| it.bytes == (place.start..place.start + sample.len()));
@@ -225,15 +262,13 @@ async fn extract(call: &Invocation, query: &SecretQuery, path: &str) -> Result<O
             "with a reference there, the content is no {kind}; put the value in quotes first"
         )));
     }
-    let added = add(
-        call,
-        query,
-        SecretBody {
-            value: value.into(),
-            verbatim: true,
-        },
-    )
-    .await?;
+    let read = true_value(
+        escaped_kind(&query.name.name, Some(&named_kind)),
+        text,
+        place,
+        &first,
+    );
+    let added = add_extracted(call, query, read, value).await?;
     if location.is_repeated {
         note("warning: the content has this key more than once, and the other values stay in it");
     }
@@ -252,16 +287,60 @@ async fn extract(call: &Invocation, query: &SecretQuery, path: &str) -> Result<O
     Ok(call.show(&extracted, |it| Output::Raw(it.content.clone())).into())
 }
 
-async fn list(call: &Invocation, data_id: Option<String>, place: InGroup) -> Result<Outcome, CommandError> {
+/// Stores the true value if there is one, and otherwise the written one.
+async fn add_extracted(
+    call: &Invocation,
+    query: &SecretQuery,
+    true_value: Option<String>,
+    written: &str,
+) -> Result<AddedSecret, Refusal> {
+    if let Some(value) = true_value {
+        match add(
+            call,
+            query,
+            SecretBody {
+                value,
+                verbatim: false,
+            },
+        )
+        .await
+        {
+            Err(refusal)
+                if REFUSALS_BESIDE_0_3
+                    .iter()
+                    .any(|words| refusal.text.contains(words)) => {}
+            result => return result,
+        }
+    }
+    let added = add(
+        call,
+        query,
+        SecretBody {
+            value: written.into(),
+            verbatim: true,
+        },
+    )
+    .await?;
+    note(
+        "this version is verbatim, so that applications get the same bytes: keep its reference at this place",
+    );
+    Ok(added)
+}
+
+async fn list(call: &Invocation, data_id: Option<String>, scope: Scope) -> Result<Outcome, CommandError> {
     let (namespace, group, name) = match data_id {
         Some(text) => {
+            let place = InGroup {
+                within: scope.within,
+                group: scope.group,
+            };
             let name = lookup::checked_name(call, &text, &place).await?;
-            (name.namespace, Some(name.group), Some(name.name))
+            (Some(name.namespace), Some(name.group), Some(name.name))
         }
-        None => (call.namespace(&place.within).await?, place.group, None),
+        None => (call.namespace_unless_all(&scope).await?, scope.group, None),
     };
     let query = SecretsQuery {
-        namespace: Some(namespace),
+        namespace,
         group,
         name,
         ..SecretsQuery::default()
@@ -271,15 +350,17 @@ async fn list(call: &Invocation, data_id: Option<String>, place: InGroup) -> Res
         .await?;
     Ok(call.listed(&page, "found no secrets", |all| {
         Table::new(
-            "CONFIGURATION SECRET STATE USED-BY KEY AUTHOR TIME",
+            "NAMESPACE CONFIGURATION SECRET STATE USED-BY KEY AUTHOR TIME CLASS",
             all.iter().map(row),
         )
+        .column_if("NAMESPACE", query.namespace.is_none())
     }))
 }
 
 fn row(it: &SecretVersion) -> Vec<Cell> {
     let releases = Vec::from_iter(it.used_by.iter().map(ToString::to_string)).join(",");
     vec![
+        cell(&it.name.namespace),
         cell(short_name(&it.name)),
         cell(format_args!("{}.{}", it.secret, it.version)),
         match it.state {
@@ -290,5 +371,6 @@ fn row(it: &SecretVersion) -> Vec<Cell> {
         maybe(it.key_id.as_ref()),
         maybe(it.author.as_ref()),
         cell(times::exact(it.time)),
+        maybe(it.class.as_ref().map(api_name)),
     ]
 }

@@ -48,7 +48,7 @@ pub(super) async fn run(call: &Invocation, arguments: TakeKeys) -> Result<Outcom
     }
     let entangled = "these keys cannot change without others, as with an alias or an item of a list";
     let content = with_bytes_of(&body.content, &preview.content.ok_or_else(|| refusal(entangled))?);
-    if let Some(wrong) = wrong_reference(&call.connection, &name, &content).await? {
+    if let Some(wrong) = wrong_reference(&call.connection, &name, None, &content).await? {
         return Err(refusal(&wrong));
     }
     let diff = line_diff::unified(("before", &body.content), ("after", &content));

@@ -225,6 +225,7 @@ impl Command {
                 | secrets::Command::Destroy(_)
                 | secrets::Command::Reencrypt(_)
                 | secrets::Command::Restore(..) => 6,
+                secrets::Command::AddWithClass(..) | secrets::Command::RestoreWithClass(..) => 7,
             },
         }
     }

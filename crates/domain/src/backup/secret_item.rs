@@ -3,7 +3,7 @@
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use rollcall_consensus::parts::configurations::{Author, Key, hex};
-use rollcall_consensus::parts::secrets::{Ciphertext, Version, VersionId, VersionName, references};
+use rollcall_consensus::parts::secrets::{Ciphertext, Class, Version, VersionId, VersionName, references};
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
@@ -40,6 +40,9 @@ struct Encoded {
     key_id: String,
     nonce: String,
     ciphertext: String,
+    /// Left out for a verbatim version, so that 0.3.0 reads exactly those.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    class: Option<Class>,
 }
 
 impl From<Encrypted> for Encoded {
@@ -48,6 +51,7 @@ impl From<Encrypted> for Encoded {
             key_id: hex(&ciphertext.key_id),
             nonce: STANDARD.encode(ciphertext.nonce),
             ciphertext: STANDARD.encode(ciphertext.bytes),
+            class: Some(ciphertext.class).filter(|class| *class != Class::Verbatim),
         }
     }
 }
@@ -62,6 +66,7 @@ impl TryFrom<Encoded> for Encrypted {
                 key_id: u64::from_str_radix(&encoded.key_id, 16).ok()?.to_be_bytes(),
                 nonce: STANDARD.decode(encoded.nonce).ok()?.try_into().ok()?,
                 bytes: Some(bytes).filter(|bytes| bytes.len() <= MAX_VALUE_BYTES + TAG_BYTES)?,
+                class: encoded.class.unwrap_or_default(),
             }))
         };
         read().ok_or("the key id, the nonce or the ciphertext of a secret is malformed")

@@ -2,6 +2,7 @@
 
 use md5::{Digest, Md5};
 use rollcall_consensus::parts::configurations::{Attributes, Audience, Condition, Key, Publication, Which};
+use rollcall_consensus::parts::secrets::references;
 use rollcall_core::{ConfigurationKey, Limit, Limits, limits};
 use smol_str::SmolStr;
 
@@ -186,6 +187,10 @@ impl Draft {
         }
         let kind = attributes.kind.as_deref().filter(|kind| KINDS.contains(kind));
         attributes.kind = match (kind, &audience) {
+            // Secrets are escaped for the type, so it must not change under the release.
+            (None, Some(_)) if references::has_any(self.text.as_bytes()) => releases
+                .formal()
+                .and_then(|formal| formal.attributes.kind.clone()),
             (None, Some(_)) => None, // A gray release has the form of the configuration.
             (kind, _) => Some(SmolStr::new(kind.unwrap_or(TEXT))),
         };

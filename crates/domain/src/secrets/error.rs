@@ -39,12 +39,11 @@ pub enum SecretError {
     /// A value is empty or too long.
     #[error("the value must have 1 to {0} bytes")]
     Size(usize),
-    /// A value might break the syntax of its content.
+    /// A value has this, for which there is no escape.
     #[error(
-        "the value may need escaping: remove white space and line ends that do not belong to it, or give it as it must stand in \
-         the content, with --verbatim"
+        "the value has {0}: choose another one, or give it as it must stand in the content, with --verbatim"
     )]
-    NeedsEscaping,
+    NeedsVerbatim(&'static str),
     /// The content is passed on to others, or is not readable for nodes.
     #[error("encrypted configurations, MCP servers and agents take no secrets")]
     Unfit,
@@ -63,6 +62,15 @@ pub enum SecretError {
     /// The store is full.
     #[error("the cluster has {MAX_VERSIONS} versions of secrets; destroy old ones first")]
     TooMany,
+    /// All values together would have more than this number of bytes.
+    #[error("all secrets together may have {0} bytes; destroy old versions first, or raise memory_limit")]
+    TooLarge(usize),
+    /// The source of a copy has no version with a value.
+    #[error("{0} has no secrets")]
+    NothingToCopy(SmolStr),
+    /// The target of a copy has, or has had, a version with this number or a higher one.
+    #[error("{0} has versions of its own, so the copy cannot be {1} there")]
+    NumberTaken(SmolStr, VersionName),
     /// Others add versions all the time.
     #[error("somebody else is setting this secret; try again")]
     Contended,
@@ -102,6 +110,31 @@ pub enum ReferenceFault {
     /// The content has more than this number of bytes.
     #[error("a content with references has at most {0} bytes")]
     TooLarge(usize),
+    /// The version has the class `text`, and its place cannot take every such value.
+    #[error("{0} needs escaping, {1}")]
+    Misplaced(VersionName, PlaceFault),
+}
+
+/// Why a place cannot take every value.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum PlaceFault {
+    /// Nodes know no escapes of this type.
+    #[error(
+        "so it fits only YAML, JSON, properties and XML: name the type, or set a version with --verbatim"
+    )]
+    OtherType,
+    /// The content is not of its type, which has this name.
+    #[error("so the content must be valid {0}")]
+    Invalid(&'static str),
+    /// It is not in a value.
+    #[error("so it must stand in a value, and not in a key, a comment or an escape")]
+    NoValue,
+    /// The same scalar has a verbatim version.
+    #[error("so a value that also has a verbatim version must be in double quotes")]
+    BesideVerbatim,
+    /// The value may begin with a brace.
+    #[error("and could form ${{ right after a $ or another reference")]
+    MayFormPlaceholder,
 }
 
 impl SecretError {
@@ -109,14 +142,16 @@ impl SecretError {
     pub fn status(&self) -> StatusCode {
         match self {
             Self::NoRecipient(_) | Self::RecipientWrites(_) | Self::HeldContents => StatusCode::FORBIDDEN,
-            Self::Reference { .. } | Self::Name | Self::Size(_) | Self::NeedsEscaping | Self::Unfit => {
+            Self::Reference { .. } | Self::Name | Self::Size(_) | Self::NeedsVerbatim(_) | Self::Unfit => {
                 StatusCode::BAD_REQUEST
             }
-            Self::Missing(..) => StatusCode::NOT_FOUND,
+            Self::Missing(..) | Self::NothingToCopy(_) => StatusCode::NOT_FOUND,
             Self::Used(..)
             | Self::HasReference(_)
             | Self::OtherValue(..)
             | Self::TooMany
+            | Self::TooLarge(_)
+            | Self::NumberTaken(..)
             | Self::Contended
             | Self::Bridge
             | Self::NoKeys => StatusCode::CONFLICT,

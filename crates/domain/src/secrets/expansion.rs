@@ -1,11 +1,15 @@
-//! Puts values in place of the references of a content: in one pass, without escaping and without recursion.
+//! Puts values in place of the references of a content: each escaped for its place, and without recursion.
 
 use std::ops::Range;
+use std::sync::Arc;
 
 use md5::{Digest, Md5};
-use rollcall_consensus::parts::secrets::{VersionName, references};
+use rollcall_consensus::parts::secrets::{Class, VersionName, references};
 
 use super::error::{ReferenceFault, SecretError};
+use super::escape::Escape;
+use super::places::{self, Place};
+use super::quoting::Scalar;
 use super::value::SecretValue;
 
 /// Largest number of references in a content.
@@ -15,13 +19,14 @@ const MAX_CONTENT_BYTES: usize = 1 << 20;
 
 /// How one content is expanded. It does not hold the content, which may be on disk.
 pub struct Expansion {
-    insertions: Vec<(Range<usize>, SecretValue)>,
+    /// In order: bytes of the content, and what replaces them.
+    insertions: Vec<(Range<usize>, Arc<str>)>,
     /// The MD5 of the expanded content. It allows guesses at the values, so only recipients may learn it.
     pub md5: [u8; 16],
 }
 
 impl Expansion {
-    /// The references of a content, each with its place.
+    /// The references of a content, each with its bytes.
     ///
     /// # Errors
     /// The first one that is malformed or above a limit, or of which `check` says so.
@@ -37,38 +42,127 @@ impl Expansion {
                 Some(version) => check(&version).map(|()| version),
                 None => Err(ReferenceFault::Malformed),
             };
-            let version = checked.map_err(|fault| {
-                let (line, column) = position(content, reference.bytes.start);
-                SecretError::Reference { line, column, fault }
-            })?;
+            let version = checked.map_err(|fault| refusal(content, &reference.bytes, fault))?;
             all.push((reference.bytes, version));
         }
         Ok(all)
     }
 
-    /// The expansion of `content`. The places are those of [`Expansion::references`].
-    pub fn new(content: &[u8], insertions: Vec<(Range<usize>, SecretValue)>) -> Self {
+    /// Checks that the place of each of the [`Expansion::references`] can take its class, in a content of the type `kind`.
+    ///
+    /// # Errors
+    /// The first one that cannot.
+    pub fn check_places(
+        kind: &str,
+        content: &[u8],
+        references: &[(Range<usize>, VersionName)],
+        classes: &[Class],
+    ) -> Result<(), SecretError> {
+        places_of(kind, content, references, classes).map(drop)
+    }
+
+    /// The expansion of `content`, with one value for each reference.
+    ///
+    /// # Errors
+    /// As [`Expansion::check_places`].
+    pub fn new(
+        kind: &str,
+        content: &[u8],
+        references: &[(Range<usize>, VersionName)],
+        values: &[SecretValue],
+    ) -> Result<Self, SecretError> {
+        let classes = Vec::from_iter(values.iter().map(SecretValue::class));
         let mut expansion = Expansion {
-            insertions,
+            insertions: Vec::new(),
             md5: [0; 16],
         };
+        for place in places_of(kind, content, references, &classes)? {
+            let values = &values[place.references.clone()];
+            let texts = Vec::from_iter(values.iter().map(|value| &*value.text));
+            match place.scalar.filter(|scalar| !scalar.holds(&texts)) {
+                Some(scalar) => expansion.quote(content, &scalar, values),
+                None => {
+                    for ((bytes, _), value) in references[place.references].iter().zip(values) {
+                        expansion.insert(bytes.clone(), value, place.escape);
+                    }
+                }
+            }
+        }
         expansion.md5 = Md5::digest(expansion.apply(content)).into();
-        expansion
+        Ok(expansion)
+    }
+
+    /// Equal texts share their memory, because a small content can name a large value many times.
+    fn insert(&mut self, bytes: Range<usize>, value: &SecretValue, escape: Escape) {
+        let escape = if value.class == Class::Verbatim {
+            Escape::None
+        } else {
+            escape
+        };
+        let written = escape.apply(&value.text);
+        let shared = self
+            .insertions
+            .iter()
+            .map(|(_, text)| text)
+            .chain([&value.text])
+            .find(|text| text.as_bytes() == written.as_bytes())
+            .cloned();
+        self.insertions
+            .push((bytes, shared.unwrap_or_else(|| written.into())));
+    }
+
+    /// Replaces a whole scalar by one line in double quotes.
+    fn quote(&mut self, content: &[u8], scalar: &Scalar, values: &[SecretValue]) {
+        let escape = scalar.escape_in_double_quotes();
+        let end = scalar.bytes.end;
+        self.insertions.push((scalar.bytes.clone(), "\"".into()));
+        for (number, literal) in scalar.literals.iter().enumerate() {
+            self.insertions.push((end..end, escape.apply(literal).into()));
+            if let Some(value) = values.get(number) {
+                self.insert(end..end, value, escape);
+            }
+        }
+        // SnakeYAML takes a tab after a plain scalar, but not after a quote.
+        let n_blanks = content
+            .iter()
+            .skip(end)
+            .take_while(|byte| b" \t".contains(byte))
+            .count();
+        self.insertions
+            .push((end..end + n_blanks, format!("\"{}", " ".repeat(n_blanks)).into()));
     }
 
     /// Expands the content that [`Expansion::new`] has got.
     pub fn apply(&self, content: &[u8]) -> Vec<u8> {
-        let n_inserted: usize = self.insertions.iter().map(|(_, value)| value.0.len()).sum();
+        let n_inserted: usize = self.insertions.iter().map(|(_, value)| value.len()).sum();
         let mut expanded = Vec::with_capacity(content.len() + n_inserted);
         let mut copied = 0;
         for (place, value) in &self.insertions {
             expanded.extend_from_slice(content.get(copied..place.start).unwrap_or_default());
-            expanded.extend_from_slice(&value.0);
+            expanded.extend_from_slice(value.as_bytes());
             copied = place.end;
         }
         expanded.extend_from_slice(content.get(copied..).unwrap_or_default());
         expanded
     }
+}
+
+fn places_of(
+    kind: &str,
+    content: &[u8],
+    references: &[(Range<usize>, VersionName)],
+    classes: &[Class],
+) -> Result<Vec<Place>, SecretError> {
+    let ranges = Vec::from_iter(references.iter().map(|(bytes, _)| bytes.clone()));
+    places::find(kind, content, &ranges, classes).map_err(|(number, fault)| {
+        let (bytes, name) = &references[number];
+        refusal(content, bytes, ReferenceFault::Misplaced(name.clone(), fault))
+    })
+}
+
+fn refusal(content: &[u8], reference: &Range<usize>, fault: ReferenceFault) -> SecretError {
+    let (line, column) = position(content, reference.start);
+    SecretError::Reference { line, column, fault }
 }
 
 /// The line and the column of a byte, each from 1.
@@ -85,14 +179,12 @@ mod tests {
     const REFERENCE: &str = "${rollcall.secret.a.1}";
 
     #[test]
-    fn a_value_is_inserted_once_and_as_it_is() {
+    fn a_verbatim_value_is_inserted_once_and_as_it_is() {
         let content = format!("{REFERENCE}é\r\n{REFERENCE}");
         let value = format!("\"{REFERENCE}\\");
-        let places = Expansion::references(content.as_bytes(), |_| Ok(()))
-            .unwrap()
-            .into_iter();
-        let insertions = places.map(|(place, _)| (place, SecretValue::new(&value, true).unwrap()));
-        let expansion = Expansion::new(content.as_bytes(), insertions.collect());
+        let references = Expansion::references(content.as_bytes(), |_| Ok(())).unwrap();
+        let values = vec![SecretValue::new(&value, true).unwrap(); references.len()];
+        let expansion = Expansion::new("properties", content.as_bytes(), &references, &values).unwrap();
         let wanted = format!("{value}é\r\n{value}");
         assert_eq!(expansion.apply(content.as_bytes()), wanted.as_bytes());
         assert_eq!(expansion.md5[..], Md5::digest(wanted)[..]);

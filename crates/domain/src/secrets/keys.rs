@@ -8,7 +8,7 @@ use ring::aead::{AES_256_GCM, Aad, LessSafeKey, Nonce, UnboundKey};
 use ring::digest::{SHA256, digest};
 use ring::rand::{SecureRandom, SystemRandom};
 use rollcall_consensus::parts::configurations::hex;
-use rollcall_consensus::parts::secrets::{Ciphertext, VersionId};
+use rollcall_consensus::parts::secrets::{Ciphertext, Class, VersionId};
 
 use super::error::SecretError;
 use super::value::SecretValue;
@@ -77,13 +77,13 @@ impl EncryptionKeys {
     pub fn encrypt(&self, id: &VersionId, value: &SecretValue) -> Result<Ciphertext, SecretError> {
         let (key_id, key) = self.0.first().ok_or(SecretError::NoKeys)?;
         let mut nonce = [0; 12];
-        let mut bytes = value.0.to_vec();
+        let mut bytes = value.text.as_bytes().to_vec();
         SystemRandom::new()
             .fill(&mut nonce)
             .and_then(|()| {
                 key.seal_in_place_append_tag(
                     Nonce::assume_unique_for_key(nonce),
-                    associated_data(id),
+                    associated_data(id, value.class),
                     &mut bytes,
                 )
             })
@@ -92,6 +92,7 @@ impl EncryptionKeys {
             key_id: *key_id,
             nonce,
             bytes,
+            class: value.class,
         })
     }
 
@@ -100,8 +101,11 @@ impl EncryptionKeys {
         let (_, key) = self.0.iter().find(|(key_id, _)| *key_id == ciphertext.key_id)?;
         let nonce = Nonce::assume_unique_for_key(ciphertext.nonce);
         let mut bytes = ciphertext.bytes.clone();
-        let value = key.open_in_place(nonce, associated_data(id), &mut bytes).ok()?;
-        Some(SecretValue(value.to_vec().into()))
+        let value = key
+            .open_in_place(nonce, associated_data(id, ciphertext.class), &mut bytes)
+            .ok()?;
+        let value = SecretValue::new(str::from_utf8(value).ok()?, ciphertext.class == Class::Verbatim);
+        value.ok().filter(|value| value.class == ciphertext.class)
     }
 }
 
@@ -112,13 +116,17 @@ impl fmt::Debug for EncryptionKeys {
 }
 
 /// Stored ciphertexts depend on these bytes.
-fn associated_data(VersionId { key, name }: &VersionId) -> Aad<Vec<u8>> {
+fn associated_data(VersionId { key, name }: &VersionId, class: Class) -> Aad<Vec<u8>> {
     let mut bytes = Vec::new();
     for text in [&key.namespace, &key.group, &key.data_id, &name.secret] {
         bytes.extend((text.len() as u64).to_be_bytes());
         bytes.extend(text.as_bytes());
     }
     bytes.extend(name.number.to_be_bytes());
+    // So 0.3.0, which would not escape such a value, cannot decrypt it.
+    if class == Class::Text {
+        bytes.extend(b"text");
+    }
     Aad::from(bytes)
 }
 
@@ -168,6 +176,22 @@ mod tests {
         }
     }
 
+    #[test]
+    fn a_value_that_needs_escaping_opens_under_no_other_class() {
+        let own = id(["n", "g", "d", "s"], 1);
+        for is_verbatim in [false, true] {
+            let value = SecretValue::new("a b", is_verbatim).unwrap();
+            let mut ciphertext = keys(&[1]).encrypt(&own, &value).unwrap();
+            for class in [Class::Verbatim, Class::Simple, Class::Text] {
+                ciphertext.class = class;
+                assert_eq!(
+                    keys(&[1]).decrypt(&own, &ciphertext).is_some(),
+                    class == value.class
+                );
+            }
+        }
+    }
+
     /// Another implementation of AES-GCM has made these bytes.
     #[test]
     fn a_stored_ciphertext_stays_readable() {
@@ -175,9 +199,10 @@ mod tests {
             key_id: 0x72cd_6e84_22c4_07fb_u64.to_be_bytes(),
             nonce: [2; 12],
             bytes: STANDARD.decode("cbelPC/uF0jNQVA3hi0YbWXUKZFy").unwrap(),
+            class: Class::Verbatim,
         };
         let value = keys(&[1]).decrypt(&id(["public", "G", "a.yaml", "db"], 3), &ciphertext);
-        assert!(value == SecretValue::new("value", false).ok());
+        assert!(value == SecretValue::new("value", true).ok());
     }
 
     #[test]

@@ -4,19 +4,29 @@
 //! |---|---|
 //! | `value.rs`, `keys.rs` | a value in clear text; its encryption |
 //! | `expansion.rs` | a content with values in place of its references |
+//! | `places/`, `escape.rs`, `quoting.rs` | where a reference stands; how a value is written there; when it needs double quotes |
+//! | `extraction.rs` | the way back, from a written value to the true one |
 //! | `error.rs` | all refusals |
 //! | `near_miss.rs` | misspelled references |
 
 mod error;
+mod escape;
 mod expansion;
+mod extraction;
 mod keys;
 mod near_miss;
+mod places;
+mod quoting;
+#[cfg(test)]
+mod tests;
 mod value;
 
 pub use rollcall_consensus::parts::secrets::references;
 
-pub use self::error::{ReferenceFault, SecretError};
+pub use self::error::{PlaceFault, ReferenceFault, SecretError};
 pub use self::expansion::{Expansion, position};
+pub use self::extraction::true_value;
 pub use self::keys::{EncryptionKeys, KeyError, KeyId};
 pub use self::near_miss::near_miss;
+pub use self::places::escaped_kind;
 pub use self::value::{MAX_VALUE_BYTES, SecretValue};

@@ -105,7 +105,7 @@ pub(super) async fn items(
     let mut faults = Vec::new();
     for Item { name, target, .. } in changes() {
         if let (Some(path), Some(content)) = (&target.path, &target.content) {
-            let wrong = wrong_reference(&call.connection, name, content).await?;
+            let wrong = wrong_reference(&call.connection, name, None, content).await?;
             faults.extend(wrong.map(|rule| Fault::new(path, Cause::Rule(rule))));
         }
     }

@@ -2,7 +2,7 @@
 
 use std::ops::ControlFlow;
 
-use super::{COUNT, Command, MAX_VERSIONS, Outcome, Version, VersionId, references};
+use super::{COUNT, Ciphertext, Command, MAX_VERSIONS, Outcome, Version, VersionId, references};
 use crate::parts::bridge;
 use crate::parts::configurations::{self, Key};
 use crate::parts::proposals::Proposal;
@@ -13,8 +13,18 @@ impl Command {
     /// Does what the command says.
     pub(in crate::parts) fn apply(self, tables: &mut Tables<'_>) -> Outcome {
         match self {
-            Command::Add(..) | Command::Restore(..) if bridge::is_running(tables) => Outcome::BesideBridge,
-            Command::Add(id, version) => add(tables, &id, &version),
+            Command::Add(..)
+            | Command::Restore(..)
+            | Command::AddWithClass(..)
+            | Command::RestoreWithClass(..)
+                if bridge::is_running(tables) =>
+            {
+                Outcome::BesideBridge
+            }
+            Command::Add(id, version) => add(tables, &id, &version, 1),
+            Command::AddWithClass(id, version, class) => {
+                add(tables, &id, &version.with_class(class), u32::MAX)
+            }
             Command::Destroy(id) => destroy(tables, &id),
             Command::Reencrypt(all) => {
                 let mut n_replaced = 0;
@@ -23,7 +33,10 @@ impl Command {
                         && let Some(present) = &mut version.ciphertext
                         && present.nonce == former_nonce
                     {
-                        *present = ciphertext;
+                        *present = Ciphertext {
+                            class: present.class,
+                            ..ciphertext
+                        };
                         put(tables, &id, &version);
                         n_replaced += 1;
                     }
@@ -31,13 +44,19 @@ impl Command {
                 Outcome::Reencrypted(n_replaced)
             }
             Command::Restore(id, version) => restore(tables, &id, &version),
+            Command::RestoreWithClass(id, version, class) => restore(tables, &id, &version.with_class(class)),
         }
     }
 }
 
-fn add(tables: &mut Tables<'_>, id: &VersionId, version: &Version) -> Outcome {
+/// The number may be at most `max_step` above the highest one.
+fn add(tables: &mut Tables<'_>, id: &VersionId, version: &Version, max_step: u32) -> Outcome {
     let last = highest(tables, id);
-    if last.as_ref().map_or(0, |last| last.name.number).checked_add(1) != Some(id.name.number) {
+    let step = id
+        .name
+        .number
+        .saturating_sub(last.as_ref().map_or(0, |last| last.name.number));
+    if !(1..=max_step).contains(&step) {
         return Outcome::Conflict;
     }
     // Such a text has passed its review when it named nothing.
@@ -159,11 +178,11 @@ pub(super) fn is_usable(tables: &mut Tables<'_>, id: &VersionId) -> bool {
 }
 
 fn find(tables: &mut Tables<'_>, id: &VersionId) -> Option<Version> {
-    postcard::from_bytes(&tables.get(SECRETS, &id.row_key())?).ok()
+    Version::read(&tables.get(SECRETS, &id.row_key())?).ok()
 }
 
 fn put(tables: &mut Tables<'_>, id: &VersionId, version: &Version) {
-    if let Ok(row) = postcard::to_stdvec(version) {
+    if let Ok(row) = version.row() {
         tables.put(SECRETS, &id.row_key(), row);
     }
 }

@@ -33,6 +33,19 @@ pub struct VersionId {
     pub name: VersionName,
 }
 
+/// How a value is inserted, and where it may stand. It never changes, and is no secret.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub enum Class {
+    /// Byte for byte, anywhere. All versions of level 6 have this class.
+    #[default]
+    Verbatim,
+    /// Anywhere, and escaped where nodes know how. It has few special characters.
+    Simple,
+    /// Only where nodes can escape every text.
+    Text,
+}
+
 /// An encrypted value.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Ciphertext {
@@ -43,6 +56,9 @@ pub struct Ciphertext {
     /// The value and its tag, by AES-256-GCM.
     #[serde(with = "crate::as_bytes")]
     pub bytes: Vec<u8>,
+    /// The forms of level 6 lack it, so commands and rows have it after the version.
+    #[serde(skip)]
+    pub class: Class,
 }
 
 /// A version of a secret.
@@ -56,6 +72,39 @@ pub struct Version {
     pub ciphertext: Option<Ciphertext>,
 }
 
+impl Version {
+    /// `None` once it is destroyed.
+    pub fn class(&self) -> Option<Class> {
+        self.ciphertext.as_ref().map(|ciphertext| ciphertext.class)
+    }
+
+    /// The class, unless level 6 implies it.
+    fn stated_class(&self) -> Option<Class> {
+        self.class().filter(|class| *class != Class::Verbatim)
+    }
+
+    fn with_class(mut self, class: Class) -> Self {
+        if let Some(ciphertext) = &mut self.ciphertext {
+            ciphertext.class = class;
+        }
+        self
+    }
+
+    fn row(&self) -> postcard::Result<Vec<u8>> {
+        match self.stated_class() {
+            Some(class) => postcard::to_stdvec(&(self, class)),
+            None => postcard::to_stdvec(self),
+        }
+    }
+
+    fn read(row: &[u8]) -> postcard::Result<Self> {
+        match postcard::take_from_bytes::<Version>(row)? {
+            (version, []) => Ok(version),
+            (version, class) => Ok(version.with_class(postcard::from_bytes(class)?)),
+        }
+    }
+}
+
 /// A change of secrets.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Command {
@@ -63,10 +112,32 @@ pub enum Command {
     Add(VersionId, Box<Version>),
     /// Removes the ciphertext of a version that nothing names.
     Destroy(VersionId),
-    /// Replaces each ciphertext that still has the given nonce.
+    /// Replaces each ciphertext that still has the given nonce. Its class stays.
     Reencrypt(Vec<(VersionId, [u8; 12], Ciphertext)>),
     /// Writes a version of a backup, unless it has a ciphertext here.
     Restore(VersionId, Box<Version>),
+    /// As `Add`, but any higher number will do: a copy leaves out what is destroyed.
+    AddWithClass(VersionId, Box<Version>, Class),
+    /// As `Restore`.
+    RestoreWithClass(VersionId, Box<Version>, Class),
+}
+
+impl Command {
+    /// The command of the lowest level that adds this version as the next one.
+    pub fn adding(id: VersionId, version: Version) -> Self {
+        match version.stated_class() {
+            Some(class) => Command::AddWithClass(id, Box::new(version), class),
+            None => Command::Add(id, Box::new(version)),
+        }
+    }
+
+    /// The same for a version of a backup.
+    pub fn restoring(id: VersionId, version: Version) -> Self {
+        match version.stated_class() {
+            Some(class) => Command::RestoreWithClass(id, Box::new(version), class),
+            None => Command::Restore(id, Box::new(version)),
+        }
+    }
 }
 
 /// What a command has done. Only after the first two, something may have changed.
@@ -108,7 +179,7 @@ impl Change {
     pub(super) fn read(row: &RowChange) -> Option<Change> {
         Some(Change {
             id: VersionId::read(&row.key)?,
-            now: row.value.as_deref().map(postcard::from_bytes).transpose().ok()?,
+            now: row.value.as_deref().map(Version::read).transpose().ok()?,
         })
     }
 }
@@ -147,7 +218,7 @@ pub fn page(
     let mut found = Vec::new();
     rows.scan_back(&[SECRETS.0][..]..end.as_slice(), &mut |key, row| {
         let id = key.get(1..).and_then(VersionId::read);
-        found.extend(id.map(|id| postcard::from_bytes(row).map(|version| (id, version))));
+        found.extend(id.map(|id| Version::read(row).map(|version| (id, version))));
         match found.len() < limit {
             true => ControlFlow::Continue(()),
             false => ControlFlow::Break(()),

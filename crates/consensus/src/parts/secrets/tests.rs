@@ -34,6 +34,7 @@ fn ciphertext(nonce: u8) -> Ciphertext {
         key_id: [0; 8],
         nonce: [nonce; 12],
         bytes: vec![1],
+        class: Class::Verbatim,
     }
 }
 
@@ -318,4 +319,31 @@ fn secrets_and_their_permissions_wait_for_all_members() {
     };
     assert_eq!([level("a:b:secret/c"), level("a:b:config/c:secret/d")], [6, 1]);
     assert_eq!(parts::Command::from(Command::Destroy(id(1))).level(), 6);
+}
+
+#[test]
+fn a_class_needs_level_7_and_outlasts_the_log_and_a_reencryption() {
+    for (class, level, suffix) in [
+        (Class::Verbatim, 6, &[][..]),
+        (Class::Simple, 7, &[1]),
+        (Class::Text, 7, &[2]),
+    ] {
+        for command in [Command::adding, Command::restoring] {
+            let command = parts::Command::from(command(id(1), version(1).with_class(class)));
+            assert_eq!(command.level(), level);
+            let logged = postcard::to_stdvec(&command).unwrap();
+            let mut world = World::default();
+            world.write(postcard::from_bytes::<parts::Command>(&logged).unwrap());
+            world.write(Command::Reencrypt(vec![(id(1), [1; 12], ciphertext(2))]));
+            assert_eq!(
+                page(&world.rows, None, 1).unwrap(),
+                [(id(1), version(2).with_class(class))]
+            );
+            let former_row = postcard::to_stdvec(&version(2)).unwrap();
+            assert_eq!(
+                world.rows[&full_key(SECRETS, &id(1).row_key())],
+                [&former_row[..], suffix].concat()
+            );
+        }
+    }
 }

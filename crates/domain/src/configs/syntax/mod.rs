@@ -6,10 +6,10 @@
 mod error;
 mod json;
 mod odd_spaces;
-pub(super) mod properties;
+pub(crate) mod properties;
 mod xml;
 mod yaml;
-pub(super) mod yaml_input;
+pub(crate) mod yaml_input;
 mod yaml_nodes;
 
 use std::collections::BTreeMap;

@@ -3,7 +3,7 @@
 use super::error::SyntaxError;
 
 /// What is left out at the beginning of a line.
-pub(in crate::configs) const BLANKS: [char; 3] = [' ', '\t', '\u{c}'];
+pub(crate) const BLANKS: [char; 3] = [' ', '\t', '\u{c}'];
 
 pub(super) fn check(text: &str) -> Result<(), SyntaxError> {
     // An entry, and even an escape, goes on in the next line after a backslash.

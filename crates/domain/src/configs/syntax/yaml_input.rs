@@ -4,13 +4,13 @@ use granit_parser::input::{SkipTabs, WhitespaceResult};
 use granit_parser::{BorrowedInput, Input, StrInput};
 
 /// A text for the parser.
-pub(in crate::configs) struct TightComments<'a> {
+pub(crate) struct TightComments<'a> {
     text: &'a str,
     input: StrInput<'a>,
 }
 
 impl<'a> TightComments<'a> {
-    pub(in crate::configs) fn new(text: &'a str) -> Self {
+    pub(crate) fn new(text: &'a str) -> Self {
         let input = StrInput::new(text);
         TightComments { text, input }
     }

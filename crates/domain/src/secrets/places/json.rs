@@ -1,0 +1,51 @@
+//! The places in JSON: strings, and references without quotes, which stand for a number, a truth value or a string.
+
+use super::place::{Masked, Place};
+use crate::configs::syntax;
+use crate::secrets::escape::Escape;
+use crate::secrets::quoting::{Scalar, Style};
+
+pub(super) fn places(masked: &Masked<'_>) -> Option<Vec<Place>> {
+    let mut places = Vec::new();
+    let mut checked = String::new();
+    let mut rest = masked.text.as_str();
+    while !rest.is_empty() {
+        let start = masked.text.len() - rest.len();
+        let (mut token, after) = rest.split_at(token_length(rest)?);
+        let bytes = start..start + token.len();
+        if let Some(references) = masked.within(bytes.clone()) {
+            let is_value = !after.trim_start().starts_with(':');
+            let mut place = Place::new(references.clone(), Escape::JsonString, is_value);
+            if !token.starts_with('"') {
+                place.scalar = Some(Scalar {
+                    bytes,
+                    style: Style::Bare,
+                    has_several_lines: false,
+                    literals: masked.literals(token, references)?,
+                });
+                token = "0";
+            }
+            places.push(place);
+        }
+        checked.push_str(token);
+        rest = after;
+    }
+    syntax::check("json", &checked).ok().map(|()| places)
+}
+
+/// The length of the string, the word or the other character at the start.
+fn token_length(text: &str) -> Option<usize> {
+    if let Some(inside) = text.strip_prefix('"') {
+        let mut is_escaped = false;
+        let length = inside.find(|c| {
+            let ends = !is_escaped && c == '"';
+            is_escaped = !is_escaped && c == '\\';
+            ends
+        });
+        return Some(length? + 2);
+    }
+    match text.find(|c: char| !c.is_ascii_alphanumeric() && !"+-.".contains(c)) {
+        Some(0) => text.chars().next().map(char::len_utf8),
+        end => Some(end.unwrap_or(text.len())),
+    }
+}
