@@ -13,8 +13,10 @@ use smol_str::SmolStr;
 
 use crate::vault::Vault;
 
-/// Longest wait for members that start too, or that do not tell their keys.
-const PATIENCE: Duration = Duration::from_secs(20);
+/// Longest wait for a member that does not tell its keys.
+const ANSWER_WAIT: Duration = Duration::from_secs(20);
+/// Longest wait for a member that starts too. In a cold start, that one waits 30 s for the disk snapshot of this node.
+const START_WAIT: Duration = Duration::from_secs(60);
 
 pub(crate) type KeySet = BTreeSet<KeyId>;
 
@@ -54,13 +56,12 @@ impl KeyNeeds {
 
     /// True when this node, which has `waited` so far, must leave its clients to `other`.
     pub(crate) fn yields_to(&self, other: &KeyHolder, waited: Duration) -> bool {
-        let is_patient = waited < PATIENCE;
         let Some(keys) = &other.keys else {
-            return is_patient;
+            return waited < ANSWER_WAIT;
         };
         let has = |needed: &KeySet| needed.is_subset(keys);
         // A starting member must be better in every way, so that no two wait for each other.
-        self.unmet.iter().any(has) && (other.is_ready || (is_patient && self.met.iter().all(has)))
+        self.unmet.iter().any(has) && (other.is_ready || (waited < START_WAIT && self.met.iter().all(has)))
     }
 }
 
@@ -96,8 +97,8 @@ impl KeyGate {
         }
     }
 
-    /// What `rollcall store` says while this node cannot decrypt a present release.
-    pub(crate) fn problem(&self, vault: &Vault) -> Option<String> {
+    /// What `rollcall store` says while this node, at `address`, cannot decrypt a present release.
+    pub(crate) fn problem(&self, address: &str, vault: &Vault) -> Option<String> {
         let needed = KeySet::from_iter(KeyNeeds::if_unmet(vault)?.unmet.into_iter().flatten());
         let own = KeySet::from_iter(vault.keys.ids());
         let missing = Vec::from_iter(needed.difference(&own).map(|id| hex(id))).join(" and ");
@@ -106,7 +107,7 @@ impl KeyGate {
             _ => "refuses the configurations that need it".into(),
         };
         Some(format!(
-            "this node lacks the encryption key {missing}, so it {effect}. Add the key to encryption_keys_file, and restart the node"
+            "{address} lacks the encryption key {missing}, so it {effect}. Add the key to encryption_keys_file, and restart the node"
         ))
     }
 }
@@ -134,7 +135,7 @@ mod tests {
                 is_ready,
                 keys,
             };
-            let found = [Duration::ZERO, PATIENCE].map(|waited| needs.yields_to(&other, waited));
+            let found = [Duration::ZERO, START_WAIT].map(|waited| needs.yields_to(&other, waited));
             assert_eq!(found, at_first_and_later, "{:?}, ready: {is_ready}", other.keys);
         }
     }

@@ -72,7 +72,7 @@ async fn compare_keys(app: &Application) {
                 None => KeyVerdict::Serves(needs),
             });
             if logged.replace(better.is_some()) != Some(better.is_some())
-                && let Some(problem) = app.key_gate().problem(vault)
+                && let Some(problem) = app.key_gate().problem(app.executor().node().address(), vault)
             {
                 warn!("{problem}");
             }

@@ -176,7 +176,11 @@ async fn a_wrong_reference_and_an_unfit_configuration_are_refused() -> Result<()
 
     // A copy names the versions of its target.
     shell
-        .ok("rollcall namespaces add prod; rollcall config export saved.zip")
+        .fails(
+            "rollcall namespaces add prod; rollcall config export saved.zip",
+            0,
+            "a.yaml is exported without the values",
+        )
         .await?;
     let printed = shell.run("rollcall config clone a.yaml --to prod").await?;
     ensure!(

@@ -17,9 +17,10 @@ impl World {
 
     /// Waits until `rollcall store` says at each running node that this one stays unready, and checks that it does.
     async fn holds(&self, node: &Node) -> Result<()> {
+        let lack = format!("problem: {} lacks the encryption key", node.address());
         for asked in self.cluster.running() {
             operator_shell(asked)?
-                .shows("rollcall store", &["lacks the encryption key", "stays unready"])
+                .shows("rollcall store", &[&lack, "stays unready"])
                 .await?;
         }
         operator_shell(node)?
@@ -214,7 +215,10 @@ async fn of_members_that_start_together_only_those_with_the_key_serve_until_they
     let token = world.fill().await?;
     let [first, second, holder] = [0, 1, 2].map(|node| world.cluster.node(node));
     world.restart_all_with(&[2, 2, 1])?;
-    holder.ready().await;
+    cluster_tests::eventually("the content", PATIENCE, || async {
+        query(holder, &token).await?.with_status(200)
+    })
+    .await;
     world.holds(first).await?;
     world.holds(second).await?;
     assert_eq!(query(holder, &token).await?.text, SERVED);

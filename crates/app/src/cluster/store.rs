@@ -25,9 +25,10 @@ impl Question for StoreView {
 /// What the store says of itself, and whether this node can decrypt its present releases.
 pub fn checked_status(app: &Application) -> Status {
     let mut status = app.store().status();
-    status
-        .problems
-        .extend(app.key_gate().problem(app.configurations().vault()));
+    status.problems.extend(
+        app.key_gate()
+            .problem(app.executor().node().address(), app.configurations().vault()),
+    );
     status
 }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use rollcall_api_types::Name;
 use rollcall_api_types::configurations::{
-    CheckBody, CheckConfiguration, ConfigurationQuery, ConfigurationType, GetConfiguration,
+    CheckBody, CheckConfiguration, CheckResult, ConfigurationQuery, ConfigurationType, GetConfiguration,
 };
 use rollcall_api_types::secrets::{ListSecrets, SecretVersion, SecretsQuery};
 use rollcall_domain::configs::draft::{TEXT, kind_of};
@@ -22,6 +22,29 @@ pub(super) async fn wrong_reference(
     kind: Option<&str>,
     content: &str,
 ) -> Result<Option<String>, Refusal> {
+    let Some(result) = check(connection, name, kind, content).await? else {
+        return Ok(None);
+    };
+    if let Some(warning) = result.warning {
+        note(format_args!(
+            "warning: {name}: line {}: {}",
+            warning.line,
+            Printable(warning.message)
+        ));
+    }
+    Ok(result
+        .error
+        .filter(|_| result.refuses)
+        .map(|error| format!("line {}: {}", error.line, error.message)))
+}
+
+/// Asks the node, and prints who would not get the content. `None` when nothing is checked.
+async fn check(
+    connection: &Connection,
+    name: &Name,
+    kind: Option<&str>,
+    content: &str,
+) -> Result<Option<CheckResult>, Refusal> {
     if !references::has_any(content.as_bytes()) && near_miss(content.as_bytes()).is_none() {
         return Ok(None);
     }
@@ -39,20 +62,10 @@ pub(super) async fn wrong_reference(
         Err(refusal) if refusal.status.is_some_and(|status| status.is_client_error()) => return Ok(None),
         result => result?,
     };
-    if let Some(warning) = result.warning {
-        note(format_args!(
-            "warning: {name}: line {}: {}",
-            warning.line,
-            Printable(warning.message)
-        ));
-    }
-    for warning in result.delivery_warnings {
+    for warning in &result.delivery_warnings {
         note(format_args!("warning: {name}: {}", Printable(warning)));
     }
-    Ok(result
-        .error
-        .filter(|_| result.refuses)
-        .map(|error| format!("line {}: {}", error.line, error.message)))
+    Ok(Some(result))
 }
 
 /// Prints only the warnings, for a command whose own request refuses a wrong reference.
@@ -60,14 +73,14 @@ pub(super) async fn warn_of_references(connection: &Connection, name: &Name, con
     wrong_reference(connection, name, None, content).await.ok();
 }
 
-/// The same after a command has published a content that it has not seen.
+/// Prints who does not get the published content. An older version of a secret is no slip here: an undo asks for it.
 pub(super) async fn warn_of_published(connection: &Connection, name: &Name) {
     let query = ConfigurationQuery {
         name: name.clone(),
         version: None,
     };
     if let Ok(published) = connection.call::<GetConfiguration>(&query, &()).await {
-        warn_of_references(connection, name, &published.content).await;
+        check(connection, name, None, &published.content).await.ok();
     }
 }
 
