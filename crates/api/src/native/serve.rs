@@ -20,7 +20,6 @@ use rollcall_node::{Call, Subject, Verb, Who};
 
 use crate::http::app::HttpApp;
 use crate::http::request::body::{RequestBody, discard};
-use crate::http::request::client_address;
 use crate::http::request::params::{BodyKind, Params};
 use crate::http::rule_override;
 use crate::native::failure::Failure;
@@ -153,7 +152,7 @@ async fn admit(
     let params = Params::read(&query, &Bytes::new(), &BodyKind::Ignored)?;
     limits.check(Limit::FormParameters, params.len())?;
     let decoded = row.decode(&params)?;
-    let from = client_address::nearest_address(parts);
+    let from = record.source.from;
     let identity = identity::identify(app, parts, from).await;
     let (subject, needs_login) = (decoded.subject(), app.consoles_need_login());
     record.describe(&identity, row.verb, Some(subject));

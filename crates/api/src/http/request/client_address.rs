@@ -3,7 +3,6 @@
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use http::header::USER_AGENT;
 use http::request::Parts;
 use rollcall_core::limits;
 use rollcall_net::caller_address::CallerAddress;
@@ -12,9 +11,6 @@ use rollcall_runtime::udp_push::ip_text;
 use smol_str::SmolStr;
 
 use crate::http::request::headers;
-
-/// Header with the name of the client, if there is no `User-Agent`.
-const CLIENT_VERSION: &str = "Client-Version";
 
 /// Sender of a request.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -28,12 +24,9 @@ pub struct Caller {
 impl Caller {
     /// The sender of a request with this head.
     pub fn of(parts: &Parts) -> Self {
-        let header = |name: &str| headers::compared(&parts.headers, name);
-        let agent = header(USER_AGENT.as_str())
-            .filter(|agent| !agent.is_empty())
-            .or_else(|| header(CLIENT_VERSION));
+        let agent = String::from_utf8_lossy(headers::agent(&parts.headers));
         Caller {
-            agent: SmolStr::new(limits::clipped(&agent.unwrap_or_default())),
+            agent: SmolStr::new(limits::clipped(&agent)),
             ip: address_of(parts).own(),
         }
     }
