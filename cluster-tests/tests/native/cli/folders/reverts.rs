@@ -31,9 +31,8 @@ async fn a_revert_aborts_the_rollout_of_a_run_but_not_that_of_a_person() -> Resu
     warns(&shell, "apply conf", "aborted rollout").await?;
     assert_eq!(api.get("rollout?group=G&name=a").await?["state"], "aborted");
 
-    shell
-        .shows("echo 5 | rollcall config rollout start -g G a -", &[])
-        .await?;
+    let by_hand = json!({"content": "5", "baseVersion": get(&api, "a").await?["version"]});
+    api.post("rollout?group=G&name=a", by_hand).await?;
     warns(
         &shell,
         "apply conf --source shop",
