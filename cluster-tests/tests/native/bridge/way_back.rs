@@ -2,6 +2,7 @@
 
 use anyhow::{Result, ensure};
 use cluster_tests::Node;
+use cluster_tests::client::merged;
 use cluster_tests::command_line::rollcall;
 use serde_json::{Value, json};
 
@@ -130,7 +131,11 @@ async fn a_push_leaves_an_override_only_where_nacos_has_one() -> Result<()> {
     all_callers_get(node, &nacos, "database", &[(1, 4.0), (2, 4.0)]).await;
 
     for port in [1, 2] {
-        write_persistent(node, "POST", port, "&weight=5&metadata=role%3Dreplica").await?;
+        let row = merged(
+            persistent_row(port),
+            json!({"weight": 5.0, "metadata": {"role": "replica"}}),
+        );
+        nacos.data().write_persistent("database", port, Some(row));
     }
     let rows = nacos.data().rows("database");
     ensure!(
@@ -138,6 +143,8 @@ async fn a_push_leaves_an_override_only_where_nacos_has_one() -> Result<()> {
         "{rows:?}"
     );
     all_callers_get(node, &nacos, "database", &[(1, 5.0), (2, 4.0)]).await;
+    write_persistent(node, "POST", 1, "&weight=6").await?;
+    all_callers_get(node, &nacos, "database", &[(1, 6.0), (2, 4.0)]).await;
     let (_, named) = printed.split_once("got an override").unwrap_or_default();
     ensure!(
         named.contains("127.0.0.1:2") && !named.contains("127.0.0.1:1"),
