@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::fs;
 
 use anyhow::{Context, Result, ensure};
-use cluster_tests::Cluster;
 use cluster_tests::command_line::rollcall_with;
 use cluster_tests::users::TOKEN_FILE;
+use cluster_tests::{Cluster, Http};
 use fastrand::Rng;
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -77,6 +77,8 @@ const XML: &str = "<!DOCTYPE r [<!-- ' --><!ENTITY e \"x>\">]>\n<r a=\"VALUE\" b
 struct World {
     cluster: Cluster,
     token: String,
+    operator: Http,
+    reader: Http,
 }
 
 impl World {
@@ -96,12 +98,17 @@ impl World {
         run("rights add reader public:*:config/* r").await?;
         run("rights add reader public:*:secret/* r").await?;
         let token = run("tokens add reader --roles reader").await?;
-        Ok(World { cluster, token })
+        Ok(World {
+            operator: cluster.node(0).operator(),
+            reader: cluster.node(0).http().with_token(&token),
+            cluster,
+            token,
+        })
     }
 
     /// Adds a version, and returns its reference.
     async fn set(&self, name: &str, value: &str) -> Result<String> {
-        let http = self.cluster.node(0).operator();
+        let http = &self.operator;
         let request = http.request(Method::POST, &format!("/rollcall/v1/secret?name={name}&secret=s"));
         let added = http.send(request.json(&json!({"value": value}))).await?.json()?;
         Ok(added["reference"].as_str().context("no reference")?.to_owned())
@@ -109,20 +116,12 @@ impl World {
 
     /// Publishes a content, and returns what a recipient gets.
     async fn publish(&self, name: &str, content: &str) -> Result<String> {
-        let http = self.cluster.node(0).operator();
+        let http = &self.operator;
         http.send(http.publication("DEFAULT_GROUP", name, content))
             .await?
             .with_status(200)?;
         let query = format!("GET /nacos/v1/cs/configs?group=DEFAULT_GROUP&dataId={name}");
-        Ok(self
-            .cluster
-            .node(0)
-            .http()
-            .with_token(&self.token)
-            .call(&query)
-            .await?
-            .with_status(200)?
-            .text)
+        Ok(self.reader.call(&query).await?.with_status(200)?.text)
     }
 }
 

@@ -98,7 +98,7 @@ async fn versions_are_verbatim_beside_0_3_and_keep_their_bytes_afterwards() -> R
     for (node, key) in [(world.node(), "b"), (old, "c")] {
         let shell = operator_shell(node)?;
         let extract = format!(
-            "rollcall secrets extract a.yaml {key} --key {key} >new && rollcall config put a.yaml new"
+            "rollcall secrets extract a.yaml {key} --key {key} 2>&1 >new && rollcall config put a.yaml new"
         );
         shell.ok(&extract).await?;
     }

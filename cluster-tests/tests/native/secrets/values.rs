@@ -161,7 +161,7 @@ async fn each_release_keeps_its_escapes_through_changes_of_type_an_undo_and_a_re
     shell.ok("rollcall config undo a").await?;
     application.is_notified().await?;
     assert_eq!(served(&world, &token, "a").await?, as_yaml);
-    shell.ok("rollcall config export saved.zip && rollcall namespaces add prod && rollcall secrets copy a --to prod").await?;
+    shell.ok("rollcall config export saved.zip 2>&1 && rollcall namespaces add prod && rollcall secrets copy a --to prod").await?;
     shell.ok("rollcall config import saved.zip -n prod").await?;
     assert_eq!(served(&world, &token, "a&tenant=prod").await?, as_yaml);
     Ok(())
