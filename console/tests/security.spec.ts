@@ -44,6 +44,7 @@ test('what clients choose stays text on each page and in CSV', async ({ page, us
     [`/instances?text=${encodeURIComponent(HOSTILE)}`, 'name', 'ip'],
     [`/address?ip=${encodeURIComponent(ip)}`, 'name', 'ip', 'application'],
     ['/clients', 'application'],
+    ['/clients?tab=requests&text=onerror', 'application', 'ip'],
     ['/timeline', 'name', 'ip', 'reason'],
     ['/graph', 'name', 'caller'],
     ['/overrides', 'name', 'ip', 'reason'],

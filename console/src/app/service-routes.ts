@@ -47,7 +47,7 @@ export const serviceRoutes = [
   createRoute({
     getParentRoute,
     path: '/clients',
-    validateSearch: params('text', 'scope'),
+    validateSearch: params('text', 'scope', 'tab'),
     component: lazyRouteComponent(() => import('@/features/clients/ClientsPage'), 'ClientsPage'),
   }),
   createRoute({

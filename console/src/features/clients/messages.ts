@@ -5,6 +5,16 @@ export const clientMessages = defineMessages({
   en: {
     title: 'Clients',
     filter: 'Address, application or SDK',
+    tabs: { connected: 'Connected', requests: 'Most requests', errors: 'Most errors' },
+    busiestHint: 'The last five minutes, over gRPC and HTTP, in all namespaces',
+    noCaller: { requests: 'No requests in the last five minutes', errors: 'No errors in the last five minutes' },
+    requests: 'Requests',
+    errors: 'Errors',
+    lastError: (status: number): string => `code ${status}`,
+    saysAddress: (ip: string): string => `says ${ip}`,
+    caller: 'Caller',
+    usualRequest: 'Mostly asks for',
+    lastRequest: 'Last request',
 
     application: 'Application',
     sdk: 'SDK',
@@ -30,6 +40,16 @@ export const clientMessages = defineMessages({
   zh: {
     title: '客户端',
     filter: '地址、应用名或 SDK',
+    tabs: { connected: '已连接', requests: '请求最多', errors: '错误最多' },
+    busiestHint: '最近五分钟，包含 gRPC 和 HTTP，所有命名空间',
+    noCaller: { requests: '最近五分钟没有请求', errors: '最近五分钟没有错误' },
+    requests: '请求数',
+    errors: '错误数',
+    lastError: (status) => `错误码 ${status}`,
+    saysAddress: (ip) => `自报 ${ip}`,
+    caller: '调用方',
+    usualRequest: '主要请求',
+    lastRequest: '最近请求',
 
     application: '应用名',
     sdk: '客户端版本',
