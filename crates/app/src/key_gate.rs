@@ -13,7 +13,7 @@ use smol_str::SmolStr;
 
 use crate::vault::Vault;
 
-/// Longest wait for a member that does not tell its keys.
+/// Longest wait for a member that does not tell its keys. One that is down may be about to start.
 const ANSWER_WAIT: Duration = Duration::from_secs(20);
 /// Longest wait for a member that starts too. In a cold start, that one waits 30 s for the disk snapshot of this node.
 const START_WAIT: Duration = Duration::from_secs(60);
@@ -27,11 +27,11 @@ pub(crate) struct KeyNeeds {
     unmet: BTreeSet<KeySet>,
 }
 
-/// Another member that runs.
+/// Another member.
 pub(crate) struct KeyHolder {
     pub(crate) address: SmolStr,
     pub(crate) is_ready: bool,
-    /// `None` while it has not answered.
+    /// `None` while it has not answered, or is down.
     pub(crate) keys: Option<KeySet>,
 }
 

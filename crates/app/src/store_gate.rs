@@ -93,10 +93,10 @@ async fn compare_keys(app: &Application) {
 async fn key_holders(app: &Application, told: &mut BTreeMap<SmolStr, KeySet>) -> Vec<KeyHolder> {
     let answers = ask_others(app, &Sender::default(), KeyIds).await.answers;
     let mut others = app.executor().node().reports.members(app.executor().now());
-    others.retain(|member| {
-        let has_answered = answers.iter().any(|(address, _)| *address == member.address);
-        !member.is_self && (has_answered || member.state != MemberState::Down)
-    });
+    others.retain(|member| !member.is_self);
+    for member in others.iter().filter(|member| member.state == MemberState::Down) {
+        told.remove(&member.address);
+    }
     told.extend(
         answers
             .into_iter()

@@ -5,7 +5,7 @@ use anyhow::{Result, ensure};
 use super::*;
 
 impl World {
-    /// Restarts the nodes with these keys, all at once.
+    /// Kills all nodes, and starts one for each of these keys.
     fn restart_all_with(&self, keys: &[u8]) -> Result<()> {
         self.cluster.nodes().iter().for_each(Node::kill);
         for (node, key) in keys.iter().enumerate() {
@@ -214,7 +214,9 @@ async fn of_members_that_start_together_only_those_with_the_key_serve_until_they
     let world = World::empty(3, |builder| builder).await?;
     let token = world.fill().await?;
     let [first, second, holder] = [0, 1, 2].map(|node| world.cluster.node(node));
-    world.restart_all_with(&[2, 2, 1])?;
+    world.restart_all_with(&[2, 2])?;
+    world.holds(first).await?;
+    holder.start();
     cluster_tests::eventually("the content", PATIENCE, || async {
         query(holder, &token).await?.with_status(200)
     })
