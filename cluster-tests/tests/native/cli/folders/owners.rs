@@ -33,9 +33,8 @@ async fn a_source_prunes_only_its_own_and_never_goes_back() -> Result<()> {
     shell.ok("cp -r conf late; rm conf/public/G/b").await?;
     applies(&shell, &shop(10), 0, json!({"b": "removed"})).await?;
     // Neither of these lowers the revision.
-    shell
-        .ok("rollcall config apply conf && rollcall config apply conf --source shop")
-        .await?;
+    shell.ok("rollcall config apply conf").await?;
+    warns(&shell, "apply conf --source shop", "has applied revision 10").await?;
     let late = format!("rollcall config apply late --overwrite {}", shop(9));
     shell
         .fails(&late, 1, "revision 9 is older than revision 10")
@@ -61,7 +60,19 @@ async fn a_source_prunes_only_its_own_and_never_goes_back() -> Result<()> {
     shell
         .fails("rollcall config apply pay --source pay", 1, "left in conflict")
         .await?;
+    warns(
+        &shell,
+        "apply pay --dry-run",
+        "source shop, but a run without --source changes it",
+    )
+    .await?;
     shell.ok("rm conf/public/G/pay").await?;
+    warns(
+        &shell,
+        "apply conf --prune --dry-run",
+        "source shop, but a run without --source removes it",
+    )
+    .await?;
     applies(&shell, "--prune", 0, json!({"pay": "removed"})).await?;
 
     let (second, ..) = start(Cluster::builder(1)).await?;

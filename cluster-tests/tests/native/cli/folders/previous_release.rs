@@ -27,7 +27,7 @@ async fn a_pipeline_of_0_3_0_works_with_each_command_at_each_node() -> Result<()
     let shell = Shell::new()?.with("ROLLCALL_NODE", &cluster.node(0).address());
     let old = former.display().to_string();
     let mut n_runs = 0;
-    let mut take_turns = async || {
+    let mut take_turns = async |has_source: bool| {
         for node in cluster.nodes() {
             let at = format!("--node {}", node.address());
             shell
@@ -38,9 +38,11 @@ async fn a_pipeline_of_0_3_0_works_with_each_command_at_each_node() -> Result<()
                 shell.ok("rm -rf conf").await?;
                 write(&shell, "conf/stage/G/a", n_runs.to_string())?;
                 write(&shell, &format!("conf/stage/G/only-{n_runs}"), "1")?;
-                shell
-                    .ok(&format!("{publisher} config apply conf --prune {at}"))
-                    .await?;
+                let apply = format!("{publisher} config apply conf --prune {at}");
+                match has_source && publisher == "rollcall" {
+                    true => shell.fails(&apply, 0, "belongs to the source shop").await?,
+                    false => drop(shell.ok(&apply).await?),
+                }
                 let drift = format!(
                     "{checker} config export --dir conf {at} >/dev/null && {checker} config apply conf --prune --dry-run --exit-code {at}"
                 );
@@ -55,7 +57,7 @@ async fn a_pipeline_of_0_3_0_works_with_each_command_at_each_node() -> Result<()
     };
     let named = "rollcall config apply conf --source shop --revision";
     for node in cluster.nodes() {
-        take_turns().await?;
+        take_turns(false).await?;
         shell.fails(&format!("{named} 2"), 1, "older version").await?;
         node.replace_program(binary::rollcall(), PATIENCE).await;
         cluster.ready().await;
@@ -66,7 +68,7 @@ async fn a_pipeline_of_0_3_0_works_with_each_command_at_each_node() -> Result<()
             .shows(&format!("{named} 2 --node {}", node.address()), &["2 unchanged"])
             .await?;
     }
-    take_turns().await?;
+    take_turns(true).await?;
     shell
         .fails(&format!("{named} 1"), 1, "older than revision 2")
         .await

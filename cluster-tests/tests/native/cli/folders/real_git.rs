@@ -55,7 +55,19 @@ async fn the_printed_pipeline_publishes_only_whole_and_current_checkouts() -> Re
     git("cd shop; git checkout -b side HEAD~; echo a=3 >config/public/G/a.properties; git commit -am three")
         .await?;
     git("cd shop; git merge main || git commit -am merged").await?;
+    git("cd second; git sparse-checkout set --no-cone '/*' '!a.properties'").await?;
+    shell
+        .fails(&job("preview", "second", 4)?, 0, "a sparse checkout")
+        .await?;
+    git("cd second; git sparse-checkout disable; rm config/public/G/a.properties").await?;
+    shell.ok(&job("preview", "second", 4)?).await?;
+    let pointer = format!(
+        "version https://git-lfs.github.com/spec/v1\noid sha256:{:064}\nsize 4\n",
+        1
+    );
+    write(&shell, "second/config/public/G/a.properties", pointer)?;
     for (checkout, mistake) in [
+        ("second", "a.properties: it is a pointer of Git LFS"),
         ("plain", "PAY: it is a submodule"),
         ("windows", "G/common.yaml: it has only the path"),
         ("shop", "a.properties: line 1: the marker"),

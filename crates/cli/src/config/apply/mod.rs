@@ -11,6 +11,7 @@
 //! | `submissions.rs` | reads their proposals and rollouts |
 //! | `decision.rs` | what to do with one configuration; no I/O |
 //! | `plan.rs` | checks each change, and finds the way that the rules ask for |
+//! | `risks.rs` | warns of what a run may do by accident |
 //! | `execution.rs` | writes |
 //! | `forget.rs` | gives up baselines |
 //! | `report.rs` | what the command prints |
@@ -20,6 +21,7 @@ mod execution;
 mod forget;
 mod plan;
 mod report;
+mod risks;
 mod scope;
 mod submissions;
 mod survey;
@@ -64,6 +66,7 @@ pub(super) async fn run(call: &Invocation, arguments: Apply) -> Result<Outcome, 
     let targets = Box::pin(survey::targets(call, folder, &scope)).await?;
     let mut items = Box::pin(plan::items(call, targets, &scope)).await?;
     items.iter().for_each(report::warn_of_other_contents);
+    risks::warn(&items, &arguments);
     if arguments.dry_run {
         return Box::pin(report::preview(call, &items, &arguments)).await;
     }

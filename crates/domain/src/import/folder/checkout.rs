@@ -18,6 +18,8 @@ pub enum Accident {
          Clone with core.symlinks=true; if the path is the content, add a line end"
     )]
     LinkAsText,
+    #[error("it is a pointer of Git LFS, not the content; install git-lfs, and run `git lfs pull`")]
+    LfsPointer,
     #[error("line {0}: the marker of a merge conflict")]
     MergeMarker(usize),
     #[error("it has a zero byte, so it is no text or mixes encodings; save the file as UTF-8")]
@@ -29,6 +31,12 @@ impl Accident {
         let kind = kind_of(data_id);
         if content.contains('\0') {
             return Some(Accident::ZeroByte);
+        }
+        if content
+            .trim_start_matches('\u{feff}')
+            .starts_with("version https://git-lfs.github.com/spec/")
+        {
+            return Some(Accident::LfsPointer);
         }
         if is_link_as_text(path, kind, content) {
             return Some(Accident::LinkAsText);
@@ -72,19 +80,47 @@ pub(super) fn is_submodule(folder: &Path) -> bool {
         return false;
     };
     folder.ancestors().skip(1).any(|above| {
-        let modules = saved_file::read_lossy(&above.join(".gitmodules"), MAX_BYTES).unwrap_or_default();
-        modules
+        text_of(&above.join(".gitmodules"))
             .lines()
-            .filter_map(submodule_path)
+            .filter_map(|line| setting(line, "path"))
             .any(|path| above.join(path) == folder)
     })
 }
 
-fn submodule_path(line: &str) -> Option<&str> {
+/// Whether the folder is in a sparse checkout. Only the index tells which files that leaves out.
+pub fn is_sparse(folder: &Path) -> bool {
+    let folder = folder.canonicalize().unwrap_or_default();
+    let Some(root) = folder.ancestors().find(|above| above.join(".git").exists()) else {
+        return false;
+    };
+    // In a submodule or a further work tree, `.git` is a file that names the directory.
+    let link = text_of(&root.join(".git"));
+    let git = root.join(link.strip_prefix("gitdir:").map_or(".git", str::trim));
+    let settings = ["config", "config.worktree"]
+        .map(|name| text_of(&git.join(name)))
+        .join("\n");
+    let last = settings
+        .lines()
+        .rev()
+        .find_map(|line| setting(line, "sparseCheckout"));
+    last.is_some_and(|value| {
+        ["true", "yes", "on", "1"]
+            .iter()
+            .any(|yes| value.eq_ignore_ascii_case(yes))
+    })
+}
+
+/// Empty for what cannot be read.
+fn text_of(file: &Path) -> String {
+    saved_file::read_lossy(file, MAX_BYTES).unwrap_or_default()
+}
+
+/// The value, if this line of git's settings has that key.
+fn setting<'a>(line: &'a str, name: &str) -> Option<&'a str> {
     let (key, value) = line.split_once('=')?;
-    let path = match value.trim().strip_prefix('"') {
+    let value = match value.trim().strip_prefix('"') {
         Some(quoted) => quoted.split('"').next()?,
         None => value.split(['#', ';']).next()?.trim(),
     };
-    key.trim().eq_ignore_ascii_case("path").then_some(path)
+    key.trim().eq_ignore_ascii_case(name).then_some(value)
 }

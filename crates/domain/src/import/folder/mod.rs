@@ -22,7 +22,7 @@ use std::path::{Path, PathBuf};
 
 use rollcall_core::limits;
 
-pub use self::checkout::Accident;
+pub use self::checkout::{Accident, is_sparse};
 pub use self::fault::{Cause, Fault, Faults};
 pub use self::file_names::decoded;
 use self::listing::Listing;
