@@ -52,7 +52,13 @@ async fn a_client_that_is_cut_off_is_named_before_and_also_after_it_has_gone() -
         .json(&format!("ROLLCALL_TOKEN={outsider} rollcall status"))
         .await?;
     assert_eq!(seen["problems"], json!([]));
-    Ok(())
+
+    let half = world.token("half", &[("public:*:secret/a.yaml", "r")]).await?;
+    let client = Application::connect(world.node(), &half, "127.0.0.4").await?;
+    client.query().await?.refused(403)?;
+    shell
+        .shows("rollcall status", &["a.yaml was refused to token half"])
+        .await
 }
 
 #[tokio::test]

@@ -1,6 +1,8 @@
 //! Counts and logs each request once, however it ends.
 
 use rollcall_core::Micros;
+use rollcall_node::Subject;
+use rollcall_node::rights::{Access, Identity};
 
 use super::request_record::RequestRecord;
 use crate::application::Application;
@@ -34,6 +36,31 @@ impl<'a> Observation<'a> {
     pub fn responded(&mut self, status: u16, now: Micros) {
         self.response = Some((status.into(), now));
     }
+
+    /// A token that may read the secrets of a configuration, but not the configuration, is refused before its query is served.
+    #[cold]
+    fn note_refused_recipient(&self) {
+        let record = &self.record;
+        let vault = self.app.configurations().vault();
+        let Some(key) = record
+            .subject
+            .configuration()
+            .filter(|key| vault.has_secrets(key))
+        else {
+            return;
+        };
+        let exec = self.app.executor();
+        let scope = exec.node().rights().scope(&record.identity, exec.now());
+        if matches!(record.identity, Identity::Machine(..))
+            && scope.may(Access::Read, Subject::secrets_of(&key))
+            && !scope.may(Access::Read, &key)
+        {
+            vault.counts.refusals.add();
+            self.app
+                .refused_queries()
+                .note(&key, &record.identity, record.source.from, exec.now());
+        }
+    }
 }
 
 impl Drop for Observation<'_> {
@@ -43,6 +70,9 @@ impl Drop for Observation<'_> {
             .unwrap_or_else(|| (ABANDONED, self.app.executor().clock().fine()));
         if status >= 400 {
             self.record.error = Some(status);
+        }
+        if self.record.error == Some(403) && self.record.reads_configurations() {
+            self.note_refused_recipient();
         }
         self.app.caller_counts().count(&self.record, now);
         let log = self.app.access_log();

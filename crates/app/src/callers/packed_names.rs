@@ -2,6 +2,8 @@
 
 use std::borrow::Cow;
 
+use rollcall_core::ConfigurationKey;
+use rollcall_domain::configs::draft;
 use rollcall_node::Subject;
 use smallvec::SmallVec;
 
@@ -81,6 +83,19 @@ impl PackedSubject {
     pub(super) fn copy_from(&mut self, other: &Self) {
         self.unpack = other.unpack;
         self.names.set(other.names.parts(), SUBJECT_BYTES);
+    }
+
+    /// The key, if the subject is one valid configuration.
+    pub(super) fn configuration(&self) -> Option<ConfigurationKey> {
+        let names = self.names.texts();
+        match (self.unpack?)(names.each_ref().map(|name| &**name)) {
+            Subject::Configuration {
+                namespace,
+                group,
+                data_id,
+            } => draft::key(namespace, group, data_id).ok(),
+            _ => None,
+        }
     }
 
     /// The subject as permissions name it; empty for none.

@@ -2,6 +2,9 @@
 
 use rollcall_consensus::parts::secrets::references;
 
+/// Number of bytes that hold the first two words of a reference, also with slips.
+const HEAD_BYTES: usize = 24;
+
 /// The offset of the first misspelled reference, such as `${rollcall.secrets.db.1}`.
 pub fn near_miss(content: &[u8]) -> Option<usize> {
     let mut real = references::find(content)
@@ -16,12 +19,18 @@ pub fn near_miss(content: &[u8]) -> Option<usize> {
 /// `ROLLCALL_SECRET_X` does not count: it may be a variable of the environment.
 fn names_a_secret(text: &[u8]) -> bool {
     let text = text.trim_ascii_start();
-    ["rollcall.secret", "rollcall:secret", "rollcall-secret"]
-        .iter()
-        .any(|start| {
-            text.get(..start.len())
-                .is_some_and(|head| head.eq_ignore_ascii_case(start.as_bytes()))
-        })
+    let head = text.get(..HEAD_BYTES).unwrap_or(text);
+    let mut words = head.split(|byte| !byte.is_ascii_alphabetic());
+    let first = words.next().unwrap_or_default();
+    matches!(head.get(first.len()), Some(b'.' | b':' | b'-'))
+        && resembles(first, "rollcall")
+        && words.next().is_some_and(|second| resembles(second, "secret"))
+}
+
+/// Allows any case, any ending, or one slip in four letters.
+fn resembles(word: &[u8], wanted: &str) -> bool {
+    let word = String::from_utf8_lossy(word).to_ascii_lowercase();
+    word.starts_with(wanted) || strsim::osa_distance(&word, wanted) <= wanted.len() / 4
 }
 
 #[cfg(test)]
@@ -32,8 +41,14 @@ mod tests {
     fn slips_are_found_behind_real_references_and_other_placeholders() {
         let sound = "${rollcall.secret.a.1} ${rollcall.secret.b.2} ${ROLLCALL_SECRET} rollcall.secret $";
         assert_eq!(near_miss(sound.as_bytes()), None);
+        assert_eq!(
+            near_miss(b"${rollcall.server} ${rollback.secret} ${jwt.secret.a.1}"),
+            None
+        );
         for slip in [
             "${rollcall.secrets.db.1}",
+            "${rolcall.secret.db.1}",
+            "${rollcall.secert.db.1}",
             "${ rollcall.secret.db.1 }",
             "${Rollcall.Secret.db.1}",
             "${rollcall.secret:db.1}",
