@@ -107,6 +107,15 @@ async fn the_reads_of_one_token_are_listed_among_those_of_100_clients() -> Resul
         rollcall(node, &format!("access-log --who {leaked}")).await?.code,
         64
     );
+    for filter in ["G/db.yaml", "G@@db.yaml", "public/G/db.yaml", "--who CI"] {
+        let printed = rollcall(node, &format!("access-log {filter}")).await?;
+        ensure!(printed.output.contains(SUBJECT), "{filter}: {printed:?}");
+    }
+    let printed = rollcall(node, "access-log --since 2999-01-01").await?;
+    ensure!(
+        printed.code == 64 && printed.error.contains("nothing can match"),
+        "{printed:?}"
+    );
     let by_name = "clients/busiest?text=ci-2";
     assert_eq!(admin.get(by_name).await?["items"][0]["requests"], 99);
     ensure!(
@@ -196,6 +205,14 @@ async fn all_but_successful_heartbeats_is_logged_without_queries_credentials_or_
     set_level(cluster.nodes(), "configurations").await?;
     http.call(&format!("{READ}-on-again")).await?;
     ensure!(!lines_with(node, "on-again").await.contains("while-off"));
+    let printed = rollcall(node, "access-log while-off").await?;
+    ensure!(
+        printed.code == 2 && printed.error.contains("its log was off from"),
+        "{printed:?}"
+    );
+    for outside in ["access-log --since 0s", "access-log --until 1h"] {
+        assert_eq!(rollcall(node, outside).await?.code, 0, "{outside}");
+    }
     Ok(())
 }
 

@@ -70,7 +70,8 @@ async fn a_member_sums_up_a_full_log_in_time() -> Result<()> {
     publish(&cluster).await;
     set_level(cluster.nodes(), "configurations").await?;
     node.http().call(READ).await?;
-    let line = lines_with(node, "db.yaml").await;
+    let lines = lines_with(node, "db.yaml").await;
+    let line = lines.split_inclusive('\n').next_back().unwrap_or_default();
     let n_lines = (256 << 20) / line.len();
     std::fs::write(files(node)[0].with_extension("1.jsonl"), line.repeat(n_lines - 1))?;
     let began = Instant::now();

@@ -17,6 +17,12 @@ async fn start() -> Result<Cluster> {
         .await;
     publish(&cluster).await;
     set_level(cluster.nodes(), "configurations").await?;
+    let http = cluster.node(0).http();
+    eventually("the line of the switch", SOON, || async {
+        ensure!(http.metric(WRITTEN).await? == 1.0);
+        Ok(())
+    })
+    .await;
     Ok(cluster)
 }
 
@@ -30,14 +36,14 @@ async fn a_full_disk_drops_lines_and_the_summary_says_so() -> Result<()> {
         assert_eq!(http.call(READ).await?.text, CONTENT);
     }
     eventually("the count and the warning", SOON, || async {
-        ensure!(http.metric(DROPPED).await? == 20.0 && http.metric(WRITTEN).await? == 0.0);
+        ensure!(http.metric(DROPPED).await? == 20.0 && http.metric(WRITTEN).await? == 1.0);
         ensure!(node.log().contains("cannot write the access log"));
         Ok(())
     })
     .await;
     node.disk().make_room()?;
     http.call(READ).await?;
-    assert_eq!(lines_with(node, "db.yaml").await.lines().count(), 1);
+    assert_eq!(lines_with(node, "db.yaml").await.lines().count(), 2);
     let printed = rollcall(node, "access-log").await?;
     ensure!(
         printed.code == 2 && printed.error.contains("dropped lines since its start: 20"),
@@ -71,7 +77,7 @@ async fn a_disk_that_hangs_delays_no_request_and_the_files_keep_their_size() -> 
     );
     node.disk().go_on()?;
     eventually("each line written or dropped", SOON, || async {
-        ensure!(http.metric(WRITTEN).await? + http.metric(DROPPED).await? == f64::from(N_REQUESTS + 1));
+        ensure!(http.metric(WRITTEN).await? + http.metric(DROPPED).await? == f64::from(N_REQUESTS + 2));
         Ok(())
     })
     .await;

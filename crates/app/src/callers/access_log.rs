@@ -51,11 +51,22 @@ struct Line<'a> {
     micros: u64,
 }
 
+/// Notes a new value of the switch. `access_summary.rs` relies on the order of the fields.
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct SwitchLine<'a> {
+    time: Time,
+    access_log: AccessLogLevel,
+    node: &'a str,
+}
+
 /// The access log of this node.
 pub struct AccessLog {
     node: Arc<Node>,
     /// The index of the level in the lowest byte. Above it, how often switches had changed when it was read.
     cached_level: AtomicU64,
+    /// The level in the last [`SwitchLine`] of this process.
+    noted_level: Mutex<AccessLogLevel>,
     thread: Once,
     writer: Arc<Writer>,
 }
@@ -101,6 +112,7 @@ impl AccessLog {
         AccessLog {
             node: exec.node().clone(),
             cached_level: AtomicU64::new(u64::MAX),
+            noted_level: Mutex::default(),
             thread: Once::new(),
             writer,
         }
@@ -119,11 +131,19 @@ impl AccessLog {
 
     #[cold]
     fn read_level(&self, n_switched: u64) -> AccessLogLevel {
+        let mut noted = self.noted_level.lock();
         let switches = self.node.switches.all();
         let level = switches
             .get(ACCESS_LOG)
             .and_then(|name| AccessLogLevel::named(name))
             .unwrap_or_default();
+        if std::mem::replace(&mut *noted, level) != level {
+            self.append(&SwitchLine {
+                time: Time(self.writer.clock.now().wall.0),
+                access_log: level,
+                node: self.node.address(),
+            });
+        }
         self.cached_level
             .store((n_switched << 8) | level as u64, Ordering::Relaxed);
         level
@@ -140,13 +160,6 @@ impl AccessLog {
     /// Never waits for the disk.
     #[inline(never)]
     pub(super) fn add(&self, record: &RequestRecord<'_>, status: i32, duration: Micros) {
-        self.thread.call_once(|| {
-            let writer = Arc::downgrade(&self.writer);
-            // Without a thread the buffer fills, and further lines count as dropped.
-            let _ = std::thread::Builder::new()
-                .name("rollcall-access".into())
-                .spawn(move || SUPERVISOR.blocking_job("the access log", || write_lines(&writer)));
-        });
         let source = &record.source;
         let line = Line {
             time: Time(self.writer.clock.now().wall.0),
@@ -162,7 +175,18 @@ impl AccessLog {
             },
             micros: duration.0,
         };
-        let mut line = serde_json::to_string(&line).unwrap_or_default();
+        self.append(&line);
+    }
+
+    fn append(&self, line: &impl Serialize) {
+        self.thread.call_once(|| {
+            let writer = Arc::downgrade(&self.writer);
+            // Without a thread the buffer fills, and further lines count as dropped.
+            let _ = std::thread::Builder::new()
+                .name("rollcall-access".into())
+                .spawn(move || SUPERVISOR.blocking_job("the access log", || write_lines(&writer)));
+        });
+        let mut line = serde_json::to_string(line).unwrap_or_default();
         // JSON has escaped all other control characters.
         if !line.is_ascii() || line.contains('\x7f') {
             line = Printable(line).to_string();

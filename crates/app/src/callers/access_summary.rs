@@ -5,8 +5,8 @@ use std::path::Path;
 
 use foldhash::HashMap;
 use memchr::memmem::Finder;
-use rollcall_api_types::Time;
 use rollcall_api_types::administration::{AccessLogQuery, RepeatedRequest};
+use rollcall_api_types::{ColdSort, Time};
 use rollcall_wire::json;
 
 use super::access_log::FILE_NAME;
@@ -26,6 +26,8 @@ pub(crate) struct FileSummary {
     pub(crate) oldest: Option<Time>,
     /// True when there are too many different requests.
     pub(crate) is_cut: bool,
+    /// From when to when the log was off, in the time of the query. The last one may have no end.
+    pub(crate) pauses: Vec<(Time, Option<Time>)>,
 }
 
 /// The filters of a query, for lines that are not parsed.
@@ -33,8 +35,9 @@ struct LineFilter {
     since: String,
     until: String,
     text: Finder<'static>,
-    /// One of these must be in a line. Empty for all callers.
-    callers: Vec<Finder<'static>>,
+    who: Finder<'static>,
+    /// One of these must follow `who`, in any case. Empty for all callers.
+    callers: Vec<Vec<u8>>,
 }
 
 impl LineFilter {
@@ -47,14 +50,14 @@ impl LineFilter {
             .flat_map(|who| ["", "user ", "token "].map(|kind| format!("{kind}{who}")));
         let field = |name: String| {
             let mut field = Vec::new();
-            json::member(&mut field, "who");
             json::string(&mut field, &name);
-            Finder::new(&field).into_owned()
+            field
         };
         LineFilter {
             since: query.since.unwrap_or_default().to_string(),
             until: query.until.unwrap_or(Time(u64::MAX)).to_string(),
             text: Finder::new(&text).into_owned(),
+            who: Finder::new(br#""who":"#),
             callers: names.map(field).collect(),
         }
     }
@@ -62,7 +65,19 @@ impl LineFilter {
     fn matches(&self, time: &[u8], fields: &[u8]) -> bool {
         (self.since.as_bytes()..=self.until.as_bytes()).contains(&time)
             && self.text.find(fields).is_some()
-            && (self.callers.is_empty() || self.callers.iter().any(|caller| caller.find(fields).is_some()))
+            && (self.callers.is_empty() || self.has_caller(fields))
+    }
+
+    fn has_caller(&self, fields: &[u8]) -> bool {
+        let value = self
+            .who
+            .find(fields)
+            .and_then(|at| fields.get(at + self.who.needle().len()..));
+        self.callers.iter().any(|caller| {
+            value
+                .and_then(|value| value.get(..caller.len()))
+                .is_some_and(|name| name.eq_ignore_ascii_case(caller))
+        })
     }
 }
 
@@ -78,11 +93,25 @@ fn parse_time(text: TimeText) -> Option<Time> {
     str::from_utf8(&text).ok()?.parse().ok()
 }
 
+/// `switches` has the time of each change of the level, and whether that was to `off`.
+fn pauses(mut switches: Vec<(Time, bool)>, query: &AccessLogQuery) -> Vec<(Time, Option<Time>)> {
+    switches.cold_sort_by_key(|(time, _)| *time);
+    let ends = switches.iter().skip(1).map(|(time, _)| Some(*time)).chain([None]);
+    switches
+        .iter()
+        .zip(ends)
+        .filter_map(|(&(start, is_off), end)| is_off.then_some((start, end)))
+        .filter(|(start, _)| query.until.is_none_or(|until| *start <= until))
+        .filter(|(_, end)| end.is_none() || *end > query.since)
+        .collect()
+}
+
 /// Reads all files in `dir`.
 pub(crate) fn summarize(dir: &Path, query: &AccessLogQuery) -> io::Result<FileSummary> {
     let filter = LineFilter::new(query);
     let mut groups: HashMap<Vec<u8>, (u64, TimeText, TimeText)> = HashMap::default();
     let mut oldest: Option<TimeText> = None;
+    let mut switches = Vec::new();
     let mut n_bytes = 0;
     let mut is_cut = false;
     let mut line = Vec::new();
@@ -97,6 +126,10 @@ pub(crate) fn summarize(dir: &Path, query: &AccessLogQuery) -> io::Result<FileSu
                 continue;
             };
             oldest = Some(oldest.unwrap_or(time).min(time));
+            if let Some(level) = fields.strip_prefix(br#""accessLog":"#) {
+                switches.extend(parse_time(time).map(|time| (time, level == br#""off""#)));
+                continue;
+            }
             if !filter.matches(&time, fields) {
                 continue;
             }
@@ -124,6 +157,7 @@ pub(crate) fn summarize(dir: &Path, query: &AccessLogQuery) -> io::Result<FileSu
         requests: requests.collect(),
         oldest: oldest.and_then(parse_time),
         is_cut,
+        pauses: pauses(switches, query),
     })
 }
 

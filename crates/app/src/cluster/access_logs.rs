@@ -59,6 +59,12 @@ impl Question for AccessLogHere {
                 .gaps
                 .push("too many different requests match; name a caller, a text or a time".into());
         }
+        for (start, end) in summary.pauses {
+            coverage.gaps.push(match end {
+                Some(end) => format!("its log was off from {start} to {end}"),
+                None => format!("its log has been off since {start}"),
+            });
+        }
         coverage.oldest = summary.oldest;
         (summary.requests, coverage)
     }

@@ -11,8 +11,9 @@ use crate::error::CommandError;
 use crate::exit_code::INCOMPLETE;
 use crate::invocation::{Invocation, Outcome};
 use crate::output::table::{Cell, Table, cell};
-use crate::output::times::{exact, past};
+use crate::output::times::{exact, now, past};
 use crate::output::{Output, note};
+use crate::typed_name::TypedName;
 
 /// Sums up the access logs of all members: who has asked for what, how often, and when
 #[derive(Args)]
@@ -23,7 +24,7 @@ pub(crate) struct AccessLog {
     /// only the user or machine token with this name
     #[arg(long, value_name = "name")]
     who: Option<String>,
-    /// only from then on, such as 2h or '2030-01-31 08:00'
+    /// only from then on, such as 2h or '2030-01-31 08:00' in local time
     #[arg(long, value_name = "time", value_parser = past)]
     since: Option<Time>,
     /// only up to then
@@ -49,13 +50,35 @@ pub(crate) async fn run(call: &Invocation, arguments: AccessLog) -> Result<Outco
             "give the name of the token or of its user, not the token itself".into(),
         ));
     }
-    let summary = call.connection.call::<SummarizeAccessLog>(&query, &()).await?;
+    let end = now().min(query.until.unwrap_or(Time(u64::MAX)));
+    if let Some(since) = query.since.filter(|since| *since > end) {
+        return Err(CommandError::Usage(format!(
+            "nothing can match: --since is {}, but the search ends at {}",
+            exact(since),
+            exact(end)
+        )));
+    }
+    let mut summary = call.connection.call::<SummarizeAccessLog>(&query, &()).await?;
+    for subject in query.text.as_deref().and_then(subjects).into_iter().flatten() {
+        if summary.requests.is_empty() {
+            let query = AccessLogQuery {
+                text: Some(subject),
+                ..query.clone()
+            };
+            summary = call.connection.call::<SummarizeAccessLog>(&query, &()).await?;
+        }
+    }
     if summary.level == AccessLogLevel::Off {
         note("the access log is off. Start it with `rollcall switches set accessLog configurations`");
     }
     let output = call.show(&summary, |summary| {
         if summary.requests.is_empty() {
             note("found no such requests");
+            if query.text.is_some() {
+                note(
+                    "the text is case-sensitive, and the log has names as NAMESPACE_ID:GROUP:config/DATA_ID",
+                );
+            }
             return Output::Text(String::new());
         }
         let headings = "SUBJECT STATUS COUNT WHO FROM FIRST LAST CALL APPLICATION SDK";
@@ -82,6 +105,18 @@ pub(crate) async fn run(call: &Invocation, arguments: AccessLog) -> Result<Outco
         }
     }
     Ok(outcome)
+}
+
+/// How the log spells a name with a group, as other commands take it: for a configuration, and for a service.
+fn subjects(text: &str) -> Option<[String; 2]> {
+    let typed = TypedName::of_configuration(text);
+    let typed = typed.as_path().unwrap_or(typed);
+    let (group, name) = match typed.group {
+        Some(group) => (group, typed.name),
+        None => text.split_once('/')?,
+    };
+    let namespace = typed.namespace.unwrap_or_default();
+    Some(["config", "naming"].map(|kind| format!("{namespace}:{group}:{kind}/{name}")))
 }
 
 /// True for a machine token or a JWT.
