@@ -351,11 +351,11 @@ fn close_at_one_moment(fixture: &mut Alone, n_connections: usize, rows_each: u16
             .unwrap();
     }
     assert_eq!(n_rows(&fixture.node), n_connections * usize::from(rows_each));
-    fixture
-        .node
-        .run(clock(fixture.now), &mut Actions::default(), |turn| {
-            fixture.node.tick(turn)
-        });
+    let timer_sleeps = (0..10).any(|_| {
+        let (next, actions) = fixture.act(|node, turn| node.tick(turn));
+        next.0 > fixture.now && !actions.iter().any(|action| matches!(action, Action::Wake))
+    });
+    assert!(timer_sleeps);
     let actions = &mut Actions::default();
     for id in ids {
         let now = clock(fixture.now);
