@@ -16,6 +16,7 @@ pub mod configurations;
 pub mod door;
 pub mod ephemeral_copy;
 pub mod error;
+pub mod fallbacks;
 mod health;
 pub mod lists;
 mod member_events;

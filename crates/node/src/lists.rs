@@ -6,7 +6,9 @@ use rollcall_core::{Instance, Millis, Now, Registry, ServiceKey, ServiceView};
 
 use crate::base::Base;
 use crate::error::NodeError;
+use crate::fallbacks::Fallbacks;
 use crate::operators::switches::Switches;
+use crate::pattern_watches::Names;
 use crate::request::ServiceNames;
 use crate::rights::Scope;
 
@@ -26,19 +28,29 @@ pub struct ServiceAnswer {
 pub struct Lists {
     base: Arc<Base>,
     switches: Arc<Switches>,
+    fallbacks: Arc<Fallbacks>,
 }
 
 impl Lists {
-    pub(crate) fn new(base: &Arc<Base>, switches: &Arc<Switches>) -> Self {
+    pub(crate) fn new(base: &Arc<Base>, switches: &Arc<Switches>, fallbacks: &Arc<Fallbacks>) -> Self {
         Lists {
             base: base.clone(),
             switches: switches.clone(),
+            fallbacks: fallbacks.clone(),
         }
     }
 
-    /// The list of a service.
+    /// The list that callers of a service get, with the instances that it borrows.
     pub fn query(&self, service: &ServiceKey, now: Now) -> ServiceAnswer {
-        let (view, last_ref_time) = self.base.registry.read(service, now);
+        self.answer(self.fallbacks.read(service, now))
+    }
+
+    /// The own list of a service, for writers and operators.
+    pub fn registered(&self, service: &ServiceKey, now: Now) -> ServiceAnswer {
+        self.answer(self.base.registry.read(service, now))
+    }
+
+    fn answer(&self, (view, last_ref_time): (Arc<ServiceView>, Millis)) -> ServiceAnswer {
         ServiceAnswer {
             view,
             last_ref_time,
@@ -46,7 +58,7 @@ impl Lists {
         }
     }
 
-    /// A page of the service names of a group that `scope` shows, sorted.
+    /// A page of the service names of a group that `scope` shows, borrowed ones included, sorted.
     ///
     /// # Errors
     /// [`NodeError::Page`] for a negative page size.
@@ -63,10 +75,23 @@ impl Lists {
         }
         let start = page_no.saturating_sub(1).saturating_mul(page_size).max(0) as usize;
         let catalog = self.base.registry.catalog();
-        let (count, names) = catalog.page(namespace, group, (start, page_size as usize), |key| {
-            scope.shows(key)
-        });
-        Ok(ServiceNames { count, names })
+        let mut all = self
+            .fallbacks
+            .rules()
+            .borrowed_names(catalog, namespace, Some(group));
+        if all.is_empty() {
+            let (count, names) = catalog.page(namespace, group, (start, page_size as usize), |key| {
+                scope.shows(key)
+            });
+            return Ok(ServiceNames { count, names });
+        }
+        all.extend(catalog.entries(namespace, Some(group)));
+        all.retain(|key, _| scope.shows(key));
+        let page = all.keys().skip(start).take(page_size as usize);
+        Ok(ServiceNames {
+            count: all.len(),
+            names: page.map(|key| key.name().into()).collect(),
+        })
     }
 
     /// One instance, enabled or disabled.
@@ -81,6 +106,27 @@ impl Lists {
         cluster: &str,
     ) -> Result<Arc<Instance>, NodeError> {
         instance(&self.base.registry, service, ip, port, cluster)
+    }
+}
+
+impl Names<ServiceKey> for Lists {
+    fn version(&self) -> u64 {
+        self.base.registry.catalog().version() + self.fallbacks.n_rule_changes()
+    }
+
+    fn matching(&self, limit: usize, is_meant: &dyn Fn(&ServiceKey) -> bool) -> Vec<ServiceKey> {
+        self.base.registry.catalog().matching(limit, is_meant)
+    }
+
+    fn borrowed(&self, namespace: &str, group: Option<&str>) -> Vec<ServiceKey> {
+        let names = self
+            .fallbacks
+            .rules()
+            .borrowed_names(self.base.registry.catalog(), namespace, group);
+        names
+            .into_iter()
+            .filter_map(|(key, has_instance)| has_instance.then_some(key))
+            .collect()
     }
 }
 

@@ -27,6 +27,7 @@ use crate::configurations::Configurations;
 use crate::door::Door;
 use crate::ephemeral_copy::Copies;
 use crate::error::NodeError;
+use crate::fallbacks::{FallbackRules, Fallbacks};
 use crate::health::Health;
 use crate::lists::Lists;
 use crate::member_events;
@@ -65,6 +66,8 @@ pub struct Node {
     pub memory: Arc<Memory>,
     /// Lists of instances and names.
     pub lists: Arc<Lists>,
+    /// Where services borrow instances.
+    pub fallbacks: Arc<Fallbacks>,
     /// Clients with a connection, and the instances that they register.
     pub clients: Clients,
     /// Writes of HTTP clients.
@@ -126,14 +129,15 @@ impl Node {
         let switches = Arc::new(Switches::new(&base));
         let records = Arc::new(Records::new(&base));
         let persistent = Arc::new(Persistent::new(&base, &records, &memory, &switches));
-        let lists = Arc::new(Lists::new(&base, &switches));
-        let pushes = Arc::new(Pushes::new(&base, &connections, &switches, &lists));
+        let fallbacks = Arc::new(Fallbacks::new(&base));
+        let lists = Arc::new(Lists::new(&base, &switches, &fallbacks));
+        let pushes = Arc::new(Pushes::new(&base, &connections, &switches, &lists, &fallbacks));
         let moves = Arc::new(MoveRequests::new(&base, &connections));
         let minority = Arc::new(Minority::new(&base, &connections, &moves));
         let departures = Arc::new(Departures::new(&base, &connections, &minority));
         let deregistrations = Arc::new(Deregistrations::new(&base, &connections));
         let watches = Watches::new(&base, &connections);
-        watches.set_names(base.registry.clone());
+        watches.set_names(lists.clone());
         Node {
             door: Door::new(&base, &switches, &overload, &memory),
             overload,
@@ -152,6 +156,7 @@ impl Node {
             cleaning: Cleaning::new(&base, now),
             timer: Timer::new(),
             lists,
+            fallbacks,
             memory,
             persistent,
             pushes,
@@ -168,7 +173,7 @@ impl Node {
 
     /// The rooms, in the order in which a tick calls them: first those that change rows, then those that send messages
     /// to clients.
-    fn rooms(&self) -> [&dyn Room; 18] {
+    fn rooms(&self) -> [&dyn Room; 19] {
         [
             &*self.overload,
             &*self.memory,
@@ -184,6 +189,7 @@ impl Node {
             &*self.minority,
             &self.store_lag,
             &self.writes,
+            &*self.fallbacks,
             &*self.pushes,
             &self.watches,
             &self.configuration_watches,
@@ -388,6 +394,15 @@ impl Node {
                 }));
                 turn.close_with(connection.id, CloseReason::AccountEnded, Ending { cause, by });
             }
+        }
+    }
+
+    /// Takes the present fallback rules, and pushes the lists that they change.
+    pub fn set_fallbacks(&self, rules: FallbackRules, turn: &mut Turn<'_>) {
+        let rules = Arc::new(rules);
+        let former = self.fallbacks.replace(rules.clone());
+        if former != rules {
+            self.pushes.rules_changed(&former, &rules, turn);
         }
     }
 

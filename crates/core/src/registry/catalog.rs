@@ -103,15 +103,24 @@ impl Catalog {
 
     /// The services of a namespace, sorted by group and name.
     pub fn in_namespace(&self, namespace: &str) -> Vec<ServiceKey> {
-        let prefix = format!("{namespace}##");
+        self.entries(namespace, None)
+            .into_iter()
+            .map(|(service, _)| service)
+            .collect()
+    }
+
+    /// The services of a namespace, or of one of its groups, sorted, each with whether it has an instance.
+    pub fn entries(&self, namespace: &str, group: Option<&str>) -> Vec<(ServiceKey, bool)> {
+        let prefix = format!("{namespace}##{}", group.unwrap_or_default());
         let services = &self.listed.read().services;
         let from = (Bound::Included(prefix.as_str()), Bound::Unbounded);
         services
             .range::<str, _>(from)
-            .map(|(service, _)| service)
-            .take_while(|service| service.as_str().starts_with(&prefix))
-            .filter(|service| service.namespace() == namespace)
-            .cloned()
+            .take_while(|(service, _)| service.as_str().starts_with(&prefix))
+            .filter(|(service, _)| {
+                service.namespace() == namespace && group.is_none_or(|group| service.group() == group)
+            })
+            .map(|(service, has_instance)| (service.clone(), *has_instance))
             .collect()
     }
 

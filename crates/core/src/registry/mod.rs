@@ -53,6 +53,7 @@ mod publishers;
 pub(crate) mod record;
 mod record_table;
 mod records;
+mod ref_time;
 mod row;
 mod row_counts;
 mod rows_by_origin;
@@ -91,6 +92,7 @@ pub use publish_from_members::Source;
 pub use record::{
     ClusterSettings, Guarded, HiddenRows, NamespaceSettings, Quarantine, Record, RecordKey, ServiceSettings,
 };
+pub use ref_time::RefTime;
 pub use row::{Heard, MirroredRow, Publication, Publisher};
 pub use row_counts::RowCounts;
 pub use rows_by_origin::{Scope, versioned_rows};

@@ -116,6 +116,12 @@ impl Registry {
             }
         });
         self.renew_guard(key, turn);
+        // A quarantine also keeps an address from being borrowed, for which the service needs no row.
+        if let RecordKey::Quarantine(service, _) = key
+            && turn.changes.last() != Some(service)
+        {
+            turn.changes.push(service.clone());
+        }
         true
     }
 

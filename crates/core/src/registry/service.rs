@@ -18,6 +18,7 @@ use crate::registry::masks::Mask;
 use crate::registry::operation::VersionedKind;
 use crate::registry::overrides::Override;
 use crate::registry::record::{HiddenRows, Quarantine, ServiceSettings};
+use crate::registry::ref_time::RefTime;
 use crate::registry::row::{MirroredRow, Publication, Publisher, Row, overlaid};
 use crate::registry::tombstones::Tombstones;
 use crate::registry::view::ServiceView;
@@ -31,7 +32,7 @@ pub struct Service {
     view: ArcSwap<ServiceView>,
     /// The last list, while a guard against empty lists shows it to readers.
     held: ArcSwapOption<Held>,
-    last_ref: Mutex<(u64, Millis)>,
+    last_ref: Mutex<RefTime>,
     pub(crate) rows: Mutex<Rows>,
 }
 
@@ -102,7 +103,7 @@ impl Service {
             bucket: key.bucket(),
             view: ArcSwap::from_pointee(view),
             held: ArcSwapOption::empty(),
-            last_ref: Mutex::new((0, Millis(0))),
+            last_ref: Mutex::default(),
             rows: Mutex::new(Rows {
                 table: HashTable::new(),
                 addresses: AddressFilter::for_rows(0),
@@ -166,17 +167,9 @@ impl Service {
         self.view.store(Arc::new(view));
     }
 
-    /// The `lastRefTime` for a message with the list `version`. The time is not before `wall`, never falls, and rises
-    /// with each new version. Go clients ignore a list whose time does not rise.
+    /// See [`RefTime::of`].
     pub fn ref_time(&self, version: u64, wall: Millis) -> Millis {
-        let mut last = self.last_ref.lock();
-        let floor = if last.0 == version {
-            last.1
-        } else {
-            last.1 + Millis(1)
-        };
-        *last = (version, wall.max(floor));
-        last.1
+        self.last_ref.lock().of(version, wall)
     }
 }
 

@@ -222,11 +222,13 @@ impl Registry {
                 (view, time)
             }
             // The first list of the service may come in the same millisecond, and must have a greater time.
-            None => (
-                Arc::new(ServiceView::empty(key.clone(), 0, self.answers.clone())),
-                wall - Millis(1),
-            ),
+            None => (Arc::new(self.empty_view(key)), wall - Millis(1)),
         }
+    }
+
+    /// The list of a service that does not exist.
+    pub fn empty_view(&self, key: &ServiceKey) -> ServiceView {
+        ServiceView::empty(key.clone(), 0, self.answers.clone())
     }
 
     /// Removes and returns the changes of overrides and records since the last call, in order. The caller stores them

@@ -249,9 +249,15 @@ impl<K: Watched> Watches<K> {
     }
 
     fn matches(&self, pattern: &Pattern, scope: &Scope) -> Matches<K> {
-        let found = self.names().matching(MAX_MATCHES + 1, &|key| {
-            pattern.matches(key.parts()) && scope.shows(key.subject())
-        });
+        let is_meant = |key: &K| pattern.matches(key.parts()) && scope.shows(key.subject());
+        let (namespace, group) = pattern.place();
+        let mut found = BTreeSet::from_iter(self.names().matching(MAX_MATCHES + 1, &is_meant));
+        found.extend(
+            self.names()
+                .borrowed(namespace, group)
+                .into_iter()
+                .filter(is_meant),
+        );
         let is_over = found.len() > MAX_MATCHES;
         (found.into_iter().take(MAX_MATCHES).collect(), is_over)
     }

@@ -33,6 +33,14 @@ impl Pattern {
         })
     }
 
+    /// The namespace, and the group if only one matches.
+    pub(super) fn place(&self) -> (&str, Option<&str>) {
+        (
+            &self.namespace,
+            Some(self.group.as_str()).filter(|group| !group.contains('*')),
+        )
+    }
+
     /// True when namespace, group and name match.
     pub(super) fn matches(&self, [namespace, group, name]: [&str; 3]) -> bool {
         namespace == self.namespace && fits(&self.group, group) && fits(&self.name, name)

@@ -2,7 +2,7 @@
 
 use std::fmt::Debug;
 
-use rollcall_core::{ConfigurationKey, Registry, ServiceKey};
+use rollcall_core::{ConfigurationKey, ServiceKey};
 
 use crate::action::Action;
 use crate::call::Subject;
@@ -98,15 +98,10 @@ pub trait Names<K>: Send + Sync {
 
     /// The first `limit` keys for which `is_meant` is true, sorted.
     fn matching(&self, limit: usize, is_meant: &dyn Fn(&K) -> bool) -> Vec<K>;
-}
 
-impl Names<ServiceKey> for Registry {
-    fn version(&self) -> u64 {
-        self.catalog().version()
-    }
-
-    fn matching(&self, limit: usize, is_meant: &dyn Fn(&ServiceKey) -> bool) -> Vec<ServiceKey> {
-        self.catalog().matching(limit, is_meant)
+    /// Further keys of a namespace, or of one of its groups, that exist only through a fallback.
+    fn borrowed(&self, _namespace: &str, _group: Option<&str>) -> Vec<K> {
+        Vec::new()
     }
 }
 

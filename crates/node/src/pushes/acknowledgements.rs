@@ -38,7 +38,7 @@ impl Pushes {
         let mut topic = topic.lock();
         let now = turn.now.mono;
         let slot = topic.next_slot(now);
-        let current = { self.base.registry.service(service) }.map_or(0, |s| s.shown().version());
+        let current = self.lists.query(service, turn.now).view.version();
         let is_it = |s: &&mut Subscriber| {
             let is_awaited = s.outstanding.is_some_and(|o| o.request_id == request_id);
             is_awaited && s.connection == id && s.clusters == *clusters

@@ -6,6 +6,7 @@ use rollcall_core::{Micros, Millis, ServiceKey, ServiceView};
 
 use crate::action::{Action, Push};
 use crate::clients::connection::Awaited;
+use crate::fallbacks;
 use crate::pushes::merging::{Cut, Outstanding, Topic};
 use crate::pushes::subscriber_progress::Due;
 use crate::pushes::{Pushes, is_empty};
@@ -56,6 +57,7 @@ impl Pushes {
     fn fan_out(&self, service: &ServiceKey, topic: &mut Topic, room: usize, turn: &mut Turn<'_>) -> usize {
         let now = turn.now.mono;
         let answer = self.lists.query(service, turn.now);
+        topic.is_borrowed = fallbacks::is_borrowed(&answer.view);
         let list = CurrentList {
             service,
             view: answer.view,

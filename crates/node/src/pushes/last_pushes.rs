@@ -29,7 +29,7 @@ impl Pushes {
         let Some(topic) = self.topics.get(service) else {
             return Vec::new();
         };
-        let version = { self.base.registry.service(service) }.map_or(0, |s| s.shown().version());
+        let version = self.lists.query(service, now).view.version();
         let topic = topic.lock();
         let connected = topic.subscribers.iter().map(|s| {
             let clusters = s.clusters.as_ref().map_or("", |clusters| clusters.as_str());

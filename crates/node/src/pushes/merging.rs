@@ -1,6 +1,6 @@
 //! The subscribed services, and the queue of services whose lists must be pushed.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -8,6 +8,7 @@ use dashmap::DashMap;
 use foldhash::fast::FixedState;
 use parking_lot::{ArcMutexGuard, Mutex, RawMutex};
 use rollcall_core::{ClusterFilter, Micros, Millis, ServiceKey};
+use smol_str::SmolStr;
 
 use crate::config::NodeConfig;
 use crate::pushes::subscriber_progress::Progress;
@@ -62,6 +63,8 @@ pub(super) struct Cut {
 pub(super) struct Topic {
     pub(super) subscribers: Vec<Subscriber>,
     pub(super) udp: BTreeMap<UdpTarget, UdpSubscriber>,
+    /// True when the last fan-out had borrowed instances.
+    pub(super) is_borrowed: bool,
     last_pushed: Option<Millis>,
     /// Time of the first change after the last fan-out.
     pub(super) changed: Option<Micros>,
@@ -121,6 +124,8 @@ impl Topic {
 #[derive(Debug)]
 pub(super) struct Topics {
     table: DashMap<ServiceKey, Arc<Mutex<Topic>>, FixedState>,
+    /// The keys of the table by their plain names. Changes under the lock of the entry. `None` only begins a search.
+    by_name: Mutex<BTreeSet<(SmolStr, Option<ServiceKey>)>>,
     queue: Mutex<BTreeMap<(Millis, u64), ServiceKey>>,
     next_turn: AtomicU64,
     window_max: Millis,
@@ -136,6 +141,7 @@ impl Topics {
     pub(super) fn new(config: &NodeConfig) -> Self {
         Topics {
             table: DashMap::with_hasher(FixedState::with_seed(config.seed)),
+            by_name: Mutex::default(),
             queue: Mutex::default(),
             next_turn: AtomicU64::new(0),
             window_max: config.push_window_max,
@@ -147,10 +153,30 @@ impl Topics {
         self.table.get(service).map(|entry| entry.value().clone())
     }
 
+    /// The subscribed services with this name, in all namespaces and groups.
+    pub(super) fn with_name(&self, name: &str) -> Vec<ServiceKey> {
+        let by_name = self.by_name.lock();
+        let namesakes = by_name
+            .range((SmolStr::new(name), None)..)
+            .take_while(|(other, _)| other == name);
+        namesakes.filter_map(|(_, service)| service.clone()).collect()
+    }
+
     /// Returns a locked service. Adds the service to the table if it is missing.
     pub(super) fn get_or_new(&self, service: &ServiceKey) -> TopicGuard {
         loop {
-            let topic = self.table.entry(service.clone()).or_default().value().clone();
+            let new = || {
+                self.by_name
+                    .lock()
+                    .insert((service.name().into(), Some(service.clone())));
+                Arc::default()
+            };
+            let topic = self
+                .table
+                .entry(service.clone())
+                .or_insert_with(new)
+                .value()
+                .clone();
             let topic = topic.lock_arc();
             if !topic.is_gone {
                 return topic;
@@ -163,6 +189,11 @@ impl Topics {
         self.table.remove_if(service, |_, topic| {
             let mut topic = topic.lock();
             topic.is_gone = topic.subscribers.is_empty() && topic.udp.is_empty();
+            if topic.is_gone {
+                self.by_name
+                    .lock()
+                    .remove(&(service.name().into(), Some(service.clone())));
+            }
             topic.is_gone
         });
     }

@@ -35,6 +35,11 @@ impl Pushes {
             "Services with changes that wait to be pushed",
             self.topics.n_waiting(),
         );
+        out.gauge(
+            "rollcall_lists_borrowed",
+            "Subscribed lists that have instances of a fallback",
+            self.n_borrowed(),
+        );
         let n_unacked = |topic: &Topic| {
             let subscribers = topic.subscribers.iter();
             subscribers.filter(|s| s.outstanding.is_some()).count()

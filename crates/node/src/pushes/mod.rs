@@ -6,6 +6,7 @@
 //! one list. So only the newest list waits, and a subscriber that does not answer does not delay the others.
 
 pub(crate) mod acknowledgements;
+mod borrowers;
 mod fan_out;
 pub(crate) mod last_pushes;
 pub(crate) mod latencies;
@@ -25,6 +26,7 @@ use rollcall_distro::Fault;
 
 use crate::base::Base;
 use crate::clients::connections::Connections;
+use crate::fallbacks::Fallbacks;
 use crate::lists::Lists;
 use crate::operators::switches::Switches;
 pub use crate::pushes::last_pushes::SubscriptionCounts;
@@ -43,6 +45,7 @@ pub struct Pushes {
     connections: Arc<Connections>,
     switches: Arc<Switches>,
     lists: Arc<Lists>,
+    fallbacks: Arc<Fallbacks>,
     topics: Topics,
     /// Deadlines of unacknowledged pushes, oldest first. All pushes have the same time limit.
     timeouts: Mutex<VecDeque<(Millis, ConnectionId, u64)>>,
@@ -62,12 +65,14 @@ impl Pushes {
         connections: &Arc<Connections>,
         switches: &Arc<Switches>,
         lists: &Arc<Lists>,
+        fallbacks: &Arc<Fallbacks>,
     ) -> Self {
         Pushes {
             base: base.clone(),
             connections: connections.clone(),
             switches: switches.clone(),
             lists: lists.clone(),
+            fallbacks: fallbacks.clone(),
             topics: Topics::new(&base.config),
             timeouts: Mutex::default(),
             udp: UdpTargets::new(&base.config),
@@ -88,10 +93,11 @@ impl Pushes {
         }
         changes.sort();
         for changes in changes.chunk_by(|a, b| a == b) {
-            if let Some(service) = changes.first()
-                && let Some(at) = self.topics.changed(service, changes.len(), turn.now)
-            {
-                turn.wake_at(at);
+            let Some(changed) = changes.first() else { continue };
+            for service in std::iter::once(changed).chain(&self.borrowers_of(changed)) {
+                if let Some(at) = self.topics.changed(service, changes.len(), turn.now) {
+                    turn.wake_at(at);
+                }
             }
         }
     }

@@ -7,6 +7,7 @@ mod configurations;
 mod copy;
 mod dropped_connections;
 mod events;
+mod fallbacks;
 mod fleet;
 mod forwarding;
 mod fuzzy;

@@ -31,7 +31,7 @@ fn instances(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
         is_given.then(|| params.choice(name, false)).transpose()
     };
     let (healthy, enabled) = (wanted("healthyOnly")?, wanted("enabledOnly")?);
-    let answer = app.exec().node().lists.query(key, app.exec().now());
+    let answer = app.exec().node().lists.registered(key, app.exec().now());
     let is_wanted = |wanted: Option<bool>, is: bool| wanted.is_none_or(|wanted| wanted == is);
     let found: Vec<_> = answer
         .view

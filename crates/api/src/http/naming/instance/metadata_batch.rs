@@ -99,7 +99,7 @@ fn targets(app: &HttpApp, params: &Params, service: &ServiceKey) -> Result<Vec<R
         cluster: Some(SmolStr::new(cluster)),
     };
     let Some(text) = params.get("instances") else {
-        let answer = app.exec().node().lists.query(service, app.exec().now());
+        let answer = app.exec().node().lists.registered(service, app.exec().now());
         let all = answer.view.instances();
         return Ok(all.map(|i| target(&i.ip, i.port, &i.cluster)).collect());
     };

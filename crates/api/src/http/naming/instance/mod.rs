@@ -300,7 +300,7 @@ fn statuses(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (namespace, grouped) = key.split_once("##").unwrap_or((DEFAULT_NAMESPACE, key));
     let (group, name) = split_grouped(grouped)?;
     let service = ServiceKey::new(namespace, group, name);
-    let answer = app.exec().node().lists.query(&service, app.exec().now());
+    let answer = app.exec().node().lists.registered(&service, app.exec().now());
     let status = |i: &Arc<Instance>| format!("{}:{}_{}", i.ip, i.port, i.healthy);
     let ips: Vec<String> = answer.view.instances().map(status).collect();
     let mut out = b"{\"ips\":".to_vec();

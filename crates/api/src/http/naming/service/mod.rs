@@ -204,7 +204,7 @@ impl ServiceStatus {
 /// Finds a service by its key, if it is listed.
 pub(crate) fn status(app: &HttpApp, key: &ServiceKey) -> Option<ServiceStatus> {
     let node = app.exec().node();
-    let view = node.lists.query(key, app.exec().now()).view;
+    let view = node.lists.registered(key, app.exec().now()).view;
     let is_listed = node.registry().catalog().contains(key);
     let settings = node.registry().service_settings(key);
     let key = key.clone();

@@ -1,0 +1,187 @@
+//! Fallbacks: while a service has too few usable instances, its callers get those of the same name from elsewhere.
+//!
+//! Nothing is registered or replicated for this. A borrowed list is built at its first read. Each later read checks it
+//! against the versions of the lists that it was made of, so no reader gets an old one, and writes renew nothing.
+
+mod borrowing;
+mod rules;
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
+
+use arc_swap::ArcSwap;
+use dashmap::DashMap;
+use foldhash::fast::FixedState;
+use parking_lot::Mutex;
+use rollcall_core::registry::RefTime;
+use rollcall_core::{Metrics, Millis, Now, ServiceKey, ServiceView};
+
+pub use self::borrowing::Borrowing;
+use self::borrowing::{shown, version_of};
+pub use self::rules::{FallbackRule, FallbackRules, FallbackSource};
+use crate::base::Base;
+use crate::room::Room;
+use crate::turn::Turn;
+
+/// Largest number of lists that are kept. Further ones are built for each request.
+const MAX_VIEWS: usize = 100_000;
+/// Time without a reader after which a list is dropped.
+const UNREAD: Millis = Millis::secs(600);
+/// Time between two searches for such lists.
+const SWEEP: Millis = Millis::secs(60);
+
+/// The rules, and the lists that were made by them.
+pub struct Fallbacks {
+    base: Arc<Base>,
+    rules: ArcSwap<FallbackRules>,
+    n_rule_changes: AtomicU64,
+    /// False until this process has seen a rule.
+    is_used: AtomicBool,
+    views: DashMap<ServiceKey, Arc<Mutex<KeptView>>, FixedState>,
+    n_views: AtomicUsize,
+    next_sweep: AtomicU64,
+}
+
+/// The list of a service that has borrowed. It outlasts its rule, so that `lastRefTime` rises with the way back too.
+#[derive(Default)]
+struct KeptView {
+    /// The sources that were consulted, and the version that they led to.
+    decided: (Vec<ServiceKey>, u64),
+    /// `None` while callers get the own list.
+    borrowed: Option<Arc<ServiceView>>,
+    ref_time: RefTime,
+    last_read: Millis,
+}
+
+impl Fallbacks {
+    pub(crate) fn new(base: &Arc<Base>) -> Self {
+        Fallbacks {
+            base: base.clone(),
+            rules: ArcSwap::default(),
+            n_rule_changes: AtomicU64::new(0),
+            is_used: AtomicBool::new(false),
+            views: DashMap::with_hasher(FixedState::with_seed(base.config.seed)),
+            n_views: AtomicUsize::new(0),
+            next_sweep: AtomicU64::new(0),
+        }
+    }
+
+    /// The present rules.
+    pub fn rules(&self) -> Arc<FallbackRules> {
+        self.rules.load_full()
+    }
+
+    /// False while this process has never had a rule. Cheaper than [`Fallbacks::rules`].
+    pub fn is_used(&self) -> bool {
+        self.is_used.load(Ordering::SeqCst)
+    }
+
+    pub(crate) fn n_rule_changes(&self) -> u64 {
+        self.n_rule_changes.load(Ordering::SeqCst)
+    }
+
+    /// Replaces the rules, and returns the former ones.
+    pub(crate) fn replace(&self, rules: Arc<FallbackRules>) -> Arc<FallbackRules> {
+        self.is_used.fetch_or(!rules.is_empty(), Ordering::SeqCst);
+        let former = self.rules.swap(rules);
+        self.n_rule_changes.fetch_add(1, Ordering::SeqCst);
+        former
+    }
+
+    /// The caller's list of a service, and its `lastRefTime`.
+    pub(crate) fn read(&self, service: &ServiceKey, now: Now) -> (Arc<ServiceView>, Millis) {
+        if !self.is_used() {
+            return self.base.registry.read(service, now);
+        }
+        if let Some(kept) = self.views.get(service).map(|kept| kept.value().clone()) {
+            return self.read_through(&mut kept.lock(), service, now);
+        }
+        let (own, time) = self.base.registry.read(service, now);
+        let mut new = KeptView {
+            last_read: now.mono,
+            ..KeptView::default()
+        };
+        self.renew(&mut new, &own);
+        if new.borrowed.is_none() {
+            return (own, time);
+        }
+        new.ref_time.of(own.version(), time); // The caller may have the own list.
+        if self.n_views.load(Ordering::Relaxed) >= MAX_VIEWS {
+            return self.read_through(&mut new, service, now);
+        }
+        let keep = || {
+            self.n_views.fetch_add(1, Ordering::Relaxed);
+            Arc::new(Mutex::new(new))
+        };
+        let kept = self
+            .views
+            .entry(service.clone())
+            .or_insert_with(keep)
+            .value()
+            .clone();
+        self.read_through(&mut kept.lock(), service, now)
+    }
+
+    /// Reads under the lock of `kept`, so that a newer list never gets an earlier time.
+    fn read_through(
+        &self,
+        kept: &mut KeptView,
+        service: &ServiceKey,
+        now: Now,
+    ) -> (Arc<ServiceView>, Millis) {
+        let (own, time) = self.base.registry.read(service, now);
+        self.renew(kept, &own);
+        kept.last_read = now.mono;
+        let view = kept.borrowed.clone().unwrap_or(own);
+        let time = kept.ref_time.of(view.version(), time);
+        (view, time)
+    }
+
+    /// Builds the list again if anything has changed that it rests on.
+    fn renew(&self, kept: &mut KeptView, own: &ServiceView) {
+        let registry = &*self.base.registry;
+        let rules = self.rules.load();
+        let Some(rule) = rules.rule_for(own.service()) else {
+            kept.decided = Default::default();
+            kept.borrowed = None;
+            return;
+        };
+        let (consulted, version) = &kept.decided;
+        let sources = consulted.iter().map(|source| shown(registry, source));
+        if *version != version_of(rule, own, &registry.hidden_rows(own.service()), sources) {
+            let borrowing = Borrowing::decide(rule, own, registry);
+            kept.borrowed = borrowing.view(own, registry);
+            kept.decided = (borrowing.consulted, borrowing.version);
+        }
+    }
+}
+
+/// True of a caller's list that has borrowed instances.
+pub(crate) fn is_borrowed(view: &ServiceView) -> bool {
+    view.version() & borrowing::BORROWED != 0
+}
+
+impl Room for Fallbacks {
+    fn tick(&self, turn: &mut Turn<'_>) -> Option<Millis> {
+        let now = turn.now.mono;
+        if now.0 >= self.next_sweep.load(Ordering::Relaxed) {
+            self.next_sweep.store((now + SWEEP).0, Ordering::Relaxed);
+            self.views.retain(|_, kept| {
+                let is_read = kept
+                    .try_lock()
+                    .is_none_or(|kept| now.since(kept.last_read) < UNREAD);
+                self.n_views.fetch_sub(usize::from(!is_read), Ordering::Relaxed);
+                is_read
+            });
+        }
+        None
+    }
+
+    fn metrics(&self, out: &mut Metrics, _: Now) {
+        out.gauge(
+            "rollcall_fallback_views",
+            "Lists that this node keeps for services that have borrowed instances",
+            self.n_views.load(Ordering::Relaxed),
+        );
+    }
+}
