@@ -67,6 +67,19 @@ const WITH_ACCESS_LOG: &[(&str, Path)] = &[
     ("gRPC query, 10 hosts, with the access log", Path::GrpcQuery(10)),
     ("HTTP list, 10 hosts, with the access log", Path::HttpList(10)),
 ];
+const BORROWED: &[(&str, Path)] = &[
+    ("gRPC query, 10 borrowed hosts", Path::GrpcQuery(10)),
+    ("HTTP list, 10 borrowed hosts", Path::HttpList(10)),
+];
+
+/// How the node differs from one with default settings.
+#[derive(Clone, Copy, PartialEq)]
+enum Setup {
+    Plain,
+    Login,
+    AccessLog,
+    Fallback,
+}
 
 fn ip(number: usize) -> String {
     format!("10.0.{}.{}", 100 + number / 100, 100 + number % 100)
@@ -88,12 +101,13 @@ fn about(service: &str, mut fields: Value) -> Value {
     fields
 }
 
-async fn fill(provider: &mut Grpc, service: &str, n_instances: usize) -> Result<()> {
+async fn fill(provider: &mut Grpc, group: &str, service: &str, n_instances: usize) -> Result<()> {
     let instances: Vec<_> = (0..n_instances).map(instance).collect();
-    let batch = about(
+    let mut batch = about(
         service,
         json!({"type": "batchRegisterInstance", "instances": instances}),
     );
+    batch["groupName"] = group.into();
     provider.call("BatchInstanceRequest", &batch).await.map(drop)
 }
 
@@ -184,7 +198,8 @@ fn cluster(has_login: bool) -> Cluster {
     if has_login { builder.with_login() } else { builder }.launch()
 }
 
-async fn count(paths: &[(&str, Path)], has_login: bool, access_log: &str) -> Result<Counts> {
+async fn count(paths: &[(&str, Path)], setup: Setup) -> Result<Counts> {
+    let has_login = setup == Setup::Login;
     let cluster = cluster(has_login);
     let node = cluster.node(0);
     let callgrind = Callgrind::start(node, Scope::Requests)?;
@@ -196,11 +211,26 @@ async fn count(paths: &[(&str, Path)], has_login: bool, access_log: &str) -> Res
         token = Some(operator.add_user("orders", &[("public:*:*", "rw")]).await?);
     }
     let operator = node.operator();
-    let switch = operator.request(Method::PUT, "/rollcall/v1/switch?name=accessLog");
-    operator
-        .send(switch.json(&json!({"value": access_log})))
-        .await?
-        .with_status(200)?;
+    let put = async |path: &str, body: Value| {
+        operator
+            .send(operator.request(Method::PUT, path).json(&body))
+            .await?
+            .with_status(200)
+    };
+    let mut group = "DEFAULT_GROUP";
+    if setup == Setup::AccessLog {
+        put("/rollcall/v1/switch?name=accessLog", json!({"value": "all"})).await?;
+    } else if setup == Setup::Fallback {
+        group = "LENDER";
+        let rule = json!({"sources": [{"namespace": "public", "group": group}]});
+        try_eventually(READY_WITHIN, || {
+            put(
+                "/rollcall/v1/fallback?namespace=public&group=DEFAULT_GROUP",
+                rule.clone(),
+            )
+        })
+        .await?;
+    }
     let connect = || Grpc::connect(node.grpc_address(), token.clone());
     let mut clients = Clients {
         grpc: connect().await?,
@@ -209,7 +239,7 @@ async fn count(paths: &[(&str, Path)], has_login: bool, access_log: &str) -> Res
     };
     let mut provider = connect().await?;
     for (service, n_instances) in [("of-10", 10), ("of-250", 250), ("pushed", 9)] {
-        fill(&mut provider, service, n_instances).await?;
+        fill(&mut provider, group, service, n_instances).await?;
     }
     for _ in 0..N_SUBSCRIBERS {
         let mut subscriber = connect().await?;
@@ -278,10 +308,13 @@ async fn no_hot_path_needs_more_instructions_than_its_baseline() -> Result<()> {
         println!("skipped: {obstacle}");
         return Ok(());
     }
-    let (mut counts, with_login) =
-        tokio::try_join!(count(WITHOUT_LOGIN, false, "off"), count(WITH_LOGIN, true, "off"))?;
+    let (mut counts, with_login) = tokio::try_join!(
+        count(WITHOUT_LOGIN, Setup::Plain),
+        count(WITH_LOGIN, Setup::Login)
+    )?;
     counts.extend(with_login);
-    counts.extend(count(WITH_ACCESS_LOG, false, "all").await?);
+    counts.extend(count(WITH_ACCESS_LOG, Setup::AccessLog).await?);
+    counts.extend(count(BORROWED, Setup::Fallback).await?);
     let of_process = whole_process::count(cluster(false)).await?;
     counts.extend(
         whole_process::PATHS
