@@ -16,6 +16,7 @@ mod console_files;
 mod demo;
 mod dns;
 mod events;
+mod fallbacks;
 mod full_disk;
 mod logins;
 mod naming;

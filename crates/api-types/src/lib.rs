@@ -11,6 +11,7 @@ pub mod configurations;
 pub mod endpoint;
 mod error;
 pub mod events;
+pub mod fallbacks;
 mod may;
 mod names;
 pub mod naming;

@@ -13,6 +13,7 @@ pub mod cluster;
 pub mod configs;
 mod documents;
 pub mod events;
+mod fallback_values;
 mod filter_values;
 pub mod follow_store;
 mod key_gate;

@@ -9,15 +9,17 @@ mod from_types;
 
 use crate::endpoint::Declaration;
 use crate::{
-    administration, ai, bridge, configurations, events, naming, review, rollouts, secrets, webhooks,
+    administration, ai, bridge, configurations, events, fallbacks, naming, review, rollouts, secrets,
+    webhooks,
 };
 
 /// The document as JSON.
 pub static DOCUMENT: &str = include_str!("../../../../docs/openapi.json");
 
 /// The endpoints of each area, with its tag in the document.
-const AREAS: [(&str, &[Declaration]); 10] = [
+const AREAS: [(&str, &[Declaration]); 11] = [
     ("naming", naming::ENDPOINTS),
+    ("fallbacks", fallbacks::ENDPOINTS),
     ("ai", ai::ENDPOINTS),
     ("events", events::ENDPOINTS),
     ("configurations", configurations::ENDPOINTS),
