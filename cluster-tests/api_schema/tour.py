@@ -88,6 +88,9 @@ def services(call):
     call("AddInstance", {"ip": KNOWN["ip"], "port": KNOWN["port"], "metadata": {"version": "2.1"}})
     call("ChangeInstances", {"action": "disable", "reason": "r", "duration": "1h"}, name=KNOWN["name"], ip=KNOWN["ip"])
     call("SetGuard", {"keepFor": "10s"}, name=KNOWN["name"])
+    call("SetFallback", {"sources": [{"namespace": "public"}]}, namespace="dev")
+    call("ListFallbacks")
+    call("RemoveFallback", namespace="dev")
     call("Why", name=KNOWN["name"])
     call("Search", q=KNOWN["name"])
 

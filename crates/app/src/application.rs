@@ -4,6 +4,7 @@ use std::sync::{Arc, OnceLock};
 
 use rollcall_api_types::Time;
 use rollcall_consensus::Store;
+use rollcall_consensus::parts::fallbacks;
 use rollcall_core::{Millis, ServiceKey};
 use rollcall_dns::Responder;
 use rollcall_os::machine_load::Machine;
@@ -37,6 +38,7 @@ use crate::review::stored_proposals::StoredProposals;
 use crate::rollouts::state::Rollouts;
 use crate::scans::Scans;
 use crate::serving_time::ServingTime;
+use crate::store_map::StoreMap;
 use crate::webhooks::state::Webhooks;
 
 /// The settings of the features. The default writes no audit log.
@@ -78,6 +80,7 @@ struct Features {
     ai: AiIndex,
     configurations: Arc<Configurations>,
     proposals: Arc<StoredProposals>,
+    fallback_rows: StoreMap<fallbacks::Key, fallbacks::Rule>,
     bridge: OnceLock<Arc<dyn NacosBridge>>,
     users: Users,
     audit: Audit,
@@ -130,6 +133,7 @@ impl Application {
         Application(OpaqueArc::new(Features {
             ai: AiIndex::new(configurations.clone(), sources),
             configurations,
+            fallback_rows: StoreMap::default(),
             proposals: StoredProposals::new(store.clone(), &executor),
             users: Users::new(settings.users, executor.clone(), store.clone()),
             audit: Audit::start(settings.audit, node.address().to_owned(), clock.clone(), sources),
@@ -302,6 +306,11 @@ impl Application {
         self.0
             .lost_services
             .all(self.executor().node().registry(), self.events())
+    }
+
+    /// The fallback rules as the store has them.
+    pub(crate) fn fallback_rows(&self) -> &StoreMap<fallbacks::Key, fallbacks::Rule> {
+        &self.0.fallback_rows
     }
 
     /// The proposals.

@@ -17,7 +17,7 @@ use tracing::warn;
 use crate::application::Application;
 use crate::configs::initial::{self, InitialError};
 use crate::leader_wait::{LEADER, RETRY};
-use crate::{events, persistent_instances, review, rules, secrets, store_gate};
+use crate::{events, fallback_values, persistent_instances, review, rules, secrets, store_gate};
 
 /// Passes on all changes of the store, beginning with everything that the store holds. Ends with the store.
 ///
@@ -44,6 +44,7 @@ pub fn follow(
                 match update {
                     Update::Anew => begin_anew(&app, node),
                     Update::Changes(changes) => {
+                        let has_fallbacks = changes.iter().any(|it| matches!(it, Change::Fallback(_)));
                         for change in changes {
                             match change {
                                 Change::Bridge(state) => {
@@ -60,6 +61,7 @@ pub fn follow(
                                 Change::ClosedProposal(change) => app.proposals().take_closed(change),
                                 Change::Secret(_) => {} // The vault has it already.
                                 Change::Users(change) => users.take(*change),
+                                Change::Fallback(change) => app.fallback_rows().set(change.key, change.now),
                                 Change::Rollout(change) => {
                                     app.rollouts().take(change);
                                     app.rollouts().trace_at(node, turn.now);
@@ -68,6 +70,9 @@ pub fn follow(
                                     events::configurations::record_notice(node, number, *notice)
                                 }
                             }
+                        }
+                        if has_fallbacks {
+                            apply_fallbacks(&app, node, turn);
                         }
                     }
                     Update::Complete => complete(&app, node, turn),
@@ -89,6 +94,7 @@ fn begin_anew(app: &Application, node: &Node) {
             Part::Instances => node.persistent.begin_anew(),
             Part::Configurations => app.configurations().begin_anew(),
             Part::Users => app.users().begin_anew(),
+            Part::Fallbacks => app.fallback_rows().begin_anew(),
             Part::Rollouts => app.rollouts().rows.begin_anew(),
             Part::Proposals => app.proposals().begin_anew(),
             Part::ClosedProposals => {} // Together with the open ones.
@@ -106,6 +112,10 @@ fn complete(app: &Application, node: &Node, turn: &mut Turn<'_>) {
             Part::Instances => node.persistent.complete(turn),
             Part::Configurations => app.configurations().complete(node, turn),
             Part::Users => app.users().complete(),
+            Part::Fallbacks => {
+                app.fallback_rows().complete();
+                apply_fallbacks(app, node, turn);
+            }
             Part::Rollouts => {
                 app.rollouts().rows.complete();
                 app.rollouts().trace_at(node, turn.now);
@@ -117,6 +127,10 @@ fn complete(app: &Application, node: &Node, turn: &mut Turn<'_>) {
             Part::History | Part::Notices | Part::Webhooks | Part::Baselines => {} // Not in memory.
         }
     }
+}
+
+fn apply_fallbacks(app: &Application, node: &Node, turn: &mut Turn<'_>) {
+    node.set_fallbacks(fallback_values::all_applied(&app.fallback_rows().all()), turn);
 }
 
 /// Starts the tasks that need a first complete copy of the store.

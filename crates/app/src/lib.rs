@@ -14,6 +14,7 @@ pub mod configs;
 mod documents;
 pub mod events;
 mod fallback_values;
+pub mod fallbacks;
 mod filter_values;
 pub mod follow_store;
 mod key_gate;

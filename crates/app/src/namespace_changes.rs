@@ -6,7 +6,7 @@ use rollcall_api_types::{ApiError, DEFAULT_NAMESPACE, ErrorCode};
 use rollcall_core::limits;
 use rollcall_node::NodeError;
 
-use crate::namespaces::{NamespaceError, Namespaces};
+use crate::namespaces::{NamespaceError, Namespaces, RemovalError};
 use crate::naming::error::NamingError;
 use crate::sender::Sender;
 
@@ -65,7 +65,10 @@ pub fn remove(all: &Namespaces<'_>, sender: &Sender, id: &str) -> Result<(), Nam
     let present = find_changeable(all, sender, id)?;
     match (present.services.unwrap_or_default(), present.configurations.unwrap_or_default()) {
         (0, 0) => match all.secret_counts().get(id) {
-            None => Ok(all.remove(id)?),
+            None => all.remove(id).map_err(|error| match error {
+                RemovalError::InFallback(..) => ApiError::conflict(error).into(),
+                RemovalError::Node(error) => error.into(),
+            }),
             Some(count) => Err(ApiError::conflict(format_args!(
                 "the namespace {id} has secrets, which a new one of this id would inherit: destroy their versions ({count}) \
                  first. See `rollcall secrets list -n {id}`"

@@ -2,19 +2,21 @@
 
 use std::collections::BTreeMap;
 use std::io;
+use std::sync::Arc;
 
 use rollcall_api_types::administration::Namespace;
 use rollcall_core::registry::{NamespaceSettings, Record, RecordKey};
 use rollcall_domain::configs::table::Table;
+use rollcall_node::fallbacks::FallbackRule;
 use rollcall_node::operators::services_and_namespaces::DEFAULT_NAMESPACE;
 use rollcall_node::rights::Scope;
 use rollcall_node::{NamespaceStatus, NodeError, Subject};
 use rollcall_runtime::executor::Executor;
 use smol_str::SmolStr;
 
-use crate::production_mark;
 use crate::sender::Sender;
 use crate::vault::Vault;
+use crate::{fallback_values, production_mark};
 
 /// Why a namespace is not created.
 #[derive(Debug, thiserror::Error)]
@@ -30,7 +32,21 @@ pub enum NamespaceError {
     Node(#[from] NodeError),
 }
 
-/// The default namespace, all that operators created, and all that have a service, a configuration or a secret.
+/// Why a namespace is not removed.
+#[derive(Debug, thiserror::Error)]
+pub enum RemovalError {
+    /// This fallback rule would also hold for a new namespace with the same id.
+    #[error(
+        "the fallback rule {1} names the namespace {0}: change or remove it first. See `rollcall fallbacks list -A`"
+    )]
+    InFallback(SmolStr, String),
+    /// The node refuses the write.
+    #[error(transparent)]
+    Node(#[from] NodeError),
+}
+
+/// The default namespace, all that operators created, all that have a service, a configuration or a secret, and all that a
+/// fallback rule names.
 pub struct Namespaces<'a> {
     exec: &'a Executor,
     configurations: &'a Table,
@@ -62,14 +78,32 @@ impl<'a> Namespaces<'a> {
         counts
     }
 
+    /// The namespaces that fallback rules name, each with one of these rules.
+    fn in_fallbacks(&self) -> BTreeMap<SmolStr, Arc<FallbackRule>> {
+        let mut named = BTreeMap::new();
+        for rule in self.exec.node().fallbacks.rules().iter() {
+            let sources = rule.sources.iter().map(|source| &source.namespace);
+            named.extend(
+                sources
+                    .chain([&rule.namespace])
+                    .map(|id| (id.clone(), rule.clone())),
+            );
+        }
+        named
+    }
+
     /// All namespaces that `scope` shows, the default one first, each with its number of configurations.
     pub fn list(&self, scope: &Scope) -> Vec<(NamespaceStatus, usize)> {
         let mut counts = self.configurations.n_by_namespace();
-        for id in self.secret_counts().into_keys() {
+        for id in self
+            .secret_counts()
+            .into_keys()
+            .chain(self.in_fallbacks().into_keys())
+        {
             counts.entry(id).or_default();
         }
         let mut all = self.exec.node().records.namespaces();
-        // Behind them come those that only have configurations or secrets.
+        // Behind them come those that only have configurations, secrets or fallbacks.
         let new = counts
             .keys()
             .filter(|id| !all.iter().any(|status| status.id == **id));
@@ -127,6 +161,7 @@ impl<'a> Namespaces<'a> {
         all.iter().any(|status| status.id == id)
             || self.configurations.has_namespace(id)
             || self.secret_counts().contains_key(id)
+            || self.in_fallbacks().contains_key(id)
     }
 
     /// True for the default namespace, and for one that somebody has created. As in Nacos, a namespace that is only in use can
@@ -171,12 +206,18 @@ impl<'a> Namespaces<'a> {
     /// Removes the name, the description and the mark of a namespace. Its services, configurations and secrets stay.
     ///
     /// # Errors
-    /// The refusal of the node.
-    pub fn remove(&self, id: &str) -> Result<(), NodeError> {
+    /// [`RemovalError`].
+    pub fn remove(&self, id: &str) -> Result<(), RemovalError> {
+        if let Some(rule) = self.in_fallbacks().get(id) {
+            return Err(RemovalError::InFallback(
+                id.into(),
+                fallback_values::shown(rule).to_string(),
+            ));
+        }
         if id != DEFAULT_NAMESPACE {
             self.mark(id, false)?;
         }
-        self.record(id, None)
+        Ok(self.record(id, None)?)
     }
 
     fn record(&self, id: &str, record: Option<Record>) -> Result<(), NodeError> {

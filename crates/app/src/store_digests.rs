@@ -25,6 +25,8 @@ pub fn all(application: &Application) -> BTreeMap<String, u64> {
                 let version = directory::version(&application.users().directory().rows);
                 digests.extend((version > 0).then(|| ("users and their rights".to_owned(), version)));
             }
+            Part::Fallbacks => digests
+                .extend(of_fallbacks(application).map(|digest| ("the fallback rules".to_owned(), digest))),
             Part::Instances => {} // The digests of services cover them.
             // Released members have these without a digest, and would seem to differ.
             Part::Bridge | Part::Proposals | Part::ClosedProposals | Part::Rollouts => {}
@@ -32,6 +34,17 @@ pub fn all(application: &Application) -> BTreeMap<String, u64> {
         }
     }
     digests
+}
+
+/// `None` without rules, as at a member of an earlier release.
+fn of_fallbacks(application: &Application) -> Option<u64> {
+    let rows = application.fallback_rows().all();
+    let mut hash = Md5::new();
+    for (key, rule) in &rows {
+        hash.update(postcard::to_stdvec(&(key, &**rule)).unwrap_or_default());
+    }
+    let digest: [u8; 16] = hash.finalize().into();
+    (!rows.is_empty()).then_some(u128::from_le_bytes(digest) as u64)
 }
 
 fn of_configurations(application: &Application) -> BTreeMap<String, u64> {

@@ -10,7 +10,7 @@ use crate::ai::AiArguments;
 use crate::cluster::{access_log, members, namespaces, status, switches};
 use crate::common_flags::{self, GlobalFlags, json};
 use crate::journal::{events, why};
-use crate::naming::{changes, clients, dns, instances, overrides, services};
+use crate::naming::{changes, clients, dns, fallbacks, instances, overrides, services};
 use crate::{
     backup, completion, config, groups, login, migrate, register, restore, settings, store, users, verify,
     webhooks,
@@ -26,7 +26,7 @@ Usage: rollcall [SETTINGS]   runs a node. --config FILE has settings, --port 0 t
 What is registered      status, services, instances, subscribers, clients, overrides, dns
 AI registry             mcp, agents
 What has happened       why, events, watch, webhooks, dismiss
-Steer traffic           disable, enable, quarantine, weight
+Steer traffic           disable, enable, quarantine, weight, fallbacks
 Register a program      register, deregister
 Configurations          config, secrets, namespaces
 The cluster             members, health, drain, switches, store, verify, backup, restore, settings
@@ -60,6 +60,8 @@ pub(crate) enum Action {
     Overrides(overrides::Overrides),
     #[command(subcommand, arg_required_else_help = false)]
     Dns(dns::Dns),
+    #[command(subcommand, arg_required_else_help = false)]
+    Fallbacks(fallbacks::FallbackAction),
     Instances(instances::Instances),
     Deregister(instances::Deregister),
     Subscribers(clients::Subscribers),

@@ -20,7 +20,7 @@ use crate::error::CommandError;
 use crate::exit_code::{BAD_SETTINGS, FAILURE, INCOMPLETE, SUCCESS};
 use crate::invocation::{Invocation, Outcome};
 use crate::journal::{events, why};
-use crate::naming::{changes, clients, dns, instances, overrides, services};
+use crate::naming::{changes, clients, dns, fallbacks, instances, overrides, services};
 use crate::output::complain;
 use crate::{
     ai, backup, completion, config, demo, groups, health, login, migrate, register, restore, settings, store,
@@ -151,6 +151,7 @@ async fn execute(action: Action, mut flags: GlobalFlags) -> Result<Outcome, Comm
         Action::Services(it) => services::list(&call()?, it).await,
         Action::Overrides(it) => overrides::list(&call()?, it).await,
         Action::Dns(it) => dns::run(&call()?, it).await,
+        Action::Fallbacks(it) => fallbacks::run(&call()?, it).await,
         Action::Instances(it) => instances::list(&call()?, it).await,
         Action::Deregister(it) => instances::deregister(&call()?, it).await,
         Action::Subscribers(it) => clients::subscribers(&call()?, it).await,

@@ -7,7 +7,7 @@
 //! | `request.rs`, `payload.rs` | what a handler gets; the bodies of requests and responses |
 //! | `failure.rs` | every error in the native form |
 //! | `identity.rs`, `cookie.rs` | who the caller is; the cookie of a session |
-//! | `naming/`, `events/`, `configurations/`, `administration/`, `bridge.rs`, `secrets.rs`, `webhooks.rs` | the handlers |
+//! | `naming/`, `events/`, `configurations/`, `administration/`, `bridge.rs`, `fallbacks.rs`, `secrets.rs`, `webhooks.rs` | the handlers |
 
 mod administration;
 mod ai;
@@ -16,6 +16,7 @@ mod configurations;
 mod cookie;
 mod events;
 mod failure;
+mod fallbacks;
 mod identity;
 mod naming;
 pub mod payload;

@@ -5,12 +5,14 @@ use std::sync::LazyLock;
 
 use crate::native::row::Row;
 use crate::native::{
-    administration, ai, bridge, configurations, events, naming, review, rollouts, secrets, webhooks,
+    administration, ai, bridge, configurations, events, fallbacks, naming, review, rollouts, secrets,
+    webhooks,
 };
 
 static TABLE: LazyLock<BTreeMap<&'static str, Vec<Row>>> = LazyLock::new(|| {
     let areas = [
         naming::rows(),
+        fallbacks::rows(),
         ai::rows(),
         events::rows(),
         configurations::rows(),

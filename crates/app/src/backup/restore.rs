@@ -3,6 +3,7 @@
 use futures_util::stream::{self, TryStreamExt};
 use rollcall_api_types::{ApiError, ErrorCode};
 use rollcall_consensus::StoreError;
+use rollcall_consensus::parts::fallbacks;
 use rollcall_consensus::parts::users::{Command, Row};
 use rollcall_core::registry::{Record, RecordKey};
 use rollcall_domain::backup::item::{Item, Known};
@@ -14,6 +15,8 @@ use crate::application::Application;
 use crate::configs::Refusal;
 use crate::configs::baselines::{check_fingerprints, check_owner};
 use crate::configs::request_error::RequestError;
+use crate::fallbacks::administration::write as write_fallback;
+use crate::fallbacks::checks::check_form as check_fallback;
 use crate::persistent_instances;
 use crate::review::backup::{restorable_proposal, restorable_rule, restore_proposal};
 use crate::rollouts::backup::{restorable_rollout, restore_rollout};
@@ -99,6 +102,14 @@ impl Restore<'_> {
                 check_fingerprints(baseline)?;
                 check_owner(owner)?;
             }
+            Known::Fallback(key, rule) => {
+                self.0.store().check().map_err(RestoreError::NoStore)?;
+                self.0
+                    .store()
+                    .check_level(fallbacks::LEVEL)
+                    .map_err(ApiError::unavailable)?;
+                check_fallback(key, rule)?;
+            }
             Known::Rollout(item) => restorable_rollout(self.0, item).map(drop)?,
             Known::Secret(item) => restorable_secret(self.0, item).map(drop)?,
             Known::Rule(item) => restorable_rule(self.0, item).map(drop)?,
@@ -164,6 +175,7 @@ impl Restore<'_> {
                     .write_baselines(baselines, exec.node().limits())
                     .await?
             }
+            Known::Fallback(key, rule) => write_fallback(self.0, fallbacks::Command::Set(key, rule)).await?,
             Known::Rollout(item) => restore_rollout(self.0, &item).await?,
             Known::Secret(item) => restore_secret(self.0, &item).await?,
             Known::Rule(item) => put_rule(self.0, restorable_rule(self.0, &item)?).await?,

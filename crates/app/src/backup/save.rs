@@ -16,6 +16,7 @@ use rollcall_core::registry::{Kind, N_BUCKETS, Record, RecordKey, RowOp};
 use rollcall_core::{Instance, ServiceKey};
 use rollcall_domain::backup::baseline_item::BaselineItem;
 use rollcall_domain::backup::configuration_item::ConfigurationItem;
+use rollcall_domain::backup::fallback_item::FallbackItem;
 use rollcall_domain::backup::item::Item;
 use rollcall_domain::backup::secret_item::SecretItem;
 use rollcall_domain::backup::whole_file::Writer;
@@ -131,9 +132,12 @@ impl Step {
         match part {
             Part::Webhooks => Some(Step::Head),
             Part::Secrets => Some(Step::Secrets(None)),
-            Part::Instances | Part::Configurations | Part::Users | Part::Proposals | Part::Rollouts => {
-                Some(Step::Store)
-            }
+            Part::Instances
+            | Part::Configurations
+            | Part::Users
+            | Part::Proposals
+            | Part::Rollouts
+            | Part::Fallbacks => Some(Step::Store),
             Part::Baselines => Some(Step::Baselines(None)),
             // A restored cluster must not write to the Nacos of another.
             Part::Bridge => None,
@@ -328,6 +332,11 @@ impl Backup {
         let change = match change {
             Change::Instance(change) => change,
             Change::Bridge(_) => return Ok(None),
+            Change::Fallback(change) => {
+                return Ok(change
+                    .now
+                    .map(|rule| Item::Fallback(FallbackItem::new(change.key, rule))));
+            }
             Change::Configuration(_) | Change::Proposal(_) if !self.has_configurations => return Ok(None),
             Change::Configuration(change) => return self.configuration(change).await,
             Change::Rollout(_) | Change::Notice(..) | Change::ClosedProposal(_) | Change::Secret(_) => {

@@ -22,7 +22,7 @@ fn checked<'a>(field: &str, text: &'a str, rule: Rule, allowed: &str) -> Result<
     }
 }
 
-pub(super) fn namespace(text: &str) -> Result<&str, ApiError> {
+pub(crate) fn namespace(text: &str) -> Result<&str, ApiError> {
     checked(
         "namespace",
         text.trim(),
@@ -31,13 +31,18 @@ pub(super) fn namespace(text: &str) -> Result<&str, ApiError> {
     )
 }
 
-pub(super) fn group(text: &str) -> Result<&str, ApiError> {
+pub(crate) fn group(text: &str) -> Result<&str, ApiError> {
     checked("group", text, limits::check_group, "only A-Z a-z 0-9 - _ . :")
 }
 
 pub(super) fn name(text: &str) -> Result<&str, ApiError> {
+    name_in("name", text)
+}
+
+/// The name of a service in this field.
+pub(crate) fn name_in<'a>(field: &str, text: &'a str) -> Result<&'a str, ApiError> {
     let allowed = "no leading @, no @@, no blanks, no control characters and no Chinese characters";
-    checked("name", text, limits::check_service_name, allowed)
+    checked(field, text, limits::check_service_name, allowed)
 }
 
 pub(super) fn ip(text: &str) -> Result<&str, ApiError> {

@@ -4,6 +4,7 @@ mod busiest;
 pub(crate) mod changes;
 pub(crate) mod clients;
 pub(crate) mod dns;
+pub(crate) mod fallbacks;
 pub(crate) mod instances;
 pub(crate) mod overrides;
 pub(crate) mod selection;

@@ -8,6 +8,7 @@ pub mod baselines;
 pub mod bridge;
 pub mod bridge_marks;
 pub mod configurations;
+pub mod fallbacks;
 pub mod instances;
 pub mod notices;
 pub mod proposals;
@@ -45,6 +46,8 @@ pub enum Command {
     Baselines(baselines::Command),
     /// Changes a secret.
     Secrets(secrets::Command),
+    /// Changes a fallback rule.
+    Fallbacks(fallbacks::Command),
 }
 
 /// What a command has done. Conditions that do not hold are outcomes, too.
@@ -68,6 +71,8 @@ pub enum Outcome {
     Baselines(baselines::Outcome),
     /// Of a secret.
     Secrets(secrets::Outcome),
+    /// Of a fallback rule.
+    Fallbacks(fallbacks::Outcome),
 }
 
 /// A row that has changed, for readers of the store.
@@ -91,6 +96,8 @@ pub enum Change {
     ClosedProposal(proposals::ClosedChange),
     /// A version of a secret.
     Secret(Box<secrets::Change>),
+    /// A fallback rule.
+    Fallback(fallbacks::Change),
 }
 
 /// The command of one part, for [`Store::execute`](crate::Store::execute).
@@ -133,6 +140,7 @@ part_commands! {
     bridge => Bridge,
     baselines => Baselines,
     secrets => Secrets,
+    fallbacks => Fallbacks,
 }
 
 impl From<proposals::ClosedCommand> for Command {
@@ -220,6 +228,9 @@ impl Command {
             ) => 6,
             Command::Baselines(baselines::Command::Set { .. }) => 6,
             Command::Baselines(baselines::Command::SetOwned { .. }) => baselines::OWNERS_LEVEL,
+            Command::Fallbacks(fallbacks::Command::Set(..) | fallbacks::Command::Remove(_)) => {
+                fallbacks::LEVEL
+            }
             Command::Secrets(command) => match command {
                 secrets::Command::Add(..)
                 | secrets::Command::Destroy(_)
@@ -262,7 +273,7 @@ impl Command {
                 proposals::Command::Approve(..) => true,
                 proposals::Command::Open { .. } | proposals::Command::Dismiss(..) => false,
             },
-            Command::Baselines(_) | Command::Secrets(_) => false,
+            Command::Baselines(_) | Command::Secrets(_) | Command::Fallbacks(_) => false,
             Command::Instances(_) | Command::Users(_) | Command::Webhooks(_) | Command::Bridge(_) => false,
         }
     }
@@ -284,6 +295,7 @@ impl Command {
             Command::Bridge(command) => Outcome::Bridge(command.apply(tables)),
             Command::Baselines(command) => Outcome::Baselines(command.apply(tables)),
             Command::Secrets(command) => Outcome::Secrets(command.apply(tables)),
+            Command::Fallbacks(command) => Outcome::Fallbacks(command.apply(tables)),
             Command::Users(command) => Outcome::Users(command.apply(tables)),
             Command::Webhooks(command) => Outcome::Webhooks(command.apply(tables)),
             Command::Rollouts(command) => Outcome::Rollouts(command.apply(tables)),
@@ -307,6 +319,7 @@ impl Change {
             Part::Users => users::Change::read(row).map(Box::new).map(Change::Users),
             Part::Rollouts => rollouts::Change::read(row).map(Change::Rollout),
             Part::Secrets => secrets::Change::read(row).map(Box::new).map(Change::Secret),
+            Part::Fallbacks => fallbacks::Change::read(row).map(Change::Fallback),
             Part::Notices => notices::read(row).map(|(number, notice)| Change::Notice(number, notice)),
             Part::Webhooks | Part::Baselines => None,
         }

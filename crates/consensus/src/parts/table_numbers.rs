@@ -32,6 +32,8 @@ pub enum Part {
     Baselines,
     /// The versions of secrets.
     Secrets,
+    /// Fallback rules.
+    Fallbacks,
 }
 
 /// What the readers of [`Changes`](crate::Changes) learn of a table.
@@ -77,6 +79,7 @@ tables! {
     BRIDGE_MARKS = 18, Part::Bridge, Told::Nothing;
     BASELINES = 20, Part::Baselines, Told::Nothing;
     SECRETS = 21, Part::Secrets, Told::All;
+    FALLBACKS = 22, Part::Fallbacks, Told::All;
 }
 
 impl Part {

@@ -2,6 +2,7 @@
 
 use rollcall_consensus::parts::baselines::{Baseline, Owner};
 use rollcall_consensus::parts::configurations::Key;
+use rollcall_consensus::parts::fallbacks;
 use rollcall_core::registry::{
     ClusterSettings, GUARD_MAX, Guarded, HiddenRows, Override, Quarantine, Record, RecordKey, RowOp,
     ServiceSettings, VersionedValue,
@@ -13,6 +14,8 @@ use smol_str::SmolStr;
 
 use crate::backup::baseline_item::BaselineItem;
 use crate::backup::configuration_item::{ConfigurationItem, RolloutItem};
+use crate::backup::fallback_item::FallbackItem;
+use crate::backup::pairs;
 use crate::backup::review_items::{ProposalItem, RuleItem};
 use crate::backup::secret_item::SecretItem;
 use crate::backup::webhook_item::WebhookItem;
@@ -58,6 +61,8 @@ pub enum Item {
     Baseline(BaselineItem),
     /// A version of a secret, encrypted. It comes before the contents that name it.
     Secret(Box<SecretItem>),
+    /// A fallback rule.
+    Fallback(FallbackItem),
 }
 
 /// An item in the form of the registry.
@@ -85,6 +90,8 @@ pub enum Known {
     Baseline(Key, Baseline, Box<Owner>),
     /// A version of a secret.
     Secret(Box<SecretItem>),
+    /// A fallback rule.
+    Fallback(fallbacks::Key, fallbacks::Rule),
 }
 
 impl Item {
@@ -203,6 +210,10 @@ impl Item {
             Item::Baseline(item) => {
                 let (key, baseline, owner) = item.into_row();
                 return Ok(Known::Baseline(key, baseline, Box::new(owner)));
+            }
+            Item::Fallback(item) => {
+                let (key, rule) = item.into_row();
+                return Ok(Known::Fallback(key, rule));
             }
             Item::Namespace(item) => item.record()?,
             Item::Service(item) => item.record(limits)?,
@@ -482,21 +493,6 @@ fn row(ip: SmolStr, port: u16, name: SmolStr) -> Result<RowKey, Violation> {
 
 fn guard(millis: u64) -> Record {
     Record::ListGuard(Millis(millis).min(GUARD_MAX))
-}
-
-/// Metadata as a JSON object.
-mod pairs {
-    use rollcall_core::Metadata;
-    use rollcall_wire::grpc::lenient_json::Pairs;
-    use serde::{Deserialize, Deserializer, Serializer};
-
-    pub(super) fn serialize<S: Serializer>(metadata: &Metadata, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.collect_map(metadata.iter().map(|(key, value)| (key, value)))
-    }
-
-    pub(super) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Metadata, D::Error> {
-        Pairs::deserialize(deserializer).map(Pairs::into_metadata)
-    }
 }
 
 #[cfg(test)]

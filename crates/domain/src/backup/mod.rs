@@ -3,7 +3,7 @@
 //! | files | contents |
 //! |---|---|
 //! | `item.rs`, `configuration_item.rs`, `webhook_item.rs` | what a line says about an instance, a setting, a configuration or a webhook |
-//! | `review_items.rs`, `baseline_item.rs`, `secret_item.rs` | the same for a rule, a proposal, a baseline or a secret |
+//! | `review_items.rs`, `baseline_item.rs`, `secret_item.rs`, `fallback_item.rs` | the same for a rule, a proposal, a baseline, a secret or a fallback |
 //! | `whole_file.rs` | the first and the last line, by which a damaged file is found out |
 //! | `left_out.rs` | what a backup lacks, for the reports of both commands |
 //! | `outside_effects.rs` | what makes a restored cluster send requests to other systems |
@@ -12,9 +12,11 @@
 
 pub mod baseline_item;
 pub mod configuration_item;
+pub mod fallback_item;
 pub mod item;
 mod left_out;
 pub mod outside_effects;
+mod pairs;
 pub mod review_items;
 pub mod secret_item;
 pub mod webhook_item;

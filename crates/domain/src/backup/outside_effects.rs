@@ -32,6 +32,7 @@ impl OutsideEffects {
             | Item::Rule(_)
             | Item::Proposal(_)
             | Item::Baseline(_)
+            | Item::Fallback(_)
             | Item::Secret(_) => {}
         }
     }

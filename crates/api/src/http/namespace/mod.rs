@@ -4,7 +4,7 @@ pub mod v1;
 pub mod v3;
 
 use http::StatusCode;
-use rollcall_app::namespaces::NamespaceError;
+use rollcall_app::namespaces::{NamespaceError, RemovalError};
 use rollcall_app::naming::error::RecordError;
 use rollcall_core::limits;
 use rollcall_node::NamespaceStatus;
@@ -219,7 +219,7 @@ fn update(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 /// DELETE: removes name and description. Succeeds also for an unknown namespace.
 ///
 /// # Errors
-/// 400 when no namespace is named.
+/// 400 when no namespace is named, or a fallback rule names it.
 fn remove(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let missing_text = match params.api() {
         Api::V1 | Api::V2 => MissingText::Argument,
@@ -228,7 +228,13 @@ fn remove(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let id = params
         .get("namespaceId")
         .ok_or_else(|| HttpFailure::missing(missing_text, "namespaceId", "String"))?;
-    app.application().namespaces().remove(id)?;
+    app.application()
+        .namespaces()
+        .remove(id)
+        .map_err(|error| match error {
+            RemovalError::InFallback(..) => HttpFailure::invalid(error.to_string()),
+            RemovalError::Node(error) => error.into(),
+        })?;
     Ok(Reply::value(params.api(), &true))
 }
 
