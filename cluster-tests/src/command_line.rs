@@ -4,6 +4,7 @@ use anyhow::{Context, Result, ensure};
 
 use crate::binary;
 use crate::node::Node;
+use crate::users::TOKEN_FILE;
 
 /// File with the token of operators, in the directory of each node.
 pub const TOKEN: &str = "operator.token";
@@ -74,4 +75,15 @@ pub async fn rollcall_with(node: &Node, token_file: &str, arguments: &[&str]) ->
         output: String::from_utf8(output.stdout)?,
         error: String::from_utf8(output.stderr)?,
     })
+}
+
+/// Runs a command as the operator of a node. Spaces separate its arguments.
+///
+/// # Errors
+/// The command has failed.
+pub async fn operate(node: &Node, command: &str) -> Result<()> {
+    let arguments: Vec<&str> = command.split(' ').collect();
+    let printed = rollcall_with(node, TOKEN_FILE, &arguments).await?;
+    ensure!(printed.code == 0, "{command}: {printed:?}");
+    Ok(())
 }

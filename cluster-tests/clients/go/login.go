@@ -50,6 +50,16 @@ func (s *session) run(verb, name string, arguments []string) any {
 	switch verb {
 	case "connect":
 		s.connect(settings(arguments[0], servers[:1]), arguments[1:]...)
+	case "follow":
+		s.naming = connect(arguments[0], servers...)
+		s.seen = subscribe(s.naming, named(name))
+	case "emptied":
+		for _, told := range s.seen.all() {
+			if len(told) == 0 {
+				return true
+			}
+		}
+		return false
 	case "register":
 		register(s.naming, named(arguments[0]).row("10.9.0.1"))
 	case "subscribe":

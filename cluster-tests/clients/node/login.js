@@ -3,7 +3,7 @@
 
 const { Heard, client, publish } = require('./configurations');
 const { answers, say } = require('./driver');
-const { GROUP, Seen, addresses, at, begin, named, register } = require('./naming');
+const { GROUP, Seen, addresses, anywhere, at, begin, named, register } = require('./naming');
 
 class Session {
   constructor(name) {
@@ -13,6 +13,15 @@ class Session {
   async connect(namespace, username, password) {
     this.naming = await at(0, namespace, { username, password });
     this.configurations = client(0, namespace, { username, password });
+  }
+
+  async follow(namespace) {
+    this.naming = await anywhere(namespace);
+    this.subscribe();
+  }
+
+  emptied() {
+    return this.subscriber.lists.some(list => list.length === 0);
   }
 
   register(service) {

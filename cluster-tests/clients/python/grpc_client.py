@@ -86,10 +86,12 @@ class Seen:
     def __init__(self, service, group, clusters):
         self.now = None
         self.calls = 0
+        self.was_emptied = False
 
         async def callback(instances):
             self.now = [instance.model_dump() for instance in instances]
             self.calls += 1
+            self.was_emptied |= not instances
 
         self.request = SubscribeServiceParam(
             service_name=service, group_name=group, clusters=list(clusters), subscribe_callback=callback

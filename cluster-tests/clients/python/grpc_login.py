@@ -18,6 +18,13 @@ class Session:
         self.naming = await connected(NacosNamingService.create_naming_service, 0, *settings)
         self.configurations = await connected(NacosConfigService.create_config_service, 0, *settings)
 
+    async def follow(self, namespace: str) -> None:
+        self.naming = await connected(NacosNamingService.create_naming_service, None, namespace)
+        await self.subscribe()
+
+    def emptied(self) -> bool:
+        return self.subscriber.was_emptied
+
     async def register(self, service):
         await register(self.naming, service, "10.9.0.1")
 

@@ -7,6 +7,7 @@
 
 mod ai;
 mod dns;
+mod fallbacks;
 mod login;
 mod rolling_restart;
 mod secrets;

@@ -6,6 +6,7 @@
 //! | [`app`] | a Java application as a child process |
 //! | [`configurations`] | applications that take their settings from configurations |
 //! | [`consumer_log`] | the lines that a consumer prints about its calls |
+//! | [`fallbacks`] | applications that call into another namespace or group |
 //! | [`login`] | applications with credentials |
 //! | [`migration`] | applications that move from a real Nacos, and back |
 //! | [`older_frameworks`] | Dubbo 2 and Spring Cloud Gateway, with a client 1.x |
@@ -20,6 +21,7 @@
 mod app;
 mod configurations;
 mod consumer_log;
+mod fallbacks;
 mod login;
 mod migration;
 mod older_frameworks;

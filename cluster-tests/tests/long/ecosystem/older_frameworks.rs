@@ -10,7 +10,7 @@ use crate::ecosystem::steps::{JVM_STARTS, Steps, has_no_problems};
 use crate::ecosystem::{dubbo_options, spring, spring_with};
 
 /// These frameworks were written for Java 8. The client asks for UDP pushes at the address that it takes for its own.
-const OPTIONS: [&str; 3] = [
+pub(super) const OPTIONS: [&str; 3] = [
     "--add-opens=java.base/java.lang=ALL-UNNAMED",
     "--add-opens=java.base/java.math=ALL-UNNAMED",
     "-Dcom.alibaba.nacos.client.naming.local.ip=127.0.0.1",

@@ -17,12 +17,12 @@ public final class Login {
 
     public static void main(String[] arguments) throws Exception {
         Driver.keepIn(Path.of(arguments[1]));
-        var server = arguments[0].split(",")[0];
+        var servers = arguments[0];
         var sessions = new HashMap<String, Login>();
         for (var line = Driver.heard(); line != null; line = Driver.heard()) {
             var words = line.split(" ");
             try {
-                Driver.say("done " + sessions.computeIfAbsent(words[1], name -> new Login()).run(server, words));
+                Driver.say("done " + sessions.computeIfAbsent(words[1], name -> new Login()).run(servers, words));
             } catch (Exception | AssertionError error) {
                 Driver.say("error " + error);
             }
@@ -31,17 +31,28 @@ public final class Login {
         Runtime.getRuntime().halt(0);
     }
 
-    private Object run(String server, String[] words) throws Exception {
+    private Object run(String servers, String[] words) throws Exception {
         var name = words[1];
         switch (words[0]) {
             case "connect" -> {
-                var settings = Clients.settings(server, words[2]);
+                var settings = Clients.settings(servers.split(",")[0], words[2]);
                 if (words.length > 3) {
                     settings.put("username", words[3]);
                     settings.put("password", words[4]);
                 }
                 naming = NacosFactory.createNamingService(settings);
                 configurations = Clients.configurations(settings);
+            }
+            case "follow" -> {
+                naming = NacosFactory.createNamingService(Clients.settings(servers, words[2]));
+                Driver.until("the client subscribes", Driver.RECONNECTED, () -> {
+                    Driver.check("UP".equals(naming.getServerStatus()), "the client is not connected");
+                    naming.subscribe(name, seen);
+                    return seen;
+                });
+            }
+            case "emptied" -> {
+                return seen.wasEmptied();
             }
             case "register" -> naming.registerInstance(words[2], "10.9.0.1", 8080);
             case "subscribe" -> naming.subscribe(name, seen);

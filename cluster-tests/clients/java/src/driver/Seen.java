@@ -15,15 +15,21 @@ import java.util.function.Predicate;
 public final class Seen implements EventListener {
     private final AtomicInteger calls = new AtomicInteger();
     private volatile List<Instance> now = List.of();
+    private volatile boolean wasEmptied;
 
     @Override
     public void onEvent(Event event) {
         now = List.copyOf(((NamingEvent) event).getInstances());
+        wasEmptied |= now.isEmpty();
         calls.incrementAndGet();
     }
 
     public List<Instance> now() {
         return now;
+    }
+
+    public boolean wasEmptied() {
+        return wasEmptied;
     }
 
     public int calls() {

@@ -24,6 +24,9 @@ final class Settings {
         if (all.length > 1) {
             query.add("backup=" + all[1]);
         }
+        if (System.getProperty("registry.namespace") != null) {
+            query.add("namespace=" + System.getProperty("registry.namespace"));
+        }
         if (System.getProperty("login.username") != null) {
             query.add("username=" + System.getProperty("login.username"));
             query.add("password=" + System.getProperty("login.password"));
