@@ -173,6 +173,10 @@ async fn check_services(http: &Http) -> Result<()> {
             "{host}"
         );
     }
+    for (name, ip) in [("catalog", "203.0.113.200"), ("inventory", "203.0.113.13")] {
+        let on_laptop = hosts(http, "demo-laptop", name).await?;
+        assert_eq!(distinct(&on_laptop, "/ip"), [ip].into());
+    }
     let path = format!("/nacos/v1/ns/service/subscribers?serviceName={GROUP}@@inventory");
     let response = http.get_json(&path).await?;
     let subscribers = response["subscribers"].as_array().context("no subscribers")?;

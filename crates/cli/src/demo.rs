@@ -2,9 +2,12 @@
 
 use rollcall_api_types::administration::{CreateNamespace, NamespaceTexts, NewNamespaceId};
 use rollcall_api_types::configurations::{ConfigurationQuery, GetConfiguration};
+use rollcall_api_types::fallbacks::{
+    FallbackBody, FallbackQuery, FallbackSource, FallbacksQuery, ListFallbacks, SetFallback,
+};
 use rollcall_api_types::rollouts::{GetRollout, RolloutBody, RolloutPlan, StartRollout};
 use rollcall_api_types::{DEFAULT_NAMESPACE, Name, Span};
-use rollcall_demo::{GROUP, ROLLOUTS, STAGING, Shop};
+use rollcall_demo::{GROUP, LAPTOP, ROLLOUTS, STAGING, Shop};
 use rollcall_os::signals::Signals;
 
 use crate::common_flags::InNamespace;
@@ -18,22 +21,27 @@ const WAIT: Span = Span(5_000);
 
 /// Runs the command.
 pub(crate) async fn run(call: &Invocation) -> Result<Outcome, CommandError> {
-    let id = NewNamespaceId {
-        namespace: Some(STAGING.into()),
-    };
-    let texts = NamespaceTexts {
-        name: Some("Staging (demo)".into()),
-        description: None,
-        production: None,
-    };
-    // It may exist from an earlier run, and the shop works without it.
-    let _ = call.connection.call::<CreateNamespace>(&id, &texts).await;
+    for (id, name) in [(STAGING, "Staging (demo)"), (LAPTOP, "Laptop (demo)")] {
+        let id = NewNamespaceId {
+            namespace: Some(id.into()),
+        };
+        let texts = NamespaceTexts {
+            name: Some(name.into()),
+            description: None,
+            production: None,
+        };
+        // It may exist from an earlier run, and the shop works without it.
+        let _ = call.connection.call::<CreateNamespace>(&id, &texts).await;
+    }
     // With all members, the shop outlives the node beside it.
     let members = call.target.config.node.members.iter().map(ToString::to_string);
     let members: Vec<_> = members.filter(|_| call.target.is_local).collect();
     let namespace = call.namespace(&InNamespace::default()).await?;
     let shop = Box::pin(Shop::open(library::builder(call, &namespace, &members).await?)).await?;
     let mut signals = Signals::listen().map_err(CommandError::Signals)?;
+    if let Err(error) = fall_back(call).await {
+        note(format_args!("the demo goes on without a fallback: {error}"));
+    }
     for change in ROLLOUTS {
         if let Err(error) = roll_out(call, change).await {
             note(format_args!("the demo goes on without a rollout: {error}"));
@@ -46,6 +54,33 @@ pub(crate) async fn run(call: &Invocation) -> Result<Outcome, CommandError> {
     }
     shop.close().await?;
     Ok(Outcome::silent())
+}
+
+/// Lets the laptop borrow from staging, unless an earlier run or the user has given it a rule.
+async fn fall_back(call: &Invocation) -> Result<(), CommandError> {
+    let of_laptop = FallbacksQuery {
+        namespace: Some(LAPTOP.into()),
+        ..FallbacksQuery::default()
+    };
+    let present = call.connection.call::<ListFallbacks>(&of_laptop, &()).await?;
+    if present.items.is_empty() {
+        let query = FallbackQuery {
+            namespace: LAPTOP.into(),
+            group: Some(GROUP.into()),
+            service: None,
+            dry_run: false,
+        };
+        let body = FallbackBody {
+            sources: vec![FallbackSource {
+                namespace: STAGING.into(),
+                group: None,
+            }],
+            min_instances: None,
+            force: false,
+        };
+        call.connection.call::<SetFallback>(&query, &body).await?;
+    }
+    Ok(())
 }
 
 /// Starts the rollout of a change, unless an earlier run or the user has been at the configuration.

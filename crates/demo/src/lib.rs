@@ -8,5 +8,5 @@ mod services;
 mod shop;
 
 pub use configurations::ROLLOUTS;
-pub use services::{GROUP, STAGING};
+pub use services::{GROUP, LAPTOP, STAGING};
 pub use shop::Shop;

@@ -10,6 +10,8 @@ pub const GROUP: &str = "DEMO";
 pub(crate) const PRODUCTION: &str = "public";
 /// The id of the second namespace, which has a part of the shop in newer versions.
 pub const STAGING: &str = "demo-staging";
+/// The id of a developer's namespace, which runs one service and borrows the others from [`STAGING`].
+pub const LAPTOP: &str = "demo-laptop";
 
 /// A cluster of instances. Each has one of the networks that RFC 5737 reserves for documentation.
 #[derive(Clone, Copy)]
@@ -47,17 +49,21 @@ pub(crate) struct Service {
     pub(crate) listens_to: &'static [&'static str],
     production: &'static [Replica],
     staging: &'static [Replica],
+    laptop: &'static [Replica],
 }
 
 impl Service {
-    /// The instances of both namespaces.
+    /// The instances of all namespaces.
     pub(crate) fn replicas(&self) -> impl Iterator<Item = (&'static str, &'static Replica)> {
         let production = self.production.iter().map(|replica| (PRODUCTION, replica));
-        production.chain(self.staging.iter().map(|replica| (STAGING, replica)))
+        production
+            .chain(self.staging.iter().map(|replica| (STAGING, replica)))
+            .chain(self.laptop.iter().map(|replica| (LAPTOP, replica)))
     }
 
-    /// The services that this one calls, as far as they run in the namespace.
+    /// The services that this one calls, as far as the namespace runs or borrows them.
     pub(crate) fn subscriptions(&self, namespace: &str) -> impl Iterator<Item = &'static str> {
+        let namespace = if namespace == LAPTOP { STAGING } else { namespace };
         let runs_there = move |service: &&Service| service.replicas().any(|(of, _)| of == namespace);
         let names = SERVICES.iter().filter(runs_there).map(|service| service.name);
         names.filter(|name| self.subscribes_to.contains(name))
@@ -93,6 +99,7 @@ const PLAIN: Service = Service {
     listens_to: &[],
     production: &[],
     staging: &[],
+    laptop: &[],
 };
 
 /// Several services share a host, so that the page of an address has something to show.
@@ -132,6 +139,7 @@ pub(crate) const SERVICES: &[Service] = &[
             steady(West, 21, "2.1"),
         ],
         staging: &[steady(Zone::Staging, 11, "2.1")],
+        laptop: &[steady(Zone::Staging, 200, "2.2-SNAPSHOT")],
         ..PLAIN
     },
     Service {

@@ -9,7 +9,7 @@ use tokio::time::timeout;
 
 use crate::configurations::CONFIGURATIONS;
 use crate::process::Launch;
-use crate::services::{GROUP, PRODUCTION, SERVICES, STAGING};
+use crate::services::{GROUP, LAPTOP, PRODUCTION, SERVICES, STAGING};
 
 /// Time for one call. A new cluster takes no configurations before it has elected a leader.
 const CALL_TIMEOUT: Duration = Duration::from_secs(30);
@@ -59,7 +59,7 @@ impl Shop {
     /// One line that says what there is, and where.
     pub fn summary(&self) -> String {
         format!(
-            "a shop with {} services, {} instances and {} configurations is in the group {GROUP} of the namespaces {PRODUCTION} and {STAGING}",
+            "a shop with {} services, {} instances and {} configurations is in the group {GROUP} of the namespaces {PRODUCTION}, {STAGING} and {LAPTOP}",
             SERVICES.len(),
             self.processes.len(),
             CONFIGURATIONS.len(),
