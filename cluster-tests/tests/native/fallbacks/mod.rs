@@ -1,5 +1,7 @@
 //! Services that borrow instances from other groups and namespaces.
 
+mod explanations;
+
 use anyhow::Result;
 use cluster_tests::model::unique;
 use serde_json::{Value, json};

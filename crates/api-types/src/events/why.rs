@@ -8,7 +8,7 @@ use super::event::{Cause, Event, EventAuthor};
 use super::list::{Gap, SubjectFilter};
 use super::refusal::RefusalInfo;
 use crate::administration::UnconfirmedLists;
-use crate::naming::ClientIdentity;
+use crate::naming::{ClientIdentity, ServiceFallback};
 use crate::{Limit, MissingMember, Name, Time, U64};
 
 /// Which instances to explain. The query must have `name` or `ip`.
@@ -32,8 +32,8 @@ pub struct Explanation {
     pub items: Vec<InstanceExplanation>,
     /// The number of instances that were found. It may be above `limit`.
     pub total: usize,
-    /// The services of these instances, and those that `name` matches, also if they have only subscribers or refusals; `limit` at
-    /// most.
+    /// The services of these instances, and those that `name` matches, also if they have only subscribers, refusals or
+    /// borrowed instances; `limit` at most.
     pub services: Vec<ServiceExplanation>,
     /// When `name` finds no service, or one without a usable instance: up to five other services with instances that may be meant, in any
     /// namespace and group. The likeliest comes first.
@@ -71,7 +71,7 @@ pub struct ServiceExplanation {
     /// The number of those that are healthy, enabled, not in quarantine, and have a weight above 0.
     pub usable: usize,
     /// The number of instances to which a client of all clusters sends calls. It is above `usable` with
-    /// `protectThreshold` or `keptUntil`.
+    /// `protectThreshold`, `keptUntil` or borrowed instances.
     #[serde(default)]
     pub called: usize,
     /// The protection threshold, while it is reached: clients then get unhealthy instances as healthy.
@@ -93,6 +93,17 @@ pub struct ServiceExplanation {
     /// With `waiting`: the clusters that have an instance to call, sorted; 20 at most.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub clusters: Vec<String>,
+    /// Its fallback rule and what it borrows, if a rule applies.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub fallback: Option<ServiceFallback>,
+}
+
+impl ServiceExplanation {
+    /// The number of instances that its callers get from other services.
+    pub fn n_borrowed(&self) -> usize {
+        let shares = self.fallback.iter().flat_map(|fallback| &fallback.borrowed);
+        shares.map(|share| share.instances).sum()
+    }
 }
 
 /// A subscriber whose list has no instance to call.

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::naming::borrowed::ServiceFallback;
 use crate::naming::overrides::OverrideInfo;
 use crate::naming::selector::ServiceSelector;
 use crate::{May, Name, Paging, Span, Time};
@@ -245,4 +246,7 @@ pub struct TouchedInstances {
     pub instances: Vec<InstanceKey>,
     /// When the override ends by itself.
     pub until: Option<Time>,
+    /// For `disable`, `quarantine` and the weight 0: the services that are left with so few instances that they fall back.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub fallbacks: Vec<ServiceFallback>,
 }

@@ -1,5 +1,6 @@
 //! Services, instances, overrides, subscribers and clients.
 
+mod borrowed;
 mod busiest;
 mod clients;
 mod graph;
@@ -13,6 +14,7 @@ mod search;
 mod selector;
 mod services;
 
+pub use borrowed::*;
 pub use busiest::*;
 pub use clients::*;
 pub use graph::*;
@@ -53,6 +55,10 @@ crate::endpoints! {
     SetHealthCheck: PUT "service/check" (ServiceClusterQuery, Json<HealthCheck>) -> Json<Written<ServiceDetail>>;
     /// Lists instances, by service and address. Has also those that are hidden from clients.
     ListInstances: GET "instances" (InstancesQuery, Nothing) -> Json<Page<InstanceInfo>>;
+    /// Lists the instances that services borrow by fallback rules, by service and address.
+    ///
+    /// The query must have `name`, and takes no patterns. Needs no permission for the sources.
+    ListBorrowedInstances: GET "instances/borrowed" (InstancesQuery, Nothing) -> Json<Page<BorrowedInstance>>;
     /// Disables, enables or quarantines instances, or overrides their weight or metadata.
     ///
     /// Name the instances by `ip` in the query, or by `instances` in the body. 404 when nothing matches. 403, and no

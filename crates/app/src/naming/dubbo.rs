@@ -6,10 +6,12 @@
 use std::collections::BTreeSet;
 
 use rollcall_api_types::naming::{Problem, ProblemKind};
-use rollcall_core::{ConfigurationKey, Registry, ServiceKey};
+use rollcall_core::{ConfigurationKey, ServiceKey};
+use rollcall_node::Node;
 use rollcall_node::rights::Scope;
 
 use crate::application::Application;
+use crate::naming::borrowed::borrows;
 use crate::naming::names;
 use crate::naming::rows::has_instances;
 
@@ -33,24 +35,29 @@ fn full_names(service: &ServiceKey) -> Vec<ServiceKey> {
     }
 }
 
+/// True for a service with instances, registered or borrowed.
+fn is_provided(node: &Node, service: &ServiceKey) -> bool {
+    has_instances(node.registry(), service) || borrows(node, service)
+}
+
 /// The service with instances of which this name is the older spelling.
-pub(crate) fn registered_name(registry: &Registry, service: &ServiceKey) -> Option<ServiceKey> {
+pub(crate) fn registered_name(node: &Node, service: &ServiceKey) -> Option<ServiceKey> {
     full_names(service)
         .into_iter()
-        .find(|full| has_instances(registry, full))
+        .find(|full| is_provided(node, full))
 }
 
 /// Leaves a missing provider one problem, and a running one none. An interface that is mapped to an application stays as a
 /// note, because a consumer of Dubbo 2, or of another version of the interface, does lack it.
 pub(super) async fn excuse(app: &Application, scope: &Scope, problems: &mut Vec<Problem>) {
-    let registry = app.executor().node().registry();
+    let node = app.executor().node();
     let service_of = |problem: &Problem| problem.subject.as_ref().map(names::known_key);
     let unregistered = |problem: &Problem| service_of(problem).filter(|_| problem.unregistered);
     let down = problems
         .iter()
         .filter(|problem| problem.kind == ProblemKind::NoHealthyInstance);
     let down: BTreeSet<_> = down.filter_map(service_of).collect();
-    let is_known = |service: &ServiceKey| down.contains(service) || has_instances(registry, service);
+    let is_known = |service: &ServiceKey| down.contains(service) || is_provided(node, service);
     problems.retain(|problem| {
         unregistered(problem).is_none_or(|service| !full_names(&service).iter().any(is_known))
     });

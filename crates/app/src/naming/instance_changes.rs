@@ -23,7 +23,7 @@ use crate::naming::record_changes::check_namespace;
 use crate::naming::registrations::{self, RegistrationError};
 use crate::naming::service_changes::metadata_limit;
 use crate::naming::target::Target;
-use crate::naming::{instances, names, rights, rows};
+use crate::naming::{borrowed, instances, names, rights, rows};
 use crate::persistent_instances;
 use crate::sender::Sender;
 
@@ -286,10 +286,17 @@ pub async fn change(
             port: row.port,
             cluster: row.cluster.to_string(),
         };
+        let fallbacks = match action {
+            Action::Disable | Action::Quarantine | Action::Weight(0.0) => {
+                borrowed::fallbacks_without(node, &rows)
+            }
+            _ => Vec::new(),
+        };
         Ok(TouchedInstances {
             touched: rows.len(),
             instances: rows.iter().map(key).collect(),
             until: intent.until,
+            fallbacks,
         })
     });
     changing.await

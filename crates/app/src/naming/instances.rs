@@ -28,7 +28,7 @@ const CONDITIONS_MAX: usize = 16;
 type Place = (String, Option<(String, u16, String)>);
 
 /// The checked filters of a list.
-struct InstanceFilter {
+pub(super) struct InstanceFilter {
     services: ServiceFilter,
     ip: IpFilter,
     port: Option<u16>,
@@ -39,7 +39,7 @@ struct InstanceFilter {
 }
 
 impl InstanceFilter {
-    fn read(query: &InstancesQuery, services: ServiceFilter) -> Result<Self, ApiError> {
+    pub(super) fn read(query: &InstancesQuery, services: ServiceFilter) -> Result<Self, ApiError> {
         if query.metadata.len() > CONDITIONS_MAX {
             return Err(ApiError::invalid(
                 "metadata",
@@ -82,7 +82,7 @@ impl InstanceFilter {
             && self.text.is_any()
     }
 
-    fn has(&self, instance: &Instance, state: InstanceStatus) -> bool {
+    pub(super) fn has(&self, instance: &Instance, state: InstanceStatus) -> bool {
         let has_pair = |(key, wanted): &(String, Option<String>)| {
             let value = instance.metadata.get(key);
             value.is_some_and(|value| wanted.as_ref().is_none_or(|wanted| wanted == value))

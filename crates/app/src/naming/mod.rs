@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `error`, `rights`, `names`, `filters`, `rows` | checks of the caller and of the input, and walks through the registry |
 //! | `target`, `notes`, `aspects` | what an override is about; its author, reason and end; the parts of a row's override |
-//! | `overrides`, `instances`, `services` | lists and details, from the data of this node |
+//! | `overrides`, `instances`, `services`, `borrowed` | lists and details, from the data of this node |
 //! | `registrations` | writes of clients over HTTP |
 //! | `override_changes`, `instance_changes`, `service_changes`, `record_changes` | writes of operators |
 //! | `followed_values` | overrides that repeat what an operator has set at Nacos |
@@ -15,6 +15,7 @@
 //! | `upkeep` | the task that ends overrides and takes samples |
 
 mod aspects;
+pub mod borrowed;
 pub mod busiest;
 pub mod clients;
 pub mod dismissal;

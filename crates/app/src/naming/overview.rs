@@ -22,6 +22,7 @@ use crate::application::Application;
 use crate::bridge::{BridgeHealth, NacosBridge};
 use crate::cluster::{health, nodes};
 use crate::member_questions::{Question, ask_all};
+use crate::naming::borrowed::borrows;
 use crate::naming::clients::{ClientFilter, Clients};
 use crate::naming::filters::ServiceFilter;
 use crate::naming::overrides::Overrides;
@@ -175,6 +176,8 @@ fn of_shared_data(app: &Application, sender: &Sender, within: &ServiceFilter, no
             ));
         }
     });
+    // Deregistering is the usual way to fall back. Losses are found in the journal.
+    down.retain(|(_, service, n_instances)| *n_instances > 0 || !borrows(node, service));
     let n_more = down.len().saturating_sub(SENT_MAX);
     if n_more > 0 {
         down.select_nth_unstable(SENT_MAX);
@@ -245,7 +248,7 @@ fn no_healthy_instance(node: &Node, service: &ServiceKey) -> Problem {
     Problem {
         subject: Some(names::name_of(service)),
         since: status.unusable_since.map(|time| Time(time.0)),
-        detail: match is_called {
+        detail: match is_called && !borrows(node, service) {
             true => Some(ProblemDetail::Protected),
             false => (status.rows.weightless > 0).then_some(ProblemDetail::Weightless),
         },
@@ -342,9 +345,9 @@ fn of_clients(app: &Application, scope: &Scope, within: &ServiceFilter) -> Local
     let missed = subscribed.iter().filter_map(|(service, counts)| {
         let status = node.registry().service(service).map(|found| found.status());
         let status = status.unwrap_or_default();
-        let is_missed = status.rows.usable() == 0 && !is_down(&status);
+        let is_missed = status.rows.usable() == 0 && !is_down(&status) && !borrows(node, service);
         // Also here, so that these names take no places from others.
-        (is_missed && dubbo::registered_name(node.registry(), service).is_none()).then(|| Problem {
+        (is_missed && dubbo::registered_name(node, service).is_none()).then(|| Problem {
             unregistered: !status.is_listed,
             count: (!status.is_listed).then_some(counts.total),
             ..no_healthy_instance(node, service)

@@ -80,23 +80,24 @@ pub(crate) async fn waiting(
         is_unserved: true,
     };
     let mut page = page(app, sender, question, Limit::MAX).await;
+    let now = app.executor().now();
     // Members of earlier releases send all subscriptions.
     let filtering = app.scans().page(move |node, _| {
-        keep_unserved(node, &mut page.items);
+        keep_unserved(node, &mut page.items, now);
         page
     });
     Ok(filtering.await)
 }
 
 /// Keeps the subscriptions whose lists have no instance to call. Makes each list once.
-fn keep_unserved(node: &Node, subscriptions: &mut Vec<SubscriberInfo>) {
+fn keep_unserved(node: &Node, subscriptions: &mut Vec<SubscriberInfo>, now: Now) {
     let is_served = |(service, clusters): &(Name, String)| {
         let selection = Selection {
             clusters: Some(&clusters.as_str().into()),
             healthy_only: false,
         };
-        let service = node.registry().service(&names::known_key(service));
-        service.is_some_and(|service| service.shown().called(selection).next().is_some())
+        let view = node.lists.query(&names::known_key(service), now).view;
+        view.called(selection).next().is_some()
     };
     let mut known = BTreeMap::new();
     subscriptions.retain(|one| {
@@ -226,7 +227,7 @@ impl SubscribersHere {
             .collect();
         found.retain(|one| self.after.as_ref().is_none_or(|after| key_of(one) > *after));
         if self.is_unserved {
-            keep_unserved(node, &mut found);
+            keep_unserved(node, &mut found, now);
         }
         found.cold_sort_by_key(key_of);
         found

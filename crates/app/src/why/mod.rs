@@ -17,13 +17,15 @@ use rollcall_api_types::naming::{InstanceInfo, InstancesQuery, ServiceSelector, 
 use rollcall_api_types::{ApiError, ColdSort, Name, Page, Time};
 use rollcall_core::Millis;
 use rollcall_core::registry::RowDetails;
+use rollcall_node::Node;
+use rollcall_node::rights::Scope;
 
 use self::instance::{EVENTS_EACH, Evidence, Histories};
 use crate::application::Application;
 use crate::cluster::nodes;
 use crate::events::convert;
 use crate::events::history::{self, ClusterHistory, EventSearch, MAX_EVENTS};
-use crate::naming::{instances, similar_names, subscribers};
+use crate::naming::{borrowed, instances, names, similar_names, subscribers};
 use crate::sender::Sender;
 
 /// Largest number of refusals in a response.
@@ -73,6 +75,7 @@ pub async fn explain(app: &Application, sender: &Sender, query: WhyQuery) -> Res
     put_future_last(&mut found.events, convert::time(app.events().horizon()));
     let (application, events) = (app.clone(), found.events);
     let scope = sender.scope.clone();
+    let asked = subject.clone();
     let explaining = app.scans().page(move |node, _| {
         let (histories, mut of_services) = sort_out(events);
         let (registry, now) = (node.registry(), application.executor().now());
@@ -90,20 +93,20 @@ pub async fn explain(app: &Application, sender: &Sender, query: WhyQuery) -> Res
         );
         items.cold_sort_by_key(|item| (item.state == ExplainedState::Up, Reverse(item.since)));
         items.truncate(limit.get());
-        service::mark_called(registry, &mut items);
+        service::mark_called(node, &mut items, now);
         let is_open = |refusal: &&RefusalInfo| evidence.is_open(refusal, Time(now.wall.0));
         let open = refusals.iter().filter(is_open);
         let refusals: Vec<_> = open.take(MAX_REFUSALS).cloned().collect();
         let named = (items.iter().map(|item| &item.service))
             .chain(waiting.items.iter().map(|subscriber| &subscriber.service))
             .chain(refusals.iter().map(|refusal| &refusal.service));
-        for service in named {
-            of_services.entry(service.clone()).or_default();
+        for service in named.cloned().chain(borrowers(node, &scope, &asked)) {
+            of_services.entry(service).or_default();
         }
         let in_history: BTreeSet<_> = histories.keys().map(|(service, ..)| service).collect();
         let mut services = Vec::new();
         for (name, last) in of_services.into_iter().take(limit.get()) {
-            let mut found = service::explain(registry, &scope, name, last.as_ref(), &waiting.items, now);
+            let mut found = service::explain(node, &scope, name, last.as_ref(), &waiting.items, now);
             found.unregistered &= !in_history.contains(&found.service);
             services.push(found);
         }
@@ -138,11 +141,12 @@ async fn similar(
     subject: &SubjectFilter,
     services: &[ServiceExplanation],
 ) -> Vec<Name> {
-    let is_unclear = services.is_empty() || services.iter().any(|service| service.usable == 0);
+    let is_unusable = |service: &ServiceExplanation| service.usable + service.n_borrowed() == 0;
+    let is_unclear = services.is_empty() || services.iter().any(is_unusable);
     match whole_service(subject).filter(|_| is_unclear) {
         Some(name) => {
             let (scope, name) = (sender.scope.clone(), name.to_owned());
-            let unusable = services.iter().filter(|found| found.usable == 0);
+            let unusable = services.iter().filter(|found| is_unusable(found));
             let unusable: Vec<_> = unusable.map(|found| found.service.clone()).collect();
             app.scans()
                 .page(move |node, _| similar_names::find(node, &scope, &name, &unusable))
@@ -201,6 +205,12 @@ async fn waiting(
         Some(_) => subscribers::waiting(app, sender, &selector(subject)).await,
         None => Ok(Page::whole(Vec::new())),
     }
+}
+
+/// The services of a question about whole services that borrow instances.
+fn borrowers(node: &Node, scope: &Scope, subject: &SubjectFilter) -> Vec<Name> {
+    let found = whole_service(subject).map(|_| borrowed::borrowers(node, scope, &selector(subject)));
+    found.iter().flatten().map(names::name_of).collect()
 }
 
 fn selector(filter: &SubjectFilter) -> ServiceSelector {

@@ -7,28 +7,30 @@ use rollcall_api_types::events::{
 };
 use rollcall_api_types::naming::SubscriberInfo;
 use rollcall_api_types::{ColdSort, Name, Time};
-use rollcall_core::{Now, Registry, Selection};
+use rollcall_core::{Now, Selection};
+use rollcall_node::Node;
 use rollcall_node::rights::Scope;
 
-use crate::naming::{dubbo, names};
+use crate::naming::{borrowed, dubbo, names};
 
 /// Largest number of clusters that are named.
 const MAX_CLUSTERS: usize = 20;
 
 /// `last` is the last event that says whether the service is empty.
 pub(super) fn explain(
-    registry: &Registry,
+    node: &Node,
     scope: &Scope,
     service: Name,
     last: Option<&Event>,
     waiting: &[SubscriberInfo],
     now: Now,
 ) -> ServiceExplanation {
+    let registry = node.registry();
     let key = names::known_key(&service);
     let found = registry.service(&key);
-    let status = found.as_ref().map(|found| found.status()).unwrap_or_default();
-    let view = found.map(|found| found.shown());
-    let called = || view.iter().flat_map(|view| view.called(Selection::default()));
+    let status = found.map(|found| found.status()).unwrap_or_default();
+    let view = node.lists.query(&key, now).view;
+    let called = || view.called(Selection::default());
     let emptied = last.filter(|last| last.kind == EventKind::ServiceEmpty && status.rows.usable() == 0);
     let waiting = waiting.iter().filter(|subscriber| subscriber.service == service);
     let mut waiting: Vec<_> = waiting
@@ -45,16 +47,13 @@ pub(super) fn explain(
     };
     ServiceExplanation {
         service,
-        alias_of: dubbo::registered_name(registry, &key)
+        alias_of: dubbo::registered_name(node, &key)
             .filter(|full| !status.is_listed && scope.shows(full))
             .map(|full| names::name_of(&full)),
         registered: status.rows.total(),
         usable: status.rows.usable(),
         called: called().count(),
-        protect_threshold: view
-            .as_ref()
-            .filter(|view| view.is_protected())
-            .and_then(|view| view.protection()),
+        protect_threshold: view.protection().filter(|_| view.is_protected()),
         unregistered: !status.is_listed && last.is_none(),
         waiting,
         clusters: clusters.into_iter().take(MAX_CLUSTERS).map(Into::into).collect(),
@@ -62,20 +61,19 @@ pub(super) fn explain(
         kept_until: registry
             .held_until(&key)
             .map(|until| names::wall_time(until, now)),
+        fallback: borrowed::fallback_of(node, &key),
     }
 }
 
 /// Says of each instance whether a client of all clusters calls it. Reads the list of each service once.
-pub(super) fn mark_called(registry: &Registry, items: &mut [InstanceExplanation]) {
+pub(super) fn mark_called(node: &Node, items: &mut [InstanceExplanation], now: Now) {
     let mut by_service: Vec<_> = items.iter_mut().collect();
     by_service.cold_sort_by(|one, other| one.service.cmp(&other.service));
     for items in by_service.chunk_by_mut(|one, other| one.service == other.service) {
-        let service = items
-            .first()
-            .and_then(|item| registry.service(&names::known_key(&item.service)));
-        let Some(view) = service.map(|service| service.shown()) else {
+        let Some(service) = items.first().map(|item| names::known_key(&item.service)) else {
             continue;
         };
+        let view = node.lists.query(&service, now).view;
         // Sorted, as the list is.
         let called: Vec<_> = view.called(Selection::default()).collect();
         for item in items {

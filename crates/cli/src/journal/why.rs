@@ -15,6 +15,7 @@ use crate::cluster::unconfirmed;
 use crate::common_flags::{json, limit};
 use crate::error::CommandError;
 use crate::invocation::{Invocation, Outcome};
+use crate::naming::borrowed;
 use crate::naming::selection::{Selection, Subject, short_name, suggestion};
 use crate::output::colour::Tone;
 use crate::output::times::{age, exact};
@@ -93,10 +94,13 @@ fn lines(found: &Explanation) -> Output {
             .iter()
             .any(|refusal| refusal.request == RefusedRequest::Registration);
         lines.push(about_service(service, is_refused, found.searched_since));
-        let below = (who_waits(service).into_iter())
+        let fallback = service.fallback.iter().filter(|_| service.alias_of.is_none());
+        let below = fallback
+            .flat_map(|fallback| borrowed::explanation(fallback, service.usable))
+            .chain(who_waits(service))
             .chain(refusals.iter().map(|refusal| about_refusal(refusal)))
             .chain(remedy(service, refusals.first().copied()))
-            .chain(elsewhere(&found.similar).filter(|_| service.usable == 0));
+            .chain(elsewhere(&found.similar).filter(|_| service.usable + service.n_borrowed() == 0));
         lines.extend(below.map(|line| (Tone::Plain, format!("  {line}"))));
     }
     for instance in &found.items {
@@ -201,7 +205,7 @@ fn remedy(service: &ServiceExplanation, last_refusal: Option<&RefusalInfo>) -> O
             refusal.from
         ),
         None if service.alias_of.is_some() => "nothing.".into(),
-        None if service.unregistered => {
+        None if service.unregistered && service.n_borrowed() == 0 => {
             "start its provider, or check the namespace, group and name on both sides.".into()
         }
         None if service.clusters.is_empty() => return None,
@@ -235,6 +239,14 @@ fn about_service(found: &ServiceExplanation, is_refused: bool, searched_since: T
         return (
             Tone::Heading,
             format!("{name}: {what} {}, which is registered.", full.name),
+        );
+    }
+    if found.n_borrowed() > 0 {
+        let borrowed = counted(found.n_borrowed(), "borrowed instance");
+        let own = (found.registered > 0).then(|| format!(", and {} of {registered}", found.usable));
+        return (
+            Tone::Warning,
+            format!("{name}: clients can call {borrowed}{}.", own.unwrap_or_default()),
         );
     }
     if found.unregistered {

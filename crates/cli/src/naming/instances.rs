@@ -1,19 +1,23 @@
 //! `rollcall instances` and `deregister`.
 
+use std::collections::BTreeMap;
+
 use clap::Args;
 use rollcall_api_types::naming::{
-    DeregisterInstance, InstanceInfo, InstanceQuery, InstanceStatus, InstancesQuery, ListInstances,
+    BorrowedInstance, DeregisterInstance, InstanceInfo, InstanceQuery, InstanceStatus, InstancesQuery,
+    ListInstances,
 };
 use rollcall_settings::address::join;
 
+use super::borrowed;
 use super::selection::{Address, Selection, Subject, choice, short_name};
 use crate::common_flags::{FirstOnes, InGroup, json};
 use crate::error::CommandError;
 use crate::invocation::{Invocation, Outcome, api_name};
-use crate::output::Output;
 use crate::output::colour::Tone;
 use crate::output::table::{Cell, Table, cell, maybe};
 use crate::output::times::age;
+use crate::output::{Output, counted, note};
 
 const STATES: [InstanceStatus; 4] = [
     InstanceStatus::Healthy,
@@ -68,19 +72,70 @@ pub(crate) async fn list(call: &Invocation, arguments: Instances) -> Result<Outc
         metadata: arguments.metadata,
         ..InstancesQuery::default()
     };
-    let page = call
-        .list_in::<ListInstances, _>(query.services.namespace.as_deref(), &query, arguments.first.limit)
-        .await?;
-    if page.items.is_empty() {
-        selection.check_service(call).await?;
+    let limit = arguments.first.limit.unwrap_or(usize::MAX);
+    let page = call.connection.list::<ListInstances, _>(&query, limit).await?;
+    let lent = borrowed::instances(call, &query, limit).await?;
+    if page.items.is_empty() && lent.is_empty() {
+        let unfiltered = InstancesQuery {
+            services: query.services.clone(),
+            ..InstancesQuery::default()
+        };
+        if query == unfiltered || borrowed::instances(call, &unfiltered, 1).await?.is_empty() {
+            call.check_namespace(query.services.namespace.as_deref()).await?;
+            selection.check_service(call).await?;
+        }
     }
-    Ok(
-        call.listed(&page, &format!("found no instances{selection}"), |instances| {
+    let kind = if lent.is_empty() { "" } else { "registered " };
+    let mut outcome = call.listed(
+        &page,
+        &format!("found no {kind}instances{selection}"),
+        |instances| {
             let headings = "NAMESPACE SERVICE ADDRESS STATE SINCE WEIGHT CLUSTER KIND METADATA";
             Table::new(headings, instances.iter().map(row))
                 .column_if("NAMESPACE", selection.has_all_namespaces())
-        }),
-    )
+        },
+    );
+    if lent.is_empty() {
+        return Ok(outcome);
+    }
+    if call.json {
+        let instances = counted(lent.len(), "borrowed instance");
+        note(format_args!(
+            "this list leaves out {instances}; see `rollcall why --json`"
+        ));
+    } else {
+        let headings = "NAMESPACE SERVICE ADDRESS BORROWED_FROM RULE WEIGHT CLUSTER METADATA";
+        let table = Table::new(headings, lent.iter().map(borrowed_row))
+            .column_if("NAMESPACE", selection.has_all_namespaces());
+        let gap = if page.items.is_empty() { "" } else { "\n" };
+        outcome.output = Output::Sequence(vec![
+            outcome.output,
+            Output::Text(gap.into()),
+            Output::Table(table),
+        ]);
+    }
+    Ok(outcome)
+}
+
+fn borrowed_row(instance: &BorrowedInstance) -> Vec<Cell> {
+    vec![
+        cell(&instance.service.namespace),
+        cell(short_name(&instance.service)),
+        cell(join(&instance.ip, instance.port)),
+        cell(borrowed::place(&instance.source)),
+        cell(&instance.rule),
+        cell(instance.weight),
+        cell(&instance.cluster),
+        pairs(&instance.metadata),
+    ]
+}
+
+fn pairs(metadata: &BTreeMap<String, String>) -> Cell {
+    let pairs: Vec<_> = metadata
+        .iter()
+        .map(|(key, value)| format!("{key}={value}"))
+        .collect();
+    cell(pairs.join(","))
 }
 
 fn row(instance: &InstanceInfo) -> Vec<Cell> {
@@ -90,11 +145,6 @@ fn row(instance: &InstanceInfo) -> Vec<Cell> {
         InstanceStatus::Disabled | InstanceStatus::Quarantined => Tone::Warning,
     };
     let (key, effective) = (&instance.key, &instance.effective);
-    let metadata: Vec<_> = effective
-        .metadata
-        .iter()
-        .map(|(key, value)| format!("{key}={value}"))
-        .collect();
     vec![
         cell(&key.service.namespace),
         cell(short_name(&key.service)),
@@ -109,7 +159,7 @@ fn row(instance: &InstanceInfo) -> Vec<Cell> {
                 .first()
                 .map(|publisher| api_name(&publisher.kind)),
         ),
-        cell(metadata.join(",")),
+        pairs(&effective.metadata),
     ]
 }
 

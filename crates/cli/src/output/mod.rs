@@ -25,6 +25,8 @@ pub(crate) enum Output {
     Diff(String),
     /// The content of a configuration: to the byte for a file or a pipe, escaped for a terminal.
     Raw(String),
+    /// Parts that follow each other.
+    Sequence(Vec<Output>),
 }
 
 impl Output {
@@ -55,6 +57,7 @@ impl Output {
     pub(crate) fn print(self) -> io::Result<()> {
         let has_colour = colour::is_wanted(&stdout());
         let text = match self {
+            Output::Sequence(parts) => return parts.into_iter().try_for_each(Output::print),
             Output::Raw(content) if !stdout().is_terminal() => content,
             Output::Diff(diff) if has_colour => {
                 let tone = |line: &str| match line.chars().next() {

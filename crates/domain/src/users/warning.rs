@@ -1,4 +1,4 @@
-//! Warnings about changes of users. They travel in headers, so the body of a response stays what programs expect.
+//! Warnings about users and permissions. They travel in headers, so the body of a response stays what programs expect.
 
 use http::{HeaderMap, HeaderName, HeaderValue};
 use percent_encoding::{AsciiSet, CONTROLS, percent_decode, utf8_percent_encode};
@@ -9,7 +9,7 @@ const HEADER: HeaderName = HeaderName::from_static("rollcall-warning");
 
 const ENCODED: &AsciiSet = &CONTROLS.add(b'%');
 
-/// What a change probably was not meant to do.
+/// What a change probably was not meant to do, or what a list of accounts leaves out.
 #[derive(Debug, thiserror::Error)]
 pub enum Warning {
     /// A new user has no password.
@@ -23,6 +23,9 @@ pub enum Warning {
     /// Machine tokens outlast the access of their maker.
     #[error("these machine tokens that {0} has made still work: {1}. `rollcall tokens remove` revokes one")]
     MadeTokens(SmolStr, String),
+    /// Fallback rules give the instances of a service to readers of other names.
+    #[error("whoever may read this name under one of these fallback rules can get its instances too: {0}")]
+    Lent(String),
     /// A role gives nothing.
     #[error(
         "the role {0} allows nothing yet: it has no permission, and is none of ROLE_VIEWER, ROLE_OPERATOR and ROLE_ADMIN"

@@ -1,6 +1,7 @@
 //! `/rollcall/roles`, `/rollcall/rights` and `/rollcall/whoCan`: who may do what.
 
 use rollcall_app::auth::accounts::{self, ONE_RESOURCE};
+use rollcall_app::naming::borrowed;
 use rollcall_consensus::parts::users::Grant;
 use rollcall_domain::users::rules;
 use rollcall_node::rights::Access;
@@ -119,7 +120,8 @@ fn who_can(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
         _ => return Err(HttpFailure::unfit("action", action, "read or write")),
     };
     let found = app.users().who_can(&[access], resource);
-    Ok(Reply::bare(&found.ok_or_else(|| {
-        HttpFailure::unfit("resource", resource, ONE_RESOURCE)
-    })?))
+    let found = found.ok_or_else(|| HttpFailure::unfit("resource", resource, ONE_RESOURCE))?;
+    let lent =
+        borrowed::lending_rules(app.exec().node(), resource).filter(|_| matches!(access, Access::Read));
+    Ok(warned(Reply::bare(&found), lent.as_slice()))
 }

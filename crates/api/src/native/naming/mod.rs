@@ -1,18 +1,19 @@
 //! Handlers for services, instances, overrides, subscribers and clients.
 
 use rollcall_api_types::naming::{
-    AddInstance, ChangeInstances, ClientInfo, CreateService, DeregisterInstance, DismissProblem, EndOverride,
-    GetGraph, GetInstance, GetOverview, GetService, GetServiceFilters, Graph, InstanceInfo, ListClients,
-    ListInstances, ListOverrides, ListServices, ListSubscribers, OverrideInfo, Overview, RemoveService,
-    Search, SearchResult, ServiceDetail, ServiceFilters, ServiceSelector, ServiceSummary, SetGuard,
-    SetHealthCheck, SubscriberInfo, TouchedInstances, UpdateService, Written,
+    AddInstance, BorrowedInstance, ChangeInstances, ClientInfo, CreateService, DeregisterInstance,
+    DismissProblem, EndOverride, GetGraph, GetInstance, GetOverview, GetService, GetServiceFilters, Graph,
+    InstanceInfo, ListBorrowedInstances, ListClients, ListInstances, ListOverrides, ListServices,
+    ListSubscribers, OverrideInfo, Overview, RemoveService, Search, SearchResult, ServiceDetail,
+    ServiceFilters, ServiceSelector, ServiceSummary, SetGuard, SetHealthCheck, SubscriberInfo,
+    TouchedInstances, UpdateService, Written,
 };
 use rollcall_api_types::{Name, Page};
 use rollcall_app::application::Application;
 use rollcall_app::naming::error::NamingError;
 use rollcall_app::naming::{
-    clients, dismissal, graph, instance_changes, instances, override_changes, overrides, overview, rights,
-    search, service_changes, services, subscribers,
+    borrowed, clients, dismissal, graph, instance_changes, instances, override_changes, overrides, overview,
+    rights, search, service_changes, services, subscribers,
 };
 use rollcall_app::sender::Sender;
 use rollcall_node::{Subject, Verb};
@@ -44,6 +45,7 @@ pub(super) fn rows() -> Vec<Row> {
         row::<RemoveService, _>(Remove, service, remove_service),
         row::<SetHealthCheck, _>(Write, |q| service(&q.service), set_health_check),
         row::<ListInstances, _>(Read, |q| selected(&q.services), list_instances),
+        row::<ListBorrowedInstances, _>(Read, |q| selected(&q.services), list_borrowed),
         row::<ChangeInstances, _>(Write, |q| selected(&q.services), change_instances),
         row::<GetInstance, _>(Read, |q| service(&q.service), get_instance),
         row::<AddInstance, _>(Write, service, add_instance),
@@ -177,6 +179,10 @@ async fn set_health_check(request: Request<SetHealthCheck>) -> Result<Written<Se
 
 async fn list_instances(request: Request<ListInstances>) -> Result<Page<InstanceInfo>, Failure> {
     Ok(instances::list(request.app.application(), request.sender, request.query).await?)
+}
+
+async fn list_borrowed(request: Request<ListBorrowedInstances>) -> Result<Page<BorrowedInstance>, Failure> {
+    Ok(borrowed::list(request.app.application(), request.sender, request.query).await?)
 }
 
 async fn change_instances(request: Request<ChangeInstances>) -> Result<TouchedInstances, Failure> {

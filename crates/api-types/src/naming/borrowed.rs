@@ -1,0 +1,56 @@
+//! What fallback rules add to the lists of callers.
+
+use std::collections::BTreeMap;
+
+#[cfg(test)]
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::Name;
+use crate::fallbacks::Fallback;
+
+/// The fallback rule of a service, and what it gives now.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+pub struct ServiceFallback {
+    /// The name that callers ask for.
+    pub service: Name,
+    /// The rule that applies.
+    pub rule: Fallback,
+    /// The sources that add instances, in order. Empty while callers get the own list.
+    pub borrowed: Vec<BorrowedShare>,
+}
+
+/// What one source adds to a list.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+pub struct BorrowedShare {
+    /// The service that has the instances.
+    pub source: Name,
+    /// Their number.
+    pub instances: usize,
+    /// The first ten, as `ip:port`.
+    pub addresses: Vec<String>,
+}
+
+/// An instance that callers get from another service. It is healthy and enabled.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+pub struct BorrowedInstance {
+    /// The name that callers ask for.
+    pub service: Name,
+    /// The service in which it is registered.
+    pub source: Name,
+    /// The rule by which it is borrowed.
+    pub rule: Fallback,
+    /// Its IP address or host name.
+    pub ip: String,
+    /// Its port.
+    pub port: u16,
+    /// Its cluster.
+    pub cluster: String,
+    /// Its share of the traffic.
+    pub weight: f64,
+    /// Its metadata.
+    pub metadata: BTreeMap<String, String>,
+}

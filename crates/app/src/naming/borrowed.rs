@@ -1,0 +1,196 @@
+//! Shows what services borrow by fallback rules.
+//!
+//! The permission for the asked name is enough. So this shows of a source only its name, and what callers get of it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use rollcall_api_types::naming::{
+    BorrowedInstance, BorrowedShare, InstanceStatus, InstancesQuery, ServiceFallback, ServiceSelector,
+};
+use rollcall_api_types::{ApiError, Cursor, Page};
+use rollcall_core::{Instance, RowKey, ServiceKey};
+use rollcall_domain::users::warning::Warning;
+use rollcall_node::rights::{Scope, subject_of};
+use rollcall_node::{Node, Subject};
+use rollcall_settings::address::join;
+
+use crate::application::Application;
+use crate::fallback_values::shown;
+use crate::naming::filters::ServiceFilter;
+use crate::naming::instances::InstanceFilter;
+use crate::naming::names;
+use crate::sender::Sender;
+
+/// Largest number of addresses of a source, and of rules in a warning.
+const NAMED_MAX: usize = 10;
+
+/// True while the callers of a service get instances of another one.
+pub(super) fn borrows(node: &Node, service: &ServiceKey) -> bool {
+    let found = node.fallbacks.rules().borrowing(node.registry(), service);
+    found.is_some_and(|found| !found.borrowed.is_empty())
+}
+
+/// `None` when no rule applies to the service.
+pub(crate) fn fallback_of(node: &Node, service: &ServiceKey) -> Option<ServiceFallback> {
+    let found = node.fallbacks.rules().borrowing(node.registry(), service)?;
+    let share = |(source, instances): &(ServiceKey, Vec<Arc<Instance>>)| BorrowedShare {
+        source: names::name_of(source),
+        instances: instances.len(),
+        addresses: instances
+            .iter()
+            .take(NAMED_MAX)
+            .map(|it| join(&it.ip, it.port).to_string())
+            .collect(),
+    };
+    Some(ServiceFallback {
+        service: names::name_of(service),
+        rule: shown(&found.rule),
+        borrowed: found.borrowed.iter().map(share).collect(),
+    })
+}
+
+/// The services with the name of a checked selector that borrow now. The registry need not have them.
+pub(crate) fn borrowers(node: &Node, scope: &Scope, selector: &ServiceSelector) -> BTreeSet<ServiceKey> {
+    let rules = node.fallbacks.rules();
+    let Some(name) = selector.name.as_deref().filter(|_| !rules.is_empty()) else {
+        return BTreeSet::new();
+    };
+    let namesakes = match selector.group {
+        Some(_) => Vec::new(),
+        None => node
+            .registry()
+            .catalog()
+            .matching(usize::MAX, |key| key.name() == name),
+    };
+    let namespace = selector.namespace.as_deref().map(str::trim);
+    let mut found = BTreeSet::new();
+    for rule in rules
+        .iter()
+        .filter(|rule| namespace.is_none_or(|id| rule.namespace == id))
+    {
+        let in_group = |group: &str| ServiceKey::new(&rule.namespace, group, name);
+        if let Some(group) = selector.group.as_deref().or(rule.group.as_deref()) {
+            found.insert(in_group(group));
+            continue;
+        }
+        for other in &namesakes {
+            let service = in_group(other.group());
+            if service == *other || rules.lends(other, &service) {
+                found.insert(service);
+            }
+        }
+    }
+    found.retain(|service| scope.shows(service) && borrows(node, service));
+    found
+}
+
+/// One page of the instances that the services of one name borrow.
+///
+/// # Errors
+/// The name is missing, or a filter or the cursor is wrong.
+pub async fn list(
+    app: &Application,
+    sender: Sender,
+    query: InstancesQuery,
+) -> Result<Page<BorrowedInstance>, ApiError> {
+    if query.services.name.is_none() {
+        return Err(ApiError::invalid("name", "it is required"));
+    }
+    let filter = InstanceFilter::read(&query, ServiceFilter::read(&query.services)?)?;
+    let after = query.paging.after::<String>()?;
+    let limit = query.paging.limit.get();
+    let page = app.scans().page(move |node, _| {
+        let rules = node.fallbacks.rules();
+        let mut first = BTreeMap::new();
+        let mut total = 0;
+        let mut has_more = false;
+        for service in borrowers(node, &sender.scope, &query.services) {
+            let Some(found) = rules.borrowing(node.registry(), &service) else {
+                continue;
+            };
+            for (source, instances) in &found.borrowed {
+                for it in instances
+                    .iter()
+                    .filter(|it| filter.has(it, InstanceStatus::Healthy))
+                {
+                    total += 1;
+                    let place = format!("{} {} {:05} {}", service.as_str(), it.ip, it.port, it.cluster);
+                    if after.as_ref().is_none_or(|after| place > *after) {
+                        first.insert(
+                            place,
+                            (service.clone(), source.clone(), found.rule.clone(), it.clone()),
+                        );
+                    }
+                    if first.len() > limit {
+                        first.pop_last();
+                        has_more = true;
+                    }
+                }
+            }
+        }
+        let items = first
+            .values()
+            .map(|(service, source, rule, instance)| BorrowedInstance {
+                service: names::name_of(service),
+                source: names::name_of(source),
+                rule: shown(rule),
+                ip: instance.ip.to_string(),
+                port: instance.port,
+                cluster: instance.cluster.to_string(),
+                weight: instance.weight,
+                metadata: names::pairs_of(&instance.metadata),
+            });
+        Page {
+            items: items.collect(),
+            next: first.keys().next_back().filter(|_| has_more).map(Cursor::of),
+            total: Some(total),
+            missing: Vec::new(),
+        }
+    });
+    Ok(page.await)
+}
+
+/// The fallbacks of the services that have too few usable instances without these rows.
+pub(super) fn fallbacks_without(node: &Node, rows: &[(ServiceKey, RowKey)]) -> Vec<ServiceFallback> {
+    let mut by_service: BTreeMap<&ServiceKey, BTreeSet<&RowKey>> = BTreeMap::new();
+    for (service, row) in rows {
+        by_service.entry(service).or_default().insert(row);
+    }
+    let found = by_service.into_iter().filter_map(|(service, rows)| {
+        let fallback = fallback_of(node, service).filter(|it| !it.rule.sources.is_empty())?;
+        let own = node.registry().service(service)?.shown();
+        let n_left = own
+            .instances()
+            .filter(|it| it.is_usable() && !rows.contains(&it.row_key()))
+            .count();
+        (n_left < fallback.rule.min_instances as usize).then_some(fallback)
+    });
+    found.collect()
+}
+
+/// Names the rules that lend the service in the resource of a permission, whether or not they do so now.
+pub fn lending_rules(node: &Node, resource: &str) -> Option<Warning> {
+    let Subject::Service {
+        namespace,
+        group,
+        name,
+    } = subject_of(resource)?
+    else {
+        return None;
+    };
+    let source = ServiceKey::new(namespace, group, name);
+    let rules = node.fallbacks.rules();
+    let lending = rules.iter().filter(|rule| {
+        // No group is called `*`, so it stands for all that have no rule of their own.
+        [source.group(), "*"].into_iter().any(|asked| {
+            let service = ServiceKey::new(&rule.namespace, rule.group.as_deref().unwrap_or(asked), name);
+            rules.rule_for(&service) == Some(*rule) && rules.lends(&source, &service)
+        })
+    });
+    let mut named: Vec<_> = lending.map(|rule| shown(rule).to_string()).collect();
+    let n_more = named.len().saturating_sub(NAMED_MAX);
+    named.truncate(NAMED_MAX);
+    named.extend((n_more > 0).then(|| format!("and {n_more} more in `rollcall fallbacks list -A`")));
+    (!named.is_empty()).then(|| Warning::Lent(named.join(", ")))
+}

@@ -1,0 +1,90 @@
+//! What `instances`, `why` and the changes of instances say about fallbacks.
+
+use rollcall_api_types::Name;
+use rollcall_api_types::fallbacks::Fallback;
+use rollcall_api_types::naming::{
+    BorrowedInstance, BorrowedShare, InstancesQuery, ListBorrowedInstances, ServiceFallback,
+};
+
+use super::selection::short_name;
+use crate::connection::Refusal;
+use crate::invocation::Invocation;
+use crate::output::counted;
+
+/// The first instances that the service of a query borrows.
+pub(super) async fn instances(
+    call: &Invocation,
+    query: &InstancesQuery,
+    limit: usize,
+) -> Result<Vec<BorrowedInstance>, Refusal> {
+    if query.services.name.is_none() {
+        return Ok(Vec::new());
+    }
+    match call
+        .connection
+        .list::<ListBorrowedInstances, _>(query, limit)
+        .await
+    {
+        // This list takes no pattern for the group, and an older release does not have it.
+        Err(Refusal {
+            status: Some(status), ..
+        }) if matches!(status.as_u16(), 400 | 404) => Ok(Vec::new()),
+        page => Ok(page?.items),
+    }
+}
+
+/// A source as `fallbacks set` takes it.
+pub(super) fn place(source: &Name) -> String {
+    format!("{}/{}", source.namespace, source.group)
+}
+
+/// What a rule does, to follow "the".
+fn effect(rule: &Fallback) -> String {
+    if rule.sources.is_empty() {
+        return format!("fallback rule {rule} lets it borrow nothing");
+    }
+    let sources: Vec<_> = rule.sources.iter().map(ToString::to_string).collect();
+    let lack = match rule.min_instances {
+        1 => "no usable instance".into(),
+        wanted => format!("fewer than {wanted} usable instances"),
+    };
+    format!(
+        "fallback rule {rule} sends calls to {} while it has {lack}",
+        sources.join(", then ")
+    )
+}
+
+/// The sentences of `why` about a service with so many usable instances of its own.
+pub(crate) fn explanation(fallback: &ServiceFallback, n_usable: usize) -> Vec<String> {
+    let ServiceFallback { rule, borrowed, .. } = fallback;
+    let mut lines = vec![format!("The {}.", effect(rule))];
+    for share in borrowed {
+        let mut named = share.addresses.clone();
+        let n_more = share.instances.saturating_sub(named.len());
+        named.extend((n_more > 0).then(|| format!("and {n_more} more")));
+        lines.push(format!(
+            "Borrowed from {}: {}.",
+            place(&share.source),
+            named.join(", ")
+        ));
+    }
+    if borrowed.is_empty() && !rule.sources.is_empty() && n_usable < rule.min_instances as usize {
+        lines.push("No source has an instance to add.".into());
+    }
+    lines
+}
+
+/// Tells an operator who takes instances out of service that the calls go on.
+pub(super) fn warning(fallback: &ServiceFallback) -> String {
+    let share =
+        |it: &BorrowedShare| format!("{} from {}", counted(it.instances, "instance"), place(&it.source));
+    let shares: Vec<_> = fallback.borrowed.iter().map(share).collect();
+    let present = (!shares.is_empty()).then(|| format!(". Callers now get {}", shares.join(", ")));
+    format!(
+        "warning: {} in namespace {}: the {}{}",
+        short_name(&fallback.service),
+        fallback.service.namespace,
+        effect(&fallback.rule),
+        present.unwrap_or_default()
+    )
+}
