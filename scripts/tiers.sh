@@ -226,7 +226,7 @@ tier_soak() {
   ignored_tests --test timed --test cluster -- many_clients:: overload:: memory:: tls::
   # Optimise the clients too. Otherwise these tests measure the clients instead of the nodes.
   cargo test --locked --release -p cluster-tests --features all --test timed -- --ignored --nocapture --test-threads 1 _load::
-  ignored_tests --test native -- configurations::scale cli::folders::cost events::cost rollouts::cost ai::cost logins::cost bridge::cost secrets::cost callers::cost
+  ignored_tests --test native -- configurations::scale cli::folders::cost events::cost rollouts::cost ai::cost logins::cost bridge::cost secrets::cost callers::cost fallbacks::cost
   cargo test --locked --profile sim -p rollcall-journal --lib -- --ignored --nocapture
   # Twenty rounds of all crashes instead of two, and ten times the power cuts.
   STORE_ROUNDS=20 STORE_CUTS=400 cargo_test --test processes --test disk_faults

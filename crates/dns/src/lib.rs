@@ -3,6 +3,7 @@
 //! | files | contents |
 //! |---|---|
 //! | `label`, `name_index` | the names of services, and the index that finds a service by its name |
+//! | `borrowed_names` | the names that exist only through fallback rules |
 //! | `host`, `upgrade`, `asked_name` | addresses as names; their form beside older members; the grammar of names in the zone |
 //! | `urn`, `targets` | weighted samples; what the records of a service lead to |
 //! | `query`, `response` | the wire format |
@@ -13,6 +14,7 @@
 //! Each file uses only files that come before it in this table.
 
 mod asked_name;
+mod borrowed_names;
 mod host;
 mod label;
 mod metrics;

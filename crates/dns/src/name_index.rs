@@ -43,6 +43,31 @@ impl Indexed for Arc<Service> {
     }
 }
 
+/// The labels of `service[.group[.namespace]]`.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct ServiceLabels<'a> {
+    name: &'a [u8],
+    pub(crate) group: Option<&'a [u8]>,
+    pub(crate) namespace: Option<&'a [u8]>,
+}
+
+impl<'a> ServiceLabels<'a> {
+    /// `None` for a hashed label, and for a wrong number of labels.
+    pub(crate) fn read(labels: &[&'a [u8]]) -> Option<Self> {
+        let (name, group, namespace) = match *labels {
+            [name] if label::split_hashed(name).is_none() => (name, None, None),
+            [name, group] => (name, Some(group), None),
+            [name, group, namespace] => (name, Some(group), Some(namespace)),
+            _ => return None,
+        };
+        Some(ServiceLabels {
+            name,
+            group,
+            namespace,
+        })
+    }
+}
+
 /// Lists that nearly always have one item, by a key. No list is empty.
 #[derive(Debug)]
 struct Lists<K: Eq + Hash, T>(DashMap<K, SmallVec<[T; 1]>, RandomState>);
@@ -76,8 +101,8 @@ impl<K: Eq + Hash + Copy, T> Lists<K, T> {
 #[derive(Debug)]
 pub(crate) struct NameIndex<T> {
     zone: String,
-    namespace: SmolStr,
-    group: SmolStr,
+    pub(crate) namespace: SmolStr,
+    pub(crate) group: SmolStr,
     hasher: RandomState,
     /// Services by the labels of name, group and namespace, in the order of [`NameIndex::precedence`].
     by_labels: Lists<u64, T>,
@@ -152,27 +177,11 @@ impl<T: Indexed> NameIndex<T> {
 
     /// The service that these labels below the zone stand for: `service[.group[.namespace]]`, or a hashed label.
     pub(crate) fn find(&self, labels: &[&[u8]]) -> Option<T> {
-        let (name, group, namespace) = match *labels {
-            [name] => match label::split_hashed(name) {
-                Some((prefix, hash)) => return self.find_hashed(prefix, hash),
-                None => (name, None, None),
-            },
-            [name, group] => (name, Some(group), None),
-            [name, group, namespace] => (name, Some(group), Some(namespace)),
-            _ => return None,
+        let Some(asked) = ServiceLabels::read(labels) else {
+            return self.find_hashed(labels);
         };
-        let place = self.place(&[
-            name,
-            group.unwrap_or(self.group.as_bytes()),
-            namespace.unwrap_or(self.namespace.as_bytes()),
-        ]);
-        let rank = |key: &ServiceKey| {
-            Some((
-                closeness_with_default(key.namespace(), namespace, &self.namespace)?,
-                closeness_with_default(key.group(), group, &self.group)?,
-                label::closeness(key.name(), name)?,
-            ))
-        };
+        let place = self.place(&self.with_defaults(asked));
+        let rank = |key: &ServiceKey| self.rank(key, asked);
         self.by_labels.read(&place, |services| {
             let competitors = services.iter().take(MAX_COMPETITORS).enumerate();
             let best =
@@ -181,7 +190,40 @@ impl<T: Indexed> NameIndex<T> {
         })
     }
 
-    fn find_hashed(&self, prefix: &[u8], hash: KeyHash) -> Option<T> {
+    /// The labels of name, group and namespace.
+    pub(crate) fn with_defaults<'a>(&'a self, asked: ServiceLabels<'a>) -> [&'a [u8]; 3] {
+        [
+            asked.name,
+            asked.group.unwrap_or(self.group.as_bytes()),
+            asked.namespace.unwrap_or(self.namespace.as_bytes()),
+        ]
+    }
+
+    /// How well namespace, group and name of a service match their labels.
+    pub(crate) fn rank(
+        &self,
+        key: &ServiceKey,
+        asked: ServiceLabels<'_>,
+    ) -> Option<(Closeness, Closeness, Closeness)> {
+        Some((
+            closeness_with_default(key.namespace(), asked.namespace, &self.namespace)?,
+            closeness_with_default(key.group(), asked.group, &self.group)?,
+            label::closeness(key.name(), asked.name)?,
+        ))
+    }
+
+    /// The services that compete for the labels of this name, group and namespace.
+    pub(crate) fn competitors(&self, parts: [&[u8]; 3]) -> Vec<ServiceKey> {
+        let keys = self.by_labels.read(&self.place(&parts), |services| {
+            let competitors = services.iter().take(MAX_COMPETITORS);
+            Some(competitors.map(|service| service.key().clone()).collect())
+        });
+        keys.unwrap_or_default()
+    }
+
+    fn find_hashed(&self, labels: &[&[u8]]) -> Option<T> {
+        let [hashed] = labels else { return None };
+        let (prefix, hash) = label::split_hashed(hashed)?;
         let service = self.by_hash.read(&hash, |services| match services {
             [only] => Some(only.clone()),
             _ => None,
@@ -208,6 +250,22 @@ impl<T: Indexed> NameIndex<T> {
 
     /// The shortest host name that stands for the service now, and its hashed name.
     pub(crate) fn names_of(&self, key: &ServiceKey) -> ServiceDnsNames {
+        let name = self.short_name(key, |labels| {
+            self.find(labels).is_some_and(|found| found.key() == key)
+        });
+        let hashed_name = format!("{}.{}", label::hashed(key), self.zone);
+        ServiceDnsNames {
+            name: name.unwrap_or_else(|| hashed_name.clone()),
+            hashed_name,
+        }
+    }
+
+    /// The host name that is made of the labels of a service, if `leads_to_it` accepts them.
+    pub(crate) fn short_name(
+        &self,
+        key: &ServiceKey,
+        leads_to_it: impl FnOnce(&[&[u8]]) -> bool,
+    ) -> Option<String> {
         let n_labels = match (key.namespace() == self.namespace, key.group() == self.group) {
             (true, true) => 1,
             (true, false) => 2,
@@ -218,16 +276,8 @@ impl<T: Indexed> NameIndex<T> {
         let asked: Vec<_> = labels.iter().map(String::as_bytes).collect();
         // Many programs refuse a label that begins or ends with a hyphen.
         let is_for_hosts = |label: &String| label::fits_a_label(label) && label.trim_matches('-') == label;
-        let is_usable =
-            labels.iter().all(is_for_hosts) && self.find(&asked).is_some_and(|found| found.key() == key);
-        let hashed_name = format!("{}.{}", label::hashed(key), self.zone);
-        ServiceDnsNames {
-            name: match is_usable {
-                true => format!("{}.{}", labels.join("."), self.zone),
-                false => hashed_name.clone(),
-            },
-            hashed_name,
-        }
+        let is_usable = labels.iter().all(is_for_hosts) && leads_to_it(&asked);
+        is_usable.then(|| format!("{}.{}", labels.join("."), self.zone))
     }
 
     /// The places of a service, of its group and of its namespace; `None` when it has only a hashed name.
@@ -271,7 +321,7 @@ impl<T: Indexed> NameIndex<T> {
 }
 
 /// How well a group or a namespace matches its label. A missing label stands for the default alone.
-fn closeness_with_default(name: &str, label: Option<&[u8]>, default: &str) -> Option<Closeness> {
+pub(crate) fn closeness_with_default(name: &str, label: Option<&[u8]>, default: &str) -> Option<Closeness> {
     let closeness = label.map(|label| label::closeness(name, label));
     match closeness {
         None | Some(Some(_)) if name == default => Some(Closeness::Default),

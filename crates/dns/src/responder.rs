@@ -7,7 +7,7 @@ use fastrand::Rng;
 use hickory_proto::op::ResponseCode;
 use hickory_proto::rr::{DNSClass, RecordType};
 use rollcall_core::registry::Service;
-use rollcall_core::{Limit, Metrics, Now, ServiceView};
+use rollcall_core::{Limit, Metrics, Now, ServiceKey, ServiceView};
 use rollcall_node::rights::Identity;
 use rollcall_node::{Basis, Call, Node, NodeError, Subject, Verb, Who};
 use rollcall_platform::ip_network::Network;
@@ -16,6 +16,7 @@ use rollcall_settings::dns::{DnsSettings, MIN_UDP_SIZE};
 use smallvec::SmallVec;
 
 use crate::asked_name::{AskedName, Records};
+use crate::borrowed_names::BorrowedNames;
 use crate::host::{self, Host};
 use crate::metrics::{DnsMetrics, Dropped, Transport};
 use crate::name_index::NameIndex;
@@ -48,6 +49,23 @@ impl Scratch {
         let mut scratch = Scratch::default();
         scratch.sample.rng.seed(seed);
         scratch
+    }
+}
+
+/// The service that a name stands for.
+enum Found {
+    /// On a node without fallback rules, callers get the own list.
+    Plain(Arc<Service>),
+    /// It may borrow, and need not be listed.
+    MayBorrow(ServiceKey),
+}
+
+impl Found {
+    fn key(&self) -> &ServiceKey {
+        match self {
+            Found::Plain(service) => &service.key,
+            Found::MayBorrow(key) => key,
+        }
     }
 }
 
@@ -102,8 +120,30 @@ impl Responder {
     }
 
     /// The names of a service, for operators.
-    pub fn names_of(&self, service: &rollcall_core::ServiceKey) -> ServiceDnsNames {
+    pub fn names_of(&self, service: &ServiceKey) -> ServiceDnsNames {
         self.names.names_of(service)
+    }
+
+    /// The name of a service that may exist only through a fallback rule, and then has no hashed name.
+    pub fn borrowed_name_of(&self, service: &ServiceKey) -> Option<String> {
+        self.borrowed_names().name_of(service)
+    }
+
+    fn borrowed_names(&self) -> BorrowedNames<'_> {
+        BorrowedNames {
+            index: &self.names,
+            rules: self.node.fallbacks.rules(),
+        }
+    }
+
+    fn find(&self, labels: &[&[u8]]) -> Option<Found> {
+        let listed = self.names.find(labels);
+        if !self.node.fallbacks.is_used() {
+            return listed.map(Found::Plain);
+        }
+        let key = listed.map(|service| service.key.clone());
+        key.or_else(|| self.borrowed_names().find(labels))
+            .map(Found::MayBorrow)
     }
 
     /// Adds the metrics of the DNS port.
@@ -203,7 +243,11 @@ impl Responder {
         };
         match (name, service) {
             (AskedName::Service { cluster, records, .. }, Some(service)) => {
-                let (view, is_any) = (service.shown(), asked_type == RecordType::ANY);
+                let view = match service {
+                    Found::Plain(service) => service.shown(),
+                    Found::MayBorrow(key) => self.node.lists.query(&key, now).view,
+                };
+                let is_any = asked_type == RecordType::ANY;
                 for kind in kinds(asked_type, records) {
                     let most = match kind {
                         _ if is_any => 1, // RFC 8482
@@ -258,6 +302,7 @@ impl Responder {
         let scope = self.node.rights().scope(&Identity::Dns, now);
         let is_shown = |namespace: &str| scope.shows(Subject::Services(Some(namespace)));
         self.names.is_parent(labels, is_shown)
+            || (self.node.fallbacks.is_used() && self.borrowed_names().is_parent(labels, is_shown))
             || match AskedName::read_as_parent(labels) {
                 AskedName::Addresses => true,
                 name @ AskedName::Service { .. } => !matches!(self.admit(name, now), Ok(None)),
@@ -273,19 +318,19 @@ impl Responder {
     }
 
     /// Passes the query through admission control. Returns the service of the name, if it exists and queries may read it.
-    fn admit(&self, name: AskedName<'_>, now: Now) -> Result<Option<Arc<Service>>, NodeError> {
+    fn admit(&self, name: AskedName<'_>, now: Now) -> Result<Option<Found>, NodeError> {
         // Admission needs the service. So check before the look-up that the lack of one means something.
         if !self.node.is_complete() {
             return Err(NodeError::NotReady);
         }
         let (service, otherwise) = match name {
-            AskedName::Service { labels, .. } => (self.names.find(labels), Subject::Services(None)),
+            AskedName::Service { labels, .. } => (self.find(labels), Subject::Services(None)),
             _ => (None, Subject::Public),
         };
         let call = Call {
             subjects: &[service
                 .as_ref()
-                .map_or(otherwise, |service| Subject::from(&service.key))],
+                .map_or(otherwise, |service| Subject::from(service.key()))],
             identity: &Identity::Dns,
             ..Call::without_subject(Who::Request, Verb::Read)
         };

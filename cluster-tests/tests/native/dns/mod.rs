@@ -1,5 +1,6 @@
 //! The DNS port of real nodes, with a client in Rust and with the programs of Debian. `crates/dns` tests the content of responses.
 
+mod fallbacks;
 #[cfg(feature = "all")]
 mod port;
 #[cfg(feature = "all")]
