@@ -38,7 +38,12 @@ async fn subscribe(caller: &Client, service: &Service) -> Result<()> {
 }
 
 /// Changes services from `first` on, one at a time, and prints how long the pushes take to the callers in their namespaces.
-async fn report_delay(title: &str, provider: &Client, callers: &[(&Client, &str)], first: usize) -> Result<()> {
+async fn report_delay(
+    title: &str,
+    provider: &Client,
+    callers: &[(&Client, &str)],
+    first: usize,
+) -> Result<()> {
     let numbers = first..first + N_CHANGES;
     for number in numbers.clone() {
         for (caller, namespace) in callers {
@@ -50,7 +55,9 @@ async fn report_delay(title: &str, provider: &Client, callers: &[(&Client, &str)
     let mut delays = Times::default();
     for number in numbers {
         let began = Instant::now();
-        provider.register(&service("dev", number), &Instance::at("10.0.0.2", 80)).await?;
+        provider
+            .register(&service("dev", number), &Instance::at("10.0.0.2", 80))
+            .await?;
         let pushes = try_join_all(callers.iter().map(|(caller, _)| caller.next_push(SOON))).await?;
         for push in pushes {
             ensure!(push.list()?.hosts.len() == 4);
@@ -101,7 +108,13 @@ async fn the_memory_of_rules_does_not_grow_with_the_services_that_they_lend() ->
          {:.1} MB with subscribers of {n_views} borrowed lists",
         megabytes(node)?
     );
-    report_delay("borrowed by 1 namespace", &provider, &borrowing[..1], 2 * N_CHANGES).await?;
+    report_delay(
+        "borrowed by 1 namespace",
+        &provider,
+        &borrowing[..1],
+        2 * N_CHANGES,
+    )
+    .await?;
     report_delay("borrowed by 200 namespaces", &provider, &borrowing, 3 * N_CHANGES).await?;
     assert_eq!(n_views, N_SERVICES as f64);
     ensure!(with_rules - without_rules < MAX_MB_OF_RULES);

@@ -29,7 +29,11 @@ impl Pair {
         provider.register(&source, &lent()).await?;
         fall_back(&api, &asked.namespace, &source.namespace).await?;
         cluster.eventually_listed(&asked, &[LENT]).await;
-        Ok(Pair { source, asked, provider })
+        Ok(Pair {
+            source,
+            asked,
+            provider,
+        })
     }
 }
 
@@ -42,7 +46,12 @@ async fn ask(node: &Node, method: Method, route: &str, service: &Service) -> Res
     let mut params = service.to_params();
     params.extend(lent().row_params());
     let key = format!("{}##{}", service.namespace, service.grouped());
-    let more = [("key", key.as_str()), ("pageNo", "1"), ("pageSize", "10"), ("metadata", r#"{"a":"b"}"#)];
+    let more = [
+        ("key", key.as_str()),
+        ("pageNo", "1"),
+        ("pageSize", "10"),
+        ("metadata", r#"{"a":"b"}"#),
+    ];
     params.extend(more.map(|(name, value)| (name.to_owned(), value.to_owned())));
     let path = format!("/nacos/{}", route.replace("NAMESPACE", &service.namespace));
     node.operator().query(method, &path, &params).await
@@ -78,41 +87,71 @@ async fn queries_of_all_protocols_get_borrowed_instances_under_the_asked_name() 
 #[tokio::test]
 async fn the_names_for_clients_have_own_and_borrowed_services_once_and_in_order() -> Result<()> {
     let cluster = OPEN.get().await;
-    let Pair { source, asked, provider } = Pair::new(&cluster).await?;
+    let Pair {
+        source,
+        asked,
+        provider,
+    } = Pair::new(&cluster).await?;
     let node = cluster.node(0);
     for (place, name) in [(&source, "cart"), (&asked, "cart"), (&asked, "users")] {
-        provider.register(&Service::new(name).namespace(&place.namespace), &lent()).await?;
+        provider
+            .register(&Service::new(name).namespace(&place.namespace), &lent())
+            .await?;
     }
     for (page, names) in [(1, "cart orders"), (2, "users")] {
         let wanted = (3, names.split(' ').map(str::to_owned).collect());
-        assert_eq!(provider.services(&asked.namespace, &asked.group, page, 2).await?, wanted);
-        assert_eq!(node.http().services(&asked.namespace, &asked.group, page, 2).await?, wanted);
+        assert_eq!(
+            provider.services(&asked.namespace, &asked.group, page, 2).await?,
+            wanted
+        );
+        assert_eq!(
+            node.http()
+                .services(&asked.namespace, &asked.group, page, 2)
+                .await?,
+            wanted
+        );
     }
-    let body = ask(node, Method::GET, "v2/ns/service/list", &asked).await?.json()?;
-    assert_eq!(body["data"], json!({"count": 3, "services": ["cart", "orders", "users"]}));
+    let body = ask(node, Method::GET, "v2/ns/service/list", &asked)
+        .await?
+        .json()?;
+    assert_eq!(
+        body["data"],
+        json!({"count": 3, "services": ["cart", "orders", "users"]})
+    );
     Ok(())
 }
 
 #[tokio::test]
 async fn pushes_over_grpc_and_udp_follow_the_source_the_own_service_and_the_rule() -> Result<()> {
     let cluster = OPEN.get().await;
-    let Pair { source, asked, provider } = Pair::new(&cluster).await?;
+    let Pair {
+        source,
+        asked,
+        provider,
+    } = Pair::new(&cluster).await?;
     let subscriber = cluster.node(1).client().await?;
     let receiver = UdpReceiver::open().await?;
     subscriber.subscribe(&asked, "").await?.expect(&[LENT])?;
-    receiver.poll(cluster.node(2), &asked, "").await?.expect(&[LENT])?;
+    receiver
+        .poll(cluster.node(2), &asked, "")
+        .await?
+        .expect(&[LENT])?;
     let both_get = async |addresses: &[&str]| {
         subscriber.pushed_exactly(&asked, addresses, SOON).await?;
         receiver.pushed(&asked, addresses, SOON).await
     };
-    provider.batch(&source, &[lent(), Instance::at(LENT_IP, 81)]).await?;
+    provider
+        .batch(&source, &[lent(), Instance::at(LENT_IP, 81)])
+        .await?;
     both_get(&[LENT, "10.7.0.1:81"]).await?;
     let own = Instance::at(LENT_IP, 82);
     provider.register(&asked, &own).await?;
     both_get(&["10.7.0.1:82"]).await?;
     provider.deregister(&asked, &own).await?;
     both_get(&[LENT, "10.7.0.1:81"]).await?;
-    Api::of(cluster.node(0)).delete(&format!("fallback?namespace={}", asked.namespace)).await?;
+    Api::of(cluster.node(0))
+        .delete(&format!("fallback?namespace={}", asked.namespace))
+        .await?;
     both_get(&[]).await?;
     Ok(())
 }
@@ -130,8 +169,15 @@ async fn operators_writes_and_heartbeats_see_only_what_is_registered() -> Result
         }
         Ok(())
     };
-    let catalogs = ["v1/ns/catalog/services", "v3/admin/ns/service/list", "v3/console/ns/service/list"];
-    for route in catalogs.into_iter().chain(["v1/ns/service/names", "v1/ns/service", "v3/admin/ns/service"]) {
+    let catalogs = [
+        "v1/ns/catalog/services",
+        "v3/admin/ns/service/list",
+        "v3/console/ns/service/list",
+    ];
+    for route in catalogs
+        .into_iter()
+        .chain(["v1/ns/service/names", "v1/ns/service", "v3/admin/ns/service"])
+    {
         only_the_source_shows(Method::GET, route, "orders").await?;
     }
 
@@ -193,11 +239,18 @@ async fn a_persistent_service_with_settings_borrows_while_its_probes_fail() -> R
     drop(listener);
     subscriber.pushed_exactly(asked, &[LENT], PROBES).await?;
     cluster.eventually_listed(asked, &[LENT]).await;
-    let statuses = ask(node, Method::GET, "v1/ns/instance/statuses", asked).await?.json()?;
+    let statuses = ask(node, Method::GET, "v1/ns/instance/statuses", asked)
+        .await?
+        .json()?;
     assert_eq!(statuses["ips"], json!([format!("{address}_false")]));
 
     let _listener = TcpListener::bind(address).await?;
-    subscriber.pushed_exactly(asked, &[&own.address()], PROBES).await?;
+    subscriber
+        .pushed_exactly(asked, &[&own.address()], PROBES)
+        .await?;
     cluster.eventually_listed(asked, &[own.address()]).await;
-    node.http().query(Method::DELETE, "/nacos/v1/ns/instance", &params).await?.ok()
+    node.http()
+        .query(Method::DELETE, "/nacos/v1/ns/instance", &params)
+        .await?
+        .ok()
 }

@@ -1,6 +1,9 @@
 //! Services that borrow instances from other groups and namespaces.
 
+#[cfg(feature = "all")]
+mod cost;
 mod explanations;
+mod lists;
 
 use anyhow::Result;
 use cluster_tests::model::unique;

@@ -36,9 +36,13 @@ pub struct BorrowedShare {
 /// An instance that callers get from another service. It is healthy and enabled.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 #[cfg_attr(test, derive(JsonSchema))]
+#[serde(rename_all = "camelCase")]
 pub struct BorrowedInstance {
     /// The name that callers ask for.
     pub service: Name,
+    /// The DNS name of that service, unless the node has no DNS port, or only a hashed name could stand for it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub dns_name: Option<String>,
     /// The service in which it is registered.
     pub source: Name,
     /// The rule by which it is borrowed.

@@ -100,6 +100,7 @@ pub async fn list(
     let filter = InstanceFilter::read(&query, ServiceFilter::read(&query.services)?)?;
     let after = query.paging.after::<String>()?;
     let limit = query.paging.limit.get();
+    let shared = app.clone();
     let page = app.scans().page(move |node, _| {
         let rules = node.fallbacks.rules();
         let mut first = BTreeMap::new();
@@ -133,6 +134,7 @@ pub async fn list(
             .values()
             .map(|(service, source, rule, instance)| BorrowedInstance {
                 service: names::name_of(service),
+                dns_name: shared.dns().and_then(|dns| dns.borrowed_name_of(service)),
                 source: names::name_of(source),
                 rule: shown(rule),
                 ip: instance.ip.to_string(),

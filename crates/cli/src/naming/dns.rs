@@ -1,13 +1,18 @@
 //! `rollcall dns`.
 
 use clap::Subcommand;
-use rollcall_api_types::naming::{GetService, ServiceCluster};
+use rollcall_api_types::naming::{BorrowedInstance, GetService, InstancesQuery};
 use rollcall_core::model::dns_label::{self, CLUSTER_OF, MAX_NAME};
+use serde_json::json;
 
+use super::borrowed;
 use crate::common_flags::{InGroup, json};
 use crate::error::CommandError;
 use crate::invocation::{Invocation, Outcome};
 use crate::output::{Output, counted, note};
+
+/// Largest number of borrowed instances whose clusters are compared.
+const MAX_BORROWED: usize = 1_000;
 
 /// Shows how programs find services by DNS
 #[derive(Subcommand)]
@@ -37,14 +42,29 @@ pub(crate) async fn run(call: &Invocation, action: Dns) -> Result<Outcome, Comma
         hashed,
     } = action;
     let name = call.name(&service, &place).await?;
-    let service = call.connection.call::<GetService>(&name, &()).await?;
+    let service = call
+        .connection
+        .call::<GetService>(&name, &())
+        .await
+        .map_err(CommandError::from);
+    if service.as_ref().is_err_and(CommandError::is_not_found) {
+        let query = InstancesQuery {
+            services: name.into(),
+            ..InstancesQuery::default()
+        };
+        let instances = borrowed::instances(call, &query, MAX_BORROWED).await?;
+        if !instances.is_empty() {
+            let name = borrowed_name(&instances, cluster.as_deref(), hashed)?;
+            return Ok(call.show(&json!({"name": name}), |_| Output::line(&name)).into());
+        }
+    }
+    let service = service?;
     let off = || CommandError::Failed("this node answers no DNS queries. Start it with --dns-port".into());
     let mut names = service.dns.ok_or_else(off)?;
     if let Some(cluster) = cluster {
-        let label = label_of(&cluster, &service.clusters)?;
-        let of_cluster = |name: &str| format!("{label}.{}.{name}", CLUSTER_OF.join("."));
-        names.hashed_name = of_cluster(&names.hashed_name);
-        let short = Some(of_cluster(&names.name)).filter(|name| name.len() <= MAX_NAME);
+        let label = label_of(&cluster, service.clusters.iter().map(|other| &other.name))?;
+        names.hashed_name = of_cluster(&label, &names.hashed_name);
+        let short = Some(of_cluster(&label, &names.name)).filter(|name| name.len() <= MAX_NAME);
         names.name = short.unwrap_or_else(|| names.hashed_name.clone());
     }
     if let Some(count) = names.without_address {
@@ -61,8 +81,35 @@ pub(crate) async fn run(call: &Invocation, action: Dns) -> Result<Outcome, Comma
     Ok(output.into())
 }
 
+/// The name of a service that has only these borrowed instances, and is not listed itself.
+fn borrowed_name(
+    instances: &[BorrowedInstance],
+    cluster: Option<&str>,
+    hashed: bool,
+) -> Result<String, CommandError> {
+    let mut name = instances.first().and_then(|first| first.dns_name.clone());
+    if let Some(cluster) = cluster {
+        let label = label_of(cluster, instances.iter().map(|instance| &instance.cluster))?;
+        name = name.map(|name| of_cluster(&label, &name));
+    }
+    let advice = match name {
+        _ if hashed => "Create the service in this namespace to give it one",
+        Some(name) if name.len() <= MAX_NAME => return Ok(name),
+        _ => {
+            "No other name stands for it either. Check that the node has --dns-port, or create the service in this namespace"
+        }
+    };
+    Err(CommandError::Failed(format!(
+        "this service is only borrowed, so it has no hashed name. {advice}"
+    )))
+}
+
+fn of_cluster(label: &str, name: &str) -> String {
+    format!("{label}.{}.{name}", CLUSTER_OF.join("."))
+}
+
 /// The label of a cluster. Warns when it may stand for another one of `all`.
-fn label_of(cluster: &str, all: &[ServiceCluster]) -> Result<String, CommandError> {
+fn label_of<'a>(cluster: &str, mut all: impl Iterator<Item = &'a String>) -> Result<String, CommandError> {
     let label = dns_label::of_cluster(cluster);
     if label.is_empty() {
         return Err(CommandError::Failed(format!(
@@ -70,8 +117,7 @@ fn label_of(cluster: &str, all: &[ServiceCluster]) -> Result<String, CommandErro
         )));
     }
     let is_rival = |name: &&String| *name != cluster && dns_label::of_cluster(name) == label;
-    let mut names = all.iter().map(|other| &other.name);
-    if let Some(rival) = names.find(is_rival).filter(|_| label != cluster) {
+    if let Some(rival) = all.find(is_rival).filter(|_| label != cluster) {
         note(format_args!(
             "warning: the label {label} may stand for the cluster {rival}"
         ));
