@@ -194,7 +194,7 @@ impl Dubbo {
             register_mode,
             metadata_type,
         };
-        let lender = dubbo.provider("greeter-1", "dev")?;
+        let lender = dubbo.provider("greeter-1", "dev", None)?;
         listed(
             &dubbo.cluster,
             &Service::new("greeter").namespace("dev"),
@@ -204,27 +204,31 @@ impl Dubbo {
         Ok((dubbo, lender))
     }
 
-    fn options(&self, namespace: &str) -> Result<Vec<String>> {
+    fn options(&self, namespace: &str, setting: Option<&str>) -> Result<Vec<String>> {
         let mut options = dubbo_options(&self.site)?;
         options.push(format!("-Dregistry.namespace={namespace}"));
         options.push(format!(
             "-Ddubbo.application.metadata-type={}",
             self.metadata_type
         ));
+        options.extend(setting.map(|setting| format!("-Ddubbo.{setting}")));
         Ok(options)
     }
 
-    fn provider(&self, host: &str, namespace: &str) -> Result<App> {
+    fn provider(&self, host: &str, namespace: &str, setting: Option<&str>) -> Result<App> {
         let args = [self.site.servers(), host, "20880", self.register_mode, "0"].map(str::to_owned);
-        self.site
-            .start(host, &self.options(namespace)?, "ecosystem.dubbo.Provider", &args)
+        self.site.start(
+            host,
+            &self.options(namespace, setting)?,
+            "ecosystem.dubbo.Provider",
+            &args,
+        )
     }
 
     /// Starts a caller in `feature-1`, and checks that exactly the references `served` reach `dev`.
     async fn caller(&self, name: &str, setting: Option<&str>, served: &[&str]) -> Result<App> {
-        let mut options = self.options("feature-1")?;
+        let mut options = self.options("feature-1", setting)?;
         options.push("-Ddubbo.consumer.check=false".to_owned());
-        options.extend(setting.map(|setting| format!("-Ddubbo.{setting}")));
         let args = [self.site.servers().to_owned()];
         let caller = self
             .site
@@ -250,7 +254,7 @@ async fn dubbo_by_interface_needs_only_the_rule() -> Result<()> {
     let (dubbo, _lender) = Dubbo::start("all", "local").await?;
     let served = ["interface", "either", "wildcard"];
     let caller = dubbo.caller("plain", None, &served).await?;
-    let provider = dubbo.provider("greeter-2", "feature-1")?;
+    let provider = dubbo.provider("greeter-2", "feature-1", None)?;
     follows(&caller, &served, provider, "greeter-2:20880", BORROWED).await
 }
 
@@ -279,7 +283,7 @@ async fn dubbo_by_application_needs_the_mapping() -> Result<()> {
     )
     .await?;
     let caller = dubbo.caller("cloned-mapping", None, BY_APPLICATION).await?;
-    let provider = dubbo.provider("greeter-2", "feature-1")?;
+    let provider = dubbo.provider("greeter-2", "feature-1", None)?;
     follows(&caller, BY_APPLICATION, provider, "greeter-2:20880", BORROWED).await
 }
 
@@ -290,12 +294,10 @@ async fn dubbo_with_remote_metadata_needs_that_of_the_source() -> Result<()> {
     dubbo
         .caller("provided-by", Some("consumer.provided-by=greeter"), &[])
         .await?;
-    dubbo
-        .caller(
-            "metadata-report",
-            Some(&dubbo.metadata_of_source()),
-            BY_APPLICATION,
-        )
+    let setting = dubbo.metadata_of_source();
+    let caller = dubbo
+        .caller("metadata-report", Some(&setting), BY_APPLICATION)
         .await?;
-    Ok(())
+    let provider = dubbo.provider("greeter-2", "feature-1", Some(&setting))?;
+    follows(&caller, BY_APPLICATION, provider, "greeter-2:20880", BORROWED).await
 }
