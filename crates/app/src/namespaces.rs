@@ -208,15 +208,16 @@ impl<'a> Namespaces<'a> {
     /// # Errors
     /// [`RemovalError`].
     pub fn remove(&self, id: &str) -> Result<(), RemovalError> {
+        if id == DEFAULT_NAMESPACE {
+            return Ok(());
+        }
         if let Some(rule) = self.in_fallbacks().get(id) {
             return Err(RemovalError::InFallback(
                 id.into(),
                 fallback_values::shown(rule).to_string(),
             ));
         }
-        if id != DEFAULT_NAMESPACE {
-            self.mark(id, false)?;
-        }
+        self.mark(id, false)?;
         Ok(self.record(id, None)?)
     }
 

@@ -4,6 +4,9 @@
 mod cost;
 mod explanations;
 mod lists;
+#[cfg(feature = "all")]
+mod previous_release;
+mod rules;
 
 use anyhow::Result;
 use cluster_tests::model::unique;
