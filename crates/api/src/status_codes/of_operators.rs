@@ -1,11 +1,21 @@
 //! The answers for refused changes of instances, records and switches.
 
 use http::StatusCode;
+use rollcall_app::namespaces::RemovalError;
 use rollcall_app::naming::error::RecordError;
 use rollcall_app::naming::registrations::RegistrationError;
 use rollcall_app::switches::SwitchError;
 
 use super::{Code, HttpFailure};
+
+impl From<RemovalError> for HttpFailure {
+    fn from(error: RemovalError) -> Self {
+        match error {
+            RemovalError::InFallback(..) => HttpFailure::invalid(error.to_string()),
+            RemovalError::Node(error) => error.into(),
+        }
+    }
+}
 
 impl From<RecordError> for HttpFailure {
     fn from(error: RecordError) -> Self {

@@ -4,7 +4,7 @@ pub mod v1;
 pub mod v3;
 
 use http::StatusCode;
-use rollcall_app::namespaces::{NamespaceError, RemovalError};
+use rollcall_app::namespaces::NamespaceError;
 use rollcall_app::naming::error::RecordError;
 use rollcall_core::limits;
 use rollcall_node::NamespaceStatus;
@@ -228,13 +228,7 @@ fn remove(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let id = params
         .get("namespaceId")
         .ok_or_else(|| HttpFailure::missing(missing_text, "namespaceId", "String"))?;
-    app.application()
-        .namespaces()
-        .remove(id)
-        .map_err(|error| match error {
-            RemovalError::InFallback(..) => HttpFailure::invalid(error.to_string()),
-            RemovalError::Node(error) => error.into(),
-        })?;
+    app.application().namespaces().remove(id)?;
     Ok(Reply::value(params.api(), &true))
 }
 
