@@ -61,7 +61,7 @@ async fn report_delay(
         let pushes = try_join_all(callers.iter().map(|(caller, _)| caller.next_push(SOON))).await?;
         for push in pushes {
             ensure!(push.list()?.hosts.len() == 4);
-            delays.note(push.at - began);
+            delays.note(push.at.into_std() - began);
         }
     }
     let [median, high] = [0.5, 0.99].map(|share| delays.quantile(share).unwrap_or_default());

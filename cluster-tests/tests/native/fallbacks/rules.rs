@@ -95,7 +95,8 @@ async fn the_commands_show_whose_lists_change_and_a_dry_run_changes_none() -> Re
 
 #[tokio::test]
 async fn a_bad_rule_is_refused_with_its_cause_and_changes_nothing() -> Result<()> {
-    let node = OPEN.get().await.node(0);
+    let cluster = OPEN.get().await;
+    let node = cluster.node(0);
     let (shell, own) = Shell::in_own_namespace(node).await?;
     let prod = unique("prod");
     let many: Vec<_> = (0..17).map(|group| format!("--to public/G{group}")).collect();
@@ -142,7 +143,8 @@ async fn a_bad_rule_is_refused_with_its_cause_and_changes_nothing() -> Result<()
 
 #[tokio::test]
 async fn no_api_removes_a_namespace_that_a_rule_names() -> Result<()> {
-    let node = OPEN.get().await.node(0);
+    let cluster = OPEN.get().await;
+    let node = cluster.node(0);
     let api = Api::of(node);
     let own = new_namespace(&api, "own").await?;
     let dev = new_namespace(&api, "dev").await?;
