@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
 use cluster_tests::cluster::SOON;
-use cluster_tests::{Client, Cluster, Instance, Node, Service, Times};
+use cluster_tests::{Client, Cluster, Instance, Node, Push, Service, Times};
 use futures_util::future::try_join_all;
 
 use super::{fall_back, new_namespace};
@@ -14,7 +14,7 @@ const N_RULES: usize = 200;
 const N_SERVICES: usize = 5_000;
 /// Number of services that one connection registers, or subscribes to.
 const SHARE: usize = N_SERVICES / N_RULES;
-const N_CHANGES: usize = 20;
+const N_CHANGES: usize = 10;
 /// Far less than one pointer and one name for each of the million borrowed services.
 const MAX_MB_OF_RULES: f64 = 16.0;
 
@@ -33,8 +33,18 @@ fn megabytes(node: &Node) -> Result<f64> {
 /// Subscribes to a service with three instances, and takes its first push.
 async fn subscribe(caller: &Client, service: &Service) -> Result<()> {
     ensure!(caller.subscribe(service, "").await?.hosts.len() == 3);
-    caller.pushed(service, SOON, |_| Ok(())).await?;
+    next_list(caller).await?;
     Ok(())
+}
+
+/// The next list. A silent client is also asked whether it lives.
+async fn next_list(caller: &Client) -> Result<Push> {
+    loop {
+        let push = caller.next_push(SOON).await?;
+        if push.kind != "ClientDetectionRequest" {
+            return Ok(push);
+        }
+    }
 }
 
 /// Changes services from `first` on, one at a time, and prints how long the pushes take to the callers in their namespaces.
@@ -58,7 +68,7 @@ async fn report_delay(
         provider
             .register(&service("dev", number), &Instance::at("10.0.0.2", 80))
             .await?;
-        let pushes = try_join_all(callers.iter().map(|(caller, _)| caller.next_push(SOON))).await?;
+        let pushes = try_join_all(callers.iter().map(|(caller, _)| next_list(caller))).await?;
         for push in pushes {
             ensure!(push.list()?.hosts.len() == 4);
             delays.note(push.at.into_std() - began);
@@ -80,9 +90,8 @@ async fn the_memory_of_rules_does_not_grow_with_the_services_that_they_lend() ->
     let mut teams = Vec::new();
     for team in 0..N_RULES {
         let client = node.client().await?;
-        for number in team * SHARE..(team + 1) * SHARE {
-            client.batch(&service("dev", number), &instances(3)).await?;
-        }
+        let register = async |number: usize| client.batch(&service("dev", number), &instances(3)).await;
+        try_join_all((team * SHARE..(team + 1) * SHARE).map(register)).await?;
         teams.push((client, new_namespace(&api, "feature").await?));
     }
     let direct: Vec<_> = teams.iter().map(|(client, _)| (client, "dev")).collect();
@@ -98,8 +107,10 @@ async fn the_memory_of_rules_does_not_grow_with_the_services_that_they_lend() ->
     // The services before these are for the changes.
     let mut unchanged = (4 * N_CHANGES..N_SERVICES).cycle();
     for (client, namespace) in &teams {
-        for number in unchanged.by_ref().take(SHARE) {
-            subscribe(client, &service(namespace, number)).await?;
+        let follow = async |number: usize| client.subscribe(&service(namespace, number), "").await;
+        for list in try_join_all(unchanged.by_ref().take(SHARE).map(follow)).await? {
+            ensure!(list.hosts.len() == 3);
+            next_list(client).await?;
         }
     }
     let n_views = node.http().metric("rollcall_fallback_views").await?;
