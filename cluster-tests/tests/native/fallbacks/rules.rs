@@ -70,7 +70,21 @@ async fn the_commands_show_whose_lists_change_and_a_dry_run_changes_none() -> Re
         ],
         [1, 0]
     );
-    shell.ok("rollcall fallbacks set 'st*' --none").await?;
+    shell
+        .shows(
+            "rollcall fallbacks set stok --none --dry-run",
+            &["check the name"],
+        )
+        .await?;
+    shell
+        .shows(
+            "rollcall fallbacks set 'st*' --none",
+            &["Go and Python clients ignore"],
+        )
+        .await?;
+    shell
+        .shows("rollcall why stock", &["st* lets it borrow nothing"])
+        .await?;
     shell
         .shows(
             "rollcall fallbacks list -A",

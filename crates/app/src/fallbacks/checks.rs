@@ -76,7 +76,7 @@ pub(super) fn check_namespaces(
     let is_production = production_mark::is_set(app.executor(), own);
     for (field, id) in std::iter::once(("namespace", own)).chain(sources) {
         if !app.namespaces().exists(id) {
-            let why = format!("there is no namespace {id}; `rollcall namespaces add {id}` creates it");
+            let why = format!("there is no namespace {id}; `rollcall namespaces` lists and adds them");
             return Err(ApiError::not_found(why).at(field));
         }
         if !is_forced && production_mark::is_set(app.executor(), id) != is_production {

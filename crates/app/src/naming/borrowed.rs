@@ -51,19 +51,25 @@ pub(crate) fn fallback_of(node: &Node, service: &ServiceKey) -> Option<ServiceFa
 }
 
 /// The services with the name of a checked selector that borrow now. The registry need not have them.
+///
+/// In one namespace, also those whose rule brings nothing, although the caller sees that name elsewhere.
 pub(crate) fn borrowers(node: &Node, scope: &Scope, selector: &ServiceSelector) -> BTreeSet<ServiceKey> {
     let rules = node.fallbacks.rules();
     let Some(name) = selector.name.as_deref().filter(|_| !rules.is_empty()) else {
         return BTreeSet::new();
     };
-    let namesakes = match selector.group {
-        Some(_) => Vec::new(),
-        None => node
-            .registry()
-            .catalog()
-            .matching(usize::MAX, |key| key.name() == name),
-    };
+    let namesakes = node
+        .registry()
+        .catalog()
+        .matching(usize::MAX, |key| key.name() == name);
     let namespace = selector.namespace.as_deref().map(str::trim);
+    let is_missed = |service: &ServiceKey| {
+        namespace.is_some()
+            && rules.rule_for(service).is_some()
+            && namesakes
+                .iter()
+                .any(|other| other.group() == service.group() && scope.shows(other))
+    };
     let mut found = BTreeSet::new();
     for rule in rules
         .iter()
@@ -76,12 +82,12 @@ pub(crate) fn borrowers(node: &Node, scope: &Scope, selector: &ServiceSelector) 
         }
         for other in &namesakes {
             let service = in_group(other.group());
-            if service == *other || rules.lends(other, &service) {
+            if service == *other || rules.lends(other, &service) || is_missed(&service) {
                 found.insert(service);
             }
         }
     }
-    found.retain(|service| scope.shows(service) && borrows(node, service));
+    found.retain(|service| scope.shows(service) && (borrows(node, service) || is_missed(service)));
     found
 }
 

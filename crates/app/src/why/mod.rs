@@ -207,7 +207,7 @@ async fn waiting(
     }
 }
 
-/// The services of a question about whole services that borrow instances.
+/// The services of a question about whole services that borrow instances, or fail to.
 fn borrowers(node: &Node, scope: &Scope, subject: &SubjectFilter) -> Vec<Name> {
     let found = whole_service(subject).map(|_| borrowed::borrowers(node, scope, &selector(subject)));
     found.iter().flatten().map(names::name_of).collect()

@@ -286,7 +286,12 @@ fn about_service(found: &ServiceExplanation, is_refused: bool, searched_since: T
             format!("{name}: {clients} can call {} of {registered}.", found.usable),
         );
     }
-    let since = since(found.empty_since);
+    // The time is that of the own instances. Clients may have had borrowed ones for longer.
+    let has_sources = found
+        .fallback
+        .as_ref()
+        .is_some_and(|fallback| !fallback.rule.sources.is_empty());
+    let since = since(found.empty_since.filter(|_| !has_sources));
     let sentences = match found.kept_until {
         Some(until) => format!(
             "it has no instance to call{since}. A guard shows clients the last list until {}.",

@@ -69,7 +69,7 @@ pub(crate) fn explanation(fallback: &ServiceFallback, n_usable: usize) -> Vec<St
         ));
     }
     if borrowed.is_empty() && !rule.sources.is_empty() && n_usable < rule.min_instances as usize {
-        lines.push("No source has an instance to add.".into());
+        lines.push("No source has an instance to add. A source lends only its own usable instances.".into());
     }
     lines
 }

@@ -155,6 +155,10 @@ async fn set(call: &Invocation, arguments: Set) -> Result<Outcome, CommandError>
     lines.extend(replaced.map(|former| format!("it replaces {}", described(former))));
     if !arguments.none {
         lines.push(format!("whoever may read a service of {rule} gets its borrowed instances, without a permission for their source"));
+    } else if report.change_count == 0 {
+        lines.push(format!(
+            "no service of {rule} borrows now; check the name if you expected one"
+        ));
     }
     print(call, &report, lines)
 }
@@ -190,6 +194,9 @@ fn print(
             report.changes.iter().map(row),
         );
         Output::Table(table).print().map_err(CommandError::Output)?;
+    }
+    if report.changes.iter().any(|change| change.after.is_empty()) {
+        lines.push("Go and Python clients ignore a list that becomes empty, and go on calling the borrowed instances".into());
     }
     let verb = if report.dry_run { "would change" } else { "changed" };
     lines.push(format!("{} {verb}", counted(report.change_count, "list")));
