@@ -67,14 +67,30 @@ async fn settles(caller: &App, references: &[&str], served: &[&str], provider: &
     .await
 }
 
-/// Calls go to a provider that has just started, and back to the borrowed one when it stops. None fails.
+/// Calls go to a provider that has just started, and back to the borrowed one when it stops.
+/// Dubbo refuses calls before it deregisters, so a call may fail at the stopping provider, but never for an empty list.
 async fn follows(caller: &App, references: &[&str], provider: App, own: &str, borrowed: &str) -> Result<()> {
     settles(caller, references, references, own).await?;
     let from = Instant::now();
     provider.terminate()?;
     provider.wait_exit(JVM_ENDS).await;
     settles(caller, references, references, borrowed).await?;
-    caller.record().since(from).none_failed()
+    let calls = caller.record().since(from);
+    for via in references {
+        let reasons: Vec<&String> = calls
+            .via(via)
+            .filter_map(|call| call.outcome.as_ref().err())
+            .collect();
+        ensure!(
+            reasons.iter().all(|reason| reason.contains(own)),
+            "{via}: {reasons:?}"
+        );
+        println!(
+            "ok  {via} returns to {borrowed}; {} calls failed at {own}",
+            reasons.len()
+        );
+    }
+    Ok(())
 }
 
 fn discovery(setting: &str) -> Vec<String> {
