@@ -349,7 +349,11 @@ async fn a_snapshot_replaces_the_rules_of_a_member_that_is_far_behind() -> Resul
         .await;
     }
     late.start();
-    assert_eq!(first_list(late, &own).await, LENT);
+    // A start waits for the store only for a limited time, which a slow machine exceeds.
+    eventually("the new rule", 3 * PATIENCE, || async {
+        late.http().list(&stock(&own)).await?.expect(LENT)
+    })
+    .await;
     late.http().list(&stock(&former)).await?.expect(EMPTY)?;
     let shell = Shell::new()?.with("ROLLCALL_NODE", &late.address());
     shell.shows("rollcall verify", &[]).await
