@@ -3,6 +3,7 @@ import { ShieldQuestion } from 'lucide-react';
 import { call } from '@/api/client';
 import { usePagedList } from '@/api/paged-list';
 import { keyIn } from '@/app/url-state';
+import { LendingRules } from '@/features/fallbacks/rules';
 import { useMessages } from '@/i18n/messages';
 import { useNamespace } from '@/session/namespace';
 import { useSession } from '@/session/session';
@@ -28,7 +29,8 @@ export function WhoCanTab() {
   const action = keyIn(params.action, t.verbs) ?? 'w';
   const isNamed = kind !== 'cluster' && kind !== 'users';
   const name = params.name?.trim();
-  const resource = isNamed ? `${namespace}:${params.group?.trim() || 'DEFAULT_GROUP'}:${kind}/${name}` : kind;
+  const group = params.group?.trim() || 'DEFAULT_GROUP';
+  const resource = isNamed ? `${namespace}:${group}:${kind}/${name}` : kind;
   const enabled = !isNamed || Boolean(name);
   const list = usePagedList(call('GET', 'who-can', { query: { resource, action } }), { enabled, live: false });
   const accounts = { user: useUsers().data, token: useTokens().data };
@@ -63,6 +65,7 @@ export function WhoCanTab() {
         )}
       </div>
       {mode !== 'on' && isNamed && kind !== 'secret' && <Banner tone="warning">{t.openCluster}</Banner>}
+      {kind === 'naming' && action === 'r' && <LendingRules namespace={namespace} group={group} />}
       {enabled ? (
         <ListTable
           label={t.tabs['who-can']}

@@ -3,6 +3,7 @@ import { useState } from 'react';
 import { call, type Schema } from '@/api/client';
 import { useApi } from '@/api/query';
 import { Delivery } from '@/features/clients/Delivery';
+import { FallbackRule } from '@/features/fallbacks/rules';
 import { useMessages } from '@/i18n/messages';
 import { hostAndPort } from '@/text/address';
 import { formatPairs, parsePairs } from '@/text/pairs';
@@ -88,7 +89,10 @@ export function ChangeDialog({ change, instances, onDone, onClose }: Props) {
       <Targets instances={instances} />
       <p className="muted">{t.effects[change]}</p>
       {hides && healthy > 0 && summary && summary.instances.healthy <= healthy && (
-        <Banner tone="warning">{t.leavesNone}</Banner>
+        <>
+          <Banner tone="warning">{t.leavesNone}</Banner>
+          <FallbackRule service={nameOf(summary)} instances={summary.instances.total} />
+        </>
       )}
       {fields}
     </ActionDialog>

@@ -6,6 +6,8 @@ import { call, type Schema } from '@/api/client';
 import { useApi } from '@/api/query';
 import { keyIn, useSetParams } from '@/app/url-state';
 import { SubscriberTable, useSubscribers } from '@/features/clients/SubscriberTable';
+import { BorrowedInstances } from '@/features/fallbacks/BorrowedInstances';
+import { FallbackRule } from '@/features/fallbacks/rules';
 import { Callers } from '@/features/graph/Callers';
 import { AddInstanceDialog } from '@/features/instances/AddInstanceDialog';
 import { InstanceDrawer } from '@/features/instances/InstanceDrawer';
@@ -95,6 +97,7 @@ function Service({ service }: { service: Name }) {
                 {t.keptList} <Time value={summary.keptUntil} exact />
               </Banner>
             )}
+            <FallbackRule service={service} instances={summary?.instances.total ?? 0} />
             <ServiceWarnings service={service} instances={summary?.instances.total ?? 0} />
             <Tabs label={list.title} tabs={tabs} value={tab} onChange={(tab) => setParams({ tab }, 'push')}>
               {tab === 'instances' && <Instances service={service} detail={summary && detail.data} />}
@@ -148,6 +151,7 @@ function Instances({ service, detail }: { service: Name; detail: Schema['Service
           </Button>
         )}
       </InstanceTable>
+      <BorrowedInstances service={service} instances={detail?.instances.total ?? 0} />
       <Section
         title={t.latest}
         actions={

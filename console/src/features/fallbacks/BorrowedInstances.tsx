@@ -1,0 +1,60 @@
+// The instances that the callers of a service get from other groups and namespaces.
+import type { ReactNode } from 'react';
+import { call } from '@/api/client';
+import { usePagedList } from '@/api/paged-list';
+import { addressParam } from '@/features/instances/instance';
+import { instanceMessages } from '@/features/instances/messages';
+import { useMessages } from '@/i18n/messages';
+import { hostAndPort } from '@/text/address';
+import { ListTable } from '@/ui/ListTable';
+import { ServiceLink } from '@/ui/links';
+import { commonMessages } from '@/ui/messages';
+import { MetadataTags } from '@/ui/metadata';
+import { Section } from '@/ui/Page';
+import { SafeText } from '@/ui/SafeText';
+import { Empty } from '@/ui/states';
+import { fallbackMessages } from './messages';
+import { type ServiceProps, useFallbackRule } from './rules';
+
+export function BorrowedInstances(props: ServiceProps): ReactNode {
+  const t = useMessages(fallbackMessages);
+  const common = useMessages(commonMessages);
+  const { weight } = useMessages(instanceMessages);
+  const enabled = Boolean(useFallbackRule(props)?.sources.length);
+  // A reader without a permission for a source gets none of its events, so the list is polled.
+  const request = call('GET', 'instances/borrowed', { query: props.service });
+  const list = usePagedList(request, { enabled, live: false, pollMs: 3_000 });
+  if (!enabled) return null;
+  return (
+    <Section title={t.borrowed}>
+      <ListTable
+        label={t.borrowed}
+        list={list}
+        rowKey={addressParam}
+        empty={<Empty title={t.none} />}
+        columns={[
+          {
+            header: common.address,
+            width: 180,
+            wrap: true,
+            cell: (row) => (
+              <SafeText mono limit={200}>
+                {hostAndPort(row)}
+              </SafeText>
+            ),
+          },
+          { header: t.source, wrap: true, cell: (row) => <ServiceLink name={row.source} /> },
+          { header: weight, width: 90, align: 'end', secondary: true, cell: (row) => row.weight },
+          {
+            header: common.cluster,
+            width: 110,
+            wrap: true,
+            secondary: true,
+            cell: (row) => <SafeText>{row.cluster}</SafeText>,
+          },
+          { header: common.metadata, secondary: true, cell: (row) => <MetadataTags metadata={row.metadata} /> },
+        ]}
+      />
+    </Section>
+  );
+}
