@@ -81,14 +81,16 @@ async fn follows(caller: &App, references: &[&str], provider: App, own: &str, bo
             .via(via)
             .filter_map(|call| call.outcome.as_ref().err())
             .collect();
+        // Meanwhile `either` tries the providers by interface, even in a mode that has none.
+        let tries_interface = *via == "either" && references == BY_APPLICATION;
         ensure!(
-            reasons.iter().all(|reason| reason.contains(own)),
+            reasons
+                .iter()
+                .all(|reason| reason.contains(own)
+                    || (tries_interface && reason.contains("RegistryDirectory("))),
             "{via}: {reasons:?}"
         );
-        println!(
-            "ok  {via} returns to {borrowed}; {} calls failed at {own}",
-            reasons.len()
-        );
+        println!("ok  {via} returns to {borrowed}; {} calls failed", reasons.len());
     }
     Ok(())
 }
