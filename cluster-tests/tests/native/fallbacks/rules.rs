@@ -276,8 +276,8 @@ async fn a_backup_has_the_rules_and_a_restore_checks_them() -> Result<()> {
 }
 
 /// Three nodes, and a namespace that borrows the persistent service `stock` from `public`.
-async fn borrowing_cluster() -> Result<(Cluster, String)> {
-    let cluster = Cluster::start(3).await;
+async fn borrowing_cluster(gate_limit: &str) -> Result<(Cluster, String)> {
+    let cluster = Cluster::builder(3).flag("--gate-limit", gate_limit).start().await;
     cluster.all_vote().await;
     let api = Api::of(cluster.node(0));
     api.post("service?name=stock", json!({"persistent": true}))
@@ -293,7 +293,7 @@ async fn borrowing_cluster() -> Result<(Cluster, String)> {
 }
 
 async fn first_list(node: &Node, namespace: &str) -> Vec<String> {
-    eventually("a list", PATIENCE, || async {
+    eventually("a list", 3 * PATIENCE, || async {
         node.http().list(&stock(namespace)).await
     })
     .await
@@ -303,7 +303,7 @@ async fn first_list(node: &Node, namespace: &str) -> Vec<String> {
 #[cfg(feature = "full")]
 #[tokio::test]
 async fn the_first_list_of_a_node_without_a_leader_follows_the_rules_on_its_disk() -> Result<()> {
-    let (cluster, own) = borrowing_cluster().await?;
+    let (cluster, own) = borrowing_cluster("20s").await?;
     for node in cluster.nodes() {
         node.terminate();
         node.wait_exit(PATIENCE).await;
@@ -321,7 +321,8 @@ async fn the_first_list_of_a_node_without_a_leader_follows_the_rules_on_its_disk
 #[cfg(feature = "full")]
 #[tokio::test]
 async fn a_snapshot_replaces_the_rules_of_a_member_that_is_far_behind() -> Result<()> {
-    let (cluster, former) = borrowing_cluster().await?;
+    // A slow machine needs more than the default limit for the snapshot.
+    let (cluster, former) = borrowing_cluster("3m").await?;
     let late = cluster.node(2);
     late.terminate();
     late.wait_exit(PATIENCE).await;
@@ -349,11 +350,7 @@ async fn a_snapshot_replaces_the_rules_of_a_member_that_is_far_behind() -> Resul
         .await;
     }
     late.start();
-    // A start waits for the store only for a limited time, which a slow machine exceeds.
-    eventually("the new rule", 3 * PATIENCE, || async {
-        late.http().list(&stock(&own)).await?.expect(LENT)
-    })
-    .await;
+    assert_eq!(first_list(late, &own).await, LENT);
     late.http().list(&stock(&former)).await?.expect(EMPTY)?;
     let shell = Shell::new()?.with("ROLLCALL_NODE", &late.address());
     shell.shows("rollcall verify", &[]).await

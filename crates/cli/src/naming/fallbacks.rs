@@ -196,7 +196,7 @@ fn print(
         Output::Table(table).print().map_err(CommandError::Output)?;
     }
     if report.changes.iter().any(|change| change.after.is_empty()) {
-        lines.push("Go and Python clients ignore a list that becomes empty, and go on calling the borrowed instances".into());
+        lines.push("Node, Go and Python clients ignore a list that becomes empty, and go on calling the borrowed instances".into());
     }
     let verb = if report.dry_run { "would change" } else { "changed" };
     lines.push(format!("{} {verb}", counted(report.change_count, "list")));
