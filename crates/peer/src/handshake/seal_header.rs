@@ -1,5 +1,6 @@
 //! The header with the seal of a request, as text.
 
+use data_encoding::HEXLOWER_PERMISSIVE as HEX;
 use http::{HeaderMap, HeaderValue};
 use rollcall_distro::codec::{self, CodecError};
 use rollcall_distro::message::Seal;
@@ -10,7 +11,7 @@ pub(crate) const SEAL: &str = "x-rollcall-seal";
 /// The seal as text.
 pub(crate) fn to_text(seal: &Seal) -> Result<String, CodecError> {
     let bytes = codec::encode_as(codec::OLDEST_FORMAT, seal)?;
-    Ok(bytes.iter().map(|byte| format!("{byte:02x}")).collect())
+    Ok(HEX.encode(&bytes))
 }
 
 /// The value of the header.
@@ -25,15 +26,7 @@ pub(crate) fn from_headers(headers: &HeaderMap) -> Option<Seal> {
 
 /// Reads the text of a seal.
 pub(crate) fn from_text(text: &[u8]) -> Option<Seal> {
-    let (pairs, []) = text.as_chunks::<2>() else {
-        return None;
-    };
-    let byte = |[high, low]: &[u8; 2]| {
-        let digit = |digit: u8| char::from(digit).to_digit(16);
-        u8::try_from(digit(*high)? * 16 + digit(*low)?).ok()
-    };
-    let bytes: Option<Vec<u8>> = pairs.iter().map(byte).collect();
-    codec::decode_unproven(&bytes?).ok()
+    codec::decode_unproven(&HEX.decode(text).ok()?).ok()
 }
 
 #[cfg(test)]
@@ -49,6 +42,13 @@ mod tests {
             digest: [0xa5; 32],
             mac: [7; 32],
         };
+        let released = format!(
+            "010c00fd{}0203{}{}",
+            "ff".repeat(8),
+            "a5".repeat(32),
+            "07".repeat(32)
+        );
+        assert_eq!(to_text(&seal).unwrap(), released);
         let mut headers = HeaderMap::new();
         assert_eq!(from_headers(&headers), None);
         headers.insert(SEAL, to_header(&seal).unwrap());
