@@ -42,6 +42,10 @@ pub const OLDEST_FORMAT: u8 = 1;
 pub const MAX_BODY: usize = (16 << 20) + (64 << 10);
 /// Bodies from this size on are deflated, in bytes.
 pub const DEFLATE_FROM: usize = 4 << 10;
+/// The same for frames of the log. Clients wait for the smaller ones; a larger one is a backlog, as on a slow link.
+const DEFLATE_LOG_FROM: usize = 64 << 10;
+/// First size of the buffer of a message, in bytes. Most messages fit.
+const FIRST_CAPACITY: usize = 256;
 /// Largest message from a sender that has not proven the cluster secret yet, in bytes. It is not deflated.
 pub const MAX_UNPROVEN: usize = DEFLATE_FROM;
 /// The body is deflated.
@@ -90,6 +94,11 @@ pub trait Message: Encode + Decode<()> {
     fn since(&self) -> u8 {
         OLDEST_FORMAT
     }
+
+    /// Size from which the body is deflated, in bytes. Readers take both forms at any size.
+    fn deflate_from(&self) -> usize {
+        DEFLATE_FROM
+    }
 }
 
 macro_rules! kinds {
@@ -122,6 +131,13 @@ impl Message for Frame {
             }
             Frame::TracedOps { .. } | Frame::Announcement { .. } => PROVENANCE_FORMAT,
             _ => OLDEST_FORMAT,
+        }
+    }
+
+    fn deflate_from(&self) -> usize {
+        match self {
+            Frame::Ops { .. } | Frame::TracedOps { .. } => DEFLATE_LOG_FROM,
+            _ => DEFLATE_FROM,
         }
     }
 }
@@ -177,7 +193,7 @@ pub fn encode_as<M: Message>(format: u8, message: &M) -> Result<Vec<u8>, CodecEr
     if !(message.since()..=FORMAT).contains(&format) {
         return Err(CodecError::Version(format));
     }
-    write([format, M::KIND], message)
+    write([format, M::KIND], message, message.deflate_from())
 }
 
 /// The format version that encoded bytes name in their head.
@@ -252,16 +268,19 @@ pub(crate) fn version_of(bytes: &[u8], known: RangeInclusive<u8>) -> Result<u8, 
 }
 
 /// The bytes of a value after a head of version and kind.
-pub(crate) fn write(head: [u8; 2], value: &impl Encode) -> Result<Vec<u8>, CodecError> {
+pub(crate) fn write(head: [u8; 2], value: &impl Encode, deflate_from: usize) -> Result<Vec<u8>, CodecError> {
     let [version, kind] = head;
-    let body = bincode::encode_to_vec(value, config()).map_err(|e| CodecError::Body(e.to_string()))?;
-    if body.len() < DEFLATE_FROM {
-        let mut bytes = vec![version, kind, 0];
-        bytes.extend_from_slice(&body);
-        return Ok(bytes);
+    let mut plain = Vec::with_capacity(FIRST_CAPACITY);
+    plain.extend([version, kind, 0]);
+    let body_start = plain.len();
+    bincode::encode_into_std_write(value, &mut plain, config())
+        .map_err(|e| CodecError::Body(e.to_string()))?;
+    let body = &plain[body_start..];
+    if body.len() < deflate_from {
+        return Ok(plain);
     }
     let mut encoder = DeflateEncoder::new(vec![version, kind, FLAG_DEFLATED], Compression::fast());
-    let written = encoder.write_all(&body).and_then(|()| encoder.finish());
+    let written = encoder.write_all(body).and_then(|()| encoder.finish());
     written.map_err(|e| CodecError::Body(e.to_string()))
 }
 
@@ -306,6 +325,7 @@ fn read_body<T: Decode<()>>(body: &[u8]) -> Result<T, CodecError> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::message::WireClient;
 
     #[test]
     fn a_message_comes_back() {
@@ -318,6 +338,24 @@ mod tests {
         ] {
             assert_eq!(decode::<Frame>(&encode(&frame).unwrap()).unwrap(), frame);
         }
+    }
+
+    #[test]
+    fn only_a_backlog_of_the_log_is_deflated() {
+        let flags = |frame: Frame| {
+            let bytes = encode(&frame).unwrap();
+            assert_eq!(decode(&bytes), Ok(frame));
+            bytes[2]
+        };
+        let client = WireClient {
+            number: 1,
+            returns_slowly: false,
+        };
+        let gone = |n_ops| vec![Op::ClientGone { client }; n_ops];
+        let log = |ops| Frame::Ops { first: 1, ops };
+        assert_eq!(flags(log(gone(2_000))), 0);
+        assert_eq!(flags(log(gone(40_000))), FLAG_DEFLATED);
+        assert_eq!(flags(Frame::Rows { rows: gone(2_000) }), FLAG_DEFLATED);
     }
 
     #[test]

@@ -64,7 +64,7 @@ impl CopyPart {
 /// # Errors
 /// [`CodecError::Body`] when it is larger than [`codec::MAX_BODY`].
 pub fn encode_kept(op: &RowOp) -> Result<Vec<u8>, CodecError> {
-    codec::write([KEPT_VERSION, OPERATOR_DATA], &Op::from(op))
+    codec::write([KEPT_VERSION, OPERATOR_DATA], &Op::from(op), codec::DEFLATE_FROM)
 }
 
 /// Reads one row or record of operator data, of any version.
@@ -90,7 +90,7 @@ pub fn is_outdated(bytes: &[u8]) -> bool {
 /// # Errors
 /// [`CodecError::Body`] when it is larger than [`codec::MAX_BODY`].
 pub fn encode_part(part: &CopyPart) -> Result<Vec<u8>, CodecError> {
-    codec::write([KEPT_VERSION, COPY_PART], part)
+    codec::write([KEPT_VERSION, COPY_PART], part, codec::DEFLATE_FROM)
 }
 
 /// Reads one part of the copy of all rows, of any version.

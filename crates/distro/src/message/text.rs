@@ -69,8 +69,11 @@ mod tests {
     fn a_text_has_the_bytes_of_a_string() {
         for length in [0, 23, 24, SHORT - 2, SHORT - 1, 251, 70_000] {
             let text = "x".repeat(length) + "é";
-            let bytes = codec::write([1, 1], &text).unwrap();
-            assert_eq!(codec::write([1, 1], &WireText::from(&*text)).unwrap(), bytes);
+            let bytes = codec::write([1, 1], &text, codec::DEFLATE_FROM).unwrap();
+            assert_eq!(
+                codec::write([1, 1], &WireText::from(&*text), codec::DEFLATE_FROM).unwrap(),
+                bytes
+            );
             assert_eq!(&*codec::read::<WireText>(1, &bytes).unwrap(), text);
         }
     }
