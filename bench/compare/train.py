@@ -31,6 +31,14 @@ def naming(regload: Path, target: list[str], kinds: set[Kind]) -> None:
             run_regload(regload, target, load.arguments)
 
 
+def spread_over(regload: Path, nodes: list[Process]) -> None:
+    """Each node forwards, owns and replicates at the same time."""
+    targets = [word for node in nodes for word in node.target()]
+    for load in loads(seconds=1.5, warmup=0, quick=False):
+        if load.step == "cluster" and load.nodes == len(nodes):
+            run_regload(regload, targets, load.arguments)
+
+
 def store(nodes: list[Process]) -> None:
     def write_and_read(number: int) -> None:
         port, name = nodes[number % len(nodes)].port, f"app-{number % 1500}"
@@ -80,6 +88,10 @@ def main(program: Path, regload: Path, scratch: Path) -> None:
     with servers.cluster(servers.rollcall_with_logins(program), 1, scratch) as [node]:
         naming(regload, [*node.target(), "--token", servers.token_of_a_client(node.port)], {Kind.RATE})
         end_gracefully(node)
+    with servers.cluster(servers.rollcall(servers.ROLLCALL, program), 3, scratch) as nodes:
+        spread_over(regload, nodes)
+        for node in nodes:
+            end_gracefully(node)
     flags = f"--dns-port $((PORT + {DNS_OFFSET})) --dns-rate-limit 100000000"
     with servers.cluster(servers.rollcall(servers.ROLLCALL, program, flags), 3, scratch) as nodes:
         *others, last = nodes
