@@ -426,7 +426,6 @@ SCENARIOS = {
     "dubbo_names": names_of_dubbo,
     "hundred_instances": hundred_instances,
     "abrupt_death": abrupt_death,
-    "no_beat_expiry": no_beat_expiry,
     "two_publishers": two_publishers,
     "persistent": persistent,
 }
@@ -435,7 +434,8 @@ if __name__ == "__main__":
     main(
         hold,
         SCENARIOS | http_configurations.SCENARIOS,
-        alone=http_configurations.ALONE | {"redo": redo},
+        # `no_beat_expiry` must see states that last three seconds, and the threads of all scenarios share one interpreter.
+        alone={"no_beat_expiry": no_beat_expiry} | http_configurations.ALONE | {"redo": redo},
         without={
             "batch": "no call for it",
             "batch_replacement": "no call for it",
