@@ -86,11 +86,13 @@ def services(call):
     call("UpdateService", {"metadata": {"owner": "sales"}, "protectThreshold": 0.5})
     call("SetHealthCheck", {"kind": "none"})
     call("AddInstance", {"ip": KNOWN["ip"], "port": KNOWN["port"], "metadata": {"version": "2.1"}})
-    call("ChangeInstances", {"action": "disable", "reason": "r", "duration": "1h"}, name=KNOWN["name"], ip=KNOWN["ip"])
     call("SetGuard", {"keepFor": "10s"}, name=KNOWN["name"])
     call("SetFallback", {"sources": [{"namespace": "public"}]}, namespace="dev")
     call("ListFallbacks")
+    if not call("ListBorrowedInstances", namespace="dev", name=KNOWN["name"])["items"]:
+        sys.exit("ListBorrowedInstances: no instance is borrowed, so its schema is not checked")
     call("RemoveFallback", namespace="dev")
+    call("ChangeInstances", {"action": "disable", "reason": "r", "duration": "1h"}, name=KNOWN["name"], ip=KNOWN["ip"])
     call("Why", name=KNOWN["name"])
     call("Search", q=KNOWN["name"])
 
