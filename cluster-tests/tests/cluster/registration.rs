@@ -526,7 +526,8 @@ async fn kf_064_clients_that_close_right_after_a_registration_leave_nothing() ->
 #[cfg(feature = "full")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn clients_that_come_and_go_leave_nothing_behind() -> Result<()> {
-    let cluster = Cluster::start(1).await;
+    // Most connections of the node end together, so their instances stay for this time.
+    let cluster = Cluster::builder(1).flag("--orphan-gone", "3s").start().await;
     let node = cluster.node(0);
     let service = Service::unique("visitors");
     let visit = |port: u16| {
