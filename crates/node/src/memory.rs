@@ -69,6 +69,14 @@ impl Memory {
         }
     }
 
+    /// Number of bytes by which the process may grow until all members refuse new data.
+    pub fn headroom(&self) -> usize {
+        match self.limit() {
+            0 => usize::MAX,
+            limit => (limit / 100 * GROWTH_UP_TO).saturating_sub(self.used()),
+        }
+    }
+
     /// True while the node refuses new connections of clients.
     pub fn is_short(&self) -> bool {
         self.percent() >= NEWCOMERS_UP_TO
@@ -227,5 +235,6 @@ mod tests {
         memory.note_used(usize::MAX);
         assert!(refused(&memory, Surface::Clients).is_empty());
         assert_eq!(memory.in_flight_max(), IN_FLIGHT_MAX);
+        assert_eq!(memory.headroom(), usize::MAX);
     }
 }

@@ -34,6 +34,11 @@ const REQUEST: usize = 1 << 10;
 const HEADER: usize = 64;
 /// Number of bytes that a byte of a request body needs until the request is answered: received, joined and read.
 pub(super) const PARSED: usize = 4;
+/// A request body above this size also needs [`Memory::headroom`]. Batches of listeners are smaller.
+const LARGE_BODY: usize = 1 << 20;
+/// Number of bytes by which a counted byte may grow the process. The store copies a publication for its log and its tables,
+/// and the allocator keeps freed memory for a second.
+const STORED: usize = 3;
 /// Time for which a connection may hold bytes before it can be closed for others.
 const SLOW_AFTER: Millis = Millis(1_000);
 /// A longer time counts no more than this one when connections are compared.
@@ -173,6 +178,12 @@ impl InFlight {
 
     fn is_full(&self) -> bool {
         self.0.n_bytes.get() >= self.max()
+    }
+
+    /// True when the node could store all that is in flight, and would still accept registrations.
+    fn has_headroom(&self) -> bool {
+        let needed = self.0.n_bytes.get().saturating_mul(STORED);
+        (self.0.memory.as_ref()).is_none_or(|memory| needed <= memory.headroom())
     }
 
     /// All open connections.
@@ -337,10 +348,24 @@ impl Hold {
             return true;
         }
         self.of.remove(n_bytes);
-        self.is_refused.store(true, Ordering::Relaxed);
-        self.of.of.0.refused.add();
+        self.refuse();
         self.of.of.make_room();
         false
+    }
+
+    /// As [`Hold::grow`], for `n_bytes` of a request body.
+    fn grow_body(&self, n_bytes: usize) -> bool {
+        let is_large = self.n_bytes.load(Ordering::Relaxed) > LARGE_BODY * PARSED;
+        if is_large && !self.of.of.has_headroom() {
+            self.refuse();
+            return false;
+        }
+        self.grow(n_bytes * PARSED)
+    }
+
+    fn refuse(&self) {
+        self.is_refused.store(true, Ordering::Relaxed);
+        self.of.of.0.refused.add();
     }
 
     /// Gives `n_bytes` back, or all if there are fewer.
@@ -444,7 +469,7 @@ impl RequestBody {
     /// # Errors
     /// They are above the budget.
     pub fn count(&self, n_bytes: usize) -> Result<(), NoRoom> {
-        let has_room = !self.is_counted || self.hold.grow(n_bytes * PARSED);
+        let has_room = !self.is_counted || self.hold.grow_body(n_bytes);
         has_room.then_some(()).ok_or(NoRoom)
     }
 
@@ -504,9 +529,13 @@ mod tests {
 
     /// A budget of 1 MiB.
     fn budget() -> InFlight {
+        budget_within(8 << 20)
+    }
+
+    fn budget_within(memory_limit: usize) -> InFlight {
         let (clock, address) = (Clock::start(), "127.0.0.1:8848");
         let mut config = NodeConfig::new(address, &[address], 1);
-        config.memory_limit = 8 << 20;
+        config.memory_limit = memory_limit;
         let node = Node::new(config, 1, clock.now());
         InFlight::new(Some(node.memory.clone()), clock)
     }
@@ -531,6 +560,30 @@ mod tests {
         assert!(honest.has_room(1));
         drop(small);
         assert_eq!(honest.n_bytes.load(Ordering::Relaxed), 0);
+    }
+
+    #[test]
+    fn a_large_body_is_refused_before_it_costs_others_their_registrations() {
+        for (used_mib, others_mib, body_mib, passes) in [
+            (60, 0, 7, true),
+            (150, 0, 7, false),
+            (150, 0, 2, true),
+            (150, 20, 2, false),
+            (250, 0, 2, false),
+            (250, 0, 1, true),
+        ] {
+            let budget = budget_within(256 << 20);
+            budget.0.memory.as_ref().unwrap().note_used(used_mib << 20);
+            let _others = Hold::new(&budget.connection(), others_mib << 20);
+            let upload = request(&budget.connection());
+            let is_read = (0..body_mib * 16).all(|_| upload.grow_body(64 << 10));
+            assert_eq!(
+                [is_read, upload.answer(1)],
+                [passes; 2],
+                "{used_mib} {others_mib} {body_mib}"
+            );
+            assert!(request(&budget.connection()).answer(4 << 20), "reads continue");
+        }
     }
 
     #[test]
