@@ -9,7 +9,7 @@ from pathlib import Path
 
 from . import servers
 from .loads import Load
-from .servers import Process, Server, ServerError, wait_until
+from .servers import Process, Server, ServerError, targets, wait_until
 from .traffic import Traffic
 
 PREFIX = "held"
@@ -46,8 +46,7 @@ def shape(arguments: str) -> tuple[int, int]:
 def holding(regload: Path, nodes: list[Process], arguments: str) -> Iterator[int]:
     """Registers instances by `regload hold`, and keeps them. Yields their number when these nodes have all."""
     expected = math.prod(shape(arguments))
-    targets = [word for node in nodes for word in node.target()]
-    command = [str(regload), *targets, "--prefix", PREFIX, "hold", "--hold", "3600", *arguments.split()]
+    command = [str(regload), *targets(nodes), "--prefix", PREFIX, "hold", "--hold", "3600", *arguments.split()]
 
     def have_all() -> bool:
         return all(metric(node, "rollcall_instances") >= expected for node in nodes)

@@ -175,6 +175,11 @@ def cluster(
         yield processes
 
 
+def targets(nodes: Iterable[Process]) -> list[str]:
+    """The arguments by which `regload` spreads its connections over these nodes."""
+    return [word for node in nodes for word in node.target()]
+
+
 @contextlib.contextmanager
 def running(
     server: Server, scratch: Path, size: int = 1, first: int = 0, settings: Iterable[tuple[str, str]] = ()
@@ -182,7 +187,7 @@ def running(
     """Runs fresh servers, and yields the arguments by which `regload` finds them."""
     with cluster(server, size, scratch, first, settings) as processes:
         token = ["--token", token_of_a_client(processes[0].port)] if server.name == WITH_LOGINS else []
-        yield [word for process in processes for word in process.target()] + token
+        yield targets(processes) + token
 
 
 def wait_until_replicating(size: int) -> None:

@@ -15,7 +15,7 @@ from pathlib import Path
 
 from . import restart, servers
 from .loads import Kind, loads
-from .servers import Process, ServerError, request, wait_until
+from .servers import Process, ServerError, request, targets, wait_until
 
 DNS_OFFSET = 2
 WRITERS = 32
@@ -33,10 +33,9 @@ def naming(regload: Path, target: list[str], kinds: set[Kind]) -> None:
 
 def spread_over(regload: Path, nodes: list[Process]) -> None:
     """Each node forwards, owns and replicates at the same time."""
-    targets = [word for node in nodes for word in node.target()]
     for load in loads(seconds=1.5, warmup=0, quick=False):
         if load.step == "cluster" and load.nodes == len(nodes):
-            run_regload(regload, targets, load.arguments)
+            run_regload(regload, targets(nodes), load.arguments)
 
 
 def store(nodes: list[Process]) -> None:
