@@ -101,7 +101,7 @@ pub(crate) fn prefix_of(name: &str) -> String {
 
 /// The label that stands for this service and no other, whatever its group and namespace.
 pub(crate) fn hashed(key: &ServiceKey) -> String {
-    let digits: String = hash_of(key).iter().map(|byte| format!("{byte:02x}")).collect();
+    let digits = data_encoding::HEXLOWER.encode(&hash_of(key));
     format!("{}{HASH_MARK}{digits}", prefix_of(key.name()))
 }
 

@@ -138,7 +138,7 @@ fn write_private(path: &Path, token: &str) -> io::Result<()> {
 pub fn random_token() -> io::Result<String> {
     let mut bytes = [0u8; 32];
     getrandom::fill(&mut bytes).map_err(io::Error::other)?;
-    Ok(bytes.iter().map(|byte| format!("{byte:02x}")).collect())
+    Ok(data_encoding::HEXLOWER.encode(&bytes))
 }
 
 /// The error for an `action`, such as `create`, that has failed on the file.

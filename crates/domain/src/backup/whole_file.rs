@@ -100,11 +100,7 @@ impl Sum {
 }
 
 fn hex(hash: &Sha256) -> String {
-    hash.clone()
-        .finalize()
-        .iter()
-        .map(|byte| format!("{byte:02x}"))
-        .collect()
+    data_encoding::HEXLOWER.encode(&hash.clone().finalize())
 }
 
 /// Makes the lines of a backup.

@@ -87,7 +87,7 @@ pub(super) fn subject(settings: &LdapSettings, entry: &Entry) -> Option<String> 
         let value = id_in(entry, attribute)?;
         Some(match str::from_utf8(value) {
             Ok(text) if !attribute.eq_ignore_ascii_case(OBJECT_GUID) => folded(text),
-            _ => value.iter().map(|byte| format!("{byte:02x}")).collect(),
+            _ => data_encoding::HEXLOWER.encode(value),
         })
     })?;
     let origin = settings.id_attribute.as_deref().unwrap_or("entry");
