@@ -140,10 +140,15 @@ impl MemberTable {
 
     /// True if more of the members that answer have dropped this member from their list than still have it. This member
     /// counts itself, so that members that were dropped together do not go on as a cluster of their own.
+    ///
+    /// Against members that have never listed it, the last word of dead members counts too: it may be the only one that
+    /// has their rows.
     pub(crate) fn is_unlisted(&self) -> bool {
         let drops = |m: &&Member| m.disowns && m.death.is_none();
         let n_drop = self.peers.iter().filter(drops).count();
-        let n_list = self.peers.iter().filter(|m| m.is_reachable()).count();
+        let counts_dead = self.peers.iter().filter(drops).all(|m| m.said.is_none());
+        let lists = |m: &&Member| m.is_reachable() || (counts_dead && m.said.is_some() && !m.disowns);
+        let n_list = self.peers.iter().filter(lists).count();
         n_drop > 0 && (n_list == 0 || n_drop > n_list)
     }
 

@@ -273,6 +273,18 @@ fn a_member_is_unlisted_when_whoever_answers_disowns_it() {
 }
 
 #[test]
+fn a_survivor_is_not_unlisted_by_a_member_that_has_never_listed_it() {
+    let a = MemberId::of("a:1");
+    let mut table = table(&["a:1", "b:1", "c:1"]);
+    table.note_disowned(MemberId::of("c:1"));
+    assert!(table.is_unlisted(), "nobody has listed it yet");
+    table.note(a, &answer(said("a:1", true)), Millis(0));
+    refuse(&mut table, a, 1);
+    assert_eq!(table.peer(a).map(Member::state), Some(MemberState::Down));
+    assert!(!table.is_unlisted());
+}
+
+#[test]
 fn members_that_are_dropped_together_are_unlisted_though_they_know_each_other() {
     let ids = ["a:1", "c:1", "d:1", "e:1"].map(|address| (MemberId::of(address), address));
     let mut table = table(&["a:1", "b:1", "c:1", "d:1", "e:1"]);
