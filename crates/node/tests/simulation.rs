@@ -399,14 +399,21 @@ fn every_planted_fault_is_caught() {
                 }
                 Fault::NoCopyAlone | Fault::CopyExpiresAlone | Fault::NoLateLoad => Plan::stormy(seed),
                 Fault::NoReturn | Fault::MinorityExpires => Plan::partitioned(seed),
-                Fault::NoDeferral | Fault::SwallowedHeartbeats => Plan::parted_for_long(seed),
+                Fault::NoDeferral => Plan::parted_for_long(seed),
+                // One client must send three heartbeats in a row to the smaller side, and do nothing else meanwhile.
+                Fault::SwallowedHeartbeats => Plan {
+                    n_beating: 64,
+                    ..Plan::parted_for_long(seed)
+                },
                 _ => Plan::of(seed),
             };
-            let plan = Plan {
-                planted: Some(fault),
-                ..plan
-            };
-            run(plan).err().map(|broken| (seed, broken.invariant))
+            let planted = Some(fault);
+            let broken = run(Plan { planted, ..plan }).err()?;
+            assert!(
+                run_plan(plan).is_some(),
+                "seed {seed} also fails without {fault:?}"
+            );
+            Some((seed, broken.invariant))
         });
         match caught {
             Some((seed, invariant)) => println!("{fault:?}: caught by seed {seed}: {invariant}"),
