@@ -303,10 +303,10 @@ test('an action copied as curl does the same in a shell, with a token of its own
 test('a name that has only subscribers can be dismissed on the overview @long', async ({ page, user, connect }) => {
   await (await connect()).subscribe('retired-route');
   await user.open();
-  const problem = page
-    .getByRole('region', { name: 'Needs attention' })
-    .getByRole('listitem')
-    .filter({ hasText: 'retired-route' });
+  const problems = page.getByRole('region', { name: 'Needs attention' });
+  // The problems that other tests have left in their namespaces come first.
+  await page.addLocatorHandler(problems.getByRole('button', { name: /^Show all/ }), (showAll) => showAll.click());
+  const problem = problems.getByRole('listitem').filter({ hasText: 'retired-route' });
   await expect(problem).toContainText('is not registered, but has 1 subscriber');
   await user.checkAccessibility();
   await user.click(problem.getByRole('button', { name: 'Dismiss' }));
