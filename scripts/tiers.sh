@@ -180,7 +180,6 @@ tier_sim() {
   local part=${SIM_PART:-1/1} number=0
   simulate() { cargo test --locked --profile sim -p "rollcall-$1" --test "$2" -- --nocapture "${@:3}"; }
   deal() { ((number++ % ${part#*/} + 1 != ${part%/*})) || simulate "$@"; }
-  simulate node simulation --ignored
   ROLLCALL_SIM_THOROUGH=1 deal node simulation
   deal node features --ignored million
   deal node features --ignored --skip million
@@ -192,6 +191,8 @@ tier_sim() {
   ROLLOUT_SEEDS=20000 deal rollout simulation no_fault
   ROLLOUT_SEEDS=20000 deal rollout simulation a_good_content
   ROLLCALL_FUZZ_RUNS=1000000 deal fuzz mutate
+  # Last, because a seed that is known to fail ends the tier.
+  simulate node simulation --ignored
 }
 
 # === With the optimised program ===
@@ -227,9 +228,9 @@ tier_soak() {
   # Optimise the clients too. Otherwise these tests measure the clients instead of the nodes.
   cargo test --locked --release -p cluster-tests --features all --test timed -- --ignored --nocapture --test-threads 1 _load::
   ignored_tests --test native -- configurations::scale cli::folders::cost events::cost rollouts::cost ai::cost logins::cost bridge::cost secrets::cost callers::cost fallbacks::cost
-  cargo test --locked --profile sim -p rollcall-journal --lib -- --ignored --nocapture
   # Twenty rounds of all crashes instead of two, and ten times the power cuts.
   STORE_ROUNDS=20 STORE_CUTS=400 cargo_test --test processes --test disk_faults
+  cargo test --locked --profile sim -p rollcall-journal --lib -- --ignored --nocapture
 }
 
 tier_console-scale() {
