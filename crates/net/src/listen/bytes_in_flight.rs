@@ -4,17 +4,15 @@
 //! time, and cost no shared counter. What it holds above that counts in the budget. While the budget is full, larger
 //! requests and answers are refused, larger pushes wait, and the connections that hold most for longest are closed.
 
+mod request_body;
+
 use std::cmp::Reverse;
 use std::collections::HashMap;
-use std::pin::Pin;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Weak};
-use std::task::{Context, Poll};
 
 use bytes::Bytes;
 use http::Request;
-use http_body::{Frame, SizeHint};
-use hyper::body::Incoming;
 use parking_lot::Mutex;
 use rollcall_core::{Count, Millis};
 use rollcall_node::memory::Memory;
@@ -23,6 +21,7 @@ use rollcall_platform::metrics::Sources;
 use rollcall_platform::wakeup::Wakeup;
 use tokio::sync::Notify;
 
+pub use self::request_body::{NoRoom, RequestBody};
 use super::budget_sum::BudgetSum;
 use super::unread_bytes::UnreadBytes;
 
@@ -433,80 +432,6 @@ impl Drop for SharedText {
                 self.of.0.n_bytes.remove(self.text.len());
             }
         }
-    }
-}
-
-/// The body of a request, whose bytes count until the request is answered.
-pub struct RequestBody {
-    body: Incoming,
-    hold: Arc<Hold>,
-    is_counted: bool,
-}
-
-impl RequestBody {
-    /// Counts the bytes of `body` in `hold`.
-    pub fn new(body: Incoming, hold: &Arc<Hold>) -> Self {
-        RequestBody {
-            body,
-            hold: hold.clone(),
-            is_counted: true,
-        }
-    }
-
-    /// The same body, whose bytes are not counted: a stream between members, which no member may refuse.
-    pub fn lasting(mut self) -> Self {
-        self.stop_counting();
-        self
-    }
-
-    /// From now on no bytes are counted, and so none are refused.
-    pub fn stop_counting(&mut self) {
-        self.is_counted = false;
-    }
-
-    /// Counts bytes of the body: received ones, or those that a reader has unpacked.
-    ///
-    /// # Errors
-    /// They are above the budget.
-    pub fn count(&self, n_bytes: usize) -> Result<(), NoRoom> {
-        let has_room = !self.is_counted || self.hold.grow_body(n_bytes);
-        has_room.then_some(()).ok_or(NoRoom)
-    }
-
-    /// The bytes of the request. The receiver of a lasting stream gives them back after each message.
-    pub fn hold(&self) -> &Arc<Hold> {
-        &self.hold
-    }
-}
-
-/// Reason why the rest of a body is not read. The caller gets the answer of [`crate::listen::App::unserved`].
-#[derive(Clone, Copy, Debug, thiserror::Error)]
-#[error("too many bytes are in flight")]
-pub struct NoRoom;
-
-impl http_body::Body for RequestBody {
-    type Data = Bytes;
-    type Error = Box<dyn std::error::Error + Send + Sync>;
-
-    fn poll_frame(
-        mut self: Pin<&mut Self>,
-        context: &mut Context<'_>,
-    ) -> Poll<Option<Result<Frame<Bytes>, Self::Error>>> {
-        let polled = Pin::new(&mut self.body).poll_frame(context);
-        if let Poll::Ready(Some(Ok(frame))) = &polled
-            && let Some(data) = frame.data_ref()
-        {
-            self.count(data.len())?;
-        }
-        polled.map_err(Into::into)
-    }
-
-    fn is_end_stream(&self) -> bool {
-        self.body.is_end_stream()
-    }
-
-    fn size_hint(&self) -> SizeHint {
-        self.body.size_hint()
     }
 }
 
