@@ -354,10 +354,10 @@ impl Registry {
         }
         let former = service.view();
         let protection = rows.settings.as_ref().map(|s| s.protect_threshold.max(0.0));
-        if is_wanted && self.end_hold(service) {
-            changes.push(service.key.clone());
-        }
         if visible_changes.is_empty() && former.protection() == protection {
+            if is_wanted && self.end_hold(service) {
+                changes.push(service.key.clone());
+            }
             return;
         }
         let view = former.changed(self.next_version(), &visible_changes, protection);
@@ -371,7 +371,8 @@ impl Registry {
             self.held_lists.note_held(until, &service.key);
         }
         service.set_view(view);
-        if has_rows {
+        // Only now, or readers would get the empty list that the guard has hidden.
+        if has_rows || is_wanted {
             self.end_hold(service);
         }
         changes.push(service.key.clone());
@@ -395,8 +396,7 @@ impl Registry {
 
     /// Shows readers the current list of a service. Returns true if a guard has shown them an earlier list until now.
     fn end_hold(&self, service: &Service) -> bool {
-        // The caller has the lock of the service. A swap waits for the readers of all threads, and a look does not.
-        let held = service.held_until().and_then(|_| service.let_go());
+        let held = service.let_go();
         if let Some(until) = held {
             self.held_lists.note_let_go(until, &service.key);
         }

@@ -10,6 +10,11 @@ pub struct RefTime {
 }
 
 impl RefTime {
+    /// Follows the list `version`, which callers may have got with this `time`.
+    pub fn after(version: u64, time: Millis) -> Self {
+        RefTime { version, time }
+    }
+
     /// The `lastRefTime` for a message with the list `version`. The time is not before `wall`, never falls, and rises
     /// with each other version. Go clients ignore a list whose time does not rise.
     pub fn of(&mut self, version: u64, wall: Millis) -> Millis {

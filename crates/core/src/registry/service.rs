@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use arc_swap::{ArcSwap, ArcSwapOption};
+use arc_swap::ArcSwap;
 use foldhash::fast::FixedState;
 use hashbrown::{HashMap, HashTable};
 use parking_lot::Mutex;
@@ -30,10 +30,17 @@ pub struct Service {
     pub key: ServiceKey,
     pub(crate) bucket: usize,
     view: ArcSwap<ServiceView>,
-    /// The last list, while a guard against empty lists shows it to readers.
-    held: ArcSwapOption<Held>,
-    last_ref: Mutex<RefTime>,
+    reading: Mutex<Reading>,
     pub(crate) rows: Mutex<Rows>,
+}
+
+/// Which list readers get, and its time. They load the view under the lock around this type. Otherwise a slow thread could give
+/// an older list a later time, or get the empty list that a guard has just begun to hide.
+#[derive(Debug)]
+struct Reading {
+    /// The last list, while a guard against empty lists shows it to readers.
+    held: Option<Box<Held>>,
+    ref_time: RefTime,
 }
 
 /// The last list of a service that has no instances any more.
@@ -97,13 +104,12 @@ pub(crate) struct OverrideRow {
 }
 
 impl Service {
-    pub(crate) fn new(key: ServiceKey, view: ServiceView, seed: u64) -> Self {
+    pub(crate) fn new(key: ServiceKey, view: ServiceView, ref_time: RefTime, seed: u64) -> Self {
         let hasher = FixedState::with_seed(seed);
         Service {
             bucket: key.bucket(),
             view: ArcSwap::from_pointee(view),
-            held: ArcSwapOption::empty(),
-            last_ref: Mutex::default(),
+            reading: Mutex::new(Reading { held: None, ref_time }),
             rows: Mutex::new(Rows {
                 table: HashTable::new(),
                 addresses: AddressFilter::for_rows(0),
@@ -133,7 +139,19 @@ impl Service {
 
     /// The list that readers get: the current list, or the last list while a guard shows it.
     pub fn shown(&self) -> Arc<ServiceView> {
-        match &*self.held.load() {
+        self.shown_to(&self.reading.lock())
+    }
+
+    /// The list that readers get, and its `lastRefTime`.
+    pub(crate) fn read(&self, wall: Millis) -> (Arc<ServiceView>, Millis) {
+        let mut reading = self.reading.lock();
+        let view = self.shown_to(&reading);
+        let time = reading.ref_time.of(view.version(), wall);
+        (view, time)
+    }
+
+    fn shown_to(&self, reading: &Reading) -> Arc<ServiceView> {
+        match &reading.held {
             Some(held) => held.view.clone(),
             None => self.view(),
         }
@@ -141,16 +159,17 @@ impl Service {
 
     /// Time until which readers get the last list; `None` when they get the current list.
     pub(crate) fn held_until(&self) -> Option<Millis> {
-        self.held.load().as_ref().map(|held| held.until)
+        self.reading.lock().held.as_ref().map(|held| held.until)
     }
 
     pub(crate) fn hold(&self, view: Arc<ServiceView>, until: Millis) {
-        self.held.store(Some(Arc::new(Held { view, until })));
+        self.reading.lock().held = Some(Box::new(Held { view, until }));
     }
 
     /// Shows readers the current list again. If they got the last list until now, returns its planned end.
     pub(crate) fn let_go(&self) -> Option<Millis> {
-        self.held.swap(None).map(|held| held.until)
+        let held = self.reading.lock().held.take();
+        held.map(|held| held.until)
     }
 
     /// The number of removals that the service remembers.
@@ -168,8 +187,9 @@ impl Service {
     }
 
     /// See [`RefTime::of`].
+    #[deprecated(note = "`Registry::read` takes a list and its time in one step")]
     pub fn ref_time(&self, version: u64, wall: Millis) -> Millis {
-        self.last_ref.lock().of(version, wall)
+        self.reading.lock().ref_time.of(version, wall)
     }
 }
 
@@ -392,10 +412,16 @@ mod tests {
     use crate::registry::view::AnswerBudget;
 
     #[test]
+    #[expect(deprecated)]
     fn ref_times_rise_with_every_version_and_never_fall() {
         let key = ServiceKey::new("", "", "s");
         let budget = Arc::new(AnswerBudget::new(0));
-        let service = Service::new(key.clone(), ServiceView::empty(key, 1, budget), 1);
+        let service = Service::new(
+            key.clone(),
+            ServiceView::empty(key, 1, budget),
+            RefTime::default(),
+            1,
+        );
         let times = [(1, 100), (1, 100), (2, 100), (2, 90), (3, 90), (3, 500), (4, 500)]
             .map(|(version, wall)| service.ref_time(version, Millis(wall)).0);
         assert_eq!(times, [100, 100, 101, 101, 102, 500, 501]);

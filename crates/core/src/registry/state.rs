@@ -31,12 +31,16 @@ use crate::registry::masks::MaskedServices;
 use crate::registry::metadata_pool::MetadataPool;
 use crate::registry::operation::RowOp;
 use crate::registry::record_table::RecordTable;
+use crate::registry::ref_time::RefTime;
 use crate::registry::row_counts::UnusableRows;
 use crate::registry::service::Service;
 use crate::registry::supersessions::Supersessions;
 use crate::registry::view::{AnswerBudget, ServiceView};
 
 pub(super) type Shard = RwLock<HashMap<ServiceKey, Arc<Service>, FixedState>>;
+
+/// Version of the list of a service that does not exist.
+const ABSENT_VERSION: u64 = 0;
 
 /// All registry data of one member.
 #[derive(Debug)]
@@ -52,6 +56,9 @@ pub struct Registry {
     /// The digests of persistent instances.
     pub(super) stored_digests: Digests,
     pub(super) next_version: AtomicU64,
+    /// The latest `lastRefTime` of any service that did not exist. Used under the lock of that service's shard, so that the
+    /// times of a new service begin after it.
+    absent_ref_time: AtomicU64,
     pub(super) n_rows: AtomicUsize,
     pub(super) unusable_rows: UnusableRows,
     pub(super) n_orphans: AtomicUsize,
@@ -110,6 +117,7 @@ impl Registry {
             digests: Digests::new(seed),
             stored_digests: Digests::new(seed),
             next_version: AtomicU64::new(1),
+            absent_ref_time: AtomicU64::new(0),
             n_rows: AtomicUsize::new(0),
             unusable_rows: UnusableRows::default(),
             n_orphans: AtomicUsize::new(0),
@@ -215,20 +223,21 @@ impl Registry {
     /// not exist has an empty list.
     pub fn read(&self, key: &ServiceKey, now: Now) -> (Arc<ServiceView>, Millis) {
         let wall = self.clock.wall(now);
-        match self.service(key) {
-            Some(service) => {
-                let view = service.shown();
-                let time = service.ref_time(view.version(), wall);
-                (view, time)
-            }
-            // The first list of the service may come in the same millisecond, and must have a greater time.
-            None => (Arc::new(self.empty_view(key)), wall - Millis(1)),
+        let shard = self.shard(key).read();
+        if let Some(service) = shard.get(key).cloned() {
+            drop(shard);
+            return service.read(wall);
         }
+        // The first list may come from another member in the same millisecond, and must have a greater time.
+        let time = wall - Millis(1);
+        let latest = Millis(self.absent_ref_time.fetch_max(time.0, Ordering::Relaxed));
+        drop(shard);
+        (Arc::new(self.empty_view(key)), time.max(latest))
     }
 
     /// The list of a service that does not exist.
     pub fn empty_view(&self, key: &ServiceKey) -> ServiceView {
-        ServiceView::empty(key.clone(), 0, self.answers.clone())
+        ServiceView::empty(key.clone(), ABSENT_VERSION, self.answers.clone())
     }
 
     /// Removes and returns the changes of overrides and records since the last call, in order. The caller stores them
@@ -308,7 +317,11 @@ impl Registry {
             return found;
         }
         let view = ServiceView::empty(key.clone(), self.next_version(), self.answers.clone());
-        let fresh = || Arc::new(Service::new(key.clone(), view, self.seed));
+        let fresh = || {
+            let absent = Millis(self.absent_ref_time.load(Ordering::Relaxed));
+            let ref_time = RefTime::after(ABSENT_VERSION, absent);
+            Arc::new(Service::new(key.clone(), view, ref_time, self.seed))
+        };
         self.shard(key)
             .write()
             .entry(key.clone())

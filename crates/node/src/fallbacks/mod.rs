@@ -105,7 +105,9 @@ impl Fallbacks {
         if new.borrowed.is_none() {
             return (own, time);
         }
-        new.ref_time.of(own.version(), time); // The caller may have the own list.
+        // Callers may have the own list, also from another thread while this one decided.
+        let (own, time) = self.base.registry.read(service, now);
+        new.ref_time = RefTime::after(own.version(), time);
         if self.n_views.load(Ordering::Relaxed) >= MAX_VIEWS {
             return self.read_through(&mut new, service, now);
         }
