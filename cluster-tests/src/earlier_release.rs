@@ -15,6 +15,8 @@ pub enum EarlierRelease {
     Last,
     /// `7d551c8f`, which is 0.3.0.
     V0_3,
+    /// `4f144aa3`, which is 0.4.0.
+    V0_4,
 }
 
 impl EarlierRelease {
@@ -28,6 +30,7 @@ impl EarlierRelease {
             EarlierRelease::Previous => "CLUSTER_TESTS_PREVIOUS_PROGRAM",
             EarlierRelease::Last => "CLUSTER_TESTS_LAST_PROGRAM",
             EarlierRelease::V0_3 => "CLUSTER_TESTS_0_3_PROGRAM",
+            EarlierRelease::V0_4 => "CLUSTER_TESTS_0_4_PROGRAM",
         };
         let path = std::env::var_os(variable).with_context(|| format!("{variable} is not set"))?;
         Ok(path.into())
