@@ -1,11 +1,12 @@
 //! A wall clock that a test can set. This needs no root: the process loads a small library (`wall_clock.c`) before the C
-//! library. The monotonic clock stays as it is.
+//! library. The monotonic clock moves only with [`WallClock::skip`].
 
 use std::fs::File;
 use std::os::unix::fs::FileExt;
 use std::path::PathBuf;
 use std::process::Command;
 use std::sync::Arc;
+use std::time::Duration;
 
 use anyhow::Result;
 use tempfile::TempDir;
@@ -28,7 +29,7 @@ impl WallClock {
         let dir = Arc::new(tempfile::tempdir()?);
         let library = preload::build("wall_clock.c", dir.path())?;
         let clock = WallClock { dir, library };
-        std::fs::write(clock.file(), 0_i64.to_ne_bytes())?;
+        std::fs::write(clock.file(), [0; 16])?;
         Ok(clock)
     }
 
@@ -39,6 +40,17 @@ impl WallClock {
     pub fn set_ahead(&self, seconds: i64) -> Result<()> {
         let file = File::options().write(true).open(self.file())?;
         Ok(file.write_all_at(&seconds.to_ne_bytes(), 0)?)
+    }
+
+    /// Lets whole seconds pass at once, also on the monotonic clock. To a running node it looks like a pause of that length.
+    ///
+    /// # Errors
+    /// The directory cannot be written.
+    pub fn skip(&self, time: Duration) -> Result<()> {
+        let file = File::options().read(true).write(true).open(self.file())?;
+        let mut skipped = [0; 8];
+        file.read_exact_at(&mut skipped, 8)?;
+        Ok(file.write_all_at(&(u64::from_ne_bytes(skipped) + time.as_secs()).to_ne_bytes(), 8)?)
     }
 
     fn file(&self) -> PathBuf {
