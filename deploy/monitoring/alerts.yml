@@ -370,6 +370,14 @@ groups:
           summary: "{{ $labels.instance }} accepts members without a cluster secret."
           action: Set `cluster_secret_file` on all nodes. See "Ports" in docs/operate/security.md.
 
+      - alert: RollcallOldSettingsKept
+        expr: rollcall_old_settings_kept == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has returned after seven days or more, and has kept its operator settings."
+          action: Check whether removed overrides, namespaces or switches are back. See "A node returns after a week" in docs/operate/recovery.md.
+
       - alert: RollcallAuditLogFailing
         expr: increase(rollcall_audit_diverted_total[15m]) > 0
         labels: { severity: warning }

@@ -25,6 +25,7 @@ pub mod member_questions;
 pub mod namespace_changes;
 pub mod namespaces;
 pub mod naming;
+pub mod operator_retention;
 pub mod persistent_instances;
 mod problems;
 mod production_mark;

@@ -31,6 +31,7 @@ const QUESTIONS: &[Row] = &[
     row::<naming::overview::OverviewHere>(),
     row::<naming::search::Wanted>(),
     row::<naming::subscribers::SubscribersHere>(),
+    row::<crate::operator_retention::HeldSince>(),
     // Events.
     row::<EventSearch>(),
     row::<RefusalsHere>(),

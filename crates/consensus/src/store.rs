@@ -317,6 +317,11 @@ impl Store {
         !group.log.is_pristine() || !group.has_asked.load(Ordering::Relaxed) || others_have()
     }
 
+    /// The random number that all members of this store share; `None` while this node is in no group.
+    pub fn group_number(&self) -> Option<u64> {
+        Some(self.running()?.group.identity.group()?.number)
+    }
+
     /// The address of a member that belongs to another group. That member may have data that this node never gets.
     pub fn member_of_other_group(&self) -> Option<String> {
         let group = &self.running()?.group;

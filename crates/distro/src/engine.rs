@@ -17,6 +17,7 @@
 //! log's.
 
 pub(crate) mod changes;
+mod operator_data;
 
 use std::sync::Arc;
 

@@ -78,15 +78,17 @@ impl Hearing {
         peer.is_some_and(|peer| peer.arrivals.lock().is_recent(now, self.limit()))
     }
 
+    /// True when what is held of a member has lately been the same as there.
+    pub(crate) fn agrees_with(&self, member: &Member, now: Millis) -> bool {
+        self.peers.get(member.id).is_some_and(|peer| {
+            peer.has_agreed(now, self.limit()) || peer.arrivals.lock().has_relay_agreed(now, self.limit())
+        })
+    }
+
     /// True when what is held of each member that may have clients has lately been the same as there.
     fn is_in_step(&self, members: &[Member], now: Millis) -> bool {
-        let agrees = |member: &Member| {
-            self.peers.get(member.id).is_some_and(|peer| {
-                peer.has_agreed(now, self.limit()) || peer.arrivals.lock().has_relay_agreed(now, self.limit())
-            })
-        };
         let mut with_clients = members.iter().filter(|member| member.counts_for_majority());
-        with_clients.all(|member| member.is_reachable() && agrees(member))
+        with_clients.all(|member| member.is_reachable() && self.agrees_with(member, now))
     }
 
     /// Begins all silences anew, as this process stood still.

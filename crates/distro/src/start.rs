@@ -44,6 +44,9 @@ pub(crate) struct Start {
     unheard: Arc<Unheard>,
     loading: Mutex<Loading>,
     is_limit_reached: AtomicBool,
+    /// True while the server has not decided about the operator data on its disk.
+    is_held: AtomicBool,
+    has_reached_hold: AtomicBool,
     /// True while the server still reads data of this member from its disk.
     reads_disk: AtomicBool,
     store_gate: Mutex<StoreGate>,
@@ -128,6 +131,8 @@ impl Start {
                 ..Loading::default()
             }),
             is_limit_reached: AtomicBool::new(false),
+            is_held: AtomicBool::new(false),
+            has_reached_hold: AtomicBool::new(false),
             reads_disk: AtomicBool::new(false),
             store_gate: Mutex::default(),
         }
@@ -142,6 +147,14 @@ impl Start {
     /// Notes what the replicated store says.
     pub(crate) fn note_store(&self, gate: StoreGate) {
         *self.store_gate.lock() = gate;
+    }
+
+    pub(crate) fn hold(&self, is_held: bool) {
+        self.is_held.store(is_held, Ordering::Release);
+    }
+
+    pub(crate) fn has_reached_hold(&self) -> bool {
+        self.has_reached_hold.load(Ordering::Acquire)
     }
 
     // === the load ===
@@ -308,7 +321,10 @@ impl Start {
             }
             Verdict::Open | Verdict::OpenByLimit => {
                 if self.copies.are_settled(&progress, source, waited, turn) {
-                    self.open(verdict == Verdict::Open, &progress, source, turn);
+                    match self.is_held.load(Ordering::Acquire) {
+                        true => self.has_reached_hold.store(true, Ordering::Release),
+                        false => self.open(verdict == Verdict::Open, &progress, source, turn),
+                    }
                 }
             }
         }

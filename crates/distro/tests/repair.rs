@@ -336,7 +336,6 @@ fn a_member_that_was_away_is_not_told_of_a_row_that_another_one_has_removed() {
     let forgetful = Lives {
         empty_service: Millis::secs(60),
         tombstone: Millis(0),
-        operator_tombstone: Millis::secs(60),
         over: Millis::secs(60),
     };
     let later = Now::at(Millis(2), NOW.wall);

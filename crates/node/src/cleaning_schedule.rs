@@ -1,8 +1,8 @@
 //! Removes expired data from the registry, a few buckets at a time: empty services, old removals, overrides and
 //! quarantines. Also keeps the hybrid clock running, by which the ages of stamps count.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use rollcall_core::registry::{Lives, N_BUCKETS};
 use rollcall_core::{Metrics, Millis, Now, ServiceKey};
@@ -18,12 +18,16 @@ const ROUND: Millis = Millis(10_000);
 const TOMBSTONE_LIFE_IN_CUT: Millis = Millis::secs(3_600);
 /// Number of buckets after which operator data are cleaned, about once a second. This also ends quarantines.
 const BUCKETS_PER_RECORDS: usize = N_BUCKETS / 10;
+/// Time that the other members get to offer their surplus rows. A digest that agrees here covers only the rows of its sender.
+const REPAIR_TIME: Millis = Millis::secs(60);
 
 /// The next bucket to clean, and the time for it.
 pub(crate) struct Cleaning {
     base: Arc<Base>,
     next: AtomicU64,
     bucket: AtomicU64,
+    /// When the digests of all members first agreed.
+    first_in_sync: OnceLock<Millis>,
 }
 
 impl Cleaning {
@@ -32,6 +36,19 @@ impl Cleaning {
             base: base.clone(),
             next: AtomicU64::new(now.mono.0),
             bucket: AtomicU64::new(0),
+            first_in_sync: OnceLock::new(),
+        }
+    }
+
+    /// Tells the registry when all members have compared their data with this process.
+    fn watch_comparison(&self, now: Now) {
+        let Base { registry, engine, .. } = &*self.base;
+        if registry.tombstone_expiry(now).is_none()
+            && engine.is_ready()
+            && engine.members_in_sync(now).len() == engine.members().len()
+            && now.mono.since(*self.first_in_sync.get_or_init(|| now.mono)) >= REPAIR_TIME
+        {
+            registry.note_compared();
         }
     }
 }
@@ -57,7 +74,6 @@ impl Room for Cleaning {
                 true => config.tombstone_life.max(TOMBSTONE_LIFE_IN_CUT),
                 false => config.tombstone_life,
             },
-            operator_tombstone: config.operator_tombstone_life,
             over: config.override_life,
         };
         let mut due = self.next.load(Ordering::Relaxed);
@@ -65,7 +81,8 @@ impl Room for Cleaning {
         while due <= now.0 && n_cleaned < N_BUCKETS {
             let bucket = self.bucket.fetch_add(1, Ordering::Relaxed) as usize % N_BUCKETS;
             if bucket.is_multiple_of(BUCKETS_PER_RECORDS) {
-                registry.clean_records(lives.operator_tombstone, &owns, turn);
+                self.watch_comparison(turn.now);
+                registry.clean_records(&owns, turn);
             }
             registry.clean(bucket, lives, &owns, turn);
             due += ROUND.0 / N_BUCKETS as u64;

@@ -51,6 +51,21 @@ impl Peers {
             .collect()
     }
 
+    /// The other members that serve, and whose digests have lately agreed with what this node holds.
+    pub fn in_sync(&self, now: Now) -> Vec<SmolStr> {
+        self.base.engine.members_in_sync(now)
+    }
+
+    /// Keeps a starting node from serving, or lets it go on. It loads the data of the others meanwhile.
+    pub fn hold_start(&self, is_held: bool, turn: &mut Turn<'_>) {
+        self.base.engine.hold_start(is_held, turn);
+    }
+
+    /// True once this node would have begun to serve without [`Peers::hold_start`].
+    pub fn has_reached_hold(&self) -> bool {
+        self.base.engine.has_reached_hold()
+    }
+
     /// The first message of this node on a new link to another member.
     pub fn hello(&self) -> LinkHello {
         self.base.engine.hello()

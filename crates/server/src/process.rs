@@ -11,10 +11,10 @@ use rollcall_app::application::{self, Application, FeatureSettings};
 use rollcall_app::follow_store;
 use rollcall_app::member_answers;
 use rollcall_app::naming::upkeep;
+use rollcall_app::operator_retention;
 use rollcall_app::webhooks;
 use rollcall_consensus::Store;
 use rollcall_core::Millis;
-use rollcall_core::registry::RowOp;
 use rollcall_net::caller_address::TrustedProxies;
 use rollcall_net::listen::newcomers::Newcomers;
 use rollcall_net::listen::{self, Port, sockets_per_address};
@@ -29,7 +29,7 @@ use rollcall_platform::clock::Clock;
 use rollcall_platform::log::levels::LogLevels;
 use rollcall_platform::supervision::SUPERVISOR;
 use rollcall_runtime::disk::ephemeral_copy::EphemeralCopy;
-use rollcall_runtime::disk::operator_data::OperatorDataFile;
+use rollcall_runtime::disk::operator_data::{KeptData, OperatorDataFile};
 use rollcall_runtime::executor::Executor;
 use rollcall_runtime::health_checks::Prober;
 use rollcall_runtime::task_wait;
@@ -76,10 +76,11 @@ pub async fn run(mut config: Config, log: Log) -> Result<(), StartError> {
     fit_to_memory(&mut config);
     let (store, kept) = match &config.data_dir {
         Some(dir) => {
-            let (store, kept) = OperatorDataFile::open(file_names(&config, dir).operator_data())?;
+            let (store, kept) =
+                OperatorDataFile::open(file_names(&config, dir).operator_data(), Clock::start().now())?;
             (Some(store), kept)
         }
-        None => (None, Vec::new()),
+        None => (None, KeptData::default()),
     };
     config.node.operators = operator_token::access(&config.operator_token)?;
     WebhookClient::check_files(&config.webhooks)?;
@@ -219,10 +220,11 @@ impl Process {
         clock: Clock,
         sockets: Sockets<L>,
         store: Option<OperatorDataFile>,
-        kept: Vec<RowOp>,
+        mut kept: KeptData,
         log_levels: LogLevels,
     ) -> Result<Process, StartError> {
         let n_members = members.as_ref().map_or(config.node.members.len(), Vec::len);
+        let withheld = kept.lapsed.map(|tenure| (tenure, std::mem::take(&mut kept.rows)));
         let exec = executor(config, members, &clock, store, kept);
         let (stop, peers_stop) = (CancellationToken::new(), CancellationToken::new());
         let tasks = TaskTracker::new();
@@ -258,6 +260,9 @@ impl Process {
         let ticking = tokio::spawn(SUPERVISOR.service("ticks", tick(exec.clone())));
         let upkeep = SUPERVISOR.service("the ends of overrides", upkeep::run(application.clone()));
         tasks.spawn(stop.clone().run_until_cancelled_owned(upkeep));
+        let retention = operator_retention::run(application.clone(), withheld);
+        let retention = SUPERVISOR.service("the retention of operator data", retention);
+        tasks.spawn(stop.clone().run_until_cancelled_owned(retention));
         let app = client_app(config, &application, log_levels);
         if let Some(peers) = application.peers() {
             peers.answer_questions_with(app.http().clone());
@@ -327,7 +332,7 @@ fn executor(
     members: Option<Vec<SmolStr>>,
     clock: &Clock,
     store: Option<OperatorDataFile>,
-    kept: Vec<RowOp>,
+    kept: KeptData,
 ) -> Executor {
     let mut node_config = config.node.clone();
     if let Some(members) = members {
@@ -340,9 +345,11 @@ fn executor(
         node.persistent.expect();
     }
     let exec = Executor::new(node.clone(), clock.clone(), store);
-    if !kept.is_empty() {
-        exec.with_node(|node, turn| node.records.restore(kept, turn));
-    }
+    node.registry().index_tombstones(kept.expired);
+    exec.with_node(|node, turn| match kept.lapsed {
+        Some(_) => node.peers.hold_start(true, turn),
+        None => node.records.restore(kept.rows, turn),
+    });
     if let Some(dir) = &config.data_dir
         && config.node.copy_period > Millis(0)
     {

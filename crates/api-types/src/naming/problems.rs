@@ -158,6 +158,8 @@ pub enum ProblemKind {
     EventsLost,
     /// A note: entries of the audit log of the member went to its process log in the last minute.
     AuditLogFailing,
+    /// A note: the member has returned after seven days or more with its operator settings, so removed ones may be back.
+    OldSettingsKept,
     /// A note: the member, which leads, fails to deliver to a webhook.
     WebhookFailing,
     /// A note: nobody registers the Dubbo interface under this name, but it is mapped to an application.
@@ -183,6 +185,7 @@ impl ProblemKind {
                 | Self::LimitReached
                 | Self::EventsLost
                 | Self::AuditLogFailing
+                | Self::OldSettingsKept
                 | Self::WebhookFailing
                 | Self::InterfaceUnregistered
         )

@@ -20,7 +20,7 @@ const CERTIFICATE_WARNING: Millis = Millis::secs(14 * 86_400);
 const MEMORY_WARNING: u64 = 70;
 
 /// A gauge is above a value, or a counter has lately risen, and that has lasted for some seconds.
-const CHECKS: [(&str, f64, u64, ProblemKind); 18] = [
+const CHECKS: [(&str, f64, u64, ProblemKind); 19] = [
     ("rollcall_impaired", 0.0, 0, ProblemKind::DiskFailing),
     ("rollcall_copy_failing", 0.0, 0, ProblemKind::DiskFailing),
     ("rollcall_store_failures", 0.0, 0, ProblemKind::DiskFailing),
@@ -55,6 +55,7 @@ const CHECKS: [(&str, f64, u64, ProblemKind); 18] = [
     ("rollcall_events_dropped", 0.0, 0, ProblemKind::EventsLost),
     ("rollcall_events_write_failures", 0.0, 0, ProblemKind::EventsLost),
     ("rollcall_audit_diverted", 0.0, 0, ProblemKind::AuditLogFailing),
+    ("rollcall_old_settings_kept", 0.0, 0, ProblemKind::OldSettingsKept),
     ("rollcall_webhooks_failing", 0.0, 0, ProblemKind::WebhookFailing),
     (
         "rollcall_webhook_events_dropped",

@@ -90,6 +90,7 @@ pub(crate) fn finding(problem: &Problem) -> String {
         Kind::LimitReached => format!("{node} has just refused calls above the limit {message}"),
         Kind::EventsLost => format!("the journal of {node} loses events"),
         Kind::AuditLogFailing => format!("{node} writes entries of the audit log to its process log"),
+        Kind::OldSettingsKept => format!("{node} has returned with old operator settings"),
         Kind::WebhookFailing => format!("{node} fails to deliver events to a webhook"),
         Kind::InterfaceUnregistered => format!(
             "{name} has {}, but only its application registers",
@@ -162,6 +163,7 @@ fn advice(problem: &Problem) -> String {
         Kind::LimitReached => "Mend the caller, or raise the limit".into(),
         Kind::EventsLost => "Its timeline gets gaps. Check its disk, and see `rollcall events`".into(),
         Kind::AuditLogFailing => "Check the disk, and keep that log".into(),
+        Kind::OldSettingsKept => "Check whether removed overrides or namespaces are back".into(),
         Kind::WebhookFailing => "See `rollcall webhooks`".into(),
         Kind::InterfaceUnregistered => format!(
             "That is enough for Dubbo 3. See `rollcall why {subject}`, or run `rollcall dismiss {subject}`"

@@ -4,11 +4,13 @@ use crate::member_id::MemberId;
 use crate::registry::operation::{RowOp, Versioned};
 use crate::registry::publish_from_members::{Publications, Source};
 use crate::registry::state::Registry;
+use crate::registry::tombstone_expiry::TombstoneExpiry;
 use crate::registry::turn::Turn;
 
 impl Registry {
     /// Applies rows of a snapshot. Publications of one service that follow each other make one change.
     pub fn apply_snapshot(&self, ops: impl Iterator<Item = RowOp>, turn: &mut Turn<'_>) {
+        let expiry = TombstoneExpiry::by(&self.clock, turn.now);
         let mut ops = ops.peekable();
         while let Some(op) = ops.next() {
             let RowOp::Publish {
@@ -18,7 +20,10 @@ impl Registry {
                 stamp,
             } = op
             else {
-                self.apply(op, Source::Log, turn);
+                // Members before 0.5.0 send all tombstones that they have ever stored.
+                if !expiry.covers(&op) || self.known(&op).is_some() {
+                    self.apply(op, Source::Log, turn);
+                }
                 continue;
             };
             let mut rows = Publications::from_iter([(client, instance, stamp)]);

@@ -177,14 +177,14 @@ impl Registry {
         turn: &mut Turn<'_>,
     ) -> bool {
         self.clock.observe(versioned.stamp.time);
-        let Versioned { stamp, value } = versioned;
+        let hash = key.stable_hash(service);
+        let Versioned { stamp, value } = self.unless_removed(hash, versioned);
         let value = match value {
             VersionedValue::Beat(instance) => VersionedValue::Beat(self.pooled_arc(instance)),
             VersionedValue::Mirror(Some(instance)) => VersionedValue::Mirror(Some(self.pooled_arc(instance))),
             value => value,
         };
         let versioned = Versioned { stamp, value };
-        let hash = key.stable_hash(service);
         self.edit(service, turn, |edit| {
             let objection = self.objection(edit, hash, &versioned.value);
             if !self.put_versioned(edit, key, versioned, Author::Other) {

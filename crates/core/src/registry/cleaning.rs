@@ -22,9 +22,6 @@ pub struct Lives {
     pub empty_service: Millis,
     /// Time for which the removal of an instance is remembered.
     pub tombstone: Millis,
-    /// Time for which the removal of operator data is remembered. A member that has the removed data on its disk must
-    /// not be away for longer.
-    pub operator_tombstone: Millis,
     /// Time for which an override stays after its row is gone.
     pub over: Millis,
 }
@@ -52,9 +49,9 @@ impl Registry {
                 edit.rows
                     .tombstones
                     .forget_instances_before(now - lives.tombstone);
-                edit.rows
-                    .tombstones
-                    .forget_overrides_before(now - lives.operator_tombstone);
+                if let Some(expiry) = self.tombstone_expiry(edit.now) {
+                    edit.rows.tombstones.forget_overrides(expiry);
+                }
                 self.count_tombstones(edit);
                 let mut ended = Vec::new();
                 let keys: Vec<_> = edit.rows.overrides.keys().cloned().collect();

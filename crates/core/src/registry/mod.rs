@@ -2,13 +2,14 @@
 //!
 //! | files | contents |
 //! |---|---|
-//! | `client_id`, `row`, `listing`, `overrides`, `record`, `operation`, `sizes`, `turn`, `selection`, `write_rules` | plain types |
-//! | `tombstones`, `masks`, `address_filter`, `service`, `view`, `host_texts`, `clients`, `catalog`, `change_counts`, `row_counts`, `listing_observer`, `digest`, `record_table`, `beat_schedule`, `held_lists`, `metadata_pool`, `supersessions` | the parts of the state |
+//! | `client_id`, `row`, `listing`, `overrides`, `record`, `operation`, `sizes`, `turn`, `selection`, `write_rules`, `tombstone_expiry` | plain types |
+//! | `tombstones`, `masks`, `address_filter`, `service`, `view`, `host_texts`, `clients`, `catalog`, `change_counts`, `row_counts`, `listing_observer`, `digest`, `tombstone_index`, `record_table`, `beat_schedule`, `held_lists`, `metadata_pool`, `supersessions` | the parts of the state |
 //! | `state` | [`Registry`]: all parts together |
+//! | `operator_tombstones` | when expired tombstones of operator data may go |
 //! | `event_recording` | makes events of changes |
 //! | `edit` | one change of one service; every change of rows uses this file |
 //! | `publish`, `beat_rows_and_overrides`, `mirrored_rows`, `deregistration`, `beat_expiry`, `records`, `empty_list_guard`, `masking`, `cleaning` | writes of this member |
-//! | `publish_from_members`, `apply_operation`, `connection_rows`, `orphans`, `rows_by_origin` | data from other members |
+//! | `publish_from_members`, `connection_rows`, `orphans`, `rows_by_origin`, `apply_operation` | data from other members |
 //! | `changed_services` | what background work asks for |
 //! | `address_search`, `publishers`, `census`, `inspection`, `operator_data` | reports for operators, and backups |
 //!
@@ -44,6 +45,7 @@ mod metadata_pool;
 mod mirrored_rows;
 mod operation;
 mod operator_data;
+mod operator_tombstones;
 mod orphans;
 pub(crate) mod overrides;
 mod persistent_rows;
@@ -62,6 +64,8 @@ mod service;
 mod sizes;
 mod state;
 mod supersessions;
+mod tombstone_expiry;
+mod tombstone_index;
 mod tombstones;
 mod turn;
 mod view;
@@ -99,6 +103,8 @@ pub use rows_by_origin::{Scope, versioned_rows};
 pub use selection::{ClusterFilter, Selected, Selection};
 pub use service::Service;
 pub use state::{DeregisteredHolder, Registry};
+pub use tombstone_expiry::{OPERATOR_TOMBSTONE_LIFE, TombstoneExpiry};
+pub use tombstone_index::IndexedTombstone;
 pub use turn::{Changes, Journal, Turn};
 pub use view::{AnswerBudget, EncodedHosts, HostEncoder, ServiceView};
 pub use write_rules::{Refusal, WriteRules};
@@ -107,3 +113,5 @@ pub use write_rules::{Refusal, WriteRules};
 mod parallel_tests;
 #[cfg(test)]
 mod tests;
+#[cfg(test)]
+mod tombstone_tests;

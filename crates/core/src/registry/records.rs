@@ -44,6 +44,9 @@ impl Registry {
         if record.as_ref().is_some_and(|r| !key.fits(r)) {
             return false;
         }
+        let id = record_id(key.stable_hash());
+        let removed = self.tombstone_index.read().removal_of(id, stamp);
+        let (record, stamp) = removed.map_or((record, stamp), |removed| (None, removed));
         self.put_record(key, record, stamp, Author::Other, turn)
     }
 
@@ -255,17 +258,22 @@ impl Registry {
         })
     }
 
-    /// Forgets removals that are older than `life`. Of services that this member owns, ends quarantines whose time is
+    /// Forgets expired removals. Of services that this member owns, ends quarantines whose time is
     /// over, and removes the health of instances that are gone.
-    pub fn clean_records(&self, life: Millis, owns: &dyn Fn(&ServiceKey) -> bool, turn: &mut Turn<'_>) {
+    pub fn clean_records(&self, owns: &dyn Fn(&ServiceKey) -> bool, turn: &mut Turn<'_>) {
         let now = turn.now;
+        let expiry = self.tombstone_expiry(now);
+        if let Some(expiry) = expiry {
+            self.tombstone_index.write().forget(expiry);
+        }
         let sure_time = (now.mono >= SETTLING_TIME).then(|| self.clock.cluster_time(now));
         for bucket in &self.records.buckets {
             let mut table = bucket.write();
             table.retain(|key, stored| {
                 let time_at = || Some(sure_time? - now.mono.since(stored.at));
                 stored.cluster_time = stored.cluster_time.or_else(time_at);
-                let is_kept = stored.record.is_some() || now.mono.since(stored.at) <= life;
+                let is_kept = stored.record.is_some()
+                    || !expiry.is_some_and(|expiry| expiry.may_forget(stored.stamp, stored.at));
                 if !is_kept {
                     self.records.note_forgotten(key);
                 }

@@ -35,6 +35,7 @@ use crate::registry::ref_time::RefTime;
 use crate::registry::row_counts::UnusableRows;
 use crate::registry::service::Service;
 use crate::registry::supersessions::Supersessions;
+use crate::registry::tombstone_index::TombstoneIndex;
 use crate::registry::view::{AnswerBudget, ServiceView};
 
 pub(super) type Shard = RwLock<HashMap<ServiceKey, Arc<Service>, FixedState>>;
@@ -74,6 +75,10 @@ pub struct Registry {
     pub(super) tombstones_dropped: Count,
     /// Held by the thread that does so.
     pub(super) forgetting: Mutex<()>,
+    /// No other lock is taken while this one is held.
+    pub(super) tombstone_index: RwLock<TombstoneIndex>,
+    /// See [`Registry::note_compared`].
+    pub(super) is_compared: AtomicBool,
     /// The services that have an override of a row.
     pub(super) overridden: Mutex<BTreeSet<ServiceKey>>,
     /// True once this member has all persistent instances of its copy of the store.
@@ -130,6 +135,8 @@ impl Registry {
             n_tombstone_bytes: AtomicUsize::new(0),
             tombstones_dropped: Count::default(),
             forgetting: Mutex::default(),
+            tombstone_index: RwLock::default(),
+            is_compared: AtomicBool::new(false),
             overridden: Mutex::default(),
             has_persistent: AtomicBool::new(false),
             events: Recorder::default(),
@@ -279,6 +286,11 @@ impl Registry {
             "rollcall_tombstones_dropped",
             "Removals of instances forgotten before their time, for lack of room",
             &self.tombstones_dropped,
+        );
+        out.gauge(
+            "rollcall_operator_tombstones_indexed",
+            "Expired removals of operator settings that the start has left on disk, and that still apply",
+            self.tombstone_index.read().len(),
         );
         out.gauge(
             "rollcall_answer_bytes",

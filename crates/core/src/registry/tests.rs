@@ -941,8 +941,7 @@ fn a_quarantined_row_is_hidden_whatever_its_publisher_does_until_it_is_lifted() 
     assert_eq!(ports(&f), [2]);
     assert_eq!(f.registry.publications(&service()).len(), 2, "operators see it");
     let clean = |f: &Fixture, owns: bool| {
-        f.registry
-            .clean_records(Millis::secs(600), &|_| owns, &mut f.turn());
+        f.registry.clean_records(&|_| owns, &mut f.turn());
     };
     clean(&f, true);
     assert_eq!(ports(&f), [2]);
@@ -1140,7 +1139,6 @@ fn an_empty_service_leaves_the_catalogue_and_can_come_back() {
     f.publish(client, &[]);
     let lives = Lives {
         empty_service: Millis(60_000),
-        operator_tombstone: Millis::secs(600),
         tombstone: Millis(1),
         over: Millis(1),
     };

@@ -8,6 +8,7 @@ use hashbrown::HashMap;
 use crate::clock::{Millis, Stamp};
 use crate::model::instance::RowKey;
 use crate::registry::operation::VersionedKind;
+use crate::registry::tombstone_expiry::TombstoneExpiry;
 
 /// Memory of a service without rows, in bytes, rounded up. It may exist only for its tombstones.
 const SERVICE_BYTES: usize = 1_024;
@@ -91,9 +92,10 @@ impl Tombstones {
         self.of_instances.shrink_to_fit();
     }
 
-    /// The same for overrides.
-    pub(crate) fn forget_overrides_before(&mut self, time: Millis) {
-        self.of_overrides.retain(|_, tombstone| tombstone.at >= time);
+    /// Forgets the expired tombstones of overrides.
+    pub(crate) fn forget_overrides(&mut self, expiry: TombstoneExpiry) {
+        self.of_overrides
+            .retain(|_, tombstone| !expiry.may_forget(tombstone.stamp, tombstone.at));
     }
 
     /// The bytes that count for the budget: those at the last call, and those of now. `n_name_bytes`: the size of the

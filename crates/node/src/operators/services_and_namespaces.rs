@@ -46,6 +46,13 @@ impl Records {
     /// Takes back the operator data that the server has kept on disk. Called before the node serves. Newer versions
     /// from other members replace them later.
     pub fn restore(&self, kept: Vec<RowOp>, turn: &mut Turn<'_>) {
+        self.merge(kept, turn);
+        // Data from the disk need not be written there again.
+        self.base.registry.take_durable();
+    }
+
+    /// Does the same after data of other members have arrived. What wins against those is stored again.
+    pub fn merge(&self, kept: Vec<RowOp>, turn: &mut Turn<'_>) {
         let registry = &self.base.registry;
         for op in kept {
             // Rows of connections are never kept on disk.
@@ -53,8 +60,6 @@ impl Records {
                 registry.apply(op, Source::Log, turn);
             }
         }
-        // Data from the disk need not be written there again.
-        registry.take_durable();
     }
 
     /// Sets or removes one record. All settings of operators pass here.

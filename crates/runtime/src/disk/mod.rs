@@ -20,6 +20,9 @@ pub mod ephemeral_copy;
 pub mod last_member_list;
 pub mod operator_data;
 mod operator_data_error;
+mod operator_table;
+pub mod tenure;
+mod tombstone_purge;
 
 pub use self::operator_data_error::OperatorDataError;
 

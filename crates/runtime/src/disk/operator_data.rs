@@ -3,14 +3,7 @@
 //! No request waits for the disk. While the disk is busy, later changes of a key replace earlier ones, so the number
 //! of waiting changes has a limit. A failed write is repeated. For a few milliseconds after the answer to an operator,
 //! a change is only in the memory of the members.
-//!
-//! redb checks its pages when the file is opened, and each record has its own checksum. A node does not start with a
-//! damaged file, because without its data the node could bring back settings that operators have removed. redb panics
-//! on some damage, so every call of redb goes through [`without_panic`].
 
-use std::collections::BTreeMap;
-use std::io;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -18,24 +11,19 @@ use std::thread::JoinHandle;
 use std::time::Duration;
 
 use parking_lot::{Condvar, Mutex};
-use redb::backends::InMemoryBackend;
-use redb::{Database, ReadableDatabase, ReadableTable, StorageBackend, TableDefinition};
-use rollcall_core::registry::RowOp;
-use rollcall_core::{Count, Millis};
-use rollcall_distro::disk_format::{decode_kept, encode_kept, is_outdated};
-use rollcall_os::files::{make_private_directory, sync_directory_of};
-use rollcall_platform::files::private_files;
+use redb::Database;
+use rollcall_core::registry::{IndexedTombstone, RowOp, TombstoneExpiry};
+use rollcall_core::{Count, Millis, Now};
+use rollcall_os::files::make_private_directory;
 use rollcall_platform::metrics::Sources;
 use rollcall_platform::supervision::SUPERVISOR;
-use tracing::{error, info, warn};
-use xxhash_rust::xxh3::Xxh3;
+use tracing::{error, info};
 
-use super::operator_data_error::{AccessError, OperatorDataError, RecordError};
+use super::operator_data_error::{AccessError, OperatorDataError};
+use super::operator_table::{Batch, encoded, load, open_existing, replace, without_panic, write};
+use super::tenure::Tenure;
+use super::tombstone_purge::Purge;
 
-/// The table: from the key of a row or record to a checksum and the bytes of the newest version.
-const OPERATOR: TableDefinition<'_, &[u8], &[u8]> = TableDefinition::new("operator");
-/// Size of the checksum of a record, in bytes.
-const CHECKSUM: usize = 8;
 /// Pause after a failed write.
 const RETRY: Duration = Duration::from_secs(1);
 /// Longest time of a normal write. If a write takes longer, other members take over the services of this member.
@@ -43,13 +31,42 @@ const SLOW: Millis = Millis::secs(2);
 /// Time for which the disk counts as slow after the end of a slow write.
 const SLOW_AFTER: Millis = Millis::secs(10);
 
-/// Encoded rows and records that wait for the disk, by key. Also has removals.
-type Batch = BTreeMap<Vec<u8>, Vec<u8>>;
-
 #[derive(Debug, Default)]
 struct Waiting {
     batch: Batch,
     is_closed: bool,
+    /// The batch stays in memory, because the node has not loaded the file's rows, and would overwrite newer ones.
+    is_paused: bool,
+    /// Where the file goes before the next write.
+    aside: Option<PathBuf>,
+    purge: Option<Purge>,
+    /// What the file shall have. It goes along with each write.
+    tenure: Option<Tenure>,
+    stored_tenure: Option<Tenure>,
+    has_lapsed: bool,
+}
+
+impl Waiting {
+    fn has_work(&self) -> bool {
+        let is_stored = |tenure: Tenure| {
+            self.stored_tenure
+                .is_some_and(|stored| tenure.is_close_to(stored))
+        };
+        let has_changes = !self.batch.is_empty() && !self.is_paused;
+        has_changes || self.aside.is_some() || self.purge.is_some() || !self.tenure.is_none_or(is_stored)
+    }
+}
+
+/// The operator data with which a node starts.
+#[derive(Debug, Default)]
+pub struct KeptData {
+    /// The settings, and the tombstones that have not expired.
+    pub rows: Vec<RowOp>,
+    /// The other tombstones.
+    pub expired: Vec<IndexedTombstone>,
+    /// The tenure, if it has lapsed. Then no change is written until [`OperatorDataFile::resume`] or
+    /// [`OperatorDataFile::set_aside`].
+    pub lapsed: Option<Tenure>,
 }
 
 #[derive(Debug, Default)]
@@ -57,6 +74,7 @@ struct Shared {
     waiting: Mutex<Waiting>,
     is_wanted: Condvar,
     failures: Count,
+    tombstones_deleted: Count,
     /// Number of the current write; 0 for none.
     under_way: AtomicU64,
     pace: Mutex<Pace>,
@@ -90,6 +108,7 @@ impl Pace {
 pub struct OperatorDataFile {
     shared: Arc<Shared>,
     thread: Mutex<Option<JoinHandle<()>>>,
+    path: PathBuf,
     is_new: bool,
 }
 
@@ -103,18 +122,33 @@ impl OperatorDataFile {
     ///
     /// # Errors
     /// [`OperatorDataError`]. Then nothing on disk has changed.
-    pub fn open(path: PathBuf) -> Result<(OperatorDataFile, Vec<RowOp>), OperatorDataError> {
+    pub fn open(path: PathBuf, now: Now) -> Result<(OperatorDataFile, KeptData), OperatorDataError> {
         let dir = path.parent().unwrap_or(Path::new(""));
         make_private_directory(dir).map_err(|error| OperatorDataError::Directory {
             path: dir.to_owned(),
             error,
         })?;
         let is_new = !path.exists();
-        let (database, kept) = load(&path)?;
-        info!(file = %path.display(), n_kept = kept.len(), "operator data");
+        let (database, contents) = load(&path, now)?;
+        let (rows, expired) = (contents.rows, contents.expired);
+        info!(file = %path.display(), n_kept = rows.len(), n_expired = expired.len(), "operator data");
         let mut store = OperatorDataFile::start(database, path, open_existing)?;
         store.is_new = is_new;
-        Ok((store, kept))
+        let tenure = contents.tenure.or(contents.estimated_tenure);
+        let lapsed = tenure.filter(|tenure| tenure.has_lapsed(now.wall));
+        store.change(|waiting| {
+            // An estimate is stored at once, since opening the file has changed its time.
+            (waiting.tenure, waiting.stored_tenure) = (tenure, contents.tenure);
+            (waiting.has_lapsed, waiting.is_paused) = (lapsed.is_some(), lapsed.is_some());
+        });
+        Ok((
+            store,
+            KeptData {
+                rows,
+                expired,
+                lapsed,
+            },
+        ))
     }
 
     /// Starts the thread that writes to `database`. Without one, and after a failure, the thread opens the file again with `reopen`.
@@ -127,7 +161,7 @@ impl OperatorDataFile {
         let thread = std::thread::Builder::new()
             .name("store".into())
             .spawn({
-                let shared = shared.clone();
+                let (shared, path) = (shared.clone(), path.clone());
                 move || {
                     SUPERVISOR.blocking_job("operator data", || write_loop(database, &shared, &path, reopen))
                 }
@@ -136,6 +170,7 @@ impl OperatorDataFile {
         Ok(OperatorDataFile {
             shared,
             thread: Mutex::new(Some(thread)),
+            path,
             is_new: false,
         })
     }
@@ -144,6 +179,47 @@ impl OperatorDataFile {
     pub fn keep(&self, ops: &[RowOp]) {
         self.shared.waiting.lock().batch.extend(encoded(ops));
         self.shared.is_wanted.notify_one();
+    }
+
+    fn change(&self, change: impl FnOnce(&mut Waiting)) {
+        let mut waiting = self.shared.waiting.lock();
+        let had_work = waiting.has_work();
+        change(&mut waiting);
+        if waiting.has_work() && !had_work {
+            self.shared.is_wanted.notify_one();
+        }
+    }
+
+    /// The running tenure; `None` for a new file and after a lapse.
+    pub fn tenure(&self) -> Option<Tenure> {
+        let waiting = self.shared.waiting.lock();
+        waiting.tenure.filter(|_| !waiting.has_lapsed)
+    }
+
+    /// Begins or renews the tenure. A renewal alone is written once an hour, and at the end.
+    pub fn set_tenure(&self, tenure: Tenure) {
+        self.change(|waiting| (waiting.tenure, waiting.has_lapsed) = (Some(tenure), false));
+    }
+
+    /// Goes on with a file whose tenure has lapsed.
+    pub fn resume(&self) {
+        self.change(|waiting| waiting.is_paused = false);
+    }
+
+    /// Goes on with an empty file instead. Returns the new name of the old one, which has the wall time `now`.
+    pub fn set_aside(&self, now: Millis) -> PathBuf {
+        let aside = self.path.with_extension(format!("aside-{}", now.0));
+        self.change(|waiting| {
+            waiting.aside = Some(aside.clone());
+            waiting.is_paused = false;
+            (waiting.tenure, waiting.stored_tenure) = (None, None);
+        });
+        aside
+    }
+
+    /// Has the expired tombstones deleted. A failure ends that until the next call.
+    pub fn purge(&self, expiry: TombstoneExpiry) {
+        self.change(|waiting| waiting.purge = Some(Purge::new(expiry)));
     }
 
     /// The number of rows and records that wait for the disk.
@@ -170,183 +246,13 @@ impl OperatorDataFile {
         if let Some(thread) = self.thread.lock().take() {
             let _ = thread.join();
             let n_lost = self.n_waiting();
-            if n_lost > 0 {
+            if n_lost > 0 && !self.shared.waiting.lock().is_paused {
                 error!(
                     n_lost,
                     "rows and records of operator data could not be stored and are lost on this node"
                 );
             }
         }
-    }
-}
-
-/// Runs `work`. If `work` panics, returns the text of the panic.
-fn without_panic<T>(work: impl FnOnce() -> T) -> Result<T, AccessError> {
-    // A panic can only leave a broken `Database`, and callers drop the database after a panic.
-    catch_unwind(AssertUnwindSafe(work)).map_err(|panic| {
-        let text = panic.downcast_ref::<String>().map(String::as_str);
-        let text = text.or_else(|| panic.downcast_ref::<&str>().copied());
-        AccessError::Panicked(text.unwrap_or("no text").to_owned())
-    })
-}
-
-fn damaged(path: &Path, error: impl ToString) -> OperatorDataError {
-    OperatorDataError::Damaged {
-        path: path.to_owned(),
-        error: error.to_string(),
-    }
-}
-
-fn locked(path: &Path) -> OperatorDataError {
-    OperatorDataError::Locked {
-        path: path.to_owned(),
-    }
-}
-
-/// Opens and reads the file. Creates the file if it does not exist. On a disk that is too full to open it, only reads it.
-fn load(path: &Path) -> Result<(Option<Database>, Vec<RowOp>), OperatorDataError> {
-    match std::fs::metadata(path) {
-        Ok(file) if file.len() == 0 => return Err(damaged(path, "it is empty")),
-        Ok(_) => private_files::protect(path), // An earlier version has let others read it.
-        Err(error) if error.kind() == io::ErrorKind::NotFound => {
-            let unfinished = path.with_extension("new");
-            let error = match without_panic(|| create(&unfinished, path)) {
-                Ok(Ok(database)) => return Ok((Some(database), Vec::new())),
-                Ok(Err(redb::Error::DatabaseAlreadyOpen)) => return Err(locked(path)),
-                Ok(Err(error)) => error.to_string(),
-                Err(panic) => panic.to_string(),
-            };
-            let _ = std::fs::remove_file(&unfinished); // The unfinished file is useless. Usually the disk is full.
-            return Err(OperatorDataError::NotMade {
-                path: path.to_owned(),
-                error,
-            });
-        }
-        Err(error) => return Err(not_opened(path, error)),
-    }
-    without_panic(|| {
-        let database = match open_existing(path) {
-            Err(error @ OperatorDataError::Full { .. }) => {
-                warn!(%error, "changes of operator data wait in memory");
-                let (kept, outdated) = read(&open_in_memory(path)?).map_err(|error| damaged(path, error))?;
-                // Records in an outdated format would stay beside their successors.
-                return outdated.is_empty().then_some((None, kept)).ok_or(error);
-            }
-            opened => opened?,
-        };
-        let (kept, outdated) = read(&database).map_err(|error| damaged(path, error))?;
-        if !outdated.is_empty() {
-            write(&database, &outdated, &encoded(&kept).collect()).map_err(|error| OperatorDataError::NotConverted {
-                path: path.to_owned(),
-                error: error.to_string(),
-            })?;
-            info!(file = %path.display(), n_converted = outdated.len(), "converted operator data of an earlier release");
-        }
-        Ok((Some(database), kept))
-    })
-    .unwrap_or_else(|panic| Err(damaged(path, panic)))
-}
-
-/// Opens the file after reading and checking all of it.
-fn open_existing(path: &Path) -> Result<Database, OperatorDataError> {
-    let database = Database::builder().set_check_integrity_on_open(true).open(path);
-    database.map_err(|error| refusal(path, error))
-}
-
-/// Opens a copy of the file in memory. redb writes to what it opens.
-fn open_in_memory(path: &Path) -> Result<Database, OperatorDataError> {
-    let bytes = std::fs::read(path).map_err(|error| not_opened(path, error))?;
-    let memory = InMemoryBackend::new();
-    let copied = memory
-        .set_len(bytes.len() as u64)
-        .and_then(|()| memory.write(0, &bytes));
-    copied.map_err(|error| damaged(path, error))?;
-    let database = Database::builder()
-        .set_check_integrity_on_open(true)
-        .create_with_backend(memory);
-    database.map_err(|error| refusal(path, error))
-}
-
-/// Creates the file under the name `unfinished`, and renames it when it is complete. So a process that is killed
-/// meanwhile leaves no file that looks damaged.
-fn create(unfinished: &Path, path: &Path) -> Result<Database, redb::Error> {
-    match std::fs::remove_file(unfinished) {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error.into()),
-        _ => {}
-    }
-    let database = Database::create(unfinished)?;
-    private_files::protect(unfinished);
-    std::fs::rename(unfinished, path)?;
-    sync_directory_of(path)?;
-    Ok(database)
-}
-
-fn refusal(path: &Path, error: redb::DatabaseError) -> OperatorDataError {
-    match error {
-        redb::DatabaseError::DatabaseAlreadyOpen => locked(path),
-        redb::DatabaseError::Storage(redb::StorageError::Io(error)) => not_opened(path, error),
-        error => damaged(path, error),
-    }
-}
-
-/// The error for a file that cannot be opened. Without rights or room, nothing shows that it is damaged.
-fn not_opened(path: &Path, error: io::Error) -> OperatorDataError {
-    match error.kind() {
-        io::ErrorKind::PermissionDenied | io::ErrorKind::ReadOnlyFilesystem => OperatorDataError::NoRight {
-            path: path.to_owned(),
-            error,
-        },
-        io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => OperatorDataError::Full {
-            path: path.to_owned(),
-            error,
-        },
-        _ => damaged(path, error),
-    }
-}
-
-/// Returns all data, and the keys of those that are in an outdated format.
-fn read(database: &Database) -> Result<(Vec<RowOp>, Vec<Vec<u8>>), AccessError> {
-    let transaction = database
-        .begin_read()
-        .map_err(|error| AccessError::Transaction(error.into()))?;
-    let table = match transaction.open_table(OPERATOR) {
-        Ok(table) => table,
-        Err(redb::TableError::TableDoesNotExist(_)) => return Ok(Default::default()),
-        Err(error) => return Err(error.into()),
-    };
-    let (mut kept, mut outdated) = (Vec::new(), Vec::new());
-    for entry in table.iter()? {
-        let (key, value) = entry?;
-        let op = unsealed(key.value(), value.value()).map_err(|error| AccessError::Record {
-            kind: kind_of(key.value()),
-            error,
-        })?;
-        kept.push(op);
-        if value.value().get(CHECKSUM..).is_some_and(is_outdated) {
-            outdated.push(key.value().to_vec());
-        }
-    }
-    Ok((kept, outdated))
-}
-
-/// Checksum of a record: XXH3-64 of key and value.
-fn checksum(key: &[u8], bytes: &[u8]) -> [u8; CHECKSUM] {
-    let mut hasher = Xxh3::new();
-    hasher.update(key);
-    hasher.update(bytes);
-    hasher.digest().to_be_bytes()
-}
-
-/// The value in the file: the checksum, then the bytes.
-fn sealed(key: &[u8], bytes: &[u8]) -> Vec<u8> {
-    [&checksum(key, bytes), bytes].concat()
-}
-
-/// Checks and decodes a value in the file.
-fn unsealed(key: &[u8], value: &[u8]) -> Result<RowOp, RecordError> {
-    match value.split_first_chunk() {
-        Some((sum, bytes)) if *sum == checksum(key, bytes) => Ok(decode_kept(bytes)?),
-        _ => Err(RecordError::Checksum),
     }
 }
 
@@ -359,20 +265,40 @@ fn write_loop(
     let (mut n_writes, mut is_failing) = (0, false);
     loop {
         let mut waiting = shared.waiting.lock();
-        while waiting.batch.is_empty() && !waiting.is_closed {
+        while !waiting.has_work() && !waiting.is_closed {
             shared.is_wanted.wait(&mut waiting);
         }
         let is_last = waiting.is_closed;
-        let batch = std::mem::take(&mut waiting.batch);
+        let batch = match waiting.is_paused {
+            true => Batch::new(),
+            false => std::mem::take(&mut waiting.batch),
+        };
+        let tenure = waiting.tenure.filter(|_| waiting.tenure != waiting.stored_tenure);
+        let (aside, purge) = (waiting.aside.clone(), waiting.purge.take().filter(|_| !is_last));
         drop(waiting);
         n_writes += 1;
         shared.under_way.store(n_writes, Ordering::Relaxed);
         let written = without_panic(|| {
+            let failed = |error: redb::Error| AccessError::Write(error.into());
+            if let Some(aside) = aside {
+                drop(database.take());
+                database = Some(replace(path, &aside).map_err(failed)?);
+                shared.waiting.lock().aside = None;
+            }
             let open = match &mut database {
                 Some(open) => open,
                 closed => closed.insert(reopen(path)?),
             };
-            write(open, &[], &batch).map_err(|error| AccessError::Write(error.into()))
+            write(open, &[], &batch, tenure).map_err(failed)?;
+            let rest = purge
+                .map_or(Ok(None), |purge| {
+                    purge.step(open, path, &shared.tombstones_deleted)
+                })
+                .map_err(failed)?;
+            let mut waiting = shared.waiting.lock();
+            waiting.stored_tenure = tenure.or(waiting.stored_tenure);
+            waiting.purge = waiting.purge.take().or(rest);
+            Ok(())
         });
         shared.under_way.store(0, Ordering::Relaxed);
         let failure = written.flatten().err();
@@ -403,44 +329,6 @@ fn write_loop(
     }
 }
 
-/// Removes the keys `outdated`, and then writes `batch`, in one transaction.
-fn write(database: &Database, outdated: &[Vec<u8>], batch: &Batch) -> Result<(), redb::Error> {
-    if batch.is_empty() {
-        return Ok(());
-    }
-    let mut transaction = database.begin_write()?;
-    // With one phase, redb takes a commit with damaged pages for an unfinished one, and drops it without an error.
-    transaction.set_two_phase_commit(true);
-    {
-        let mut table = transaction.open_table(OPERATOR)?;
-        for key in outdated {
-            table.remove(key.as_slice())?;
-        }
-        for (key, bytes) in batch {
-            table.insert(key.as_slice(), sealed(key, bytes).as_slice())?;
-        }
-    }
-    transaction.commit()?;
-    Ok(())
-}
-
-/// Keys and bytes of the operations that are operator data.
-fn encoded(ops: &[RowOp]) -> impl Iterator<Item = (Vec<u8>, Vec<u8>)> {
-    ops.iter()
-        .filter_map(|op| Some((key_of(op)?, encode_kept(op).ok()?)))
-}
-
-/// The key of a row or record in the file; `None` for operations that are not operator data.
-fn key_of(op: &RowOp) -> Option<Vec<u8>> {
-    match op {
-        RowOp::Versioned { service, row, .. } => {
-            Some(format!("o\0{service}\0{}\0{}\0{}", row.ip, row.port, row.cluster).into_bytes())
-        }
-        RowOp::Record { key, .. } => Some(key.text().into_bytes()),
-        RowOp::Publish { .. } | RowOp::Withdraw { .. } | RowOp::ClientGone { .. } => None,
-    }
-}
-
 impl OperatorDataFile {
     /// Adds the metrics of the store to those of the process.
     pub fn add_metrics(self: &Arc<Self>, sources: &Sources) {
@@ -452,6 +340,11 @@ impl OperatorDataFile {
                 store.n_waiting() as usize,
             );
             out.counter(
+                "rollcall_operator_tombstones_deleted",
+                "Expired removals of operator settings that were deleted from the disk",
+                &store.shared.tombstones_deleted,
+            );
+            out.counter(
                 "rollcall_store_failures",
                 "Writes to the disk that failed and are tried again",
                 &store.shared.failures,
@@ -460,32 +353,30 @@ impl OperatorDataFile {
     }
 }
 
-/// The kind of data of a key in the file, by its first letter.
-fn kind_of(key: &[u8]) -> &'static str {
-    match key.first() {
-        Some(b'o') => "row",
-        Some(b'n') => "namespace",
-        Some(b's') => "service",
-        Some(b'c') => "cluster",
-        Some(b'q') => "quarantine",
-        Some(b'g') => "guard against empty lists",
-        Some(b'w') => "switch",
-        _ => "kind that is not known",
-    }
-}
-
 #[cfg(test)]
 mod tests {
     #![allow(clippy::unwrap_used)]
 
+    use std::io;
     use std::sync::atomic::AtomicBool;
 
     use redb::StorageBackend;
     use redb::backends::FileBackend;
     use rollcall_core::registry::{Record, RecordKey};
     use rollcall_core::{MemberId, Stamp};
+    use rollcall_distro::disk_format::encode_kept;
 
     use super::*;
+    use crate::disk::operator_data_error::RecordError;
+    use crate::disk::operator_table::{OPERATOR, key_of, refusal, sealed, unsealed};
+
+    fn open(path: PathBuf) -> Result<(OperatorDataFile, Vec<RowOp>), OperatorDataError> {
+        OperatorDataFile::open(path, Now::default()).map(|(file, kept)| (file, kept.rows))
+    }
+
+    fn day(number: u64) -> Now {
+        Now::at(Millis(0), Millis::secs(number * 86_400))
+    }
 
     fn switch(value: &str, time: u64) -> RowOp {
         RowOp::Record {
@@ -516,39 +407,101 @@ mod tests {
     #[test]
     fn what_was_kept_is_there_again_in_its_newest_version() {
         let dir = tempfile::tempdir().unwrap();
-        let (store, kept) = OperatorDataFile::open(dir.path().join("operator-10.0.0.1_8848.redb")).unwrap();
+        let (store, kept) = open(dir.path().join("operator-10.0.0.1_8848.redb")).unwrap();
         assert_eq!(kept, []);
         store.keep(&[switch("false", 1), switch("true", 2)]);
         store.close();
         assert_eq!((store.n_waiting(), store.n_failures()), (0, 0));
-        let (store, kept) = OperatorDataFile::open(dir.path().join("operator-10.0.0.1_8848.redb")).unwrap();
+        let (store, kept) = open(dir.path().join("operator-10.0.0.1_8848.redb")).unwrap();
         assert_eq!(kept, [switch("true", 2)]);
-        let (other, of_other) =
-            OperatorDataFile::open(dir.path().join("operator-10.0.0.2_8848.redb")).unwrap();
+        let (other, of_other) = open(dir.path().join("operator-10.0.0.2_8848.redb")).unwrap();
         assert_eq!(of_other, []);
         other.close();
         store.close();
     }
 
     #[test]
+    fn expired_tombstones_are_not_loaded_and_a_purge_gives_their_space_back() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("operator-a_1.redb");
+        let removal = |number: usize, now: Now| RowOp::Record {
+            key: RecordKey::Namespace(format!("{number:0300}").into()),
+            stamp: Stamp {
+                time: now.wall.0 << 16,
+                member: MemberId(7),
+            },
+            record: None,
+        };
+        let lasting = [removal(0, day(29)), switch("true", 1)];
+        let (store, _) = open(path.clone()).unwrap();
+        store.keep(&Vec::from_iter((1..=5_000).map(|number| removal(number, day(1)))));
+        store.keep(&lasting);
+        store.close();
+
+        let size = || path.metadata().unwrap().len();
+        let before = size();
+        let (store, kept) = OperatorDataFile::open(path.clone(), day(30)).unwrap();
+        assert_eq!((&kept.rows[..], kept.expired.len()), (&lasting[..], 5_000));
+        store.purge(TombstoneExpiry::at(day(30)));
+        let has_shrunk = (0..6_000).any(|_| {
+            std::thread::sleep(Duration::from_millis(10));
+            size() < before / 10
+        });
+        assert!(has_shrunk, "{} of {before} bytes", size());
+        store.close();
+        let (store, kept) = open(path).unwrap();
+        assert_eq!(kept, lasting);
+        store.close();
+    }
+
+    #[test]
+    fn a_file_whose_tenure_has_lapsed_stays_as_it_is_and_is_set_aside_whole() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("operator-a_1.redb");
+        let (store, _) = open(path.clone()).unwrap();
+        store.keep(&[switch("own", 2)]);
+        store.close();
+        // As a file of 0.4.0, it has no tenure.
+        let file = std::fs::File::options().write(true).open(&path).unwrap();
+        file.set_modified(std::time::UNIX_EPOCH + Duration::from_secs(86_400))
+            .unwrap();
+
+        let asides = [false, true].map(|decides| {
+            let (store, kept) = OperatorDataFile::open(path.clone(), day(30)).unwrap();
+            assert_eq!(kept.lapsed.map(|tenure| tenure.until), Some(day(1).wall));
+            assert_eq!(store.tenure(), None);
+            store.keep(&[switch("theirs", 1)]);
+            let aside = decides.then(|| store.set_aside(day(30).wall));
+            store.close();
+            aside
+        });
+        for (path, row) in [
+            (asides[1].clone().unwrap(), switch("own", 2)),
+            (path, switch("theirs", 1)),
+        ] {
+            let (store, kept) = open(path).unwrap();
+            assert_eq!(kept, [row]);
+            store.close();
+        }
+    }
+
+    #[test]
     fn a_file_in_use_and_a_damaged_one_stop_the_start_and_are_named() {
         let dir = tempfile::tempdir().unwrap();
-        let (store, _) = OperatorDataFile::open(dir.path().join("operator-a_1.redb")).unwrap();
-        let text = OperatorDataFile::open(dir.path().join("operator-a_1.redb"))
+        let (store, _) = open(dir.path().join("operator-a_1.redb")).unwrap();
+        let text = open(dir.path().join("operator-a_1.redb"))
             .unwrap_err()
             .to_string();
         assert!(text.contains("operator-a_1.redb is in use"), "{text}");
         store.close();
         std::fs::write(dir.path().join("operator-b_1.redb"), "not a database at all").unwrap();
-        let text = OperatorDataFile::open(dir.path().join("operator-b_1.redb"))
+        let text = open(dir.path().join("operator-b_1.redb"))
             .unwrap_err()
             .to_string();
         assert!(text.contains("operator-b_1.redb cannot be read"), "{text}");
         let file = dir.path().join("file");
         std::fs::write(&file, "").unwrap();
-        let text = OperatorDataFile::open(file.join("operator-c_1.redb"))
-            .unwrap_err()
-            .to_string();
+        let text = open(file.join("operator-c_1.redb")).unwrap_err().to_string();
         assert!(text.contains("cannot make the data directory"), "{text}");
     }
 
@@ -557,7 +510,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join("operator-a_1.redb");
         std::fs::write(&file, "").unwrap();
-        let text = OperatorDataFile::open(dir.path().join("operator-a_1.redb"))
+        let text = open(dir.path().join("operator-a_1.redb"))
             .unwrap_err()
             .to_string();
         assert!(text.contains("operator-a_1.redb cannot be read"), "{text}");
@@ -565,7 +518,7 @@ mod tests {
         std::fs::remove_file(&file).unwrap();
         let unfinished = file.with_extension("new");
         std::fs::write(&unfinished, "cut off").unwrap();
-        let (store, kept) = OperatorDataFile::open(dir.path().join("operator-a_1.redb")).unwrap();
+        let (store, kept) = open(dir.path().join("operator-a_1.redb")).unwrap();
         assert_eq!(kept, []);
         store.close();
         assert_eq!((file.exists(), unfinished.exists()), (true, false));
@@ -576,16 +529,13 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let in_the_way = dir.path().join("operator-a_1.new");
         std::fs::create_dir(&in_the_way).unwrap();
-        let text = OperatorDataFile::open(dir.path().join("operator-a_1.redb"))
+        let text = open(dir.path().join("operator-a_1.redb"))
             .unwrap_err()
             .to_string();
         assert!(text.contains("operator-a_1.redb cannot be made"), "{text}");
         assert!(!text.contains("move it away"), "{text}");
         std::fs::remove_dir(&in_the_way).unwrap();
-        OperatorDataFile::open(dir.path().join("operator-a_1.redb"))
-            .unwrap()
-            .0
-            .close();
+        open(dir.path().join("operator-a_1.redb")).unwrap().0.close();
     }
 
     #[test]
@@ -616,7 +566,7 @@ mod tests {
                 record: Some(Record::Switch(format!("value-{i}").into())),
             })
             .collect();
-        let (store, _) = OperatorDataFile::open(dir.path().join("operator-a_1.redb")).unwrap();
+        let (store, _) = open(dir.path().join("operator-a_1.redb")).unwrap();
         for op in &ops {
             store.keep(std::slice::from_ref(op));
         }
@@ -627,7 +577,7 @@ mod tests {
         let mut n_refused = 0;
         let mut check = |what: &str, bytes: &[u8], is_damage: bool| {
             std::fs::write(&file, bytes).unwrap();
-            match OperatorDataFile::open(dir.path().join("operator-a_1.redb")) {
+            match open(dir.path().join("operator-a_1.redb")) {
                 Ok((store, kept)) => {
                     store.close();
                     assert!(!is_damage, "{what}: read as good");
@@ -660,7 +610,7 @@ mod tests {
     #[test]
     fn a_record_whose_checksum_is_wrong_is_refused_by_its_kind() {
         let dir = tempfile::tempdir().unwrap();
-        let (store, _) = OperatorDataFile::open(dir.path().join("operator-a_1.redb")).unwrap();
+        let (store, _) = open(dir.path().join("operator-a_1.redb")).unwrap();
         store.close();
         let op = switch("true", 1);
         let key = key_of(&op).unwrap();
@@ -678,7 +628,7 @@ mod tests {
         drop(table);
         transaction.commit().unwrap();
         drop(database);
-        let text = OperatorDataFile::open(dir.path().join("operator-a_1.redb"))
+        let text = open(dir.path().join("operator-a_1.redb"))
             .unwrap_err()
             .to_string();
         assert!(text.contains("operator-a_1.redb cannot be read"), "{text}");
@@ -726,7 +676,7 @@ mod tests {
     fn a_write_that_fails_or_panics_is_counted_and_tried_again() {
         for is_panic in [false, true] {
             let dir = tempfile::tempdir().unwrap();
-            let (store, _) = OperatorDataFile::open(dir.path().join("operator-a_1.redb")).unwrap();
+            let (store, _) = open(dir.path().join("operator-a_1.redb")).unwrap();
             store.close();
             let path = dir.path().join("operator-a_1.redb");
             let file = std::fs::File::options()
@@ -749,7 +699,7 @@ mod tests {
             }
             store.close();
             assert_eq!((store.n_waiting(), store.n_failures()), (0, 1));
-            let (store, kept) = OperatorDataFile::open(dir.path().join("operator-a_1.redb")).unwrap();
+            let (store, kept) = open(dir.path().join("operator-a_1.redb")).unwrap();
             assert_eq!(kept, [switch("true", 1)]);
             store.close();
         }

@@ -154,7 +154,7 @@ async fn serve(at: usize, shared: Shared) -> turmoil::Result {
         Clock::start_at(wall),
         sockets,
         None,
-        Vec::new(),
+        Default::default(),
         levels,
     )
     .await?;

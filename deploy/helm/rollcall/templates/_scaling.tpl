@@ -71,15 +71,6 @@ The cluster has {{ . }} member{{ if gt . 1 }}s{{ end }}. Go in steps, and wait a
     {{- if and $shrinks (lt $age 120) }}
       {{- fail (printf "replicaCount: the nodes may not have the last member list yet. Try again in %d s, when `rollcall store` shows %d in all" (sub 120 $age) $listed) }}
     {{- end }}
-    {{- /* Nodes remember removed settings of operators for seven days. */}}
-    {{- if gt $age (mul 7 86400) }}
-      {{- range $number := untilStep $listed $members 1 }}
-        {{- $volume := printf "data-%s-%d" $name $number }}
-        {{- if lookup "v1" "PersistentVolumeClaim" $namespace $volume }}
-          {{- fail (printf "replicaCount: the volume %s has not been used for seven days, and could bring removed settings back. Check that `rollcall store` shows a leader, run `kubectl -n %s delete pvc %s`, and try again" $volume $namespace $volume) }}
-        {{- end }}
-      {{- end }}
-    {{- end }}
   {{- end }}
 {{- end }}
 {{- end }}
