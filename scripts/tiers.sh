@@ -137,6 +137,9 @@ tier_upgrade() {
   with_program
   RUST_TEST_THREADS=$(nproc) ignored_tests --test cluster --test native -- \
     rolling_upgrade:: naming::members:: previous_release:: bridge::preflight:: store_accidents::
+  # An unoptimised release needs too long to write the full number.
+  export AGEING_TOMBSTONES=${AGEING_TOMBSTONES:-30000}
+  ignored_tests --test native -- ageing::old_tombstones
   # Members of this version and of a test-only next one replace each other, forwards and back.
   ROLLCALL_SEEDS=60 cargo test --locked -p rollcall-distro --features next-format --test replication --test formats
 }
@@ -229,6 +232,7 @@ tier_soak() {
   # Optimise the clients too. Otherwise these tests measure the clients instead of the nodes.
   cargo test --locked --release -p cluster-tests --features all --test timed -- --ignored --nocapture --test-threads 1 _load::
   ignored_tests --test native -- configurations::scale cli::folders::cost events::cost rollouts::cost ai::cost logins::cost bridge::cost secrets::cost callers::cost fallbacks::cost
+  ignored_tests --test native -- ageing::years
   # Twenty rounds of all crashes instead of two, and ten times the power cuts.
   STORE_ROUNDS=20 STORE_CUTS=400 cargo_test --test processes --test disk_faults
   cargo test --locked --profile sim -p rollcall-journal --lib -- --ignored --nocapture

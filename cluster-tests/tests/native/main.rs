@@ -4,6 +4,7 @@
 #![cfg_attr(not(feature = "all"), allow(dead_code, unused_imports))]
 
 mod administration;
+mod ageing;
 mod ai;
 mod api;
 mod balancers;
