@@ -7,11 +7,12 @@ use std::task::{Context, Poll};
 use std::time::Duration;
 
 use bytes::Bytes;
-use http::Uri;
+use http::{Request, Response, Uri};
 use http_body_util::Full;
+use hyper::body::Incoming;
 use hyper::rt::{Read, ReadBufCursor, Write};
 use hyper_util::client::legacy;
-use hyper_util::client::legacy::connect::{Connected, Connection};
+use hyper_util::client::legacy::connect::{CaptureConnection, Connected, Connection, capture_connection};
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use parking_lot::Mutex;
 use rollcall_net::sockets::{Dialed, Dialer};
@@ -97,6 +98,32 @@ pub(crate) fn http_client(connector: Connector) -> HttpClient {
         .build(connector)
 }
 
+/// Sends a request to a member. After an error status, its connection is not used again.
+///
+/// The pool keeps connections by name, and an old DNS answer may have led this one to another member or program. Steady
+/// traffic would keep it open for ever, while a new connection looks the name up again.
+pub(crate) async fn send(
+    client: &HttpClient,
+    mut request: Request<Full<Bytes>>,
+) -> Result<(Response<Incoming>, UsedConnection), legacy::Error> {
+    let connection = UsedConnection(capture_connection(&mut request));
+    let response = client.request(request).await?;
+    if !response.status().is_success() {
+        connection.discard();
+    }
+    Ok((response, connection))
+}
+
+/// The connection over which a response has come.
+pub(crate) struct UsedConnection(CaptureConnection);
+
+impl UsedConnection {
+    /// Keeps the pool from using it again.
+    pub(crate) fn discard(&self) {
+        self.0.connection_metadata().iter().for_each(Connected::poison);
+    }
+}
+
 /// Opens connections for the [`HttpClient`]. That client keeps and reuses them.
 #[derive(Clone)]
 pub(crate) struct Connector(pub(crate) Arc<dyn Dialer>);
@@ -170,6 +197,33 @@ mod tests {
     use tokio::net::TcpListener;
 
     use super::*;
+
+    #[tokio::test]
+    async fn a_connection_is_used_again_only_after_a_success() {
+        use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
+
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let url = format!("http://{}/", listener.local_addr().unwrap());
+        // Each connection has a status of its own, and stays open.
+        tokio::spawn(async move {
+            for status in [401, 404, 200, 500] {
+                let mut lines = BufReader::new(listener.accept().await.unwrap().0).lines();
+                let response = format!("HTTP/1.1 {status} X\r\ncontent-length: 0\r\n\r\n");
+                tokio::spawn(async move {
+                    while let Ok(Some(line)) = lines.next_line().await {
+                        if line.is_empty() {
+                            lines.get_mut().write_all(response.as_bytes()).await.unwrap();
+                        }
+                    }
+                });
+            }
+        });
+        let client = http_client(Connector(Arc::new(Tcp)));
+        for expected in [401, 404, 200, 200] {
+            let request = Request::get(&url).body(Full::default()).unwrap();
+            assert_eq!(send(&client, request).await.unwrap().0.status(), expected);
+        }
+    }
 
     #[tokio::test]
     async fn each_address_of_a_name_is_tried_whenever_it_is_dialed() {

@@ -16,6 +16,7 @@ use rollcall_core::{MemberId, Millis};
 use rollcall_distro::message::{Seal, Sealed, check_clocks};
 use smol_str::SmolStr;
 
+use crate::dial;
 use crate::error::RequestError;
 use crate::handshake::cluster_secret::{self, Sent};
 use crate::handshake::seal_header::{SEAL, from_headers, to_header};
@@ -40,7 +41,7 @@ pub(crate) async fn send(
     let header = to_header(&seal)?;
     let request = Request::post(format!("http://{target}{PATH}")).header(SEAL, header);
     let request = request.body(Full::from(message))?;
-    let answer = peering.store_http.request(request).await?;
+    let (answer, connection) = dial::send(&peering.store_http, request).await?;
     if answer.status() != StatusCode::OK {
         return Err(RequestError::Status(answer.status()));
     }
@@ -54,7 +55,10 @@ pub(crate) async fn send(
         Some(sealed) if cluster_secret::check_answer(&peering.secret, &seal, &sealed) => {
             Ok(body.slice(PROOF..))
         }
-        _ => Err(RequestError::Unproven),
+        _ => {
+            connection.discard();
+            Err(RequestError::Unproven)
+        }
     }
 }
 

@@ -21,6 +21,7 @@ use rollcall_platform::root_cause::root_cause;
 use tokio::time::timeout;
 use tracing::{debug, warn};
 
+use crate::dial;
 use crate::forward_queue::QueuedWrite;
 use crate::handshake::seal_header::{SEAL, to_header};
 use crate::peering::{Peer, Peering};
@@ -188,7 +189,7 @@ async fn post(peering: &Peering, peer: &Peer, path: &str, body: Vec<u8>) -> Resu
     let request = Request::post(url)
         .header(SEAL, to_header(&seal)?)
         .body(Full::from(body))?;
-    let response = peering.http.request(request).await?;
+    let (response, _) = dial::send(&peering.http, request).await?;
     match response.status() {
         StatusCode::OK => Ok(response.into_body()),
         status => Err(Failure::Status(status)),

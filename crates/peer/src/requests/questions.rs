@@ -10,6 +10,7 @@ use rollcall_net::client_connection::Transport;
 use rollcall_net::listen::Answering;
 use rollcall_net::listen::bytes_in_flight::RequestBody;
 
+use crate::dial;
 use crate::error::RequestError;
 use crate::peering::Peering;
 use crate::protocol::MESSAGE_LIMIT;
@@ -38,7 +39,7 @@ pub(crate) async fn ask(
             peering.sign_request(&peering.secret, to, &format!("{method} {asked}")),
         )
         .body(Full::default())?;
-    let answer = peering.http.request(request).await?;
+    let (answer, _) = dial::send(&peering.http, request).await?;
     if !answer.status().is_success() {
         return Err(RequestError::Status(answer.status()));
     }
