@@ -56,7 +56,7 @@ fn run_parsed(
     }
     let (flags, mut compares) = (GlobalFlags::read(innermost)?, false);
     let ended = match words.first() {
-        None => match Config::load(&flags.settings, environment::of_process()) {
+        None => match Config::load_for_start(&flags.settings, environment::of_process()) {
             Ok(config) => return Ok(serve(config)),
             Err(error) => Err(error.into()),
         },

@@ -22,7 +22,21 @@ impl Config {
         flags: &Flags,
         environment: impl IntoIterator<Item = (String, String)>,
     ) -> Result<Self, ConfigError> {
-        let (draft, mut notes) = given(flags, environment)?;
+        Config::checked(given(flags, environment)?)
+    }
+
+    /// As [`Config::load`], for a node that is about to start. Waits up to a minute for its own address in `member_dns`.
+    ///
+    /// # Errors
+    /// The first setting that is refused.
+    pub fn load_for_start(
+        flags: &Flags,
+        environment: impl IntoIterator<Item = (String, String)>,
+    ) -> Result<Self, ConfigError> {
+        Config::checked(read(flags, environment.into_iter().collect(), true)?)
+    }
+
+    fn checked((draft, mut notes): (Draft, Vec<String>)) -> Result<Self, ConfigError> {
         let config = defaults_and_checks::config(draft)?;
         notes.extend(config.notes);
         Ok(Config { notes, ..config })
@@ -69,7 +83,14 @@ pub fn given(
     flags: &Flags,
     environment: impl IntoIterator<Item = (String, String)>,
 ) -> Result<(Draft, Vec<String>), ConfigError> {
-    let variables: BTreeMap<String, String> = environment.into_iter().collect();
+    read(flags, environment.into_iter().collect(), false)
+}
+
+fn read(
+    flags: &Flags,
+    variables: BTreeMap<String, String>,
+    is_start: bool,
+) -> Result<(Draft, Vec<String>), ConfigError> {
     let environment = environment::settings(&variables)?;
     let mut draft = Draft::defaults()?;
     let mut notes = Vec::new();
@@ -100,6 +121,7 @@ pub fn given(
     if let Some(error) = lacks_members.filter(|_| !draft.has_members()) {
         return Err(error);
     }
+    let machine = if is_start { machine.for_start() } else { machine };
     if let Some(own) = own_address::in_dns(&draft, &machine)? {
         draft.set(&own)?;
     }

@@ -17,6 +17,8 @@ use crate::setting::Setting;
 
 /// Number of times to look for this machine. A DNS server knows the name of a new container only after a moment.
 const TRIES: u32 = 40;
+/// The same for a starting node in the addresses of `member_dns`. DNS servers may keep an old answer for a minute.
+const TRIES_OF_NODE: u32 = 240;
 /// Time between two tries.
 const PAUSE: Duration = Duration::from_millis(250);
 
@@ -68,6 +70,14 @@ impl Machine {
             has: |ip| UdpSocket::bind((ip, 0)).is_ok(),
             time_zone_file: environment::time_zone_file(),
             tries: TRIES,
+        }
+    }
+
+    /// The same for a node that is about to start, and so can wait longer than a command.
+    pub(crate) fn for_start(self) -> Self {
+        Machine {
+            tries: TRIES_OF_NODE,
+            ..self
         }
     }
 
@@ -166,7 +176,11 @@ pub(crate) fn in_dns(draft: &Draft, machine: &Machine) -> Result<Option<Setting>
         if at > 0 {
             std::thread::sleep(PAUSE);
         }
-        if let Some(own) = (machine.look_up)(host).into_iter().find(|ip| (machine.has)(*ip)) {
+        let mut addresses = (machine.look_up)(host);
+        // All members must choose the same family, and `::` listens on both.
+        let is_ipv4 = draft.ports.bind.is_ipv4() || addresses.iter().any(IpAddr::is_ipv4);
+        addresses.retain(|ip| ip.is_ipv4() == is_ipv4);
+        if let Some(own) = addresses.into_iter().find(|ip| (machine.has)(*ip)) {
             return Ok(Some(Setting {
                 key: "advertise".to_owned(),
                 text: join(&own.to_string(), port.parse().unwrap_or_default()).to_string(),
@@ -176,7 +190,7 @@ pub(crate) fn in_dns(draft: &Draft, machine: &Machine) -> Result<Option<Setting>
     }
     Err(draft.error("member_dns", format!(
         "no address of {host} leads to this machine, {:?}. The name must have the addresses of all members, also of those \
-         that are not ready yet",
+         that are not ready yet. AAAA records count only if bind is :: and the name has no A record",
         machine.host_name
     )))
 }

@@ -11,11 +11,13 @@ const PROPERTIES: &str = "conf/application.properties";
 
 /// A container with the name `nacos1` and the address 172.16.238.10.
 fn machine() -> Machine {
-    let own = |ip: IpAddr| ip == IpAddr::from([172, 16, 238, 10]);
+    let own = |ip: IpAddr| ip == IpAddr::from([172, 16, 238, 10]) || ip.to_string() == "fd00::a";
     Machine {
         host_name: "nacos1".to_owned(),
         look_up: |host| match host {
             "node-a" => vec![IpAddr::from([172, 16, 238, 10])],
+            "both" => vec!["fd00::a".parse().unwrap(), IpAddr::from([172, 16, 238, 10])],
+            "only-v6" => vec!["fd00::a".parse().unwrap()],
             "node-b" => vec![IpAddr::from([172, 16, 238, 11])],
             _ => Vec::new(),
         },
@@ -367,6 +369,15 @@ fn a_node_finds_its_own_address_among_those_of_a_name() {
         (&[all, ("member_dns", "node-a"), ("advertise", "10.0.0.1")], None),
         (&[("bind", "10.0.0.1"), ("member_dns", "node-a")], None),
         (&[all], None),
+        (&[all, ("member_dns", "both")], Some("172.16.238.10:8848")),
+        (
+            &[("bind", "::"), ("member_dns", "both")],
+            Some("172.16.238.10:8848"),
+        ),
+        (
+            &[("bind", "::"), ("member_dns", "only-v6")],
+            Some("[fd00::a]:8848"),
+        ),
     ] {
         assert_eq!(
             advertise(settings),
@@ -374,6 +385,7 @@ fn a_node_finds_its_own_address_among_those_of_a_name() {
             "{settings:?}"
         );
     }
+    advertise(&[all, ("member_dns", "only-v6")]).unwrap_err();
     let error = advertise(&[all, ("member_dns", "node-b")]).unwrap_err();
     assert!(
         error.starts_with("member_dns (test): no address of node-b leads to this machine"),
