@@ -73,9 +73,9 @@ impl Identity {
         self.kept.lock().group
     }
 
-    /// True when the file no longer exists. Blocks.
-    pub(crate) fn is_gone(&self) -> bool {
-        matches!(self.path.try_exists(), Ok(false))
+    /// The path of the file, if that no longer exists. Blocks.
+    pub(crate) fn lost_file(&self) -> Option<PathBuf> {
+        matches!(self.path.try_exists(), Ok(false)).then(|| self.path.clone())
     }
 
     /// Changes the group, and waits until the disk has it.

@@ -1,6 +1,7 @@
-//! Notices that the directory of a running store was deleted or moved. Its open files still take writes, but the next start
-//! would not find them.
+//! Notices that files of a running store were deleted, moved, or replaced by copies. The open files still take writes, but the
+//! next start would not find them.
 
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -15,25 +16,35 @@ const PAUSE: Duration = Duration::from_secs(1);
 /// Subject of the trouble of this file.
 const SUBJECT: &str = "directory";
 
-/// Treats the disk as stuck while the directory is missing, as long as the store runs. The node goes on to serve reads,
+/// Treats the disk as stuck while a file is lost, as long as the store runs. The node goes on to serve reads,
 /// because it may have the last copy of the data.
 pub(crate) async fn watch(group: Arc<Group>) {
     loop {
         sleep(PAUSE).await;
-        let identity = group.identity.clone();
-        if !matches!(run_blocking(move || identity.is_gone()).await, Ok(true)) {
+        let checked = group.clone();
+        let Ok(Some(file)) = run_blocking(move || lost_file(&checked)).await else {
             group.trouble.clear(SUBJECT);
             group.trouble.end(SUBJECT);
             continue;
-        }
+        };
         let problem = format!(
-            "the folder {} was deleted or moved while this node runs, so it stores no writes, and loses its data when it \
-             stops. Move the folder back, or run `rollcall backup --with-hashes FILE` here before you restart any node",
-            group.state.dir().display()
+            "{} was deleted or moved while this node runs, so it stores no writes, and loses its data when it stops. A copy in \
+             its place does not help. Undo a move within one file system; otherwise run `rollcall backup --with-hashes FILE` \
+             here before you restart any node",
+            file.display()
         );
         if group.trouble.set(SUBJECT, problem.clone()) {
             error!("{problem}");
             group.trouble.begin(SUBJECT);
         }
     }
+}
+
+/// A file that the next start needs, and would not find. Blocks.
+fn lost_file(group: &Group) -> Option<PathBuf> {
+    group
+        .state
+        .lost_file()
+        .or_else(|| group.log.lost_file())
+        .or_else(|| group.identity.lost_file())
 }

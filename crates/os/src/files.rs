@@ -1,13 +1,13 @@
-//! Private files, the fsync of a directory, and reads and writes at an offset.
+//! Private files, the identity of a file, the fsync of a directory, and reads and writes at an offset.
 //!
 //! Windows has no modes. There a file inherits the rights of its directory.
 
-use std::fs::{DirBuilder, File, OpenOptions};
+use std::fs::{DirBuilder, File, Metadata, OpenOptions};
 use std::io;
 #[cfg(unix)]
 pub use std::os::unix::fs::FileExt as PositionalIo;
 #[cfg(unix)]
-use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt, PermissionsExt};
+use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt, PermissionsExt};
 use std::path::Path;
 
 /// Options with which a new file is for this user alone.
@@ -39,6 +39,31 @@ pub fn make_private(path: &Path) -> io::Result<()> {
             }
         }
         windows => { path.metadata().map(drop) }
+    }
+}
+
+/// Device and inode of a file, which no other file has while it is open. On Windows, all files have the same.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct FileId(u64, u64);
+
+impl FileId {
+    /// The id of the file with this metadata.
+    pub fn of(#[cfg_attr(windows, expect(unused_variables))] metadata: &Metadata) -> Self {
+        cfg_select! {
+            unix => { FileId(metadata.dev(), metadata.ino()) }
+            windows => { FileId(0, 0) }
+        }
+    }
+
+    /// True when `path` leads to no file, or to another one. An error of the disk proves neither.
+    pub fn is_gone_from(self, path: &Path) -> bool {
+        match path.metadata() {
+            Ok(found) => FileId::of(&found) != self,
+            Err(error) => matches!(
+                error.kind(),
+                io::ErrorKind::NotFound | io::ErrorKind::NotADirectory
+            ),
+        }
     }
 }
 

@@ -6,7 +6,7 @@ use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use rollcall_os::files::{PositionalIo, private_options, sync_directory_of};
+use rollcall_os::files::{FileId, PositionalIo, private_options, sync_directory_of};
 use tracing::warn;
 
 use super::record::ReplayError;
@@ -134,6 +134,16 @@ impl Files {
     /// All files, the oldest first.
     pub(crate) fn all(&self) -> &[LogFile] {
         &self.files
+    }
+
+    /// The first path that no longer leads to its open file.
+    pub(crate) fn lost_file(&self) -> Option<PathBuf> {
+        let is_lost = |log: &&LogFile| {
+            log.file
+                .metadata()
+                .is_ok_and(|open| FileId::of(&open).is_gone_from(&log.path))
+        };
+        self.files.iter().find(is_lost).map(|log| log.path.to_path_buf())
     }
 
     /// Removes all files before `number`.

@@ -7,7 +7,7 @@
 use std::fmt::Debug;
 use std::io;
 use std::ops::{Bound, RangeBounds};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -115,6 +115,11 @@ impl RaftLog {
     /// Position of the last entry that is removed.
     pub(crate) fn purged(&self) -> Option<Position> {
         self.index.read().purged
+    }
+
+    /// A path that no longer leads to its open file. Blocks.
+    pub(crate) fn lost_file(&self) -> Option<PathBuf> {
+        self.files.lock().lost_file()
     }
 
     /// Size of all files, in bytes.

@@ -3,7 +3,7 @@
 //! Most changes stay in a buffer at first, because the log has them: the file is written and synced after a second or
 //! some megabytes, before a snapshot, and at the end. After a crash, the Raft library applies the rest of the log again.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -115,6 +115,11 @@ impl Database {
             moving: Mutex::default(),
             viewing: RwLock::default(),
         })
+    }
+
+    /// A path that no longer leads to its open file.
+    pub(super) fn lost_file(&self) -> Option<PathBuf> {
+        self.file.lost_file().or_else(|| self.texts.lost_file())
     }
 
     /// Runs `work` on the open file.

@@ -102,6 +102,11 @@ impl RaftState {
         &self.0.dir
     }
 
+    /// A path that no longer leads to its open file. Blocks.
+    pub(crate) fn lost_file(&self) -> Option<PathBuf> {
+        self.0.database.lost_file()
+    }
+
     /// The applied changes.
     pub(crate) fn feed(&self) -> &Feed {
         &self.0.feed

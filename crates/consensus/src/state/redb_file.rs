@@ -13,7 +13,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use parking_lot::{Mutex, RwLock};
 use redb::{CommitError, Durability, StorageError, TableError, TransactionError, WriteTransaction};
-use rollcall_os::files::{PositionalIo, sync_directory_of};
+use rollcall_os::files::{FileId, PositionalIo, sync_directory_of};
 
 use super::overlay::Overlay;
 use crate::damage::OpenError;
@@ -71,6 +71,7 @@ pub(super) struct Reopened(pub(super) String);
 #[derive(Debug)]
 pub(super) struct RedbFile {
     path: PathBuf,
+    id: FileId,
     /// Memory for pages of the file, in bytes.
     cache: usize,
     /// `None` after an error, until the file is open again.
@@ -87,7 +88,9 @@ impl RedbFile {
     pub(super) fn open(path: &Path, cache: usize, is_checked: bool) -> Result<RedbFile, OpenError> {
         let open = without_panic(|| create(path, cache, is_checked));
         let open = open.unwrap_or_else(|panic| Err(OpenError::damaged(path, panic)))?;
+        let metadata = path.metadata().map_err(|error| OpenError::io(path, error))?;
         Ok(RedbFile {
+            id: FileId::of(&metadata),
             path: path.to_owned(),
             cache,
             open: RwLock::new(Some(open)),
@@ -95,6 +98,11 @@ impl RedbFile {
             is_doubtful: AtomicBool::new(false),
             is_closed: AtomicBool::new(false),
         })
+    }
+
+    /// The path, if it no longer leads to this file.
+    pub(super) fn lost_file(&self) -> Option<PathBuf> {
+        self.id.is_gone_from(&self.path).then(|| self.path.clone())
     }
 
     /// Runs `work` on the open file. Closes the file after an error, and opens it again for the next call.

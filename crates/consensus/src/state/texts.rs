@@ -81,6 +81,11 @@ impl TextFile {
         Ok(TextFile { path, file, trouble })
     }
 
+    /// The path, if it no longer leads to the open file.
+    pub(super) fn lost_file(&self) -> Option<PathBuf> {
+        self.file.get()?.lost_file()
+    }
+
     /// Closes the file for ever.
     pub(super) fn close(&self) {
         self.file.get().into_iter().for_each(RedbFile::close);

@@ -89,6 +89,19 @@ async fn a_leader_whose_directory_is_moved_away_stores_nothing_until_it_is_back(
     cluster.until_equal(leader, &[("a", b"new")]).await;
 }
 
+#[tokio::test(start_paused = true)]
+async fn a_copy_in_the_place_of_an_open_file_is_reported() {
+    let cluster = production(3).await;
+    for (node, name) in ["state.redb", "log/0000000000000001.log"].into_iter().enumerate() {
+        let (file, copy) = (cluster.dir(node).join(name), cluster.dir(node).join("copy"));
+        std::fs::copy(&file, &copy).unwrap();
+        std::fs::rename(&copy, &file).unwrap();
+        cluster
+            .reports(node, &format!("{name} was deleted or moved"))
+            .await;
+    }
+}
+
 /// UR-50
 #[tokio::test(start_paused = true)]
 async fn a_node_that_lists_another_cluster_changes_no_answer_there_and_forgets_it() {
