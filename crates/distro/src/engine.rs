@@ -46,7 +46,7 @@ use crate::replication_log::Log;
 use crate::start::Start;
 use crate::start::copies::Copies;
 use crate::start::copy_writer::{CopyBegun, CopyTime, CopyWriter};
-use crate::start::gate::StoreGate;
+use crate::start::gate::{GateWait, StoreGate};
 use crate::start::unheard::Unheard;
 use crate::this_member::ThisMember;
 use crate::turn::{Effect, Report, Turn};
@@ -179,6 +179,16 @@ impl Engine {
     /// True when this member holds what the others hold, as far as it knows.
     pub fn is_complete(&self) -> bool {
         self.this.life.is_complete()
+    }
+
+    /// What this member waits for; `None` when it is complete.
+    pub fn gate_wait(&self) -> Option<GateWait> {
+        self.start.wait()
+    }
+
+    /// True for one grace after a cold start without a disk snapshot: instances that live may not have registered again.
+    pub fn awaits_providers(&self, now: Now) -> bool {
+        self.this.life.awaits_providers(now.mono)
     }
 
     /// What the lists of this member rest on.

@@ -53,5 +53,5 @@ pub use members::watch::Death;
 pub use replication_log::Log;
 pub use start::copies::COPY_LIFE;
 pub use start::copy_writer::{CopyBegun, CopyTime};
-pub use start::gate::{StoreGate, UNHEARD_LIMIT};
+pub use start::gate::{GateWait, StoreGate, UNHEARD_LIMIT};
 pub use turn::{Effect, Progress, Report, Turn};

@@ -72,9 +72,12 @@ pub(crate) struct Life {
     basis: AtomicU8,
     /// Since when the lists are unconfirmed; [`CONFIRMED`] while they are not.
     unconfirmed_since: AtomicU64,
+    /// When all clients have had their time to register again, after a cold start without a copy; else 0.
+    providers_due: AtomicU64,
     /// Hybrid time from which on this process writes; 0 before. Older rows of this member are those of earlier
     /// processes.
     first_write: AtomicU64,
+    /// Written after all that a stall changes, so read it before those fields.
     last_tick: AtomicU64,
     /// When the process last went on after a long stall; 0 for never.
     went_on: AtomicU64,
@@ -91,6 +94,7 @@ impl Life {
             is_leaving: AtomicBool::new(false),
             basis: AtomicU8::new(Basis::Cluster as u8),
             unconfirmed_since: AtomicU64::new(CONFIRMED),
+            providers_due: AtomicU64::new(0),
             first_write: AtomicU64::new(0),
             last_tick: AtomicU64::new(now.0),
             went_on: AtomicU64::new(0),
@@ -102,7 +106,7 @@ impl Life {
 
     /// How far this member is at this moment.
     pub(crate) fn stage(&self, now: Millis) -> Stage {
-        let shows_lists = self.is_complete() && self.is_awake(now);
+        let shows_lists = self.is_awake(now) && self.is_complete();
         if self.is_leaving() {
             Stage::Leaving
         } else if self.is_unlisted() {
@@ -128,13 +132,13 @@ impl Life {
 
     /// True when this member holds what the others hold, as far as it knows.
     pub(crate) fn is_complete(&self) -> bool {
-        self.is_complete.load(Ordering::Relaxed)
+        self.is_complete.load(Ordering::Acquire)
     }
 
     /// True while this member collects what the others hold. Members that do not list it would not send it anything,
     /// and what a process holds that has just stood still is old.
     pub(crate) fn is_collecting(&self, now: Millis) -> bool {
-        !self.is_complete() && !self.is_leaving() && !self.is_unlisted() && self.is_awake(now)
+        self.is_awake(now) && !self.is_complete() && !self.is_leaving() && !self.is_unlisted()
     }
 
     pub(crate) fn is_unlisted(&self) -> bool {
@@ -160,8 +164,12 @@ impl Life {
         self.unconfirmed_since().is_none() && self.basis() == Basis::Cluster
     }
 
+    pub(crate) fn awaits_providers(&self, now: Millis) -> bool {
+        now.0 < self.providers_due.load(Ordering::Relaxed)
+    }
+
     pub(crate) fn last_tick(&self) -> Millis {
-        Millis(self.last_tick.load(Ordering::Relaxed))
+        Millis(self.last_tick.load(Ordering::Acquire))
     }
 
     /// True when the process has not just stood still without noticing yet. Nobody misses a member that is alone.
@@ -172,8 +180,9 @@ impl Life {
     /// True when the process stood still for so long that clients may have given it up, and went on less than `within`
     /// ago or has not noticed yet.
     pub(crate) fn has_stood_still(&self, now: Millis, within: Millis) -> bool {
+        let last_tick = self.last_tick();
         let went_on = Millis(self.went_on.load(Ordering::Relaxed));
-        now.since(self.last_tick()) > LONG_STALL || (went_on.0 > 0 && now.since(went_on) <= within)
+        now.since(last_tick) > LONG_STALL || (went_on.0 > 0 && now.since(went_on) <= within)
     }
 
     /// True of a hybrid time at which this process wrote, and not an earlier process of the same member.
@@ -184,17 +193,18 @@ impl Life {
 
     // === what happens ===
 
-    /// Notes a tick. Returns how long the process stood still before.
-    pub(crate) fn tick(&self, now: Millis) -> Stall {
-        let last = Millis(self.last_tick.swap(now.0, Ordering::Relaxed));
-        match now.since(last) {
+    /// Notes a tick. `react` gets how long the process stood still before. Other threads see the tick only afterwards, so they
+    /// refuse requests until the stall has had its effect.
+    pub(crate) fn tick(&self, now: Millis, react: impl FnOnce(Stall)) {
+        react(match now.since(self.last_tick()) {
             gap if gap > LONG_STALL => {
                 self.went_on.store(now.0, Ordering::Relaxed);
                 Stall::Long
             }
             gap if gap > STALL => Stall::Short,
             _ => Stall::None,
-        }
+        });
+        self.last_tick.store(now.0, Ordering::Release);
     }
 
     /// True when others have gone on without this member during a long stall.
@@ -216,7 +226,7 @@ impl Life {
 
     /// This member holds what the others hold.
     pub(crate) fn complete(&self) {
-        self.is_complete.store(true, Ordering::Relaxed);
+        self.is_complete.store(true, Ordering::Release);
     }
 
     /// Notes what the lists rest on. Returns what they did before.
@@ -228,6 +238,11 @@ impl Life {
     pub(crate) fn set_unconfirmed(&self, since: Option<Millis>) {
         self.unconfirmed_since
             .store(since.map_or(CONFIRMED, |since| since.0), Ordering::Relaxed);
+    }
+
+    /// Notes that this member begins without the instances of before, whose clients return by `due`.
+    pub(crate) fn await_providers(&self, due: Millis) {
+        self.providers_due.store(due.0, Ordering::Relaxed);
     }
 
     /// What this member holds may be old.
@@ -300,10 +315,14 @@ mod tests {
         life.complete();
         assert_eq!(life.stage(Millis(2_900)), Stage::Serving);
         assert_eq!(life.stage(Millis(2_901)), Stage::CatchingUp, "before it notices");
-        assert_eq!(life.tick(Millis(2_901)), Stall::Long);
-        life.catch_up();
+        life.tick(Millis(2_901), |stall| {
+            assert_eq!(stall, Stall::Long);
+            assert_eq!(life.stage(Millis(2_901)), Stage::CatchingUp, "while it notices");
+            life.catch_up();
+            assert!(!life.is_collecting(Millis(2_901)), "the links still look current");
+        });
         assert_eq!(life.stage(Millis(2_901)), Stage::CatchingUp);
-        assert_eq!(life.tick(Millis(4_902)), Stall::Short);
+        life.tick(Millis(4_902), |stall| assert_eq!(stall, Stall::Short));
         assert!(life.has_stood_still(Millis(4_902), Millis(3_000)));
         assert!(!life.has_stood_still(Millis(6_902), Millis(3_000)));
     }

@@ -28,7 +28,7 @@ use crate::members::member::Member;
 use crate::members::watch::Death;
 use crate::message::{ColdStart, Followed};
 use crate::start::copies::Copies;
-use crate::start::gate::{Contact, PeerProgress, StoreGate, Verdict};
+use crate::start::gate::{Contact, GateWait, PeerProgress, StoreGate, Verdict};
 use crate::start::unheard::Unheard;
 use crate::this_member::ThisMember;
 use crate::turn::{Effect, Report, Turn};
@@ -70,6 +70,8 @@ struct Loading {
     again: Option<Millis>,
     /// The limit has passed, and this member still does not serve.
     is_barred: bool,
+    /// Why the gate stayed closed at the last step.
+    wait: GateWait,
 }
 
 impl Loading {
@@ -272,6 +274,11 @@ impl Start {
 
     // === the gate ===
 
+    /// What this member waits for; `None` when the gate is open.
+    pub(crate) fn wait(&self) -> Option<GateWait> {
+        (!self.life.is_complete()).then(|| self.loading.lock().wait)
+    }
+
     /// Serves nothing until the log of every member that lives has been followed to its end again.
     pub(crate) fn catch_up(&self, now: Millis) {
         self.life.catch_up();
@@ -313,21 +320,27 @@ impl Start {
         let source = source.as_ref();
         // The source sends no orphans of a member that it reaches.
         let may_lack_rows = source.is_some() && members.iter().any(|m| m.is_death_unconfirmed(now));
-        match verdict {
-            Verdict::Closed => {}
-            Verdict::LoadAllFrom(source) => self.load_from(source, turn),
-            _ if store_gate == StoreGate::Closed => {}
-            Verdict::Open if (may_lack_rows || self.reads_disk.load(Ordering::Acquire)) && waited < limit => {
+        let wait = match verdict {
+            Verdict::Closed => gate::why_closed(&progress),
+            Verdict::LoadAllFrom(source) => {
+                self.load_from(source, turn);
+                GateWait::Rows
             }
+            _ if store_gate == StoreGate::Closed => GateWait::Store,
+            Verdict::Open if may_lack_rows && waited < limit => GateWait::Contact,
+            Verdict::Open if self.reads_disk.load(Ordering::Acquire) && waited < limit => GateWait::Store,
             Verdict::Open | Verdict::OpenByLimit => {
-                if self.copies.are_settled(&progress, source, waited, turn) {
-                    match self.is_held.load(Ordering::Acquire) {
-                        true => self.has_reached_hold.store(true, Ordering::Release),
-                        false => self.open(verdict == Verdict::Open, &progress, source, turn),
-                    }
+                if !self.copies.are_settled(&progress, source, waited, turn) {
+                    GateWait::DiskSnapshot
+                } else if self.is_held.load(Ordering::Acquire) {
+                    self.has_reached_hold.store(true, Ordering::Release);
+                    GateWait::OperatorData
+                } else {
+                    return self.open(verdict == Verdict::Open, &progress, source, turn);
                 }
             }
-        }
+        };
+        self.loading.lock().wait = wait;
     }
 
     fn progress(&self, member: &Member, now: Millis) -> Option<PeerProgress> {

@@ -162,8 +162,13 @@ impl Engine {
 
     /// Has this member catch up if its process stood still for long: the others have gone on without it.
     pub(super) fn notice_stall(&self, turn: &mut Turn<'_>) {
+        self.this
+            .life
+            .tick(turn.now.mono, |stall| self.react_to_stall(stall, turn));
+    }
+
+    fn react_to_stall(&self, stall: Stall, turn: &mut Turn<'_>) {
         let now = turn.now.mono;
-        let stall = self.this.life.tick(now);
         if stall > Stall::None {
             self.members.forget_beats(now);
             self.hearing.forget_silence(now);

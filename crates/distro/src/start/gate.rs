@@ -80,6 +80,26 @@ pub enum StoreGate {
     OpenAlone,
 }
 
+/// What a member waits for while its gate is closed.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub enum GateWait {
+    /// The rows of members that answer.
+    #[default]
+    Rows,
+    /// An answer of further members.
+    Contact,
+    /// A member with other settings, or another time.
+    Agreement,
+    /// A member that does not list this one.
+    Listing,
+    /// The replicated store.
+    Store,
+    /// Its disk snapshot, or a member that may have a newer one.
+    DiskSnapshot,
+    /// The decision about the operator data on its disk, after a long absence.
+    OperatorData,
+}
+
 /// Whether the member may serve.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Verdict {
@@ -109,6 +129,20 @@ pub(crate) fn judge(peers: &[PeerProgress], all_loaded: bool, waited: Millis, li
         }
         Verdict::LoadAllFrom(_) if limit > Millis(0) => verdict,
         _ => Verdict::OpenByLimit,
+    }
+}
+
+/// The reason for [`Verdict::Closed`]. What only an operator can end comes first.
+pub(super) fn why_closed(peers: &[PeerProgress]) -> GateWait {
+    let has = |contact| peers.iter().any(|p| p.contact == contact);
+    if has(Contact::Differs) {
+        GateWait::Agreement
+    } else if has(Contact::Disowns) {
+        GateWait::Listing
+    } else if peers.iter().any(|p| p.is_reachable() && !p.is_loaded) {
+        GateWait::Rows
+    } else {
+        GateWait::Contact
     }
 }
 

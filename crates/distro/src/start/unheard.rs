@@ -128,6 +128,9 @@ impl Unheard {
             since: turn.now.mono,
             until: turn.now.mono + self.config.longest_grace(),
         };
+        if copy_rank.is_none() {
+            self.life.await_providers(awaited.until);
+        }
         self.set_basis(basis_of(&awaited, &others, turn.now.mono), turn);
         *self.awaited.lock() = awaited;
         self.peers.tell_start(told_rank(copy_rank), turn);
