@@ -127,6 +127,11 @@ pub(crate) fn awaits_list(group: &Group) -> bool {
         )
 }
 
+/// True while this node is empty, and knows of no store but one in its data directory that no member reads.
+pub(crate) fn has_only_unread_store(group: &Group) -> bool {
+    group.unread_store.is_some() && group.log.is_pristine() && group.peers.with_store().next().is_none()
+}
+
 /// What a node waits for before it founds the group.
 #[derive(Debug, thiserror::Error)]
 enum FoundingWait {
@@ -135,6 +140,12 @@ enum FoundingWait {
          lists of that leader and of this node must name each other"
     )]
     GroupExists(String),
+    #[error(
+        "creates no store, because {unread} has one that no member reads. If the port of this node has changed, list each \
+         member with its present port at all nodes; or stop this node, move {own} away, and give that name to {unread}. If its \
+         data are not needed, move it out of data_dir, and restart this node"
+    )]
+    UnreadStore { unread: String, own: String },
     #[error("waits for a majority of the listed members: {n_present} of {n_listed} are here")]
     NoQuorum { n_present: usize, n_listed: usize },
     #[error(
@@ -156,6 +167,12 @@ enum FoundingWait {
 fn may_found(group: &Group, present: &BTreeMap<String, Hello>) -> Result<bool, FoundingWait> {
     if let Some(member) = group.peers.with_store().find(Seen::is_present) {
         return Err(FoundingWait::GroupExists(member.hello.address));
+    }
+    if let Some(unread) = &group.unread_store {
+        return Err(FoundingWait::UnreadStore {
+            unread: unread.display().to_string(),
+            own: group.state.dir().display().to_string(),
+        });
     }
     let listed = group.listed.borrow().clone();
     let n_listed = listed.members.len();
@@ -220,6 +237,8 @@ async fn found(group: &Group, present: &BTreeMap<String, Hello>, random: &mut fa
 pub(crate) enum PromiseError {
     #[error("this member belongs to a group already")]
     HasGroup,
+    #[error("the data directory of this member has a store that no member reads")]
+    UnreadStore,
     #[error("cannot keep the promise to join a group: {0}")]
     NotStored(std::io::Error),
 }
@@ -229,6 +248,9 @@ pub(crate) async fn promise(group: &Group, new: GroupId) -> Result<bool, Promise
     let has_joined = group.has_joined.lock().await;
     if *has_joined || !group.log.is_pristine() {
         return Err(PromiseError::HasGroup);
+    }
+    if group.unread_store.is_some() {
+        return Err(PromiseError::UnreadStore);
     }
     let earlier = group.identity.group().filter(|earlier| *earlier != new);
     if let Some(earlier) = earlier

@@ -1,5 +1,6 @@
 //! This node as a member of the group: what all tasks of the store share.
 
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU32, Ordering};
 use std::time::Duration;
@@ -70,6 +71,8 @@ pub(crate) struct Group {
     pub(crate) began: Instant,
     /// See [`Settings::expected_members`].
     pub(crate) expected_members: Option<usize>,
+    /// A store in the data directory that no member reads.
+    pub(crate) unread_store: Option<PathBuf>,
     pub(crate) state: RaftState,
     pub(crate) peers: Peers,
     pub(crate) saved_levels: SavedLevels,
@@ -120,7 +123,7 @@ pub(crate) fn raft_config() -> Config {
 
 impl Group {
     pub(crate) fn new(
-        (settings, listed): (&Settings, Arc<watch::Sender<Listed>>),
+        (settings, listed, unread_store): (&Settings, Arc<watch::Sender<Listed>>, Option<PathBuf>),
         (identity, raft, log): (Arc<Identity>, Raft, RaftLog),
         replication: Replication,
         saved_levels: SavedLevels,
@@ -134,6 +137,7 @@ impl Group {
             membership_at_start: Arc::new(membership_at_start),
             began: Instant::now(),
             expected_members: settings.expected_members,
+            unread_store,
             log,
             state: replication.state,
             peers: replication.peers,

@@ -65,7 +65,7 @@ pub use self::listed::Listed;
 pub use self::membership::MembershipError;
 pub use self::parts::{Change, Command, Outcome, PartCommand};
 pub use self::peers::{AskError, IsSender, SendError, Sending, Transport};
-pub use self::rules::readiness::Readiness;
+pub use self::rules::readiness::{Objection, Readiness};
 pub use self::settings::{LOG_GROWTH, Settings};
 pub use self::state::{Contents, Update};
 pub use self::status::{Figures, MemberStatus, Role, Status};

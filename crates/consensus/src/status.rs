@@ -9,7 +9,7 @@ use crate::group::{Group, is_quorum};
 use crate::messages::Standing;
 use crate::peers::Seen;
 use crate::raft_types::{Membership, NodeId};
-use crate::rules::readiness::{self, Readiness, Starting};
+use crate::rules::readiness::Starting;
 use crate::{founding, identity_problems, leader_reach};
 
 /// The state of the store, as this node sees it.
@@ -177,17 +177,18 @@ pub(crate) fn of(group: &Group, writes: Figures) -> Status {
     }
 }
 
-/// What the store says about this node while that is not ready.
-pub(crate) fn readiness_of(group: &Group) -> Readiness {
+/// Applies a rule of readiness to what this node knows.
+pub(crate) fn judge_start<T>(group: &Group, rule: fn(Starting<'_>) -> T) -> T {
     let mut present = group.peers.present();
     present.retain(|other| !group.is_of_other_group(other));
-    readiness::readiness(Starting {
+    rule(Starting {
         id: group.id(),
         address: &group.address,
         standing: &group.peers.standing(),
         membership: group.membership().membership(),
         hears_leader: group.leader().is_some(),
         awaits_list: founding::awaits_list(group),
+        has_unread_store: founding::has_only_unread_store(group),
         present: &present,
     })
 }

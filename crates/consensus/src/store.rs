@@ -1,8 +1,10 @@
 //! What the rest of the program calls.
 
+mod starting;
+
 use std::borrow::Borrow;
+use std::path::PathBuf;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -27,14 +29,13 @@ use crate::peers::{IsSender, Peers, Transport};
 use crate::progress::Progress;
 use crate::raft_types::{NodeId, Raft, StoredMembership, address_in};
 use crate::replication::Replication;
-use crate::rules::readiness::Readiness;
 use crate::settings::Settings;
 use crate::state::{Contents, Reader};
 use crate::status::{self, Status};
 use crate::tables::{ReadRows, RowsError};
 use crate::trouble::Trouble;
 use crate::writes::Writes;
-use crate::{answers, directory, elections, founding, membership, newer_users, tasks};
+use crate::{answers, directory, elections, membership, newer_users, tasks};
 
 /// Longest time for the leader to remove a member.
 const REMOVE_LIMIT: Duration = Duration::from_secs(20);
@@ -49,6 +50,8 @@ pub struct Store(Arc<Shared>);
 struct Shared {
     /// Unset until the files are open. `None`: this node keeps nothing on disk.
     running: SetOnce<Option<Running>>,
+    /// See [`Store::set_unread_store`].
+    unread_store: Mutex<Option<PathBuf>>,
     listed: Arc<watch::Sender<Listed>>,
     /// Why the last attempt to open the files has failed.
     open_error: Mutex<Option<String>>,
@@ -83,6 +86,7 @@ impl Store {
         let listed = Arc::new(watch::Sender::new(Listed::default()));
         Store(Arc::new(Shared {
             running,
+            unread_store: Mutex::default(),
             listed,
             open_error: Mutex::default(),
         }))
@@ -134,7 +138,11 @@ impl Store {
             info!(id = format!("{:016x}", identity.id()), dir = %settings.dir.display(), "store");
             self.set_first_listed(settings.listed.clone());
             let group = Arc::new(Group::new(
-                (&settings, self.0.listed.clone()),
+                (
+                    &settings,
+                    self.0.listed.clone(),
+                    self.0.unread_store.lock().clone(),
+                ),
                 (identity, raft, log),
                 replication,
                 levels,
@@ -306,33 +314,9 @@ impl Store {
         })
     }
 
-    /// False when nobody has data that this node lacks: it was never in a group, no member that answers is in one, and it
-    /// expects no further ones.
-    pub fn may_lack_data(&self) -> bool {
-        let Some(running) = self.running() else {
-            return false;
-        };
-        let group = &running.group;
-        let others_have = || group.peers.with_store().next().is_some() || founding::awaits_list(group);
-        !group.log.is_pristine() || !group.has_asked.load(Ordering::Relaxed) || others_have()
-    }
-
     /// The random number that all members of this store share; `None` while this node is in no group.
     pub fn group_number(&self) -> Option<u64> {
         Some(self.running()?.group.identity.group()?.number)
-    }
-
-    /// The address of a member that belongs to another group. That member may have data that this node never gets.
-    pub fn member_of_other_group(&self) -> Option<String> {
-        let group = &self.running()?.group;
-        let mut others = group.members_of_other_groups().into_iter();
-        Some(others.rfind(|other| !group.has_reused_address(other))?.address)
-    }
-
-    /// Whether a starting node may become ready.
-    pub fn readiness(&self) -> Readiness {
-        self.running()
-            .map_or(Readiness::Granted, |running| status::readiness_of(&running.group))
     }
 
     /// All rows about users of another member, if one has a newer version than `known`. Needs no leader.

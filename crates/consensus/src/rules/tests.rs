@@ -9,7 +9,7 @@ use super::admission::{Receiver, Rejection};
 use super::copies::{Findings, standing};
 use super::dropped_voters::{Voter, VoterLists};
 use super::founding_quorum::{awaits_list, n_members};
-use super::readiness::{Readiness, Starting, readiness};
+use super::readiness::{Objection, Readiness, Starting, objection, readiness};
 use crate::listed::Listed;
 use crate::messages::{Details, Hello, Standing};
 use crate::raft_types::{Membership, NodeId};
@@ -175,15 +175,19 @@ fn a_wiped_member_waits_for_its_vote_only_while_there_is_a_leader() {
             details.leader = leader;
             details.knows_predecessor = true;
         });
-        readiness(Starting {
+        let node = Starting {
             id: 4,
             address: "c",
             standing: &Standing::Original,
             membership: &membership(voters),
             hears_leader: false,
             awaits_list: false,
+            has_unread_store: false,
             present: &[follower],
-        })
+        };
+        let is_withheld = readiness(node) == Readiness::Withheld;
+        assert_eq!(objection(node), is_withheld.then_some(Objection::AwaitsVote));
+        readiness(node)
     };
     assert_eq!(judge(&[], Some(1)), Readiness::Withheld);
     assert_eq!(judge(&[&[1, 2, 3], &[1, 2, 4]], Some(1)), Readiness::Withheld);

@@ -89,8 +89,9 @@ impl ReplicatedStore {
             Some(peers) => Arc::new(peers.clone()),
             None => Arc::new(Alone),
         };
+        let names = FileNames::new(dir, config.address(config.port));
         let settings = Settings {
-            dir: FileNames::new(dir, config.address(config.port)).replicated_store(),
+            dir: names.replicated_store(),
             address: config.node.self_address.to_string(),
             cluster: config.node.cluster_name.to_string(),
             listed: listed(members, &config.member_source),
@@ -98,6 +99,13 @@ impl ReplicatedStore {
             log_growth: LOG_GROWTH,
             seed,
         };
+        // Single nodes may share a directory without listing each other.
+        if members.len() > 1 || config.expected_members > Some(1) {
+            let mut strange = names.strange_data(members).into_iter();
+            if let Some(unread) = strange.find(|data| data.own == settings.dir) {
+                store.set_unread_store(unread.path);
+            }
+        }
         let opening = store.clone();
         runtime.spawn(SUPERVISOR.job("opening the store", async move {
             let opened = open(&opening, settings, transport).await;
