@@ -34,3 +34,6 @@ pub use names::{DEFAULT_GROUP, DEFAULT_NAMESPACE, InNamespace, Name, default_gro
 pub use page::{Cursor, Limit, MissingMember, MissingReason, Page, Paging};
 pub use scalars::{Span, Time, U64, ValueError};
 pub use sorting::Sort;
+
+/// The header in which a failed readiness check says why the node is unready.
+pub const UNREADY_HEADER: &str = "rollcall-unready";

@@ -157,6 +157,7 @@ async fn keep_up(app: Application, failure: oneshot::Sender<InitialError>) {
         return std::future::pending().await;
     }
     store_gate::update(&app);
+    tokio::spawn(SUPERVISOR.job("the wait for a store", Box::pin(watch_for_store(app.clone()))));
     loop {
         app.executor()
             .with_node(|node, turn| node.persistent.caught_up(turn));
@@ -184,6 +185,9 @@ async fn catch_up(app: &Application) {
     let (exec, store) = (app.executor(), app.store());
     let (mut heard, mut serves_old) = (Instant::now(), false);
     while store.may_lack_data() {
+        if store.awaits_first_data() {
+            exec.node().lists.set_awaits_store(true);
+        }
         if store.status().leader.is_some() {
             if store.catch_up().await.is_ok() {
                 break;
@@ -198,5 +202,19 @@ async fn catch_up(app: &Application) {
             serves_old = true;
         }
         sleep(RETRY).await;
+    }
+    exec.node().lists.set_awaits_store(false);
+}
+
+/// An empty node that has found no store at its start serves as a part of a new cluster. A member with a store may still appear.
+async fn watch_for_store(app: Application) {
+    let store = app.store();
+    while store.status().applied == 0 && store.check().is_ok() {
+        // A store that is being founded reaches this node within that time.
+        let was_waiting = store.awaits_first_data();
+        sleep(LEADER).await;
+        if was_waiting && store.awaits_first_data() {
+            catch_up(&app).await;
+        }
     }
 }

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use futures_util::future::{BoxFuture, join};
-use rollcall_consensus::Readiness;
-use rollcall_node::{MemberState, StoreGate};
+use rollcall_consensus::{Objection, Readiness};
+use rollcall_node::{MemberState, StoreGate, UnreadyReason};
 use smol_str::SmolStr;
 use tokio::time::{Instant, sleep};
 use tracing::warn;
@@ -41,15 +41,33 @@ pub(crate) fn follow(app: Application) -> BoxFuture<'static, ()> {
 pub(crate) fn update(app: &Application) {
     // The lock also keeps an older result from replacing a newer one.
     let verdict = app.key_gate().0.lock();
-    let gate = match app.store().readiness() {
-        _ if matches!(*verdict, KeyVerdict::Started) => StoreGate::Open,
-        _ if !verdict.admits(app.configurations().vault()) => StoreGate::Closed,
-        Readiness::Withheld => StoreGate::Closed,
-        Readiness::Granted => StoreGate::Open,
-        Readiness::SoleMember => StoreGate::OpenAlone,
+    let (gate, reasons) = match *verdict {
+        KeyVerdict::Started => (StoreGate::Open, Vec::new()),
+        _ => judge(app, &verdict),
     };
-    app.executor()
-        .with_node(|node, turn| node.persistent.set_gate(gate, turn));
+    app.executor().with_node(|node, turn| match reasons.is_empty() {
+        true => node.persistent.set_gate(gate, turn),
+        false => node.persistent.close_gate(reasons, turn),
+    });
+}
+
+/// What the store says of a starting node, and all reasons to keep the gate closed.
+fn judge(app: &Application, keys: &KeyVerdict) -> (StoreGate, Vec<UnreadyReason>) {
+    let (gate, objection) = match app.store().readiness() {
+        Readiness::Withheld => (StoreGate::Closed, app.store().objection()),
+        Readiness::Granted => (StoreGate::Open, None),
+        Readiness::SoleMember => (StoreGate::OpenAlone, None),
+    };
+    let mut reasons = Vec::from_iter(objection.map(|objection| match objection {
+        Objection::ClonedDirectory => UnreadyReason::ClonedDirectory,
+        Objection::UnreadStore => UnreadyReason::UnreadStore,
+        Objection::AwaitsVote => UnreadyReason::AwaitsVote,
+        Objection::AwaitsMemberList => UnreadyReason::AwaitsMemberList,
+    }));
+    if !keys.admits(app.configurations().vault()) {
+        reasons.push(UnreadyReason::MissingKey);
+    }
+    (gate, reasons)
 }
 
 /// Renews the verdict on missing keys until the node has started.

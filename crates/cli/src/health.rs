@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use reqwest::{Method, StatusCode};
+use rollcall_api_types::UNREADY_HEADER;
 use rollcall_outbound::http_client::HttpClient;
 use rollcall_settings::tls::{CommandTls, Files};
 
@@ -49,10 +50,18 @@ async fn trouble(client: &HttpClient, target: &Target, node: &NodeUrl) -> Option
                 || format!("{address} answers 404: it is another program, or the URL has a wrong path");
             Some(nacos_probe::explanation(target, node).await.unwrap_or_else(other))
         }
-        Ok(answer) => Some(format!(
-            "{address} does not serve yet, status {}",
-            answer.status()
-        )),
+        Ok(answer) => {
+            // Nodes before 0.5.0 give no reasons.
+            let reasons = answer
+                .headers()
+                .get(UNREADY_HEADER)
+                .and_then(|reasons| reasons.to_str().ok());
+            let reasons = reasons.map(|reasons| format!(": {reasons}")).unwrap_or_default();
+            Some(format!(
+                "{address} does not serve yet, status {}{reasons}",
+                answer.status()
+            ))
+        }
         Err(error) => Some(format!("{address} does not answer: {error}")),
     }
 }

@@ -245,7 +245,10 @@ impl Responder {
             (AskedName::Service { cluster, records, .. }, Some(service)) => {
                 let view = match service {
                     Found::Plain(service) => service.shown(),
-                    Found::MayBorrow(key) => self.node.lists.query(&key, now).view,
+                    Found::MayBorrow(key) => match self.node.lists.serve(&key, now) {
+                        Ok(answer) => answer.view,
+                        Err(_) => return ResponseCode::ServFail,
+                    },
                 };
                 let is_any = asked_type == RecordType::ANY;
                 for kind in kinds(asked_type, records) {
@@ -323,6 +326,7 @@ impl Responder {
         if !self.node.is_complete() {
             return Err(NodeError::NotReady);
         }
+        let may_lack_names = self.node.basis() == Basis::Nothing || self.node.lists.awaits_store();
         let (service, otherwise) = match name {
             AskedName::Service { labels, .. } => (self.find(labels), Subject::Services(None)),
             _ => (None, Subject::Public),
@@ -341,7 +345,7 @@ impl Responder {
         };
         // Resolvers would keep "no such name".
         let is_unknown = service.is_none() && matches!(name, AskedName::Service { .. });
-        match is_unknown && self.node.basis() == Basis::Nothing {
+        match is_unknown && may_lack_names {
             true => Err(NodeError::Uninformed),
             false => Ok(service),
         }

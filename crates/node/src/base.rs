@@ -1,6 +1,7 @@
 //! Data that all rooms of the node share: the settings, the registry and the replication with other members.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use rollcall_core::registry::WriteRules;
 use rollcall_core::{Limits, MemberId, Registry};
@@ -16,9 +17,15 @@ pub(crate) struct Base {
     pub(crate) registry: Arc<Registry>,
     pub(crate) engine: Engine,
     pub(crate) rights: Rights,
+    /// True while the cluster has a store whose data this node has never got.
+    pub(crate) awaits_store: AtomicBool,
 }
 
 impl Base {
+    pub(crate) fn awaits_store(&self) -> bool {
+        self.awaits_store.load(Ordering::Acquire)
+    }
+
     /// The rules for everything that clients and operators write.
     pub(crate) fn write_rules(&self) -> WriteRules<'_> {
         WriteRules {
@@ -54,6 +61,7 @@ impl Base {
             engine: Engine::new(distro, registry.clone(), boot, now),
             registry,
             rights: Rights::new(&config),
+            awaits_store: AtomicBool::new(false),
             limits: Arc::new(Limits::with(&config.limits)),
             config,
         })

@@ -12,7 +12,7 @@ use rollcall_distro::{Basis, Stage};
 
 use crate::base::Base;
 use crate::call::{Call, Subject, Surface, Verb, Who};
-use crate::error::NodeError;
+use crate::error::{MissingData, NodeError};
 use crate::memory::Memory;
 use crate::moving::drained_members;
 use crate::operators::status::ServerStatus;
@@ -48,7 +48,7 @@ impl Door {
     /// # Errors
     /// [`NodeError::Denied`] or [`NodeError::NoOperator`] when the sender has no right; [`NodeError::NotReady`],
     /// [`NodeError::Leaving`] or [`NodeError::Unlisted`] when the node does not serve such calls in its present state;
-    /// [`NodeError::Uninformed`] in place of an empty list that may be wrong;
+    /// [`NodeError::Uninformed`] or [`NodeError::Awaits`] in place of an empty list that may be wrong;
     /// [`NodeError::Overridden`] or [`NodeError::Limited`] when operators have switched them off;
     /// [`NodeError::Overloaded`] while the process is too far behind; [`NodeError::Full`] while a member has too little
     /// memory.
@@ -61,6 +61,14 @@ impl Door {
         check_stage(call, stage)?;
         if self.base.engine.basis() == Basis::Nothing && reads_nothing(call, &self.base.registry) {
             return Err(NodeError::Uninformed);
+        }
+        // Operators must see such a node to repair it. A subscription begins, and `Lists::serve` refuses only its list.
+        if self.base.awaits_store()
+            && call.verb == Verb::Read
+            && call.surface != Surface::Operators
+            && reads_nothing(call, &self.base.registry)
+        {
+            return Err(NodeError::Awaits(MissingData::Store));
         }
         if call.who == Who::Newcomer && self.is_drained() {
             return Err(NodeError::Leaving);

@@ -7,6 +7,17 @@ use rollcall_core::{AboveLimit, ServiceKey, Violation};
 use crate::operators::status::ServerStatus;
 use crate::rights::identity::Denial;
 
+/// What a node that serves still lacks for some lists.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
+pub enum MissingData {
+    /// The list would have borrowed instances, but the service's own may not have registered again since a cold start.
+    #[error("it borrows no instances until providers have registered again, please try again later!")]
+    Providers,
+    /// The list is empty here, but the store that this node waits for may have instances or fallback rules.
+    #[error("it has not joined the store of its cluster, please try another one!")]
+    Store,
+}
+
 /// A refused request.
 #[derive(Clone, PartialEq, Debug, thiserror::Error)]
 pub enum NodeError {
@@ -89,6 +100,9 @@ pub enum NodeError {
         "server is STARTING now, it has not reached the other members and knows no instance, please try another one!"
     )]
     Uninformed,
+    /// This node cannot know the list yet.
+    #[error("server is STARTING now, {0}")]
+    Awaits(MissingData),
     /// This node has counted a heartbeat, but most members may not hear of it.
     #[error(
         "server is ISOLATION now, it is cut off from most members, please send the heartbeat to another one too!"

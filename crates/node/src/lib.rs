@@ -30,12 +30,14 @@ pub mod pattern_watches;
 pub mod peers;
 pub mod persistent;
 pub mod pushes;
+mod readiness;
 pub mod reports;
 pub mod request;
 pub mod rights;
 mod room;
 mod timer;
 mod turn;
+mod unready_reason;
 pub mod writes;
 
 pub use action::{Accepted, Action, Actions, ForwardId, MovingReport, Push, Silenced, Ticket, UdpPush};
@@ -43,7 +45,7 @@ pub use call::{Call, Subject, Surface, Verb, Who};
 pub use clients::CloseReason;
 pub use config::{Login, NodeConfig};
 pub use configurations::{AskedClient, Heard, ListenerStatus, Md5};
-pub use error::NodeError;
+pub use error::{MissingData, NodeError};
 pub use lists::ServiceAnswer;
 pub use moving::ask_to_move::MemberLoad;
 pub use node::Node;
@@ -64,3 +66,4 @@ pub use rollcall_distro::{
     StoreGate,
 };
 pub use turn::Turn;
+pub use unready_reason::UnreadyReason;

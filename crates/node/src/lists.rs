@@ -1,12 +1,13 @@
 //! Answers queries for lists of instances and names, from the data of this node.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use rollcall_core::{Instance, Millis, Now, Registry, ServiceKey, ServiceView};
 
 use crate::base::Base;
-use crate::error::NodeError;
-use crate::fallbacks::Fallbacks;
+use crate::error::{MissingData, NodeError};
+use crate::fallbacks::{self, Fallbacks};
 use crate::operators::switches::Switches;
 use crate::pattern_watches::Names;
 use crate::request::ServiceNames;
@@ -40,7 +41,35 @@ impl Lists {
         }
     }
 
-    /// The list that callers of a service get, with the instances that it borrows.
+    /// Notes whether the cluster has a store whose persistent instances and fallback rules this node has never got.
+    pub fn set_awaits_store(&self, awaits_store: bool) {
+        self.base.awaits_store.store(awaits_store, Ordering::Release);
+    }
+
+    /// See [`Lists::set_awaits_store`].
+    pub fn awaits_store(&self) -> bool {
+        self.base.awaits_store()
+    }
+
+    /// The list of [`Lists::query`], for a response or a push. It is refused if it may differ from the right one only because
+    /// this node does not know an instance yet. Clients then keep their caches.
+    ///
+    /// # Errors
+    /// [`NodeError::Awaits`].
+    pub fn serve(&self, service: &ServiceKey, now: Now) -> Result<ServiceAnswer, NodeError> {
+        // The store may arrive after the list is read.
+        let awaits_store = self.awaits_store();
+        let answer = self.query(service, now);
+        if awaits_store && answer.view.is_empty() {
+            Err(NodeError::Awaits(MissingData::Store))
+        } else if fallbacks::is_borrowed(&answer.view) && self.fallbacks.is_paused(now) {
+            Err(NodeError::Awaits(MissingData::Providers))
+        } else {
+            Ok(answer)
+        }
+    }
+
+    /// The list of a service, with the instances that it borrows. Clients get it through [`Lists::serve`].
     pub fn query(&self, service: &ServiceKey, now: Now) -> ServiceAnswer {
         self.answer(self.fallbacks.read(service, now))
     }

@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use rollcall_core::events::{Author, Cause};
 use rollcall_core::{ConfigurationKey, Limits, Metrics, Millis, Now, Registry, ServiceKey};
-use rollcall_distro::{Basis, Effect, Report};
+use rollcall_distro::{Basis, Effect, Report, Stage};
 
 use crate::action::{Action, Actions};
 use crate::base::Base;
@@ -107,7 +107,7 @@ pub struct Node {
     cleaning: Cleaning,
     timer: Timer,
     connections: Arc<Connections>,
-    base: Arc<Base>,
+    pub(crate) base: Arc<Base>,
 }
 
 impl fmt::Debug for Node {
@@ -399,6 +399,12 @@ impl Node {
 
     /// Takes the present fallback rules, and pushes the lists that they change.
     pub fn set_fallbacks(&self, rules: FallbackRules, turn: &mut Turn<'_>) {
+        if self.base.engine.stage(turn.now) == Stage::Starting
+            || self.persistent.may_be_old()
+            || self.lists.awaits_store()
+        {
+            self.fallbacks.note_stored(&rules);
+        }
         let rules = Arc::new(rules);
         let former = self.fallbacks.replace(rules.clone());
         if former != rules {
@@ -423,16 +429,6 @@ impl Node {
     /// The registry, for reading.
     pub fn registry(&self) -> &Registry {
         &self.base.registry
-    }
-
-    /// True when the node serves reads, writes and connections of clients.
-    pub fn is_ready(&self) -> bool {
-        self.base.engine.is_ready() && !self.base.rights.is_waiting()
-    }
-
-    /// True when the node has all lists and the rights that it needs. A node may begin to leave before that.
-    pub fn is_complete(&self) -> bool {
-        self.base.engine.is_complete() && !self.base.rights.is_waiting()
     }
 
     /// What the lists of this node rest on.

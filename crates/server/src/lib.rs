@@ -6,6 +6,7 @@ mod metrics_tests;
 mod ports;
 pub mod process;
 pub mod program;
+mod readiness_log;
 pub mod service_manager;
 pub mod shutdown;
 pub mod start_error;

@@ -45,6 +45,7 @@ use tracing::{error, info, warn};
 use crate::log::Log;
 use crate::ports;
 pub use crate::ports::Sockets;
+use crate::readiness_log;
 use crate::service_manager;
 use crate::shutdown;
 use crate::start_error::StartError;
@@ -111,6 +112,7 @@ pub async fn run(mut config: Config, log: Log) -> Result<(), StartError> {
     // Measure this only in a real process, because a simulated one has no machine that could be busy.
     task_wait::watch(exec.clone(), process.stop.clone());
     service_manager::report(exec.clone(), process.stop.clone());
+    tokio::spawn(SUPERVISOR.job("the log of readiness", readiness_log::run(exec.clone())));
     started_line::log_when_ready(&config, app.clone());
     if takes_free_ports {
         ports::print_when_ready(&config, exec.clone());

@@ -22,7 +22,6 @@ use tonic::Status;
 
 use crate::grpc::incoming_messages::{IncomingMessages, Unreadable};
 use crate::grpc::message;
-use crate::http::cluster::readiness;
 
 /// Start of the paths of the service.
 pub(crate) const PATHS: &str = "/grpc.health.v1.Health/";
@@ -65,7 +64,7 @@ struct Availability {
 impl Availability {
     fn of(node: &Node) -> Self {
         Availability {
-            is_ready: readiness::is_ready(node),
+            is_ready: node.unready_reasons().is_empty(),
             is_drained: node.door.is_drained(),
         }
     }

@@ -243,6 +243,7 @@ impl From<NodeError> for Failure {
             | NodeError::TooManyConnections
             | NodeError::NotReady
             | NodeError::Uninformed
+            | NodeError::Awaits(_)
             | NodeError::CutOff
             | NodeError::Leaving
             | NodeError::Overridden(_)

@@ -8,7 +8,7 @@ mod of_users;
 
 use std::fmt;
 
-use http::StatusCode;
+use http::{HeaderValue, StatusCode};
 use rollcall_consensus::StoreError;
 use rollcall_core::limits::InstanceFault;
 use rollcall_core::{AboveLimit, Limit, Violation};
@@ -37,6 +37,8 @@ pub struct HttpFailure {
     pub uncounted: Option<Limit>,
     /// The reason, if the sender has no right.
     pub denial: Option<Denial>,
+    /// A further header of the response.
+    pub header: Option<Box<(&'static str, HeaderValue)>>,
 }
 
 /// The form of the body of an HTTP failure.
@@ -100,6 +102,7 @@ impl HttpFailure {
             code: Code::SERVER,
             uncounted: None,
             denial: None,
+            header: None,
         }
     }
 
@@ -302,7 +305,7 @@ impl From<&NodeError> for HttpFailure {
             NodeError::Overridden(status) => Self::not_serving(status.name()),
             NodeError::Unlisted => Self::not_serving(MemberState::Isolated),
             NodeError::Overloaded => Self::not_serving("BUSY"),
-            NodeError::Full | NodeError::Uninformed | NodeError::CutOff => {
+            NodeError::Full | NodeError::Uninformed | NodeError::Awaits(_) | NodeError::CutOff => {
                 Self::new(HttpForm::State, StatusCode::SERVICE_UNAVAILABLE, text)
             }
             NodeError::Limited(status) => {
@@ -434,7 +437,9 @@ impl From<&NodeError> for GrpcFailure {
             }
             NodeError::Unlisted => Self::error(500, 300, "Server is isolated,please try another one."),
             NodeError::Overloaded => Self::error(500, 300, "Server is busy,please try another one."),
-            NodeError::Full | NodeError::Uninformed | NodeError::CutOff => Self::error(500, 300, text),
+            NodeError::Full | NodeError::Uninformed | NodeError::Awaits(_) | NodeError::CutOff => {
+                Self::error(500, 300, text)
+            }
             NodeError::OverLimit(_) | NodeError::Outdated { .. } | NodeError::Denied(Denial::Unavailable) => {
                 Self::error(503, 503, text)
             }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use rollcall_api_types::fallbacks::{Fallback, FallbackBody, FallbackQuery, FallbackReport, FallbacksQuery};
 use rollcall_api_types::{ApiError, ErrorCode, Page};
 use rollcall_consensus::parts::fallbacks::{Command, Key, LEVEL, MAX_RULES, Outcome, Rule};
-use rollcall_node::Subject;
+use rollcall_node::{MissingData, NodeError, Subject};
 use smol_str::SmolStr;
 
 use super::checks::{check_form, check_namespaces};
@@ -17,8 +17,14 @@ use crate::sender::Sender;
 /// The rules of the namespaces that the caller sees.
 ///
 /// # Errors
-/// A wrong cursor.
+/// A wrong cursor, or a node that has not got the rules of its cluster.
 pub fn list(app: &Application, sender: &Sender, query: &FallbacksQuery) -> Result<Page<Fallback>, ApiError> {
+    if app.executor().node().lists.awaits_store() {
+        return Err(ApiError::new(
+            ErrorCode::Unavailable,
+            NodeError::Awaits(MissingData::Store).to_string(),
+        ));
+    }
     let rules = app.executor().node().fallbacks.rules();
     let wanted = rules
         .iter()

@@ -37,6 +37,8 @@ pub struct Fallbacks {
     n_rule_changes: AtomicU64,
     /// False until this process has seen a rule.
     is_used: AtomicBool,
+    /// True when the store had rules at the start of this process.
+    had_stored_rules: AtomicBool,
     views: DashMap<ServiceKey, Arc<Mutex<KeptView>>, FixedState>,
     n_views: AtomicUsize,
     next_sweep: AtomicU64,
@@ -60,6 +62,7 @@ impl Fallbacks {
             rules: ArcSwap::default(),
             n_rule_changes: AtomicU64::new(0),
             is_used: AtomicBool::new(false),
+            had_stored_rules: AtomicBool::new(false),
             views: DashMap::with_hasher(FixedState::with_seed(base.config.seed)),
             n_views: AtomicUsize::new(0),
             next_sweep: AtomicU64::new(0),
@@ -78,6 +81,16 @@ impl Fallbacks {
 
     pub(crate) fn n_rule_changes(&self) -> u64 {
         self.n_rule_changes.load(Ordering::SeqCst)
+    }
+
+    /// Notes the rules that a starting node finds in the store.
+    pub(crate) fn note_stored(&self, rules: &FallbackRules) {
+        self.had_stored_rules.store(!rules.is_empty(), Ordering::SeqCst);
+    }
+
+    /// True while callers get no borrowed instances, because a service's own may only be slower to register again.
+    pub fn is_paused(&self, now: Now) -> bool {
+        self.had_stored_rules.load(Ordering::SeqCst) && self.base.engine.awaits_providers(now)
     }
 
     /// Replaces the rules, and returns the former ones.
@@ -179,7 +192,12 @@ impl Room for Fallbacks {
         None
     }
 
-    fn metrics(&self, out: &mut Metrics, _: Now) {
+    fn metrics(&self, out: &mut Metrics, now: Now) {
+        out.flag(
+            "rollcall_fallbacks_paused",
+            "1 while this node refuses lists with borrowed instances, after a start without a disk snapshot",
+            self.is_paused(now),
+        );
         out.gauge(
             "rollcall_fallback_views",
             "Lists that this node keeps for services that have borrowed instances",

@@ -25,6 +25,7 @@ use crate::operators::switches::Switches;
 use crate::persistent::probes::{Probe, Probes, Verdict};
 use crate::room::Room;
 use crate::turn::Turn;
+use crate::unready_reason::UnreadyReason;
 
 /// Largest number of services that a metric names.
 const MAX_NAMED: usize = 10;
@@ -42,6 +43,8 @@ pub struct Persistent {
     probes: Mutex<Probes>,
     /// True from the start until this member's copy of the store has caught up with the others.
     may_be_old: AtomicBool,
+    /// Why the store keeps the gate closed.
+    objections: Mutex<Vec<UnreadyReason>>,
 }
 
 #[derive(Debug, Default)]
@@ -92,6 +95,7 @@ impl Persistent {
             held: Mutex::default(),
             probes: Mutex::default(),
             may_be_old: AtomicBool::new(false),
+            objections: Mutex::default(),
         }
     }
 
@@ -196,6 +200,21 @@ impl Persistent {
     /// Notes whether the store lets the node begin to serve.
     pub fn set_gate(&self, gate: StoreGate, turn: &mut Turn<'_>) {
         self.base.engine.note_store(gate, turn);
+        self.objections.lock().clear();
+    }
+
+    /// Keeps the node from beginning to serve, for these reasons.
+    pub fn close_gate(&self, reasons: Vec<UnreadyReason>, turn: &mut Turn<'_>) {
+        *self.objections.lock() = reasons;
+        self.base.engine.note_store(StoreGate::Closed, turn);
+    }
+
+    pub(crate) fn objections(&self) -> Vec<UnreadyReason> {
+        self.objections.lock().clone()
+    }
+
+    pub(crate) fn may_be_old(&self) -> bool {
+        self.may_be_old.load(Ordering::Relaxed)
     }
 
     /// Lets the node serve although its copy of the store may lack the newest instances.

@@ -16,6 +16,8 @@ use crate::turn::Turn;
 const PUSHES_AT_A_TIME: usize = 512;
 /// Time after which the node checks again whether a subscriber without the right has got it back.
 pub(super) const RIGHT_AGAIN: Millis = Millis(1_000);
+/// Time after which the node checks again whether it may send a list that it has refused.
+const REFUSED_LIST_INTERVAL: Millis = Millis(500);
 /// Approximate size of one instance in a list, in bytes.
 const BYTES_PER_HOST: u64 = 350;
 
@@ -56,7 +58,11 @@ impl Pushes {
     #[inline(never)] // The test of instruction counts finds this function by its name.
     fn fan_out(&self, service: &ServiceKey, topic: &mut Topic, room: usize, turn: &mut Turn<'_>) -> usize {
         let now = turn.now.mono;
-        let answer = self.lists.query(service, turn.now);
+        let Ok(answer) = self.lists.serve(service, turn.now) else {
+            topic.changed = None; // This wait is no latency of a push.
+            self.topics.schedule(service, topic, now + REFUSED_LIST_INTERVAL);
+            return room;
+        };
         topic.is_borrowed = fallbacks::is_borrowed(&answer.view);
         let list = CurrentList {
             service,

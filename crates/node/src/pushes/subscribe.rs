@@ -19,7 +19,8 @@ impl Pushes {
     /// a service, the client also gets one push.
     ///
     /// # Errors
-    /// [`NodeError::UnknownConnection`], [`NodeError::NotNaming`], [`NodeError::AboveLimit`].
+    /// [`NodeError::UnknownConnection`], [`NodeError::NotNaming`], [`NodeError::AboveLimit`]. After an error of
+    /// [`Lists::serve`](crate::lists::Lists::serve) the client is subscribed all the same, because it may not ask again.
     pub fn subscribe(
         &self,
         id: ConnectionId,
@@ -33,7 +34,7 @@ impl Pushes {
             self.topics.drop_if_empty(service);
             return Err(refused);
         }
-        let answer = self.lists.query(service, turn.now);
+        let answer = self.lists.serve(service, turn.now)?;
         if let Some(topic) = self.topics.get(service) {
             for subscriber in &mut topic.lock().subscribers {
                 let is_it = subscriber.connection == id && subscriber.clusters == clusters;

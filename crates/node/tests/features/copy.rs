@@ -6,7 +6,9 @@ use rollcall_core::{Instance, Millis, Now, ServiceKey};
 use rollcall_distro::CopyTime;
 use rollcall_distro::disk_format::CopyPart;
 use rollcall_distro::message::Op;
-use rollcall_node::{Action, Actions, ConnectionInfo, Effect, HttpWrite, Node, NodeConfig, Ticket};
+use rollcall_node::{
+    Action, Actions, ConnectionInfo, Effect, HttpWrite, Node, NodeConfig, Ticket, UnreadyReason,
+};
 
 const ME: &str = "10.0.0.1:8848";
 const EIGHT_HOURS: u64 = 8 * 3_600_000;
@@ -96,6 +98,7 @@ fn rows_of_a_copy_wait_for_their_clients() {
     assert!(reads(&ticked(&node, 0)));
     assert!(!reads(&ticked(&node, 100)), "it asks once");
     assert!(!node.is_ready(), "it waits for the copy");
+    assert_eq!(node.unready_reasons(), [UnreadyReason::LoadingSnapshot]);
     let mut actions = Actions::default();
     for part in parts {
         node.run(at(1_000), &mut actions, |turn| node.copies.take(part, turn));

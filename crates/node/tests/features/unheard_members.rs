@@ -9,7 +9,7 @@ use rollcall_distro::message::LinkRefusal;
 use rollcall_distro::{CopyTime, UNHEARD_LIMIT};
 use rollcall_node::{
     Action, Actions, Basis, Call, Effect, HttpWrite, Node, NodeConfig, NodeError, ProbeResult, RowTarget,
-    Subject, Ticket, Verb, Who,
+    Subject, Ticket, UnreadyReason, Verb, Who,
 };
 
 use crate::trio::{ADDRESSES, Trio};
@@ -137,6 +137,7 @@ fn a_dropped_member_does_not_take_over_when_the_others_stop() {
     });
     survivor.run(2 * GATE_LIMIT);
     assert!(survivor.node.is_unlisted() && !survivor.node.is_ready());
+    assert_eq!(survivor.node.unready_reasons(), [UnreadyReason::Unlisted]);
 }
 
 #[test]

@@ -11,9 +11,8 @@ topic! {
     "Replication";
     gate_limit: Millis = value "20s", "time", time,
         "longest time that the [readiness gate](../internals/distro.md#start-and-readiness-gate) waits for the data of \
-         all live members. The node waits longer while that data still arrives, and when members serve and it has got no \
-         data at all. It also waits while at least as many answering members have other cluster settings, or do not list \
-         this node, as agree with it, itself included. Above `probe_interval`. 0s serves at once with incomplete data, \
+         all live members. [Some reasons](../operate/recovery.md#a-node-runs-but-is-not-ready) keep a node unready for longer. \
+         Above `probe_interval`. 0s serves at once with incomplete data, \
          for tests only";
     orphan_gone: Millis = value "15s", "time", positive_time,
         "time for which instances stay listed after their member has stopped";

@@ -55,7 +55,10 @@ impl<'a> Request<'a> for ServiceQueryRequest<'a> {
 
         let now = context.sender.admitted;
         let lists = &context.exec.node().lists;
-        let answer = names.service().map(|service| lists.query(&service, now));
+        let answer = names
+            .service()
+            .map(|service| lists.serve(&service, now))
+            .transpose()?;
         let mut out = Document::default();
         out.reserve(
             answer

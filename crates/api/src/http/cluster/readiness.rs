@@ -1,7 +1,8 @@
 //! Liveness, readiness and version of this server, for load balancers and tools.
 
-use http::StatusCode;
-use rollcall_node::{Login, Node, ServerStatus};
+use http::{HeaderValue, StatusCode};
+use rollcall_api_types::UNREADY_HEADER;
+use rollcall_node::{Login, UnreadyReason};
 use rollcall_wire::api_version::Api;
 use rollcall_wire::json;
 
@@ -25,30 +26,24 @@ fn liveness(_app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     Ok(alive(params.api()))
 }
 
-/// True when the node serves and no switch makes it refuse reads.
-pub(crate) fn is_ready(node: &Node) -> bool {
-    // All statuses that operators can set refuse reads, except `ReadOnly`.
-    let status = node.switches.heeded().status;
-    node.is_ready() && status.is_none_or(|status| status == ServerStatus::ReadOnly)
-}
-
-/// GET readiness: succeeds when the node [`is_ready`].
+/// GET readiness: succeeds while the node serves. The body of a failure is that of Nacos, so a header has the reasons.
 ///
 /// # Errors
 /// 500 in v1, and 503 in v2 and v3, while the node does not serve.
 fn readiness(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
-    if is_ready(app.exec().node()) {
+    let reasons = app.exec().node().unready_reasons();
+    if reasons.is_empty() {
         return Ok(alive(params.api()));
     }
     let status = match params.api() {
         Api::V1 => StatusCode::INTERNAL_SERVER_ERROR,
         Api::V2 | Api::V3 => StatusCode::SERVICE_UNAVAILABLE,
     };
-    Err(HttpFailure::new(
-        HttpForm::Message,
-        status,
-        "naming not in readiness",
-    ))
+    let reasons = HeaderValue::try_from(UnreadyReason::join(&reasons)).ok();
+    Err(HttpFailure {
+        header: reasons.map(|reasons| Box::new((UNREADY_HEADER, reasons))),
+        ..HttpFailure::new(HttpForm::Message, status, "naming not in readiness")
+    })
 }
 
 fn alive(api: Api) -> Reply {

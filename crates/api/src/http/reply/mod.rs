@@ -181,6 +181,7 @@ pub fn failure(
     now: Millis,
 ) -> Response<Body> {
     let HttpFailure {
+        header,
         status,
         text,
         form,
@@ -208,6 +209,9 @@ pub fn failure(
     let mut response = Response::new(Body::from(body));
     *response.status_mut() = status;
     let headers = response.headers_mut();
+    if let Some((name, value)) = header.map(|header| *header) {
+        headers.insert(name, value);
+    }
     if matches!(
         status,
         StatusCode::SERVICE_UNAVAILABLE | StatusCode::TOO_MANY_REQUESTS

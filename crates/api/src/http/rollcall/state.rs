@@ -18,6 +18,8 @@ handlers! {
 struct NodeState<'a> {
     address: &'a str,
     ready: bool,
+    #[serde(rename = "unreadyReasons")]
+    unready_reasons: Vec<Reason>,
     minority: bool,
     epoch: u64,
     members: Vec<Member<'a>>,
@@ -26,6 +28,12 @@ struct NodeState<'a> {
     connections: u64,
     services: u64,
     instances: u64,
+}
+
+#[derive(Serialize)]
+struct Reason {
+    code: &'static str,
+    message: &'static str,
 }
 
 #[derive(Serialize)]
@@ -53,10 +61,15 @@ fn get(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
         is_self: member.is_self,
         trouble: peers.and_then(|peers| peers.trouble(&member.address)),
     });
+    let reasons = node.unready_reasons().into_iter().map(|reason| Reason {
+        code: reason.code(),
+        message: reason.message(),
+    });
     let digests = node.reports.digests().into_iter();
     Ok(Reply::bare(&NodeState {
         address: this.map_or("", |member| &member.address),
         ready: node.is_ready(),
+        unready_reasons: reasons.collect(),
         minority: node.minority.is_here(),
         epoch: this.map_or(0, |member| member.epoch),
         members: members.collect(),

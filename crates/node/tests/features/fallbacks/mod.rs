@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used)]
 
+mod cold_start;
 mod model;
 
 use rollcall_core::registry::{Guarded, HiddenRows, ServiceSettings};

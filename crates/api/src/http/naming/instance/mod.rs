@@ -266,7 +266,7 @@ pub(crate) fn list(
     service: &ServiceKey,
     clusters: &ClusterFilter,
 ) -> Result<Reply, HttpFailure> {
-    let answer = app.exec().node().lists.query(service, params.sender().admitted);
+    let answer = app.exec().node().lists.serve(service, params.sender().admitted)?;
     let header = Header {
         name: Some(service.grouped_name()),
         group: Some(service.group()),

@@ -39,7 +39,7 @@ fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let checked = params.check_list(app.settings().metadata_limit)?;
     params.choice("healthyOnly", false)?;
     let service = checked.require_service()?;
-    let view = app.exec().node().lists.query(service, app.exec().now()).view;
+    let view = app.exec().node().lists.serve(service, app.exec().now())?.view;
     let clusters = match params.get("clusterName") {
         None => DEFAULT_CLUSTER.into(),
         Some(_) => instance::clusters(app, params, "clusterName")?,

@@ -1,0 +1,41 @@
+//! Collects the reasons why the node is unready. Without one, it is ready.
+
+use rollcall_distro::GateWait;
+
+use crate::node::Node;
+use crate::operators::status::ServerStatus;
+use crate::unready_reason::UnreadyReason;
+
+impl Node {
+    /// Why the node fails its readiness check; empty when it passes.
+    pub fn unready_reasons(&self) -> Vec<UnreadyReason> {
+        let engine = &self.base.engine;
+        if engine.is_leaving() {
+            return vec![UnreadyReason::Leaving];
+        }
+        let wait = engine.gate_wait();
+        let mut reasons = wait.map_or_else(Vec::new, |_| self.persistent.objections());
+        match wait {
+            _ if engine.is_unlisted() => reasons.push(UnreadyReason::Unlisted),
+            Some(GateWait::Store) if !reasons.is_empty() => {}
+            wait => reasons.extend(wait.map(UnreadyReason::from)),
+        }
+        if self.base.rights.is_waiting() {
+            reasons.push(UnreadyReason::PermissionsUnknown);
+        }
+        if !matches!(self.switches.heeded().status, None | Some(ServerStatus::ReadOnly)) {
+            reasons.push(UnreadyReason::SwitchedOff);
+        }
+        reasons
+    }
+
+    /// True when the node serves reads, writes and connections of clients, unless a switch refuses them.
+    pub fn is_ready(&self) -> bool {
+        matches!(self.unready_reasons()[..], [] | [UnreadyReason::SwitchedOff])
+    }
+
+    /// True when the node has all lists and the rights that it needs. A node may begin to leave before that.
+    pub fn is_complete(&self) -> bool {
+        self.base.engine.is_complete() && !self.base.rights.is_waiting()
+    }
+}
