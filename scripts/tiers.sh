@@ -279,7 +279,7 @@ tier_deploy() {
   needs ip iproute2
   with_optimised_program
   unshare --net --mount "$python" -B cluster-tests/deploy/chart.py "$ROLLCALL_BIN"
-  ignored_tests --test native -- dns::resolvers::
+  ignored_tests --test native -- dns::resolvers:: dns::member_names::
   DPKG_DEB_COMPRESSOR_TYPE=none scripts/release.sh --program "$ROLLCALL_BIN" --into "$on_disk/dist"
   RELEASE_FILES=$on_disk/dist in_docker "$ROLLCALL_BIN" - compose image release manifests recreation
   scripts/docker-engine.sh "$ROLLCALL_BIN" - python3 -B cluster-tests/ecosystem/recipes/run.py OrdersContainerTest "$(scripts/ecosystem.sh)"

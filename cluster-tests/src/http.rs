@@ -433,6 +433,28 @@ impl Http {
             == 200)
     }
 
+    /// Checks that the readiness probe fails, and gives the reason with this code.
+    ///
+    /// # Errors
+    /// The node does not answer, is ready, or has only other reasons.
+    pub async fn unready_for(&self, code: &str) -> Result<()> {
+        let response = self
+            .request(Method::GET, "/nacos/v1/console/health/readiness")
+            .send()
+            .await?;
+        let reasons = response
+            .headers()
+            .get("rollcall-unready")
+            .and_then(|reasons| reasons.to_str().ok());
+        let has_code = reasons.is_some_and(|reasons| reasons.contains(&format!("({code})")));
+        ensure!(
+            response.status() == 500 && has_code,
+            "{} with {reasons:?}, want {code}",
+            response.status()
+        );
+        Ok(())
+    }
+
     /// True when the liveness probe succeeds.
     ///
     /// # Errors

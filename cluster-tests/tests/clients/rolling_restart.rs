@@ -63,7 +63,7 @@ async fn run(version: &'static str) -> Result<()> {
         let lingering = node.client().await?;
         node.terminate();
         eventually("the node leaves", SOON, || async {
-            ensure!(!node.http().is_ready().await?);
+            node.http().unready_for("leaving").await?;
             Ok(())
         })
         .await;

@@ -185,7 +185,7 @@ async fn stays_out(settings: ClusterBuilder) -> Result<()> {
                 https[0].list(service).await?.expect(&["10.12.0.4:80"])?;
                 https[1].list_reply(service, &[]).await?.refused(503, "")?;
             }
-            ensure!(!https[1].is_ready().await?);
+            https[1].unready_for("settingsDiffer").await?;
             let members = https[1].state().await?.members;
             let other = cluster.node(0).address();
             ensure!(

@@ -34,6 +34,7 @@ mod power_loss;
 mod protocol_details;
 mod push;
 mod query;
+mod readiness;
 mod registration;
 mod released;
 mod replication;
@@ -43,6 +44,8 @@ mod service_names;
 mod settings;
 mod store;
 mod store_accidents;
+#[cfg(feature = "full")]
+mod store_files;
 mod switches;
 mod tls;
 mod tools;

@@ -138,7 +138,7 @@ async fn a_node_that_all_files_drop_sends_its_clients_on_and_may_come_back() -> 
             .into_iter()
             .find(|m| m.address == cluster.node(2).address());
         ensure!(own.as_ref().is_some_and(|m| m.state == "ISOLATION"), "{own:?}");
-        ensure!(!http.is_ready().await?);
+        http.unready_for("unlisted").await?;
         Ok(())
     })
     .await;
@@ -201,7 +201,7 @@ async fn members_that_are_dropped_together_do_not_go_on_by_themselves() -> Resul
     for node in [3, 4] {
         let http = cluster.node(node).http();
         eventually("a removed node knows that it is removed", AGREED, || async {
-            ensure!(!http.is_ready().await?);
+            http.unready_for("unlisted").await?;
             Ok(())
         })
         .await;

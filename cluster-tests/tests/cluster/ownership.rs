@@ -126,7 +126,7 @@ async fn a_node_with_another_rule_is_refused_by_name() -> Result<()> {
         SOON,
         || async {
             ensure!(odd.log().contains("still not ready after gate_limit"));
-            Ok(())
+            odd.http().unready_for("settingsDiffer").await
         },
     )
     .await;

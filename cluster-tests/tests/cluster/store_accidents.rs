@@ -9,6 +9,7 @@ use cluster_tests::command_line::rollcall;
 use cluster_tests::earlier_release::EarlierRelease;
 use cluster_tests::{AddressServer, Cluster, Node, eventually};
 
+use crate::readiness::says_why;
 use crate::store::{AGREED, settled, store, store_folder};
 
 const PRODUCTION: [usize; 3] = [0, 1, 2];
@@ -72,7 +73,7 @@ fn wipe(node: &Node) -> Result<()> {
 }
 
 /// Waits until a command at this node prints all of these texts.
-async fn prints(node: &Node, command: &str, texts: &[&str]) {
+pub(crate) async fn prints(node: &Node, command: &str, texts: &[&str]) {
     eventually(&format!("{command} prints {texts:?}"), AGREED, || async {
         let printed = rollcall(node, &[command]).await?;
         ensure!(
@@ -188,6 +189,7 @@ async fn a_copy_in_the_member_list_gets_no_vote_until_its_folder_is_moved_away()
         clone_machine(cluster.node(1), copy)?;
         copy.start();
         is_a_copy(copy, cluster.node(1)).await?;
+        says_why(copy, "clonedDirectory").await;
         let cause = format!(
             "{} has the same id as {}",
             copy.address(),
@@ -407,6 +409,7 @@ async fn an_empty_node_that_finds_only_itself_waits_and_joins_the_old_store() ->
     server.tell(&cluster.member_text(&[0]));
     cluster.node(0).start();
     prints(cluster.node(0), "store", &["expected_members: 1 of 3 are here"]).await;
+    says_why(cluster.node(0), "awaitsMemberList").await;
     cluster.node(0).http().call(READ).await?.with_status(503)?;
     server.tell(&cluster.member_text(&PRODUCTION));
     cluster.nodes()[1..].iter().for_each(Node::start);

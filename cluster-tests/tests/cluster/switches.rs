@@ -60,6 +60,7 @@ async fn a_status_set_at_one_node_refuses_clients_at_all_until_it_is_taken_back(
 
     set(cluster.node(0), "overriddenServerStatus", "DOWN").await?;
     heeded(&cluster, "overriddenServerStatus", json!("DOWN")).await;
+    cluster.node(0).http().unready_for("switchedOff").await?;
     for node in cluster.nodes() {
         for path in [
             format!("/nacos/v1/ns/instance/list?serviceName={}", service.name),

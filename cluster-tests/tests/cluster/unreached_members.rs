@@ -154,7 +154,7 @@ async fn two_new_members_do_not_serve_before_the_only_old_one_lists_them() -> Re
     cluster.nodes()[1..].iter().for_each(Node::start);
     for new in &cluster.nodes()[1..] {
         logs(new, "still not ready after gate_limit").await;
-        ensure!(!new.http().is_ready().await?);
+        new.http().unready_for("unlisted").await?;
     }
     std::fs::write(cluster.member_file(0), cluster.member_text(&[0, 1, 2]))?;
     all_list(cluster.nodes(), &service, &[instance.address()]).await

@@ -161,8 +161,7 @@ async fn a_node_that_does_not_fit_says_why_and_serves_no_empty_lists() -> Result
         start(cluster.node(1), &(misfit + "gate_limit = '2s'"))?;
         logs(cluster.node(1), reason).await;
         logs(cluster.node(1), "still not ready after gate_limit").await;
-        ensure!(!cluster.node(1).http().is_ready().await?);
-        Ok(())
+        cluster.node(1).http().unready_for("settingsDiffer").await
     };
     tokio::try_join!(
         case("required", with_secret(OLD, "off"), "takes only TLS (peer_tls)"),

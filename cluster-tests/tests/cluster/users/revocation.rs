@@ -103,7 +103,8 @@ async fn without_a_majority_a_node_takes_the_rights_from_its_disk_or_a_member_or
         "a node without rights serves nobody",
         Duration::from_secs(5),
         || async {
-            ensure!(!wiped.http().is_ready().await? && wiped.client().await.is_err());
+            wiped.http().unready_for("permissionsUnknown").await?;
+            ensure!(wiped.client().await.is_err());
             wiped
                 .http()
                 .with_token(&token)

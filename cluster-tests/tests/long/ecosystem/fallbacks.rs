@@ -319,3 +319,30 @@ async fn dubbo_with_remote_metadata_needs_that_of_the_source() -> Result<()> {
     let provider = dubbo.provider("greeter-2", "feature-1", Some(&setting))?;
     follows(&caller, BY_APPLICATION, provider, "greeter-2:20880", BORROWED).await
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "run by scripts/test.sh ecosystem"]
+async fn a_dubbo_consumer_that_starts_while_fallbacks_are_paused_gets_its_providers_afterwards() -> Result<()>
+{
+    let (dubbo, _lender) = Dubbo::start("all", "local").await?;
+    let node = dubbo.cluster.node(0);
+    node.kill();
+    for file in std::fs::read_dir(node.dir().join("data"))?.flatten() {
+        if file.file_name().to_string_lossy().starts_with("ephemeral-") {
+            std::fs::remove_file(file.path())?;
+        }
+    }
+    node.start();
+    listed(
+        &dubbo.cluster,
+        &Service::new("greeter").namespace("dev"),
+        BORROWED,
+    )
+    .await;
+    ensure!(node.http().metric("rollcall_fallbacks_paused").await? == 1.0);
+    dubbo
+        .caller("paused", None, &["interface", "either", "wildcard"])
+        .await?;
+    ensure!(node.http().metric("rollcall_fallbacks_paused").await? == 0.0);
+    Ok(())
+}

@@ -2,12 +2,14 @@
 
 mod fallbacks;
 #[cfg(feature = "all")]
+mod member_names;
+#[cfg(feature = "all")]
 mod port;
 #[cfg(feature = "all")]
 pub(crate) mod programs;
 #[cfg(feature = "all")]
 mod proxies;
-mod queries;
+pub(crate) mod queries;
 #[cfg(feature = "all")]
 mod resolvers;
 
@@ -19,13 +21,13 @@ use cluster_tests::{Cluster, ClusterBuilder, Node};
 const PORT: u16 = 8600;
 
 /// Nodes whose answers end soon.
-fn with_dns(n_nodes: usize) -> ClusterBuilder {
+pub(crate) fn with_dns(n_nodes: usize) -> ClusterBuilder {
     let port = PORT.to_string();
     Cluster::builder(n_nodes)
         .flag("--dns-port", &port)
         .flag("--dns-ttl", "1s")
 }
 
-fn dns_address(node: &Node) -> SocketAddr {
+pub(crate) fn dns_address(node: &Node) -> SocketAddr {
     SocketAddr::new(node.http_address().ip(), PORT)
 }

@@ -31,7 +31,7 @@ async fn over_tcp(server: SocketAddr, query: &[u8]) -> Result<Vec<u8>> {
 }
 
 /// Waits until UDP and TCP give this code and these addresses.
-pub(super) async fn resolves(server: SocketAddr, name: &str, code: ResponseCode, addresses: &[&str]) {
+pub(crate) async fn resolves(server: SocketAddr, name: &str, code: ResponseCode, addresses: &[&str]) {
     eventually(name, SOON, || async {
         let mut query = Message::new(7, MessageType::Query, OpCode::Query);
         query.add_query(Query::query(Name::from_ascii(name)?, RecordType::A));

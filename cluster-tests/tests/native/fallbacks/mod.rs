@@ -7,6 +7,7 @@ mod lists;
 #[cfg(feature = "all")]
 mod previous_release;
 mod rules;
+mod starts;
 
 use anyhow::Result;
 use cluster_tests::model::unique;

@@ -26,6 +26,7 @@ impl World {
         operator_shell(node)?
             .fails("rollcall health", 1, "does not serve yet")
             .await?;
+        node.http().unready_for("missingKey").await?;
         ensure!(node.client().await.is_err() && node.log().contains("stays unready"));
         Ok(())
     }

@@ -1,0 +1,192 @@
+//! Members that find each other through dnsmasq, whose records are late. Each test runs in a network of its own.
+
+use std::net::IpAddr;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, Result, ensure};
+use cluster_tests::ports::{HTTP, Place};
+use cluster_tests::{Node, always, binary, speed};
+use tempfile::TempDir;
+
+use super::programs::{Daemon, unpacked};
+
+/// Set for the test process inside the namespaces.
+const INSIDE: &str = "CLUSTER_TESTS_IN_NAMESPACE";
+/// Makes the machines 1 to 4 on a bridge that leads nowhere else, and runs its arguments.
+const NETWORK: &str = r#"
+mount -t tmpfs none /run
+echo 'nameserver 10.77.0.53' >/run/resolv.conf
+echo 'hosts: dns' >/run/nsswitch.conf
+resolver=$(readlink -m /etc/resolv.conf)
+case $resolver in /run/*) mkdir -p "${resolver%/*}" && touch "$resolver" ;; esac
+mount --bind /run/resolv.conf /etc/resolv.conf
+mount --bind /run/nsswitch.conf /etc/nsswitch.conf
+ip link set lo up
+ip link add switch up type bridge
+ip address add 10.77.0.53/24 dev switch
+for n in 1 2 3 4; do
+  ip netns add machine-$n
+  ip link add port-$n up master switch type veth peer name eth0 netns machine-$n
+  ip -n machine-$n address add 10.77.0.$n/24 dev eth0
+  ip -n machine-$n address add 2001:db8::$n/64 dev eth0 nodad
+  ip -n machine-$n link set eth0 up
+  ip -n machine-$n link set lo up
+done
+exec "$@"
+"#;
+
+/// Starts the present test again inside the network, and runs `test` there with a directory for the nodes.
+async fn isolated(test: impl AsyncFnOnce(&TempDir) -> Result<()>) -> Result<()> {
+    if std::env::var_os(INSIDE).is_some() {
+        return test(&tempfile::tempdir()?).await;
+    }
+    unpacked().await?;
+    let status = tokio::process::Command::new("unshare")
+        .args([
+            "--net",
+            "--mount",
+            "--pid",
+            "--fork",
+            "--kill-child",
+            "--mount-proc",
+            "sh",
+            "-ec",
+            NETWORK,
+            "sh",
+        ])
+        .arg(std::env::current_exe()?)
+        .args(["--ignored", "--nocapture", "--exact"])
+        .arg(
+            std::thread::current()
+                .name()
+                .filter(|name| name.contains("::"))
+                .context("the test has no name")?,
+        )
+        .env(INSIDE, "1")
+        .env("ROLLCALL_BIN", binary::rollcall())
+        .status()
+        .await?;
+    ensure!(status.success(), "{status}");
+    Ok(())
+}
+
+/// Says that the pods are on these machines. Each has a name of its own, and `all.test` has both addresses of each.
+async fn name_server(machines: [u8; 3]) -> Result<Daemon> {
+    let mut settings =
+        String::from("no-resolv\nno-hosts\nlocal=/#/\nbind-interfaces\nlisten-address=10.77.0.53\n");
+    for (pod, n) in machines.iter().enumerate() {
+        settings += &format!(
+            "host-record=pod-{pod}.test,10.77.0.{n}\nhost-record=all.test,10.77.0.{n},2001:db8::{n}\n"
+        );
+    }
+    Daemon::start(
+        "dnsmasq",
+        &["--no-daemon", "-C"],
+        &settings,
+        "10.77.0.53:53".parse()?,
+    )
+    .await
+}
+
+/// Starts a pod with its volume on a machine.
+fn start(dir: &TempDir, pod: usize, machine: u8, flags: &str) -> Node {
+    let ip = IpAddr::from([10, 77, 0, machine]);
+    let place = Place {
+        host: ip.to_string(),
+        ip,
+        port: HTTP,
+        namespace: Some(format!("machine-{machine}")),
+    };
+    let flags =
+        format!("--bind 0.0.0.0 --config ../secret.toml --expected-members 3 --busy-after 0s {flags}");
+    let secret = std::fs::write(
+        dir.path().join("secret.toml"),
+        "cluster_secret = 'the-secret-of-the-members-of-this-test'",
+    );
+    assert!(secret.is_ok(), "{secret:?}");
+    let node = Node::new(
+        place,
+        flags.split(' ').map(String::from).collect(),
+        dir.path().join(pod.to_string()),
+    );
+    node.start();
+    node
+}
+
+async fn all_write(nodes: &[Node], text: &str) {
+    for node in nodes {
+        node.http().eventually_publish("g", &node.address(), text).await;
+    }
+}
+
+async fn keep_running(nodes: &[Node], seconds: u64) {
+    always(
+        "the nodes outlast the old records",
+        Duration::from_secs(seconds),
+        || async { nodes.iter().try_for_each(Node::check) },
+    )
+    .await;
+}
+
+#[tokio::test]
+#[ignore = "run by scripts/test.sh deploy"]
+async fn writes_work_soon_after_names_have_led_to_the_wrong_members() -> Result<()> {
+    isolated(async |dir| {
+        let start_on = |machines: [u8; 3]| {
+            [0, 1, 2].map(|pod| {
+                start(
+                    dir,
+                    pod,
+                    machines[pod],
+                    &format!("--advertise pod-{pod}.test --members pod-0.test,pod-1.test,pod-2.test"),
+                )
+            })
+        };
+        let mut dns = name_server([1, 2, 3]).await?;
+        all_write(&start_on([1, 2, 3]), "first").await;
+        for machines in [[2, 3, 1], [4, 2, 1]] {
+            let nodes = start_on(machines);
+            keep_running(&nodes, 5).await;
+            drop(dns);
+            dns = name_server(machines).await?;
+            let corrected = Instant::now();
+            for round in 0..5 {
+                all_write(&nodes, &format!("{machines:?} {round}")).await;
+            }
+            println!(
+                "on {machines:?}, all nodes write {:?} after the correction",
+                corrected.elapsed()
+            );
+            speed::ensure_within("writes work", corrected.elapsed(), Duration::from_secs(10))?;
+        }
+        Ok(())
+    })
+    .await
+}
+
+#[tokio::test]
+#[ignore = "run by scripts/test.sh deploy"]
+async fn a_node_waits_for_its_own_record_and_uses_one_address_family() -> Result<()> {
+    isolated(async |dir| {
+        let flags = "--member-dns all.test";
+        let dns = name_server([1, 2, 3]).await?;
+        let mut nodes = [1, 2, 3].map(|machine| start(dir, machine.into(), machine, flags));
+        all_write(&nodes, "first").await;
+        nodes[2].kill();
+        nodes[2] = start(dir, 3, 4, flags);
+        keep_running(&nodes, 15).await;
+        drop(dns);
+        let _dns = name_server([1, 2, 4]).await?;
+        let corrected = Instant::now();
+        all_write(&nodes[..2], "second").await;
+        speed::ensure_within("writes work", corrected.elapsed(), Duration::from_secs(10))?;
+        nodes[2].ready().await;
+        all_write(&nodes[2..], "second").await;
+        println!(
+            "the moved node writes {:?} after the correction",
+            corrected.elapsed()
+        );
+        Ok(())
+    })
+    .await
+}
