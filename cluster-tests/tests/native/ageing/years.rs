@@ -22,7 +22,7 @@ use crate::webhooks::receiver::{Receiver, Response};
 const PODS: u32 = 3_000;
 const BRANCHES: u32 = 600;
 const PUBLICATIONS: u32 = 4_000;
-/// The publications of the sixth month of each year. They fill the history within its life, and then cause several snapshots.
+/// The publications of the middle month of each half. They fill the history within its life, and then cause several snapshots.
 const FLOOD: u32 = 130_000;
 
 /// The highest values of any node.
@@ -54,7 +54,7 @@ async fn watch_disks(cluster: &Cluster, peak: &mut u64) -> Result<()> {
     }
 }
 
-async fn work(cluster: &Cluster, month: u32, divisor: u32) -> Result<()> {
+async fn work(cluster: &Cluster, month: u32, half: u32, divisor: u32) -> Result<()> {
     let numbers = |count: u32| month * FLOOD..month * FLOOD + count / divisor;
     for node in cluster.nodes() {
         // The skipped time looks like a lost leader.
@@ -64,7 +64,11 @@ async fn work(cluster: &Cluster, month: u32, divisor: u32) -> Result<()> {
     }
     workload::pods(cluster, numbers(PODS)).await.context("pods")?;
     workload::branches(cluster, numbers(BRANCHES)).await?;
-    let publications = if month % 12 == 5 { FLOOD } else { PUBLICATIONS };
+    let publications = if month % half == half / 2 {
+        FLOOD
+    } else {
+        PUBLICATIONS
+    };
     workload::dubbo(cluster, numbers(publications), 2_000 / divisor)
         .await
         .context("publications")?;
@@ -110,7 +114,7 @@ async fn the_second_year_needs_no_more_disk_and_memory_than_the_first() -> Resul
         );
         let living = async {
             pass(&cluster, &clock, 30 * DAY).await?;
-            work(&cluster, month, divisor).await?;
+            work(&cluster, month, n_months.div_ceil(2), divisor).await?;
             receiver.at_least(n_delivered + 1).await;
             for node in cluster.nodes() {
                 stop(node).await;
