@@ -1,21 +1,22 @@
-//! Says in plain words which nodes are not who they should be, and which member lists disagree.
+//! Says which nodes are not who they should be, and which member lists disagree.
 
 use crate::group::Group;
 use crate::messages::{Hello, Standing};
+use crate::problem::StoreProblem;
 use crate::rules::admission::Rejection;
 
 /// Copies, and nodes of other clusters. Only an operator can end these.
-pub(crate) fn all(group: &Group) -> Vec<String> {
+pub(crate) fn all(group: &Group) -> Vec<StoreProblem> {
     let own = group
         .why_suspended()
         .filter(|_| group.peers.standing() != Standing::Checking);
     let rejected = group.peers.rejected().into_values();
     let present = rejected.filter(|(seen, _)| seen.is_present());
     let others = present.filter_map(|(seen, reason)| of_rejected(&seen.hello, &reason));
-    own.into_iter().chain(others).collect()
+    own.map(StoreProblem::Local).into_iter().chain(others).collect()
 }
 
-fn of_rejected(hello: &Hello, reason: &Rejection) -> Option<String> {
+fn of_rejected(hello: &Hello, reason: &Rejection) -> Option<StoreProblem> {
     let remedy = match (reason, hello.standing()) {
         (Rejection::Unlisted | Rejection::Unchecked, _) => return None,
         (Rejection::OtherCluster(_), _) => {
@@ -28,16 +29,17 @@ fn of_rejected(hello: &Hello, reason: &Rejection) -> Option<String> {
             "If both run, one has a copy of the other's data directory: `rollcall store` at each says what to do"
         }
     };
-    Some(format!(
-        "{} {reason}, and takes no part in the store. {remedy}",
-        hello.address
-    ))
+    Some(StoreProblem::Rejected {
+        member: hello.address.clone(),
+        reason: reason.to_string(),
+        remedy,
+    })
 }
 
 /// Nodes that do not accept this one, and changes of the members that wait for a list. These pass during a planned change.
-pub(crate) fn of_lists(group: &Group) -> Vec<String> {
+pub(crate) fn of_lists(group: &Group) -> Vec<StoreProblem> {
     let present = group.peers.present();
-    let mut problems: Vec<String> = present
+    let mut problems: Vec<StoreProblem> = present
         .iter()
         .filter_map(|other| of_unaccepted(group, other))
         .collect();
@@ -50,36 +52,32 @@ pub(crate) fn of_lists(group: &Group) -> Vec<String> {
         if tally.dropping.is_empty() {
             continue;
         }
-        let awaited = match tally.keeping.is_empty() {
-            true => "a leader that the others list, and that reaches all of its own list".into(),
-            false => format!("the list of {}", tally.keeping.join(" and ")),
-        };
-        problems.push(format!(
-            "the member list of {} lacks {}, which still votes: its removal waits for {awaited}. Give all nodes the same list",
-            tally.dropping.join(" and "),
-            voter.address,
-        ));
+        problems.push(StoreProblem::RemovalPending {
+            voter: voter.address.clone(),
+            dropping: tally.dropping.iter().map(ToString::to_string).collect(),
+            keeping: tally.keeping.iter().map(ToString::to_string).collect(),
+        });
     }
     problems
 }
 
 /// Why another node does not accept this one at its address.
-fn of_unaccepted(group: &Group, other: &Hello) -> Option<String> {
-    let own = &group.address;
-    let address = &other.address;
+fn of_unaccepted(group: &Group, other: &Hello) -> Option<StoreProblem> {
+    let (own, member) = (group.address.clone(), other.address.clone());
     match other
         .details
         .as_ref()
         .and_then(|details| details.expects_at.as_ref())
     {
-        Some(expected) => Some(format!(
-            "{address} expects the id of {own} at {expected}, and refuses its messages. If the node has moved, correct the \
-             member list of {address}. If another one runs at {expected}, stop {own}, move its folder {} away, and start it",
-            group.state.dir().display()
-        )),
-        None if !other.lists(own) && !other.members.contains(&group.id()) => Some(format!(
-            "{address} does not list {own}, so they share no store. Give all nodes of a cluster the same member list"
-        )),
+        Some(expected) => Some(StoreProblem::ExpectedElsewhere {
+            member,
+            own,
+            expected: expected.clone(),
+            dir: group.state.dir().to_owned(),
+        }),
+        None if !other.lists(&own) && !other.members.contains(&group.id()) => {
+            Some(StoreProblem::NotListed { member, own })
+        }
         None => None,
     }
 }

@@ -12,6 +12,7 @@ use crate::command_levels;
 use crate::group::Group;
 use crate::identity_problems;
 use crate::messages::{Answer, Details, Hello, Question, Standing};
+use crate::problem::StoreProblem;
 use crate::raft_types::{NodeId, address_in};
 use crate::rules::admission::Rejection;
 use crate::rules::copies::{self, Findings};
@@ -27,7 +28,7 @@ pub(crate) struct Introductions {
     /// The address of this node in the membership, until that has the present one.
     former: Option<String>,
     /// The problems that the log has already.
-    logged: Vec<String>,
+    logged: Vec<StoreProblem>,
 }
 
 impl Introductions {

@@ -11,6 +11,7 @@ use crate::elections::{HANDOVER, step_aside};
 use crate::group::{Group, is_quorum};
 use crate::messages::Hello;
 use crate::peers::{AskError, Seen};
+use crate::problem::StoreProblem;
 use crate::raft_types::NodeId;
 
 /// Time between two looks of a leader at who reaches it.
@@ -100,13 +101,10 @@ pub(crate) async fn probe(group: Arc<Group>) {
 }
 
 /// Says so when the writes of this node do not reach a leader that it hears.
-pub(crate) fn problem(group: &Group) -> Option<String> {
+pub(crate) fn problem(group: &Group) -> Option<StoreProblem> {
     let leader = group
         .leader()
         .filter(|_| group.n_lost_to_leader.load(Ordering::Relaxed) >= N_LOST)?;
-    Some(format!(
-        "this node hears the leader {}, but large messages to it are lost, so writes fail here. Check the MTU and the \
-         bandwidth of the link",
-        group.address_of(leader)?
-    ))
+    let member = group.address_of(leader)?;
+    Some(StoreProblem::LeaderUnreachable { member })
 }

@@ -8,6 +8,7 @@ use serde::Serialize;
 use crate::group::{Group, is_quorum};
 use crate::messages::Standing;
 use crate::peers::Seen;
+use crate::problem::StoreProblem;
 use crate::raft_types::{Membership, NodeId};
 use crate::rules::readiness::Starting;
 use crate::{founding, identity_problems, leader_reach};
@@ -42,6 +43,9 @@ pub struct Status {
     pub writes: Figures,
     /// What is wrong, in plain words. Empty when all is well.
     pub problems: Vec<String>,
+    /// The same for code that acts on them.
+    #[serde(skip)]
+    pub typed_problems: Vec<StoreProblem>,
 }
 
 /// Writes of clients at this node, since the start.
@@ -59,11 +63,18 @@ pub struct Figures {
 impl Status {
     /// The status before the files are open.
     pub(crate) fn unopened(reason: String) -> Status {
-        Status {
+        let mut status = Status {
             role: Role::Waiting,
-            problems: vec![reason],
             ..Status::default()
-        }
+        };
+        status.add_problem(StoreProblem::Local(reason));
+        status
+    }
+
+    /// Adds a problem, and its text.
+    pub fn add_problem(&mut self, problem: StoreProblem) {
+        self.problems.push(problem.to_string());
+        self.typed_problems.push(problem);
     }
 }
 
@@ -131,34 +142,28 @@ pub(crate) fn of(group: &Group, writes: Figures) -> Status {
     let leader = leader.map(|leader| leader.address.clone());
     let role = role(group, metrics.state, &voters);
     let mut problems = identity_problems::all(group);
-    problems.extend(group.trouble.all());
+    problems.extend(group.trouble.all().into_iter().map(StoreProblem::Local));
     if !group.peers.is_suspended() {
         problems.extend(problems_of_members(group, membership, &members, &seen));
         problems.extend(identity_problems::of_lists(group));
     }
     problems.extend(leader_reach::problem(group));
     problems.extend(membership.nodes().filter_map(|(id, _)| {
-        let (address, reason) = (group.address_of(*id)?, group.progress.stall(*id)?);
-        Some(format!(
-            "{address} answers, but makes no progress: {reason}. See `rollcall store` and the log there, and check the \
-             link to it"
-        ))
+        let (member, reason) = (group.address_of(*id)?, group.progress.stall(*id)?);
+        Some(StoreProblem::Stalled { member, reason })
     }));
     let is_behind = *group.is_behind.borrow();
     if is_behind {
-        problems.push("this node is behind the leader, so its persistent data are old".into());
+        problems.push(StoreProblem::Behind);
     }
     let is_known = membership.get_node(&group.id()).is_some();
     if !group.log.is_pristine() && !is_known && metrics.last_applied.is_some() {
-        problems.push("this node is no member of the group any more".into());
+        problems.push(StoreProblem::Removed);
     }
     if leader.is_none() && !group.log.is_pristine() {
-        problems.push("this node hears no leader, so it cannot change persistent data".into());
+        problems.push(StoreProblem::NoLeader);
     } else if leader.is_some() && !group.sees_majority() {
-        problems.push(
-            "this node hears no majority of the members. Persistent data can change only if the leader does"
-                .into(),
-        );
+        problems.push(StoreProblem::NoQuorum);
     }
     Status {
         id: as_text(group.id()),
@@ -173,7 +178,8 @@ pub(crate) fn of(group: &Group, writes: Figures) -> Status {
         members,
         log_bytes: group.log.size(),
         writes,
-        problems,
+        problems: problems.iter().map(StoreProblem::to_string).collect(),
+        typed_problems: problems,
     }
 }
 
@@ -199,7 +205,7 @@ fn problems_of_members(
     membership: &Membership,
     members: &[MemberStatus],
     seen: &BTreeMap<String, Seen>,
-) -> Vec<String> {
+) -> Vec<StoreProblem> {
     let mut problems = Vec::new();
     // Another node without a vote is at the address. A voter there has only got a new address.
     let is_wiped = |member: &MemberStatus| {
@@ -212,18 +218,18 @@ fn problems_of_members(
         !member.answers && here.is_some_and(|here| membership.voter_ids().all(|id| id != here))
     };
     for member in members.iter().filter(|member| !member.answers) {
-        let address = &member.address;
+        let address = member.address.clone();
         problems.push(match is_wiped(member) {
-            true => format!("{address} has come back without its data"),
-            false => format!("{address} does not answer"),
+            true => StoreProblem::Wiped { member: address },
+            false => StoreProblem::Silent { member: address },
         });
     }
     for (address, seen) in seen {
         if seen.cannot_reach_this_node() && membership.get_node(&seen.hello.id).is_some() {
-            problems.push(format!(
-                "{address} answers, but cannot reach this node. Check the way from there to the peer port of {}",
-                group.address
-            ));
+            problems.push(StoreProblem::OneWayLink {
+                member: address.clone(),
+                own: group.address.clone(),
+            });
         }
     }
     let is_left = |id: &NodeId| {
@@ -232,34 +238,18 @@ fn problems_of_members(
     };
     let left: Vec<NodeId> = membership.voter_ids().filter(is_left).collect();
     if !is_quorum(membership, &left) {
-        let dir = group.state.dir().display();
-        let end = "too many members have lost their data, so this store can never change again";
+        let dir = group.state.dir().to_owned();
         problems.push(match left.contains(&group.id()) {
-            true => format!(
-                "{end}. Begin a new one with the data of this node: run `rollcall backup --with-hashes FILE` here, restart all nodes \
-                 with awaits_import = true, stop this node, move its directory {dir} away, start it, and run \
-                 `rollcall restore --merge FILE` and `rollcall config complete`"
-            ),
-            false => format!(
-                "{end}. This node has no vote, and may lack data. When the data of a member that votes are saved, stop this \
-                 node, move its directory {dir} away, and start it"
-            ),
+            true => StoreProblem::QuorumLostAtVoter { dir },
+            false => StoreProblem::QuorumLostAtLearner { dir },
         });
     }
     for other in group.members_of_other_groups() {
-        let address = &other.address;
-        if group.has_reused_address(&other) {
-            problems.push(format!(
-                "{address} is a member's address, but the node there has a store and a member list of its own. If another \
-                 cluster has got the address, take it off the member lists of this one. Otherwise correct the list there"
-            ));
-            continue;
-        }
-        problems.push(format!(
-            "{address} belongs to another group, and has other persistent data. Decide which group stays. At each node \
-             of the other one, run `rollcall backup --with-hashes FILE`, stop the node, move its directory of the store away, and \
-             start it"
-        ));
+        let member = other.address.clone();
+        problems.push(match group.has_reused_address(&other) {
+            true => StoreProblem::ReusedAddress { member },
+            false => StoreProblem::OtherGroup { member },
+        });
     }
     problems
 }

@@ -11,10 +11,11 @@ use rollcall_node::rights::Scope;
 use serde::{Deserialize, Serialize};
 
 use crate::application::Application;
-use crate::cluster::nodes;
+use crate::cluster::{nodes, store};
 use crate::member_questions::{Question, ask_all, ask_others};
-use crate::problems::diagnosis::{Health, Observation, diagnose};
+use crate::problems::diagnosis::{Health, Observation, diagnose, leaderless};
 use crate::problems::ranking::fold;
+use crate::problems::store_report::StoreReport;
 use crate::sender::Sender;
 
 /// More than a jumbo frame holds.
@@ -28,6 +29,8 @@ pub struct Survey {
     pub missing: Vec<MissingMember>,
     /// All problems and notes of nodes, also of those that only the store knows.
     pub(crate) findings: Vec<Problem>,
+    /// Those of them that say only that a member hears no leader.
+    pub(crate) leaderless: Vec<Problem>,
 }
 
 /// Asks all members, and finds out which are at fault.
@@ -42,7 +45,7 @@ pub async fn survey(app: &Application, sender: &Sender) -> Survey {
         let is_silent =
             |missing: &MissingMember| missing.node == node.address && missing.reason == MissingReason::Silent;
         let answer = answers.remove(node.address.as_str());
-        let (report, health) = answer.map(|answer| (answer.report, answer.health)).unzip();
+        let (report, health) = answer.map(Reported::into_parts).unzip();
         observations.push(Observation {
             address: node.address.clone(),
             is_self: node.asked,
@@ -55,7 +58,6 @@ pub async fn survey(app: &Application, sender: &Sender) -> Survey {
             is_silent: reports.missing.iter().any(is_silent),
             misses_echo: echoes.missing.iter().any(is_silent),
             health: health.unwrap_or_default(),
-            store_problems: report.iter().flat_map(|report| report.problems.clone()).collect(),
         });
         node.report = report;
     }
@@ -70,6 +72,7 @@ pub async fn survey(app: &Application, sender: &Sender) -> Survey {
         nodes,
         missing: reports.missing,
         findings,
+        leaderless: leaderless(&observations),
     }
 }
 
@@ -95,6 +98,11 @@ fn own_health(app: &Application) -> Health {
         findings: released_problems(app),
         bad_links: BTreeMap::new(),
         requires_login: Some(exec.node().rights().login() == Login::On),
+        store_problems: store::checked_status(app)
+            .typed_problems
+            .iter()
+            .map(StoreReport::from)
+            .collect(),
     };
     health
         .findings
@@ -136,15 +144,30 @@ pub(crate) struct Reported {
     health: Health,
 }
 
+impl Reported {
+    /// The report, and the health with the problems of the store also for an older member.
+    fn into_parts(mut self) -> (NodeReport, Health) {
+        if self.health.store_problems.is_empty() {
+            let texts = self.report.problems.iter();
+            self.health.store_problems = texts.map(|text| StoreReport::from_legacy_text(text)).collect();
+        }
+        (self.report, self.health)
+    }
+}
+
 impl Question for Report {
     const NAME: &'static str = "node";
     type Answer = Reported;
 
     async fn answer(self, app: &Application, _: Scope) -> Reported {
-        Reported {
-            report: nodes::report(app),
-            health: own_health(app),
-        }
+        let (mut report, health) = (nodes::report(app), own_health(app));
+        // Both lists must be of the same moment.
+        report.problems = health
+            .store_problems
+            .iter()
+            .map(|problem| problem.text.clone())
+            .collect();
+        Reported { report, health }
     }
 }
 

@@ -2,7 +2,7 @@
 
 use rollcall_api_types::U64;
 use rollcall_api_types::administration::{StoreMember, StoreRole, StoreStatus};
-use rollcall_consensus::{Role, Status};
+use rollcall_consensus::{Role, Status, StoreProblem};
 use rollcall_node::rights::Scope;
 use serde::{Deserialize, Serialize};
 
@@ -25,10 +25,10 @@ impl Question for StoreView {
 /// What the store says of itself, and whether this node can decrypt its present releases.
 pub fn checked_status(app: &Application) -> Status {
     let mut status = app.store().status();
-    status.problems.extend(
-        app.key_gate()
-            .problem(app.executor().node().address(), app.configurations().vault()),
-    );
+    let address = app.executor().node().address();
+    if let Some(problem) = app.key_gate().problem(address, app.configurations().vault()) {
+        status.add_problem(StoreProblem::Local(problem));
+    }
     status
 }
 

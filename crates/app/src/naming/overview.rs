@@ -30,7 +30,6 @@ use crate::naming::overview_scans::{LocalClients, SharedData};
 use crate::naming::rights::shows_all;
 use crate::naming::series::{self, MINUTES, Minute};
 use crate::naming::{dismissal, dubbo, names, pollers, rows};
-use crate::problems::diagnosis::says_no_leader;
 use crate::problems::ranking::fold;
 use crate::sender::Sender;
 
@@ -75,7 +74,7 @@ pub async fn get(app: &Application, sender: &Sender, query: &OverviewQuery) -> R
             .iter()
             .any(|problem| problem.kind == ProblemKind::NoLeader)
         {
-            problems.retain(|problem| !says_no_leader(problem));
+            problems.retain(|problem| !survey.leaderless.contains(problem));
         }
         let unconfirmed = parts
             .answers

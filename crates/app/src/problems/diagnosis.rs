@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use rollcall_api_types::Time;
 use rollcall_api_types::administration::NodeState;
 use rollcall_api_types::naming::{Problem, ProblemKind};
+use rollcall_consensus::StoreProblemKind;
 use serde::{Deserialize, Serialize};
 
-/// How the store begins to say that the messages of a follower do not reach the leader.
-const UNREACHED_LEADER: &str = "this node hears the leader ";
+use super::store_report::StoreReport;
 
 /// What a member has found out by itself. Members before 0.4.0 send none of it.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -19,6 +19,8 @@ pub(crate) struct Health {
     /// The members that it cannot talk to, each with the reason.
     pub(crate) bad_links: BTreeMap<String, String>,
     pub(crate) requires_login: Option<bool>,
+    /// What `rollcall store` says there. Members before 0.5.0 send only the texts, in their report.
+    pub(crate) store_problems: Vec<StoreReport>,
 }
 
 /// All that the asked node knows of one member.
@@ -37,8 +39,6 @@ pub(crate) struct Observation {
     /// The same for a large one.
     pub(crate) misses_echo: bool,
     pub(crate) health: Health,
-    /// What `rollcall store` says there.
-    pub(crate) store_problems: Vec<String>,
 }
 
 /// What one member says of another.
@@ -47,25 +47,22 @@ struct Complaint<'a> {
     of: &'a str,
     kind: ProblemKind,
     text: &'a str,
-}
-
-impl Complaint<'_> {
     /// True when it says only that messages do not arrive.
-    fn is_about_reach(&self) -> bool {
-        let rest = self.text.strip_prefix(self.of).unwrap_or_default();
-        self.kind == ProblemKind::LinkFailing
-            || rest == " does not answer"
-            || rest.starts_with(" answers, but")
-            || self.text.starts_with(UNREACHED_LEADER)
-    }
+    is_about_reach: bool,
 }
 
-/// True for what the store of each member says while there is no leader.
-pub(crate) fn says_no_leader(problem: &Problem) -> bool {
-    problem
-        .message
-        .as_ref()
-        .is_some_and(|text| text.starts_with("this node hears no leader"))
+/// Those results of [`diagnose`] that say only that a member hears no leader.
+pub(crate) fn leaderless(members: &[Observation]) -> Vec<Problem> {
+    let mut found = Vec::new();
+    for member in members {
+        let reports = member
+            .health
+            .store_problems
+            .iter()
+            .filter(|report| report.kind == StoreProblemKind::NoLeader);
+        found.extend(reports.map(|report| with_text(&member.address, ProblemKind::Store, &report.text)));
+    }
+    found
 }
 
 /// The problems and notes of all members, in no order and with repetitions.
@@ -108,10 +105,11 @@ pub(crate) fn diagnose(members: &[Observation]) -> Vec<Problem> {
             ..finding.clone()
         }));
         let own = member
+            .health
             .store_problems
             .iter()
-            .filter(|text| accused(text, &member.address).is_none());
-        found.extend(own.map(|text| of_store(&member.address, text)));
+            .filter(|report| report.accused(&member.address).is_none());
+        found.extend(own.map(|report| with_text(&member.address, ProblemKind::Store, &report.text)));
     }
     judge(members, &complaints, &mut found);
     found
@@ -154,6 +152,7 @@ fn complaints(members: &[Observation]) -> Vec<Complaint<'_>> {
             of,
             kind: ProblemKind::LinkFailing,
             text,
+            is_about_reach: true,
         };
         all.extend(
             member
@@ -168,26 +167,17 @@ fn complaints(members: &[Observation]) -> Vec<Complaint<'_>> {
         all.extend(unanswered.map(|other| link(other.address.as_str(), "no answer in time")));
     }
     for member in members {
-        all.extend(member.store_problems.iter().filter_map(|text| {
+        all.extend(member.health.store_problems.iter().filter_map(|report| {
             Some(Complaint {
                 by: &member.address,
-                of: accused(text, &member.address)?,
+                of: report.accused(&member.address)?,
                 kind: ProblemKind::Store,
-                text,
+                text: &report.text,
+                is_about_reach: report.kind == StoreProblemKind::Unreachable,
             })
         }));
     }
     all
-}
-
-/// The other member that a problem of the store is about. Members of all releases send these only as text.
-fn accused<'a>(text: &'a str, reporter: &str) -> Option<&'a str> {
-    let rest = [UNREACHED_LEADER, "the member list of "]
-        .iter()
-        .find_map(|start| text.strip_prefix(start));
-    let (address, _) = rest.unwrap_or(text).split_once([' ', ','])?;
-    let (_, port) = address.rsplit_once(':')?;
-    (port.parse::<u16>().is_ok() && address != reporter).then_some(address)
 }
 
 /// Turns each complaint into a problem of the more suspect of its two ends, unless a known problem explains it.
@@ -211,27 +201,29 @@ fn judge(members: &[Observation], complaints: &[Complaint<'_>], found: &mut Vec<
     };
     let mut outvoted = Vec::new();
     for complaint in complaints {
-        let Complaint { by, of, kind, text } = *complaint;
+        let Complaint {
+            by, of, kind, text, ..
+        } = *complaint;
         let order = suspicion(by).cmp(&suspicion(of));
-        if complaint.is_about_reach() && is_out_of_reach(found, of) {
+        if complaint.is_about_reach && is_out_of_reach(found, of) {
             continue;
         }
         match kind {
             _ if order.is_gt() => outvoted.push(complaint),
-            ProblemKind::Store => found.push(of_store(of, &text.replace("this node", by))),
-            _ => found.push(Problem {
+            ProblemKind::LinkFailing => found.push(Problem {
                 message: order.is_eq().then(|| format!("from {by}: {text}")),
                 ..Problem::at(of, kind)
             }),
+            _ => found.push(with_text(of, kind, &text.replace("this node", by))),
         }
     }
     for complaint in outvoted {
         let Complaint { by, kind, text, .. } = *complaint;
         let is_known = kinds_at(found, by).any(|known| known == kind);
-        found.extend(match complaint.is_about_reach() {
+        found.extend(match complaint.is_about_reach {
             _ if is_known => None,
             true => (!is_out_of_reach(found, by)).then(|| Problem::at(by, ProblemKind::LinkFailing)),
-            false => Some(of_store(by, text)),
+            false => Some(with_text(by, kind, text)),
         });
     }
 }
@@ -243,9 +235,9 @@ fn kinds_at(found: &[Problem], address: &str) -> impl Iterator<Item = ProblemKin
         .map(|problem| problem.kind)
 }
 
-fn of_store(address: &str, text: &str) -> Problem {
+fn with_text(address: &str, kind: ProblemKind, text: &str) -> Problem {
     Problem {
         message: Some(text.to_owned()),
-        ..Problem::at(address, ProblemKind::Store)
+        ..Problem::at(address, kind)
     }
 }

@@ -1,9 +1,11 @@
 //! Who is named, for what members say in each kind of fault.
 
 use rollcall_api_types::administration::NodeState;
+use rollcall_consensus::StoreProblem::{self, Behind, LeaderUnreachable, OtherGroup, Silent, Stalled, Wiped};
 
 use super::diagnosis::{Health, Observation, diagnose};
 use super::ranking::fold;
+use super::store_report::StoreReport;
 
 /// The problems of three members after a fault, as `a:1` lists them.
 fn named(fault: impl FnOnce(&mut [Observation; 3])) -> Vec<String> {
@@ -17,7 +19,6 @@ fn named(fault: impl FnOnce(&mut [Observation; 3])) -> Vec<String> {
         is_silent: false,
         misses_echo: false,
         health: Health::default(),
-        store_problems: Vec::new(),
     });
     fault(&mut members);
     let lines = fold(diagnose(&members)).0.into_iter().map(|problem| {
@@ -30,29 +31,37 @@ fn named(fault: impl FnOnce(&mut [Observation; 3])) -> Vec<String> {
     lines.collect()
 }
 
-fn says(member: &mut Observation, of: &[&str], text: &str) {
+/// Lets a member report a problem of each of these. The text is reworded, because no diagnosis may depend on it.
+fn says(member: &mut Observation, of: &[&str], problem: fn(String) -> StoreProblem) {
     member
+        .health
         .store_problems
-        .extend(of.iter().map(|of| format!("{of} {text}")));
+        .extend(of.iter().map(|of| StoreReport {
+            text: format!("about {of}"),
+            ..StoreReport::from(&problem(of.to_string()))
+        }));
 }
 
 #[test]
 fn a_leader_that_blames_all_followers_is_named_in_their_place() {
-    let stalled = "answers, but makes no progress";
+    let stalled = |member| Stalled {
+        member,
+        reason: String::new(),
+    };
     assert_eq!(
         named(|[_, _, c]| says(c, &["a:1", "b:1"], stalled)),
         ["c:1 LinkFailing"]
     );
     assert_eq!(
         named(|[_, _, c]| says(c, &["b:1"], stalled)),
-        [format!("b:1 Store (b:1 {stalled})")]
+        ["b:1 Store (about b:1)"]
     );
 }
 
 #[test]
 fn a_lone_survivor_is_not_blamed_and_each_dead_member_is_named_once() {
     let found = named(|[a, b, c]| {
-        says(a, &["b:1", "c:1"], "does not answer");
+        says(a, &["b:1", "c:1"], |member| Silent { member });
         for dead in [b, c] {
             dead.state = NodeState::Down;
             dead.is_silent = true;
@@ -69,11 +78,11 @@ fn a_member_is_named_between_two_cuts_of_a_flapping_link() {
 #[test]
 fn of_two_stores_the_smaller_is_named() {
     let found = named(|[a, b, c]| {
-        says(a, &["b:1", "c:1"], "belongs to another group");
-        says(b, &["a:1"], "belongs to another group");
-        says(c, &["a:1"], "belongs to another group");
+        says(a, &["b:1", "c:1"], |member| OtherGroup { member });
+        says(b, &["a:1"], |member| OtherGroup { member });
+        says(c, &["a:1"], |member| OtherGroup { member });
     });
-    assert_eq!(found, ["a:1 Store (a:1 belongs to another group)"]);
+    assert_eq!(found, ["a:1 Store (about a:1)"]);
 }
 
 #[test]
@@ -98,11 +107,11 @@ fn one_bad_link_between_healthy_members_names_both_ends() {
 
 #[test]
 fn own_problems_of_the_store_and_those_of_unlisted_voters_are_passed_on() {
-    let found = named(|[_, b, _]| says(b, &["this node", "d:1"], "is behind"));
-    assert_eq!(
-        found,
-        ["b:1 Store (this node is behind)", "d:1 Store (d:1 is behind)"]
-    );
+    let found = named(|[_, b, _]| {
+        says(b, &["itself"], |_| Behind);
+        says(b, &["d:1"], |member| Wiped { member });
+    });
+    assert_eq!(found, ["b:1 Store (about itself)", "d:1 Store (about d:1)"]);
 }
 
 #[test]
@@ -110,11 +119,7 @@ fn followers_that_cannot_reach_the_leader_are_not_named() {
     let found = named(|[a, b, c]| {
         c.misses_echo = true;
         for follower in [a, b] {
-            says(
-                follower,
-                &["this node"],
-                "hears the leader c:1, but large messages to it are lost",
-            );
+            says(follower, &["c:1"], |member| LeaderUnreachable { member });
         }
     });
     assert_eq!(found, ["c:1 LinkFailing"]);

@@ -5,6 +5,7 @@
 //! |---|---|
 //! | `self_checks` | what a node reads in its own metrics |
 //! | `refused_queries` | who has lately not got a configuration because of its secrets |
+//! | `store_report` | a problem of the store as members tell it to each other |
 //! | `diagnosis` | which node is at fault, when members complain of each other |
 //! | `ranking` | one sorted list from all reports |
 
@@ -14,3 +15,4 @@ mod diagnosis_tests;
 pub(crate) mod ranking;
 pub(crate) mod refused_queries;
 pub(crate) mod self_checks;
+pub(crate) mod store_report;
