@@ -81,6 +81,7 @@ CASES = [
         nodes("rollcall_replicated_has_leader", "0x60", "0x60"),
         nodes("rollcall_replicated_has_leader", "0x60", "1x60"),
     ),
+    flag("RollcallReplicasDiffer", 1, "rollcall_replicated_diverged", 1),
     flag("RollcallStoreProblem", 5, "rollcall_replicated_problems", 1),
     flag("RollcallOldPersistentData", 2, "rollcall_persistent_may_be_old", 1),
     flag("RollcallOldPersistentData", 2, "rollcall_replicated_has_leader", 0),

@@ -164,6 +164,14 @@ groups:
             Run `rollcall store`, and start the members that it misses. If their disks are lost, follow "Most disks are lost"
             in docs/operate/recovery.md.
 
+      - alert: RollcallReplicasDiffer
+        expr: rollcall_replicated_diverged == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has other persistent data than another member."
+          action: Run `rollcall status`, which names the nodes. Follow "The replicas differ" in docs/operate/recovery.md.
+
       - alert: RollcallStoreProblem
         expr: rollcall_replicated_problems > 0
         for: 5m

@@ -110,12 +110,10 @@ async fn further_problems(call: &Invocation, known: &[String]) -> Vec<String> {
                 .iter()
                 .flatten()
                 .filter_map(|problem| match problem.kind {
-                    ProblemKind::Store
-                        if problem.message.as_ref().is_some_and(|text| known.contains(text)) =>
-                    {
-                        None
+                    ProblemKind::Store | ProblemKind::ReplicasDiffer | ProblemKind::DiskSlow => {
+                        let is_known = problem.message.as_ref().is_some_and(|text| known.contains(text));
+                        (!is_known).then(|| finding(problem))
                     }
-                    ProblemKind::Store => Some(finding(problem)),
                     ProblemKind::LinkFailing
                     | ProblemKind::ClockAhead
                     | ProblemKind::ClockBehind

@@ -11,7 +11,7 @@ use crate::peers::IsSender;
 use crate::raft_types::Position;
 use crate::rules::admission::{Rejection, check_cluster};
 use crate::writes::Writes;
-use crate::{founding, introductions, membership, newer_users};
+use crate::{comparison, founding, introductions, log_conflict, membership, newer_users};
 
 /// The answer to a question.
 pub(crate) async fn answer(
@@ -49,6 +49,10 @@ pub(crate) async fn answer(
     }
     if let Err(reason) = admit(group, &envelope).await {
         return Answer::refused(reason);
+    }
+    if log_conflict::is_shown_by(group, &envelope.question) {
+        log_conflict::suspend(group).await;
+        return Answer::Refused(group.why_suspended().unwrap_or_default());
     }
     // Also a node that takes nothing now must know what it lacks.
     if let Question::Append(request) = &envelope.question {
@@ -110,6 +114,7 @@ async fn answer_in_group(group: &Group, writes: &Writes, question: Question) -> 
         },
         Question::Remove(_) => Answer::NotLeader,
         Question::Users { known, skip } => newer_users::answer(group, known, skip).await,
+        Question::Replica => comparison::answer(group),
     }
 }
 

@@ -83,7 +83,7 @@ async fn committed(group: &Arc<Group>) -> Result<u64, LeaderError> {
 pub(crate) async fn committed_here(group: &Group) -> Result<u64, LeaderError> {
     match timeout(ATTEMPT, group.raft.get_read_log_id()).await {
         Ok(Ok((position, _))) => {
-            // A leader that starts again goes on to lead. After a power cut it may not know which entries it has committed.
+            // A single node that starts again goes on to lead. After a power cut it may not know which entries it has committed.
             let n_doubtful = group.n_at_start.min(group.log.last().next_index());
             Ok(position.next_index().max(n_doubtful))
         }

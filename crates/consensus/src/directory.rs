@@ -27,8 +27,7 @@ pub(crate) async fn open(settings: &Settings, new_id: NodeId, trouble: &Trouble)
     let (settings, trouble) = (settings.clone(), trouble.clone());
     let open = move || {
         let (identity, log, state, levels) = open_files(&settings, new_id, &trouble)?;
-        let is_cluster = settings.listed.members.len() > 1 || settings.expected_members > Some(1);
-        if is_cluster && log.is_unused(identity.id()) {
+        if settings.is_cluster() && log.is_unused(identity.id()) {
             match remove(&settings.dir) {
                 Ok(()) => {
                     info!("gave up the empty store of a single node, to join the store of the cluster");

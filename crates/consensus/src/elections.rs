@@ -31,10 +31,14 @@ const CANVASS_LIMIT: Duration = Duration::from_millis(300);
 pub(crate) const HANDOVER: Duration = Duration::from_secs(2);
 /// Time after it has stepped aside for which a member lets the others stand first.
 const RESTRAINT: Duration = Duration::from_secs(60);
+/// Number of pre-votes after a start that any voter can veto. So the longest log wins if all members start together. After a restore
+/// of volumes from slightly different moments, it may have the only copy of acknowledged writes.
+const N_VETOES: u8 = 20;
 
 /// Watches the leader as long as the store runs.
 pub(crate) async fn run(group: Arc<Group>, mut random: fastrand::Rng) {
     let (mut patience, mut leader, mut pause) = (PATIENCE, None, PULSE);
+    let mut n_vetoes_left = N_VETOES;
     loop {
         sleep(std::mem::replace(&mut pause, PULSE)).await;
         let metrics = group.metrics();
@@ -51,6 +55,9 @@ pub(crate) async fn run(group: Arc<Group>, mut random: fastrand::Rng) {
             continue; // A node that cannot write must not lead. Without signs of life, the others elect another one.
         }
         let membership = metrics.membership_config.membership();
+        if metrics.state == ServerState::Leader || *group.n_committed.borrow() > 0 {
+            n_vetoes_left = 0;
+        }
         match metrics.state {
             ServerState::Leader => {
                 let silence = metrics.millis_since_quorum_ack.map(Duration::from_millis);
@@ -81,7 +88,7 @@ pub(crate) async fn run(group: Arc<Group>, mut random: fastrand::Rng) {
         if group.silence() < patience + COURTESY && !is_alone && should_stand_last(&group) {
             continue;
         }
-        if is_alone || has_majority(&group, membership).await {
+        if is_alone || has_majority(&group, membership, &mut n_vetoes_left).await {
             debug!("stands for election");
             let _ = group.raft.trigger().elect().await;
             // The voters wait for the new leader now, and so does this node.
@@ -91,8 +98,8 @@ pub(crate) async fn run(group: Arc<Group>, mut random: fastrand::Rng) {
     }
 }
 
-/// True when a majority of the voters would vote for this node.
-async fn has_majority(group: &Group, membership: &Membership) -> bool {
+/// True when a majority of the voters would vote for this node, and none has a veto.
+async fn has_majority(group: &Group, membership: &Membership, n_vetoes_left: &mut u8) -> bool {
     let position = group.log.last();
     let others = membership.voter_ids().filter(|id| *id != group.id());
     let asked = others.map(|id| async move {
@@ -100,17 +107,27 @@ async fn has_majority(group: &Group, membership: &Membership) -> bool {
             .peers
             .ask(id, Question::Canvass(position), CANVASS_LIMIT)
             .await;
-        matches!(answer, Ok(Answer::Yes)).then_some(id)
+        (id, answer)
     });
     let (mut asked, mut willing) = (FuturesUnordered::from_iter(asked), vec![group.id()]);
-    // Do not wait for all answers, because the former leader may be silent.
-    while !is_quorum(membership, &willing)
-        && let Some(answer) = asked.next().await
+    let mut is_opposed = false;
+    // Without vetoes, do not wait for all answers, because the former leader may be silent.
+    while (*n_vetoes_left > 0 || !is_quorum(membership, &willing))
+        && let Some((id, answer)) = asked.next().await
     {
-        willing.extend(answer);
+        match answer {
+            Ok(Answer::Yes) => willing.push(id),
+            Ok(_) => is_opposed = true,
+            Err(_) => {}
+        }
     }
     debug!(?willing, "asked for votes");
-    is_quorum(membership, &willing)
+    let has_quorum = is_quorum(membership, &willing);
+    if has_quorum && is_opposed && *n_vetoes_left > 0 {
+        *n_vetoes_left -= 1;
+        return false;
+    }
+    has_quorum
 }
 
 /// True when the lists have dropped this node, or it has just stepped aside. It may have the longest log, and would win.

@@ -11,7 +11,7 @@ use openraft::{BasicNode, CommittedLeaderId, EntryPayload};
 
 use crate::identity::GroupId;
 use crate::log::sample_records;
-use crate::messages::{Answer, Details, Envelope, Hello, Question, Standing, decode, encode};
+use crate::messages::{Answer, Details, Envelope, Hello, Question, Replica, Standing, decode, encode};
 use crate::parts::instances::{Command as Instances, Key, Outcome as Done, Versioned};
 use crate::parts::{Command, Outcome, configurations, users, webhooks};
 use crate::raft_types::{
@@ -423,6 +423,21 @@ fn forms_with_details() -> [(&'static str, Vec<u8>); 5] {
     })
 }
 
+/// The request for digests, and a response. Its bytes also pin the hash function.
+fn forms_of_comparison() -> [(&'static str, Vec<u8>); 2] {
+    let mut digests = crate::digests::Digests::new(300);
+    digests.add(b"\x01key", 7);
+    let answer = Answer::Replica(Replica {
+        digests: Some(digests),
+        leads_with: Some(Vote::new_committed(3, 7)),
+        n_entries: 301,
+    });
+    [
+        ("question", encode(&Question::Replica).unwrap().into()),
+        ("answer", encode(&answer).unwrap().into()),
+    ]
+}
+
 /// The commands that skip an event of a webhook.
 fn forms_of_level_4() -> [(&'static str, Vec<u8>); 2] {
     [webhooks::Waiting::Message(2), webhooks::Waiting::Notice(3)].map(|event| {
@@ -581,6 +596,7 @@ fn forms() -> String {
         .chain(forms_of_providers())
         .chain([form_of_batch_with_instances()])
         .chain(forms_with_details())
+        .chain(forms_of_comparison())
     {
         add(name, &bytes);
     }

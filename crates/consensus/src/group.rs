@@ -17,6 +17,7 @@ use crate::listed::Listed;
 use crate::log::RaftLog;
 use crate::messages::{Answer, Hello, Question, Standing};
 use crate::peers::{AskError, Peers};
+use crate::problem::StoreProblem;
 use crate::progress::Progress;
 use crate::raft_types::{Membership, Metrics, NodeId, Raft, StoredMembership, address_in};
 use crate::replication::Replication;
@@ -26,6 +27,7 @@ use crate::settings::Settings;
 use crate::snapshots_in::SnapshotsIn;
 use crate::state::RaftState;
 use crate::trouble::Trouble;
+use crate::verdicts::Verdicts;
 
 /// Time without the leader after which a member may vote for another one. The library refuses votes for this time.
 pub(crate) const LEASE: Duration = Duration::from_millis(500);
@@ -100,6 +102,7 @@ pub(crate) struct Group {
     pub(crate) n_committed: watch::Sender<u64>,
     /// True while committed entries take too long to reach the readers of this node.
     pub(crate) is_behind: watch::Sender<bool>,
+    pub(crate) verdicts: Verdicts,
 }
 
 /// The settings of the Raft library. The store elects leaders itself (`elections.rs`), and writes snapshots when the log has
@@ -155,6 +158,7 @@ impl Group {
             progress: replication.progress,
             n_committed: watch::Sender::new(0),
             is_behind: watch::Sender::new(false),
+            verdicts: Verdicts::default(),
         }
     }
 
@@ -212,7 +216,9 @@ impl Group {
         let own = &self.address;
         let dir = self.state.dir().display();
         match self.peers.standing() {
-            Standing::Original | Standing::MovedFrom(_) => None,
+            Standing::Original | Standing::MovedFrom(_) => {
+                self.log_conflict().map(|problem| problem.to_string())
+            }
             Standing::Checking => Some(format!("{own} has a new address, and checks that it is no copy")),
             Standing::CopyOf(original) => Some(format!(
                 "{own} runs on a copy of the data directory of {original}, so it neither votes nor takes writes. Stop it, move \
@@ -225,6 +231,22 @@ impl Group {
                  start it. Otherwise do the same at {rival}"
             )),
         }
+    }
+
+    /// Says so if this node has applied entries that a leader lacks.
+    pub(crate) fn log_conflict(&self) -> Option<StoreProblem> {
+        self.peers.has_log_conflict().then(|| StoreProblem::LogConflict {
+            own: self.address.clone(),
+        })
+    }
+
+    /// Says so if the replica of this member differs.
+    pub(crate) fn difference_from(&self, id: NodeId) -> Option<StoreProblem> {
+        Some(StoreProblem::ReplicasDiffer {
+            parts: self.verdicts.differing_parts(id)?,
+            member: self.address_of(id)?,
+            own: self.address.clone(),
+        })
     }
 
     pub(crate) fn is_leader(&self) -> bool {

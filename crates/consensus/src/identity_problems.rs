@@ -9,7 +9,7 @@ use crate::rules::admission::Rejection;
 pub(crate) fn all(group: &Group) -> Vec<StoreProblem> {
     let own = group
         .why_suspended()
-        .filter(|_| group.peers.standing() != Standing::Checking);
+        .filter(|_| matches!(group.peers.standing(), Standing::CopyOf(_) | Standing::RivalOf(_)));
     let rejected = group.peers.rejected().into_values();
     let present = rejected.filter(|(seen, _)| seen.is_present());
     let others = present.filter_map(|(seen, reason)| of_rejected(&seen.hello, &reason));

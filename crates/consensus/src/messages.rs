@@ -8,6 +8,7 @@ use openraft::raft::{
 use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::command_levels::FIRST;
+use crate::digests::Digests;
 use crate::identity::GroupId;
 use crate::parts::{Outcome, users};
 use crate::raft_types::{NodeId, Piece, Position, Types, Vote, Write};
@@ -55,6 +56,8 @@ pub(crate) enum Question {
     Committed,
     /// Which rows about users follow the first `skip`, if your version is above `known`?
     Users { known: u64, skip: u64 },
+    /// What are your newest digests? Versions up to 0.4.0 refuse this.
+    Replica,
 }
 
 /// The answer to a question.
@@ -77,6 +80,18 @@ pub(crate) enum Answer {
     Committed(u64),
     /// The version of the rows about users, and some of the rows.
     Users(u64, Vec<users::Row>),
+    Replica(Replica),
+}
+
+/// What a member says about its replica.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Replica {
+    /// `None` until its process has applied a checkpoint.
+    pub(crate) digests: Option<Digests>,
+    /// Its vote, if it is the leader.
+    pub(crate) leads_with: Option<Vote>,
+    /// The length of its log, with the entries that were compacted.
+    pub(crate) n_entries: u64,
 }
 
 impl Answer {

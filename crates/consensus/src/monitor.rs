@@ -22,7 +22,8 @@ pub(crate) async fn watch_self(group: Arc<Group>) {
     let (mut committed, mut applied) = (group.n_committed.subscribe(), feed.watch_applied());
     loop {
         let n_committed = u64::max(*committed.borrow_and_update(), *applied.borrow_and_update());
-        let is_behind = timeout(LAG, feed.taken(n_committed)).await.is_err();
+        let is_behind =
+            timeout(LAG, feed.taken(n_committed)).await.is_err() || group.peers.has_log_conflict();
         match (group.is_behind.send_replace(is_behind), is_behind) {
             (false, true) => warn!("this node is behind the store, so its persistent data are old"),
             (true, false) => info!("this node has caught up with the store"),

@@ -23,7 +23,9 @@ const LIMIT: Duration = Duration::from_millis(500);
 pub(crate) async fn fetch(group: &Group, known: u64) -> Option<Vec<Row>> {
     let mut asked = JoinSet::new();
     for (address, seen) in group.peers.seen() {
-        if seen.is_present() && seen.hello.id != group.id() {
+        // The versions of a replica that has diverged say nothing about which rows are newer.
+        let differs = group.verdicts.differing_parts(seen.hello.id).is_some();
+        if seen.is_present() && seen.hello.id != group.id() && !differs {
             asked.spawn(fetch_from(group.peers.clone(), address, known));
         }
     }

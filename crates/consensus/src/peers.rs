@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::pin::Pin;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -99,6 +99,7 @@ struct Shared {
     identity: Arc<Identity>,
     cluster: String,
     standing: RwLock<Standing>,
+    has_log_conflict: AtomicBool,
     known: RwLock<Known>,
     introduced: Notify,
     n_rejected: AtomicU64,
@@ -136,6 +137,7 @@ impl Peers {
             identity,
             cluster,
             standing: RwLock::new(standing),
+            has_log_conflict: AtomicBool::new(false),
             known: RwLock::default(),
             introduced: Notify::new(),
             n_rejected: AtomicU64::new(0),
@@ -159,7 +161,17 @@ impl Peers {
 
     /// True when this process must neither vote, lead nor write.
     pub(crate) fn is_suspended(&self) -> bool {
-        self.0.standing.read().is_suspended()
+        self.0.standing.read().is_suspended() || self.has_log_conflict()
+    }
+
+    /// True when this node has applied entries that a leader lacks.
+    pub(crate) fn has_log_conflict(&self) -> bool {
+        self.0.has_log_conflict.load(Ordering::Relaxed)
+    }
+
+    /// Suspends this process for that reason. True when the conflict is new.
+    pub(crate) fn note_log_conflict(&self) -> bool {
+        !self.0.has_log_conflict.swap(true, Ordering::Relaxed)
     }
 
     /// Notes a node that has introduced itself in a question.
@@ -289,7 +301,7 @@ impl Peers {
         let is_about_identity = matches!(question, Question::Hello(_)) || to == Some(from);
         if self.is_suspended() && !is_about_identity {
             return Err(AskError::Unreachable(
-                "this node may be a copy of another one".into(),
+                "this node takes no part in the store".into(),
             ));
         }
         let envelope = Envelope {

@@ -2,9 +2,15 @@
 //!
 //! Members up to 0.4.0 blame the address at the beginning of a text, so begin with no other one than that of the member at fault.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
+
+use crate::parts::Part;
+
+/// The line of the log for each problem of the kind [`StoreProblemKind::Diverged`].
+pub(crate) const DIVERGED: &str = "the replicas of the store have diverged";
 
 /// A problem of the store, as one node sees it. `own` is the address of that node, `dir` its folder of the store, and
 /// `member` the address of the node that the problem is about.
@@ -90,6 +96,23 @@ pub enum StoreProblem {
         dropping: Vec<String>,
         keeping: Vec<String>,
     },
+    #[error(
+        "{member} has other data than {own} in these parts of the store: {}. Save a backup at both, and follow \"The replicas \
+         differ\" in docs/operate/recovery.md",
+        .parts.iter().map(|part| part.name()).collect::<Vec<_>>().join(", ")
+    )]
+    ReplicasDiffer {
+        member: String,
+        own: String,
+        parts: BTreeSet<Part>,
+    },
+    #[error(
+        "{own} has writes that the leader lacks, as after a restore of old volumes, so it keeps its data and takes no part in the \
+         store. Save a backup there, and follow \"The replicas differ\" in docs/operate/recovery.md"
+    )]
+    LogConflict { own: String },
+    #[error("{own} has a slow disk: its last fsyncs took 450 ms or more, and elections fail from 500 ms on")]
+    SlowDisk { own: String },
 }
 
 /// What a diagnosis needs to know of a [`StoreProblem`]. Members send each other the names of the variants.
@@ -100,6 +123,10 @@ pub enum StoreProblemKind {
     Unreachable,
     /// The node hears no leader.
     NoLeader,
+    /// The replicas have different data.
+    Diverged,
+    /// The disk of the node is too slow for an election.
+    SlowDisk,
     /// Anything else, and the kinds of later releases.
     #[serde(other)]
     Other,
@@ -111,6 +138,9 @@ impl StoreProblem {
         use StoreProblemKind as Kind;
         match self {
             Self::NoLeader => (Kind::NoLeader, None),
+            Self::ReplicasDiffer { member, .. } => (Kind::Diverged, Some(member)),
+            Self::LogConflict { .. } => (Kind::Diverged, None),
+            Self::SlowDisk { .. } => (Kind::SlowDisk, None),
             Self::Local(_)
             | Self::Behind
             | Self::Removed

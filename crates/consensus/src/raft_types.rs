@@ -68,6 +68,16 @@ pub(crate) enum Proposal {
     Piece(Piece),
 }
 
+impl Proposal {
+    /// Asks each member for its digests at this point of the log. For older releases it is an entry without a write.
+    pub(crate) const CHECKPOINT: Proposal = Proposal::Writes(Vec::new());
+}
+
+/// True for an entry with [`Proposal::CHECKPOINT`].
+pub(crate) fn is_checkpoint(entry: &Entry) -> bool {
+    matches!(&entry.payload, EntryPayload::Normal(proposal) if *proposal == Proposal::CHECKPOINT)
+}
+
 /// A piece of a write that is too large for one entry.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Piece {

@@ -102,12 +102,25 @@ impl Link {
     }
 
     async fn append(&self, request: Request, limit: Duration) -> Result<Response, AskError> {
+        let own = request.vote;
         let response = match self.ask_as_leader(Question::Append(request), limit).await {
+            Ok(Answer::Append(Response::HigherVote(vote))) => {
+                Ok(Response::HigherVote(without_own_lead(vote, own)))
+            }
             Ok(Answer::Append(response)) => Ok(response),
             other => Err(unexpected(other)),
         };
         self.shared.progress.note_append(self.id, response.as_ref().err());
         response
+    }
+}
+
+/// A member may remember a later term of this very node, whose disk was restored. The library would lead in that term without
+/// an election, so it gets the next term, with a vote for nobody.
+fn without_own_lead(vote: Vote, own: Vote) -> Vote {
+    match vote > own && vote.leader_id.node_id == own.leader_id.node_id {
+        true => Vote::new(vote.leader_id.term.saturating_add(1), 0),
+        false => vote,
     }
 }
 
@@ -248,12 +261,15 @@ impl RaftNetwork<Types> for Peer {
         // the receiver hears nothing of the leader for this time.
         let n_mib = if rpc.done { rpc.offset >> 20 } else { 0 };
         let limit = option.hard_ttl().min(PIECE_LIMIT + Duration::from_secs(n_mib));
+        let own = rpc.vote;
         let is_costly = rpc.done || rpc.offset > 0;
         progress.note_piece(id, rpc.offset, limit.saturating_sub(PIECE_LIMIT));
         let error = match self.link.ask_as_leader(Question::Snapshot(rpc), limit).await {
             Ok(Answer::Snapshot(vote)) => {
                 self.is_snapshot_refused = false;
-                return Ok(InstallSnapshotResponse { vote });
+                return Ok(InstallSnapshotResponse {
+                    vote: without_own_lead(vote, own),
+                });
             }
             other => unexpected(other),
         };

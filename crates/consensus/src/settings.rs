@@ -26,3 +26,10 @@ pub struct Settings {
     /// A random number of the operating system. The number of the node, and all others, come from it.
     pub seed: u64,
 }
+
+impl Settings {
+    /// True when the settings count on other members.
+    pub(crate) fn is_cluster(&self) -> bool {
+        self.listed.members.len() > 1 || self.expected_members > Some(1)
+    }
+}

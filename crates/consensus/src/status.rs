@@ -113,6 +113,8 @@ pub struct MemberStatus {
     pub answers: bool,
     /// True when the member answers, but has made no progress for 10 s. Only the leader knows this.
     pub stalled: bool,
+    /// Whether its replica has the same digests as that of this node. `None` for this node itself, and while they are not compared.
+    pub equal: Option<bool>,
 }
 
 /// The state of the store at this node.
@@ -134,6 +136,7 @@ pub(crate) fn of(group: &Group, writes: Figures) -> Status {
             position: position.map(|position| position.index),
             answers: *id == group.id() || found.is_some_and(Seen::is_present),
             stalled: group.progress.stall(*id).is_some(),
+            equal: group.verdicts.is_equal(*id),
         }
     });
     let members: Vec<MemberStatus> = members.collect();
@@ -142,7 +145,7 @@ pub(crate) fn of(group: &Group, writes: Figures) -> Status {
     let leader = leader.map(|leader| leader.address.clone());
     let role = role(group, metrics.state, &voters);
     let mut problems = identity_problems::all(group);
-    problems.extend(group.trouble.all().into_iter().map(StoreProblem::Local));
+    problems.extend(problems_of_replica(group, membership));
     if !group.peers.is_suspended() {
         problems.extend(problems_of_members(group, membership, &members, &seen));
         problems.extend(identity_problems::of_lists(group));
@@ -153,7 +156,7 @@ pub(crate) fn of(group: &Group, writes: Figures) -> Status {
         Some(StoreProblem::Stalled { member, reason })
     }));
     let is_behind = *group.is_behind.borrow();
-    if is_behind {
+    if is_behind && !group.peers.has_log_conflict() {
         problems.push(StoreProblem::Behind);
     }
     let is_known = membership.get_node(&group.id()).is_some();
@@ -197,6 +200,24 @@ pub(crate) fn judge_start<T>(group: &Group, rule: fn(Starting<'_>) -> T) -> T {
         has_unread_store: founding::has_only_unread_store(group),
         present: &present,
     })
+}
+
+/// What is wrong with the data and the disk of this node.
+fn problems_of_replica(group: &Group, membership: &Membership) -> Vec<StoreProblem> {
+    let mut problems = Vec::from_iter(group.log_conflict());
+    problems.extend(group.trouble.all().into_iter().map(StoreProblem::Local));
+    problems.extend(
+        membership
+            .nodes()
+            .filter_map(|(id, _)| group.difference_from(*id)),
+    );
+    // A single voter needs no vote in time.
+    if group.log.is_slow() && membership.voter_ids().count() > 1 {
+        problems.push(StoreProblem::SlowDisk {
+            own: group.address.clone(),
+        });
+    }
+    problems
 }
 
 /// What is wrong with the other members.

@@ -10,7 +10,6 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
-use openraft::StorageHelper;
 use parking_lot::Mutex;
 use tokio::sync::{SetOnce, watch};
 use tokio::task::JoinSet;
@@ -27,7 +26,7 @@ use crate::messages::{Answer, Question, Standing, decode, encode};
 use crate::parts::{Command, Outcome, PartCommand, bridge, secrets, users};
 use crate::peers::{IsSender, Peers, Transport};
 use crate::progress::Progress;
-use crate::raft_types::{NodeId, Raft, StoredMembership, address_in};
+use crate::raft_types::{NodeId, Raft, address_in};
 use crate::replication::Replication;
 use crate::settings::Settings;
 use crate::state::{Contents, Reader};
@@ -35,7 +34,7 @@ use crate::status::{self, Status};
 use crate::tables::{ReadRows, RowsError};
 use crate::trouble::Trouble;
 use crate::writes::Writes;
-use crate::{answers, directory, elections, membership, newer_users, tasks};
+use crate::{answers, directory, elections, log_conflict, membership, newer_users, restart, tasks};
 
 /// Longest time for the leader to remove a member.
 const REMOVE_LIMIT: Duration = Duration::from_secs(20);
@@ -114,11 +113,8 @@ impl Store {
             let opened = directory::open(&settings, new_id, &trouble).await;
             *self.0.open_error.lock() = opened.as_ref().err().map(OpenError::to_string);
             let (identity, mut log, mut state, levels) = opened?;
-            let stored = StorageHelper::new(&mut log, &mut state).get_membership().await;
-            let stored = stored.map_err(|error| OpenError::Raft(error.to_string()))?;
-            let newest = stored.effective();
-            let membership = StoredMembership::new(*newest.log_id(), newest.membership().clone());
-            // The library lets a former leader send entries at once.
+            let membership = restart::prepare(&settings, identity.id(), &mut log, &mut state).await;
+            let membership = membership.map_err(|error| OpenError::Raft(error.to_string()))?;
             let standing = match address_in(membership.membership(), identity.id()) {
                 Some(former) if former != settings.address => Standing::Checking,
                 _ => Standing::Original,
@@ -148,6 +144,9 @@ impl Store {
                 levels,
                 membership,
             ));
+            if log_conflict::is_recorded(&settings.dir).await {
+                log_conflict::suspend(&group).await;
+            }
             let (writes, writing) = Writes::start(group.clone(), random.u64(..));
             let tasks = Mutex::new(tasks::spawn(&group, writing.boxed(), settings.log_growth, random));
             let set = self.0.running.set(Some(Running {

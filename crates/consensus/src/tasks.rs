@@ -8,7 +8,7 @@ use tokio::task::JoinSet;
 
 use crate::group::Group;
 use crate::supervision::{supervise, watch_raft};
-use crate::{compaction, elections, founding, leader_reach, lost_directory, membership, monitor};
+use crate::{compaction, comparison, elections, founding, leader_reach, lost_directory, membership, monitor};
 
 /// Spawns `writing` and all other tasks on the current runtime. The store fails when one of them ends.
 pub(crate) fn spawn(
@@ -38,6 +38,8 @@ pub(crate) fn spawn(
         ("its directory", lost_directory::watch(group.clone()).boxed()),
         ("membership", membership::run(group.clone()).boxed()),
         ("compaction", compaction::run(group.clone(), log_growth).boxed()),
+        ("comparing replicas", comparison::run(group.clone()).boxed()),
+        ("digests", group.state.checkpoints().clone().run().boxed()),
         ("its own progress", monitor::watch_self(group.clone()).boxed()),
         (
             "the progress of members",

@@ -333,7 +333,7 @@ async fn send(group: &Group, mut batch: Vec<Waiting>) {
 }
 
 /// Asks the leader once to do what `proposal` says. Gives back the number of entries up to it, and the outcomes.
-async fn propose(group: &Group, proposal: Proposal) -> Result<(u64, Vec<Outcome>), LeaderError> {
+pub(crate) async fn propose(group: &Group, proposal: Proposal) -> Result<(u64, Vec<Outcome>), LeaderError> {
     let leader = group.leader().ok_or(LeaderError::Unknown)?;
     if leader != group.id() {
         let question = match proposal {

@@ -165,6 +165,9 @@ pub struct StoreMember {
     pub answers: bool,
     /// True when it responds, but makes no progress. Only the leader knows it.
     pub stalled: bool,
+    /// Whether its replica has the same digests as that of this node. Absent for this node itself, and while they are not compared.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub equal: Option<bool>,
 }
 
 /// One member of the store.

@@ -96,6 +96,10 @@ pub enum ProblemKind {
     LinkFailing,
     /// The member is impaired, or has been a moment ago, so others own its services.
     NodeImpaired,
+    /// The member has other persistent data than another one. `message` names both and the parts, or says that the leader lacks writes.
+    ReplicasDiffer,
+    /// The disk of the member is too slow for elections of the replicated store.
+    DiskSlow,
     /// The replicated store has the problem in `message` with the member.
     Store,
     /// The member cannot write to `data_dir`.

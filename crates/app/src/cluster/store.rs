@@ -42,6 +42,7 @@ pub(super) fn status(app: &Application) -> StoreStatus {
         position: member.position.map(U64),
         answers: member.answers,
         stalled: member.stalled,
+        equal: member.equal,
     });
     StoreStatus {
         node: app.executor().node().address().to_owned(),

@@ -60,7 +60,7 @@ pub(crate) fn leaderless(members: &[Observation]) -> Vec<Problem> {
             .store_problems
             .iter()
             .filter(|report| report.kind == StoreProblemKind::NoLeader);
-        found.extend(reports.map(|report| with_text(&member.address, ProblemKind::Store, &report.text)));
+        found.extend(reports.map(|report| with_text(&member.address, report.shown_as(), &report.text)));
     }
     found
 }
@@ -109,7 +109,7 @@ pub(crate) fn diagnose(members: &[Observation]) -> Vec<Problem> {
             .store_problems
             .iter()
             .filter(|report| report.accused(&member.address).is_none());
-        found.extend(own.map(|report| with_text(&member.address, ProblemKind::Store, &report.text)));
+        found.extend(own.map(|report| with_text(&member.address, report.shown_as(), &report.text)));
     }
     judge(members, &complaints, &mut found);
     found
@@ -171,7 +171,7 @@ fn complaints(members: &[Observation]) -> Vec<Complaint<'_>> {
             Some(Complaint {
                 by: &member.address,
                 of: report.accused(&member.address)?,
-                kind: ProblemKind::Store,
+                kind: report.shown_as(),
                 text: &report.text,
                 is_about_reach: report.kind == StoreProblemKind::Unreachable,
             })

@@ -133,3 +133,18 @@ fn the_last_bad_link_of_a_recovering_member_is_its_own_fault() {
     });
     assert_eq!(found, ["b:1 LinkFailing", "b:1 NodeImpaired"]);
 }
+
+#[test]
+fn the_replica_that_differs_from_most_is_named() {
+    let differs = |member| StoreProblem::ReplicasDiffer {
+        member,
+        own: String::new(),
+        parts: [].into(),
+    };
+    let found = named(|[a, b, c]| {
+        says(a, &["b:1", "c:1"], differs);
+        says(b, &["a:1"], differs);
+        says(c, &["a:1"], differs);
+    });
+    assert_eq!(found, ["a:1 ReplicasDiffer (about a:1)"]);
+}

@@ -1,5 +1,6 @@
 //! A problem of the store as members tell it to each other.
 
+use rollcall_api_types::naming::ProblemKind;
 use rollcall_consensus::{StoreProblem, StoreProblemKind};
 use serde::{Deserialize, Serialize};
 
@@ -48,6 +49,17 @@ impl StoreReport {
             kind,
             member: member.map(String::from),
             text: text.to_owned(),
+        }
+    }
+
+    /// The kind under which `status` shows it.
+    pub(crate) fn shown_as(&self) -> ProblemKind {
+        match self.kind {
+            StoreProblemKind::Diverged => ProblemKind::ReplicasDiffer,
+            StoreProblemKind::SlowDisk => ProblemKind::DiskSlow,
+            StoreProblemKind::Unreachable | StoreProblemKind::NoLeader | StoreProblemKind::Other => {
+                ProblemKind::Store
+            }
         }
     }
 

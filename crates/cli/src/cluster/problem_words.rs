@@ -28,7 +28,6 @@ pub(crate) fn finding(problem: &Problem) -> String {
     let until = problem.until.map(exact).unwrap_or_default();
     let count = problem.count.unwrap_or_default();
     let many = |noun| counted(count, noun);
-    let has = |detail| problem.detail == Some(detail);
     match problem.kind {
         Kind::Minority => format!("{node} is cut off from most members"),
         Kind::NoLeader => "the store has no leader, and takes no writes".into(),
@@ -37,6 +36,7 @@ pub(crate) fn finding(problem: &Problem) -> String {
         Kind::ClockBehind => format!("the clock of {node} is {count} s behind"),
         Kind::LinkFailing => format!("messages between {node} and other members are lost{aside}"),
         Kind::NodeImpaired => format!("{node} is impaired, or has been within the last 30 s"),
+        Kind::ReplicasDiffer | Kind::DiskSlow => message.to_owned(),
         Kind::Store if names_its_node(problem) => message.to_owned(),
         Kind::Store => format!("the store at {node} reports: {message}"),
         Kind::DiskFailing => format!("{node} cannot write to data_dir"),
@@ -62,7 +62,7 @@ pub(crate) fn finding(problem: &Problem) -> String {
         Kind::NoHealthyInstance if problem.unregistered => {
             format!("{name} is not registered, but has {}", many("subscriber"))
         }
-        Kind::NoHealthyInstance if has(Weightless) => {
+        Kind::NoHealthyInstance if problem.detail == Some(Weightless) => {
             format!("each healthy instance of {name} has the weight 0")
         }
         Kind::NoHealthyInstance => format!("{name} has no healthy instance"),
@@ -112,6 +112,8 @@ fn advice(problem: &Problem) -> String {
         Kind::ClockAhead | Kind::ClockBehind => "The other members refuse it. Set its clock".into(),
         Kind::LinkFailing => "It may serve old data and fail writes. Check its network, MTU and load".into(),
         Kind::NodeImpaired => "Others own its services meanwhile. Check its network and its disk".into(),
+        Kind::ReplicasDiffer => "Until then, what a client gets depends on its node".into(),
+        Kind::DiskSlow => "Relieve the disk, or move data_dir to a faster one".into(),
         Kind::Store if names_its_node(problem) => "See `rollcall store`".into(),
         Kind::Store => "See `rollcall store` there".into(),
         Kind::DiskFailing => {

@@ -23,6 +23,8 @@ pub(super) struct Index {
     pub(super) vote: Option<Vote>,
     pub(super) purged: Option<Position>,
     pub(super) files: Vec<LogFile>,
+    /// The last entry that is known to be committed. Those up to it are final.
+    committed: Option<Position>,
     /// All entries, the oldest first.
     slots: VecDeque<Slot>,
     /// The newest entries, each with its size.
@@ -74,6 +76,37 @@ impl Index {
     /// Position of the last entry, also if it is removed.
     pub(super) fn last(&self) -> Option<Position> {
         self.slots.back().map(|slot| slot.position).or(self.purged)
+    }
+
+    /// Position of the entry with this index, unless it is removed.
+    fn position_at(&self, index: u64) -> Option<Position> {
+        let offset = index.checked_sub(self.slots.front()?.position.index)?;
+        Some(self.slots.get(usize::try_from(offset).ok()?)?.position)
+    }
+
+    /// Position of the last committed entry, also if it is removed.
+    pub(super) fn committed(&self) -> Option<Position> {
+        self.committed.max(self.purged)
+    }
+
+    /// Notes a committed entry, if the log has it. While a snapshot is installed, the log may have stale ones before it.
+    pub(super) fn note_committed(&mut self, position: Position) {
+        if self.position_at(position.index) == Some(position) {
+            self.committed = self.committed.max(Some(position));
+        }
+    }
+
+    /// True when no log can have both an entry at `other` and all entries that are committed here.
+    pub(super) fn contradicts(&self, other: Position) -> bool {
+        let nearest = match self.committed() {
+            Some(last) if other.index < last.index => self.position_at(other.index).or(self.purged),
+            last => last,
+        };
+        // Terms never fall within a log.
+        nearest.is_some_and(|own| {
+            (other.index <= own.index && other.leader_id > own.leader_id)
+                || (other.index >= own.index && other.leader_id < own.leader_id)
+        })
     }
 
     /// Adds new entries, which have `size` bytes together.

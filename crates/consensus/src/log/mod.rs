@@ -6,6 +6,7 @@
 //! | `record.rs` | the records in these files |
 //! | `index.rs` | where each entry is; the newest entries are in memory |
 //! | `committed.rs` | how much of the log is committed |
+//! | `slow_writes.rs` | whether the disk is too slow for an election |
 //! | `raft_log.rs` | the log as the Raft library wants it |
 
 mod committed;
@@ -13,6 +14,7 @@ mod files;
 mod index;
 mod raft_log;
 mod record;
+mod slow_writes;
 
 use std::io;
 use std::path::Path;

@@ -17,12 +17,14 @@ use openraft::{EntryPayload, LogIdOptionExt, LogState, OptionalSend, RaftLogRead
 use parking_lot::{Mutex, RwLock};
 use rollcall_os::blocking_work::run_blocking;
 use tokio::sync::watch;
+use tokio::time::Instant;
 use tracing::error;
 
 use super::committed::Committed;
 use super::files::{Files, Place};
 use super::index::Index;
 use super::record::Record;
+use super::slow_writes::SlowWrites;
 use super::{open, write};
 use crate::damage::OpenError;
 use crate::error::Failure;
@@ -42,6 +44,7 @@ pub(crate) struct RaftLog {
     files: Arc<Mutex<Files>>,
     index: Arc<RwLock<Index>>,
     committed: Arc<Committed>,
+    slow_writes: Arc<Mutex<SlowWrites>>,
     /// Size of all files, in bytes.
     size: Arc<AtomicU64>,
     /// Number of entries that the state has.
@@ -58,7 +61,7 @@ impl RaftLog {
         applied: watch::Receiver<u64>,
         trouble: Trouble,
     ) -> Result<RaftLog, OpenError> {
-        let (files, index) = open(dir)?;
+        let (files, mut index) = open(dir)?;
         let committed = Committed::open(dir).map_err(|error| OpenError::io(dir, error))?;
         // An entry is on disk before this node notes it as committed. So no crash can take such an entry.
         let n_lost = committed
@@ -74,7 +77,11 @@ impl RaftLog {
         files
             .repair()
             .map_err(|error| OpenError::io(&files.last_path(), error))?;
+        if let Some(position) = committed.read() {
+            index.note_committed(position);
+        }
         Ok(RaftLog {
+            slow_writes: Arc::default(),
             size: Arc::new(AtomicU64::new(files.size())),
             committed: Arc::new(committed),
             files: Arc::new(Mutex::new(files)),
@@ -127,6 +134,39 @@ impl RaftLog {
         self.size.load(Ordering::Relaxed)
     }
 
+    /// True while the disk is too slow for an election.
+    pub(crate) fn is_slow(&self) -> bool {
+        self.slow_writes.lock().is_slow()
+    }
+
+    /// Turns an election that `own` has won into its mere vote. The library would resume the term, and on a restored disk give
+    /// used positions to new entries, which followers take for duplicates.
+    pub(crate) fn forget_leadership(&self, own: NodeId) {
+        if let Some(vote) = &mut self.index.write().vote
+            && vote.leader_id.node_id == own
+        {
+            vote.committed = false;
+        }
+    }
+
+    /// Notes that the entries up to this one are final.
+    pub(crate) fn note_committed(&self, position: Position) {
+        self.index.write().note_committed(position);
+    }
+
+    /// The vote, and the last committed entry. Each leader with at least this vote must have that entry.
+    pub(crate) fn vote_and_committed(&self) -> (Vote, Option<Position>) {
+        let index = self.index.read();
+        (index.vote.unwrap_or_default(), index.committed())
+    }
+
+    /// True when an entry of a leader contradicts those that are committed here. If that entry is not committed, `proposed_with`
+    /// is the leader's vote: a deposed leader may have any such entries.
+    pub(crate) fn contradicts(&self, position: Position, proposed_with: Option<Vote>) -> bool {
+        let index = self.index.read();
+        proposed_with.is_none_or(|vote| Some(vote) >= index.vote) && index.contradicts(position)
+    }
+
     /// Writes a record. Repeats this until the disk has it.
     async fn write(&self, record: &Record) -> Result<(Place, usize), StorageError> {
         let body = Arc::new(record.encode().map_err(|error| fatal(&error))?);
@@ -146,9 +186,11 @@ impl RaftLog {
                 }
                 io::Result::Ok(place)
             };
+            let began = Instant::now();
             let written = run_blocking(work).await;
             match written.unwrap_or_else(|panic| Err(io::Error::other(panic))) {
                 Ok(place) => {
+                    self.slow_writes.lock().note(began.elapsed());
                     self.trouble.clear(SUBJECT);
                     self.trouble.end(SUBJECT);
                     return Ok((place, size));
@@ -246,6 +288,7 @@ impl RaftLogStorage<Types> for RaftLog {
         // The next start relies on this: the log has all entries up to the note.
         if let Some(position) = committed.filter(|_| committed.next_index() <= self.last().next_index()) {
             self.committed.note(position);
+            self.note_committed(position);
         }
         Ok(())
     }

@@ -107,3 +107,38 @@ proptest! {
         tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap().block_on(run(steps));
     }
 }
+
+#[tokio::test]
+async fn only_entries_that_exclude_committed_ones_are_a_conflict() {
+    let at = |term, index| Position::new(CommittedLeaderId::new(term, 1), index);
+    let dir = tempfile::tempdir().unwrap();
+    let mut log = open(dir.path());
+    let entries = [1, 2, 2, 4, 4, 5]
+        .into_iter()
+        .zip(0..)
+        .map(|(term, index)| Entry {
+            log_id: at(term, index),
+            payload: EntryPayload::Blank,
+        });
+    log.save_vote(&Vote::new_committed(5, 1)).await.unwrap();
+    log.blocking_append(entries).await.unwrap();
+    log.save_committed(Some(at(4, 4))).await.unwrap();
+    log.purge(at(2, 1)).await.unwrap();
+    for log in [log, open(dir.path())] {
+        for fitting in [
+            at(1, 0),
+            at(2, 1),
+            at(2, 2),
+            at(4, 4),
+            at(4, 5),
+            at(6, 5),
+            at(6, 9),
+        ] {
+            assert!(!log.contradicts(fitting, None), "{fitting}");
+        }
+        for other in [at(3, 0), at(1, 1), at(3, 2), at(3, 3), at(6, 4), at(3, 9)] {
+            let by = |term| log.contradicts(other, Some(Vote::new_committed(term, 1)));
+            assert!(log.contradicts(other, None) && by(6) && !by(4), "{other}");
+        }
+    }
+}

@@ -85,11 +85,31 @@ tables! {
 impl Part {
     /// All parts.
     pub fn all() -> BTreeSet<Part> {
-        (0..=u8::MAX)
-            .map(Table)
-            .filter_map(declaration)
-            .map(|(part, _)| part)
-            .collect()
+        (0..=u8::MAX).map(Table).filter_map(Part::of).collect()
+    }
+
+    /// The part of a table.
+    pub(crate) fn of(table: Table) -> Option<Part> {
+        declaration(table).map(|(part, _)| part)
+    }
+
+    /// The name for operators.
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Part::Instances => "persistent instances",
+            Part::Configurations => "configurations",
+            Part::History => "history",
+            Part::Users => "users",
+            Part::Webhooks => "webhooks",
+            Part::Bridge => "bridge",
+            Part::Proposals => "proposals",
+            Part::Rollouts => "rollouts",
+            Part::Notices => "notices",
+            Part::ClosedProposals => "closed proposals",
+            Part::Baselines => "baselines",
+            Part::Secrets => "secrets",
+            Part::Fallbacks => "fallback rules",
+        }
     }
 
     /// The part of a table, if readers learn its changes.

@@ -4,10 +4,11 @@ use std::ops::{Bound, ControlFlow, Range};
 use std::sync::Arc;
 
 use redb::{ReadTransaction, ReadableTable, Table, TableError, WriteTransaction};
+use xxhash_rust::xxh3::xxh3_64;
 
 use super::texts::{self, SUMS, TextFile, Texts, is_text};
 use super::write_buffer::{BufferedRows, WriteBuffer};
-use super::{ROWS, RowTable, sorted_runs};
+use super::{COUNTS, ROWS, RowTable, sorted_runs};
 use crate::parts::Change;
 use crate::parts::table_numbers::told_tables;
 use crate::raft_types::{Position, StoredMembership};
@@ -37,6 +38,11 @@ impl Moment {
     /// How far the log is applied in this view.
     pub(super) fn reached(&self) -> Reached {
         self.unwritten[1].reached.clone()
+    }
+
+    /// True when a buffer has changed or removed the row.
+    fn is_buffered(&self, key: &[u8]) -> bool {
+        self.unwritten.iter().any(|buffer| buffer.rows.has(key))
     }
 
     /// The rows of this view.
@@ -81,7 +87,7 @@ pub(super) fn moved_texts_after(view: &Moment, after: &[u8], visit: Visit<'_>) -
     };
     for row in sums.range::<&[u8]>((Bound::Excluded(after), Bound::Unbounded))? {
         let (key, sum) = row?;
-        if !view.unwritten.iter().any(|buffer| buffer.rows.has(key.value()))
+        if !view.is_buffered(key.value())
             && visit(key.value(), &view.texts.get(key.value(), sum.value())?).is_break()
         {
             break;
@@ -106,6 +112,27 @@ pub(super) fn told_rows_after(
         let range = (start, Bound::Excluded(end.as_slice()));
         if view.visit_range(range, visit)?.is_break() {
             break;
+        }
+    }
+    Ok(())
+}
+
+/// Calls `visit` with the key and the checksum of each row of all parts, wherever this node keeps it. Reads no text that has moved.
+pub(super) fn checksums_of_parts(view: &Moment, visit: &mut dyn FnMut(&[u8], u64)) -> Result<(), RowsError> {
+    let _ = view.visit_range(
+        (Bound::Unbounded, Bound::Excluded(&[COUNTS.0])),
+        &mut |key, value| {
+            visit(key, xxh3_64(value));
+            ControlFlow::Continue(())
+        },
+    )?;
+    let Some(sums) = texts::sums(&view.state)? else {
+        return Ok(());
+    };
+    for row in sums.iter()? {
+        let (key, sum) = row?;
+        if !view.is_buffered(key.value()) {
+            visit(key.value(), sum.value());
         }
     }
     Ok(())

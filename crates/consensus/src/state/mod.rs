@@ -15,8 +15,10 @@
 //! | `snapshots.rs` | the snapshot of this node: how it is written, installed, and repaired after damage or a crash |
 //! | `feed.rs` | the changes for readers within the node |
 //! | `contents.rs` | all rows of one moment, for a backup |
+//! | `checkpoints.rs` | the digests of all rows of one moment, for the comparison of replicas |
 //! | `raft_state.rs` | the state as the Raft library wants it |
 
+mod checkpoints;
 mod contents;
 mod database;
 mod disk_rows;

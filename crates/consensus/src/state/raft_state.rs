@@ -15,6 +15,7 @@ use openraft::{OptionalSend, RaftSnapshotBuilder, Snapshot};
 use rollcall_os::blocking_work::run_blocking;
 use tracing::{error, info, warn};
 
+use super::checkpoints::Checkpoints;
 use super::contents::Contents;
 use super::database::{Database, Done};
 use super::disk_rows;
@@ -25,7 +26,7 @@ use super::snapshots::Snapshots;
 use crate::damage::OpenError;
 use crate::error::Failure;
 use crate::raft_types::{
-    Applied, Entry, Position, SnapshotMeta, StorageError, StoredMembership, Types, fatal,
+    Applied, Entry, Position, SnapshotMeta, StorageError, StoredMembership, Types, fatal, is_checkpoint,
 };
 use crate::tables::{ReadRows, RowsError};
 use crate::trouble::Trouble;
@@ -52,6 +53,7 @@ struct Shared {
     dir: PathBuf,
     database: Arc<Database>,
     feed: Feed,
+    checkpoints: Arc<Checkpoints>,
     snapshots: Snapshots,
     trouble: Trouble,
     /// True while the Raft library starts, and applies again what a crash has taken from the state.
@@ -70,6 +72,7 @@ impl RaftState {
             dir: dir.to_owned(),
             snapshots: Snapshots::new(dir, database.clone()),
             database,
+            checkpoints: Arc::default(),
             feed: Feed::new(n_entries(reached.0)),
             trouble,
             is_starting: AtomicBool::new(true),
@@ -110,6 +113,11 @@ impl RaftState {
     /// The applied changes.
     pub(crate) fn feed(&self) -> &Feed {
         &self.0.feed
+    }
+
+    /// The digests of this replica.
+    pub(crate) fn checkpoints(&self) -> &Arc<Checkpoints> {
+        &self.0.checkpoints
     }
 
     /// A new reader of all data.
@@ -187,7 +195,11 @@ impl RaftState {
     /// Closes the files.
     pub(crate) async fn close(&self) {
         self.0.feed.close();
-        let _ = self.blocking(|shared| shared.database.close()).await; // Fails only by a panic.
+        let close = |shared: &Shared| {
+            shared.checkpoints.close();
+            shared.database.close();
+        };
+        let _ = self.blocking(close).await; // Fails only by a panic.
     }
 
     /// Reads all of a snapshot that another member has sent, and syncs it.
@@ -231,6 +243,18 @@ impl RaftState {
         let shared = self.0.clone();
         let done = run_blocking(move || work(&shared)).await;
         done.map_err(|panic| fatal(&panic))
+    }
+
+    /// Applies entries, and tells the readers.
+    async fn apply_batch(&self, entries: Vec<Entry>) -> Result<Vec<Applied>, StorageError> {
+        let applied = n_entries(entries.last().map(|last| last.log_id));
+        let (done, has_failed) = self.persist(move |shared| shared.apply(&entries)).await?;
+        match has_failed {
+            // A failed attempt may have reached the disk. Then the repeated one has changed nothing.
+            true => self.0.feed.restart(applied),
+            false => self.0.feed.publish(applied, done.changes),
+        }
+        Ok(done.outcomes)
     }
 
     /// Repeats `work` until the disk takes it. Returns its result, and whether an attempt has failed.
@@ -313,15 +337,20 @@ impl RaftStateMachine<Types> for RaftState {
         I: IntoIterator<Item = Entry> + OptionalSend,
         I::IntoIter: OptionalSend,
     {
-        let entries: Vec<Entry> = entries.into_iter().collect();
-        let applied = n_entries(entries.last().map(|last| last.log_id));
-        let (done, has_failed) = self.persist(move |shared| shared.apply(&entries)).await?;
-        match has_failed {
-            // A failed attempt may have reached the disk. Then the repeated one has changed nothing.
-            true => self.0.feed.restart(applied),
-            false => self.0.feed.publish(applied, done.changes),
+        let mut entries: Vec<Entry> = entries.into_iter().collect();
+        // While the library starts, no task reads views, and a waiting one would keep the file from being opened again.
+        let checkpoint = entries.iter().rposition(is_checkpoint);
+        let Some(at) = checkpoint.filter(|_| !self.0.is_starting.load(Ordering::Relaxed)) else {
+            return self.apply_batch(entries).await;
+        };
+        let later = entries.split_off(at + 1);
+        let mut outcomes = self.apply_batch(entries).await?;
+        self.blocking(|shared| shared.checkpoints.capture(&shared.database))
+            .await?;
+        if !later.is_empty() {
+            outcomes.extend(self.apply_batch(later).await?);
         }
-        Ok(done.outcomes)
+        Ok(outcomes)
     }
 
     async fn get_snapshot_builder(&mut self) -> RaftState {

@@ -4,6 +4,7 @@ use bytes::Bytes;
 use openraft::{CommittedLeaderId, EntryPayload};
 use proptest::prelude::*;
 
+use super::checkpoints::digests_of;
 use super::database::Database;
 use super::disk_rows::{Moment, all_rows};
 use super::machine::apply;
@@ -276,7 +277,7 @@ fn publish(database: &Database, expected: &mut MemoryRows, index: u64) {
 }
 
 #[test]
-fn a_full_history_has_the_same_rows_in_the_files_as_in_memory() {
+fn a_full_history_has_the_same_rows_and_digests_in_the_files_as_in_memory() {
     let dir = tempfile::tempdir().unwrap();
     let database = Database::open(&dir.path().join("state.redb"), 5_000, Default::default()).unwrap();
     let (mut random, mut expected) = (fastrand::Rng::with_seed(1), MemoryRows::new());
@@ -291,6 +292,11 @@ fn a_full_history_has_the_same_rows_in_the_files_as_in_memory() {
             rows_of(&database.view().unwrap()) == expected,
             "after entry {index}"
         );
+        let mut digests = crate::digests::Digests::new(index);
+        for (key, value) in expected.range(..vec![200]) {
+            digests.add(key, xxhash_rust::xxh3::xxh3_64(value));
+        }
+        assert_eq!(digests_of(&database.view().unwrap()).unwrap(), digests);
     }
 }
 

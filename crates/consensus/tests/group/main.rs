@@ -6,6 +6,7 @@
 mod accidents;
 mod command_levels;
 mod damaged_files;
+mod divergence;
 mod founding_and_growth;
 mod linearizable;
 mod net;

@@ -10,7 +10,7 @@ use parking_lot::Mutex;
 use rollcall_consensus::parts::instances::{Command as Instances, Key, Versioned};
 use rollcall_consensus::{
     Change, Command, Listed, Outcome, Role, SendError, Sending, Settings, Status, Store, StoreError,
-    Transport, Update,
+    StoreProblemKind, Transport, Update,
 };
 use serde::de::DeserializeOwned;
 use tempfile::TempDir;
@@ -295,6 +295,27 @@ impl Cluster {
     /// Empties the disk of a node that does not run.
     pub(crate) fn wipe(&self, node: usize) {
         std::fs::remove_dir_all(self.dir(node)).unwrap();
+    }
+
+    /// A copy of the disk of a node that writes nothing at this moment.
+    pub(crate) fn volume_snapshot(&self, node: usize) -> TempDir {
+        let snapshot = tempfile::tempdir_in(&self.dir).unwrap();
+        copy(&self.dir(node), snapshot.path());
+        snapshot
+    }
+
+    /// Puts such a copy back.
+    pub(crate) fn restore(&self, node: usize, snapshot: &TempDir) {
+        self.wipe(node);
+        copy(snapshot.path(), &self.dir(node));
+    }
+
+    /// True when a node reports that the replicas have diverged.
+    pub(crate) fn reports_divergence(&self, node: usize) -> bool {
+        let problems = self.status(node).typed_problems;
+        problems
+            .iter()
+            .any(|problem| problem.classify().0 == StoreProblemKind::Diverged)
     }
 
     /// Gives a node another address at its next start, and lets all nodes list all.

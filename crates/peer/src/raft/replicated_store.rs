@@ -7,7 +7,8 @@ use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use rollcall_consensus::{
-    Failure, LOG_GROWTH, Listed, OpenError, Role, SendError, Sending, Settings, Status, Store, Transport,
+    Failure, LOG_GROWTH, Listed, OpenError, Role, SendError, Sending, Settings, Status, Store,
+    StoreProblemKind, Transport,
 };
 use rollcall_core::Count;
 use rollcall_platform::supervision::SUPERVISOR;
@@ -200,6 +201,17 @@ fn add_metrics(status: &Status, out: &mut rollcall_core::Metrics) {
         "Members that answer this node as their leader, but have made no progress for 10 s",
         status.members.iter().filter(|member| member.stalled).count(),
     );
+    out.gauge(
+        "rollcall_replicated_members_compared",
+        "Other members whose replicas this node has found equal within five minutes, or different",
+        status
+            .members
+            .iter()
+            .filter(|member| member.equal.is_some())
+            .count(),
+    );
+    let mut kinds = status.typed_problems.iter().map(|problem| problem.classify().0);
+    out.flag("rollcall_replicated_diverged", "1 while the replica of this node differs from that of another member, or has writes that the leader lacks", kinds.any(|kind| kind == StoreProblemKind::Diverged));
     out.counter(
         "rollcall_replicated_messages_failed",
         "Entries, heartbeats and pieces of snapshots that this node has sent as the leader and a member has not taken",

@@ -64,7 +64,7 @@ impl World {
         self.all_vote().await;
     }
 
-    async fn pause(&mut self, milliseconds: std::ops::Range<u64>) {
+    pub(super) async fn pause(&mut self, milliseconds: std::ops::Range<u64>) {
         sleep(Duration::from_millis(self.random.u64(milliseconds))).await;
     }
 

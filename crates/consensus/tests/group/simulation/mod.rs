@@ -8,17 +8,23 @@ mod accidents;
 mod clients;
 mod invariants;
 mod planted;
+mod restored_disks;
 mod world;
 
 use self::accidents::ACCIDENTS;
 use self::world::{FAULTS, World};
 
-/// Lets a cluster go through `events`, and checks it. Even seeds have five nodes, the others three.
-fn simulate(seed: u64, events: impl AsyncFnOnce(&mut World)) {
+/// Runs `test` on a new cluster. Even seeds have five nodes, the others three.
+fn with_world(seed: u64, test: impl AsyncFnOnce(World)) {
     let mut runtime = tokio::runtime::Builder::new_current_thread();
     let runtime = runtime.enable_all().start_paused(true).build().unwrap();
-    runtime.block_on(async {
-        let mut world = World::start(if seed.is_multiple_of(2) { 5 } else { 3 }, seed).await;
+    runtime
+        .block_on(async { test(World::start(if seed.is_multiple_of(2) { 5 } else { 3 }, seed).await).await });
+}
+
+/// Lets a cluster go through `events`, and checks it.
+fn simulate(seed: u64, events: impl AsyncFnOnce(&mut World)) {
+    with_world(seed, async |mut world| {
         events(&mut world).await;
         let counts = world
             .finish()
@@ -79,4 +85,23 @@ fn the_invariants_hold_under_all_kinds_of_faults() {
 #[ignore = "run by scripts/test.sh sim"]
 fn the_invariants_hold_for_a_hundred_seeds() {
     (1..=100).for_each(run);
+}
+
+fn run_restore(seed: u64) {
+    print!("seed {seed}: ");
+    with_world(seed, World::restore_disks);
+}
+
+#[test]
+fn restored_disks_never_diverge_silently() {
+    match std::env::var("STORE_SEED") {
+        Ok(seed) => run_restore(seed.parse().unwrap()),
+        Err(_) => (1..=2).for_each(run_restore),
+    }
+}
+
+#[test]
+#[ignore = "run by scripts/test.sh sim"]
+fn a_thousand_seeds_of_restored_disks_never_diverge_silently() {
+    (0..1_000).for_each(run_restore);
 }

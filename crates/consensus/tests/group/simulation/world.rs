@@ -86,6 +86,10 @@ impl World {
 
     pub(super) async fn stop(&mut self, node: usize) {
         if self.cluster.is_up(node) {
+            let is_quiet = !self.cluster.reports_divergence(node);
+            self.seen.lock().check(is_quiet, Broken::FalseAlarm, || {
+                format!("{:?}", self.cluster.status(node))
+            });
             self.tasks[node].0.shutdown().await;
             self.tasks[node].1.shutdown().await;
             self.cluster.kill(node).await;
@@ -209,12 +213,16 @@ impl World {
         }
     }
 
-    /// Ends the faults and the clients, and compares the nodes.
-    pub(super) async fn finish(mut self) -> Result<Counts, Findings> {
-        self.heal().await;
+    pub(super) async fn stop_clients(&mut self) {
         for (clients, _) in &mut self.tasks {
             clients.shutdown().await;
         }
+    }
+
+    /// Ends the faults and the clients, and compares the nodes.
+    pub(super) async fn finish(mut self) -> Result<Counts, Findings> {
+        self.heal().await;
+        self.stop_clients().await;
         self.check_writes().await;
         let deadline = Instant::now() + Duration::from_secs(5);
         let is_equal = || self.seen.lock().nodes.windows(2).all(|two| two[0] == two[1]);

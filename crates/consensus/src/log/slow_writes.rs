@@ -1,0 +1,53 @@
+//! Notices a disk that works, but is too slow for an election.
+
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+/// A voter must fsync its vote and respond within 500 ms, and the network needs some of that time.
+const SLOW: Duration = Duration::from_millis(450);
+/// Number of slow writes in a row after which the disk counts as slow.
+const N_SLOW: u8 = 3;
+/// Time after which a slow write says nothing about the disk any more.
+const LIFETIME: Duration = Duration::from_secs(30);
+
+/// The slow writes since the last fast one.
+#[derive(Debug, Default)]
+pub(super) struct SlowWrites {
+    count: u8,
+    last: Option<Instant>,
+}
+
+impl SlowWrites {
+    /// Notes a write that has just ended.
+    pub(super) fn note(&mut self, took: Duration) {
+        self.count = self.n_recent().saturating_add(1);
+        self.last = (took >= SLOW).then(Instant::now);
+    }
+
+    pub(super) fn is_slow(&self) -> bool {
+        self.n_recent() >= N_SLOW
+    }
+
+    fn n_recent(&self) -> u8 {
+        let last = self.last.filter(|last| last.elapsed() < LIFETIME);
+        last.map_or(0, |_| self.count)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_disk_is_slow_after_three_slow_writes_in_a_row_until_a_fast_one_or_a_pause() {
+        let mut writes = SlowWrites::default();
+        let verdicts = [550, 550, 550, 400, 550, 550, 600].map(|millis| {
+            writes.note(Duration::from_millis(millis));
+            writes.is_slow()
+        });
+        assert_eq!(verdicts, [false, false, true, false, false, false, true]);
+        tokio::time::advance(LIFETIME).await;
+        assert!(!writes.is_slow());
+    }
+}
