@@ -3,7 +3,7 @@
 
    DISK_HANGS_WHILE    every sync of a file waits before it begins, and written data stays in memory
    DISK_FULL_WHILE     every sync fails because the disk is full
-   DISK_SLOW_WHILE     every sync takes 10 ms longer
+   DISK_SLOW_WHILE     every sync takes as many milliseconds longer as the file has bytes
    DISK_NO_ROOM_WHILE  every write fails because the disk is full, unless it replaces the begin of a file
    DISK_COPIES_WHILE   that exception does not hold */
 #define _GNU_SOURCE
@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -38,14 +39,16 @@ static int is_full_for(const char *name, int file)
 
 static int sync_by(long call, int file)
 {
+    struct stat slow;
+
     while (exists("DISK_HANGS_WHILE"))
         usleep(5000);
     if (is_full_for("DISK_FULL_WHILE", file)) {
         errno = ENOSPC;
         return -1;
     }
-    if (exists("DISK_SLOW_WHILE"))
-        usleep(10000);
+    if (exists("DISK_SLOW_WHILE") && stat(getenv("DISK_SLOW_WHILE"), &slow) == 0)
+        usleep((useconds_t)slow.st_size * 1000);
     return (int)syscall(call, file);
 }
 

@@ -4,6 +4,7 @@
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::time::Duration;
 
 use anyhow::Result;
 
@@ -114,7 +115,18 @@ impl FaultyDisk {
     /// # Errors
     /// The directory cannot be written.
     pub fn slow_down(&self) -> Result<()> {
-        Ok(std::fs::write(&self.slow_while, "")?)
+        self.delay_syncs(Duration::from_millis(10))
+    }
+
+    /// Lets every sync take so much longer from now on.
+    ///
+    /// # Errors
+    /// The directory cannot be written.
+    pub fn delay_syncs(&self, delay: Duration) -> Result<()> {
+        Ok(std::fs::write(
+            &self.slow_while,
+            vec![0; delay.as_millis().try_into()?],
+        )?)
     }
 
     pub(crate) fn put_under(&self, command: &mut Command) {

@@ -37,6 +37,7 @@
 //! | [`mod@attack`] | what an attack on a node costs other callers, and how much memory it takes |
 //! | [`latency_probe`], [`times`] | a client that measures response times; statistics of times |
 //! | [`list_watch`] | polls lists and counts answers in which a living instance is missing |
+//! | [`replicas`] | waits until the nodes have compared their stores |
 //! | [`users`], [`short_tokens`] | logins, users and tokens; a cluster whose tokens end soon |
 //! | [`wait`], [`speed`] | waits for a condition with a deadline; whether deadlines judge the speed |
 
@@ -63,6 +64,7 @@ pub mod node;
 pub mod ports;
 mod preload;
 pub mod reaper;
+pub mod replicas;
 pub mod sdk;
 pub mod shared_cluster;
 pub mod short_tokens;

@@ -5,6 +5,7 @@ use std::io::Write;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::{Child, ExitStatus, Stdio};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
@@ -25,6 +26,8 @@ pub const READY_WITHIN: Duration = Duration::from_secs(40);
 
 /// Text that a panic writes to the log.
 const PANIC: &str = "panicked at";
+/// What a node logs when its store differs from that of another member.
+const DIVERGED: &str = "the replicas of the store have diverged";
 
 /// One node of a cluster.
 #[derive(Debug)]
@@ -38,6 +41,7 @@ pub struct Node {
     /// The program of the next start, if it is not the one under test.
     program: Mutex<Option<PathBuf>>,
     process: Mutex<Process>,
+    may_diverge: AtomicBool,
 }
 
 #[derive(Debug)]
@@ -62,6 +66,7 @@ impl Node {
             ignores_hangup: None,
             program: Mutex::new(None),
             process: Mutex::new(Process::Down),
+            may_diverge: AtomicBool::new(false),
         }
     }
 
@@ -417,7 +422,7 @@ impl Node {
     /// Checks that the node has not ended by itself and has not panicked.
     ///
     /// # Errors
-    /// The node has ended or panicked.
+    /// The node has ended, panicked, or found that the replicas of the store differ.
     pub fn check(&self) -> Result<()> {
         if let Process::Up(child) = &mut *self.process.lock()
             && let Some(status) = child.try_wait()?
@@ -428,10 +433,19 @@ impl Node {
                 self.log_tail()
             );
         }
-        if let Some(line) = self.log().lines().find(|line| line.contains(PANIC)) {
+        let log = self.log();
+        if let Some(line) = log.lines().find(|line| line.contains(PANIC)) {
             bail!("{} panicked: {line}", self.address());
         }
-        Ok(())
+        match log.lines().find(|line| line.contains(DIVERGED)) {
+            Some(line) if !self.may_diverge.load(Ordering::Relaxed) => bail!("{}: {line}", self.address()),
+            _ => Ok(()),
+        }
+    }
+
+    /// Lets [`Node::check`] accept that the replicas of the store differ.
+    pub fn expect_divergence(&self) {
+        self.may_diverge.store(true, Ordering::Relaxed);
     }
 
     // === Log ===

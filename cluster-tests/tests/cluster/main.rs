@@ -39,6 +39,8 @@ mod registration;
 mod released;
 mod replication;
 mod restart;
+#[cfg(feature = "full")]
+mod restored_volumes;
 mod security;
 mod service_names;
 mod settings;

@@ -47,6 +47,19 @@ pub(crate) async fn settled(cluster: &Cluster, nodes: &[usize]) -> usize {
     .await
 }
 
+/// Waits until `rollcall status` fails at each node, and prints this text.
+#[cfg(feature = "full")]
+pub(crate) async fn status_fails_with(cluster: &Cluster, text: &str) {
+    eventually(text, Duration::from_secs(30), || async {
+        for node in cluster.nodes() {
+            let printed = cluster_tests::command_line::rollcall(node, &["status", "--exit-code"]).await?;
+            ensure!(printed.code == 1 && printed.output.contains(text), "{printed:?}");
+        }
+        Ok(())
+    })
+    .await;
+}
+
 /// Runs `rollcall store` with the settings of a node. Returns exit code and output.
 async fn command(node: &Node, arguments: &[&str]) -> Result<(i32, String)> {
     let mut command = binary::command();
@@ -359,5 +372,38 @@ async fn with_two_stores_in_a_cluster_nobody_hears_that_a_text_is_missing() -> R
         })
         .await;
     }
+    Ok(())
+}
+
+#[cfg(feature = "full")]
+#[tokio::test]
+async fn status_names_the_disks_that_are_too_slow_for_an_election() -> Result<()> {
+    let cluster = Cluster::builder(3).disk(0).disk(1).disk(2).start().await;
+    cluster.all_vote().await;
+    let delay = |millis| {
+        cluster
+            .nodes()
+            .iter()
+            .try_for_each(|node| node.disk().delay_syncs(Duration::from_millis(millis)))
+    };
+    let http = cluster.node(0).http();
+    let publishing = tokio::spawn(async move {
+        loop {
+            let _ = http.send(http.publication("g", "a", "slow")).await;
+            tokio::time::sleep(Duration::from_secs(1)).await;
+        }
+    });
+    delay(550)?;
+    for node in cluster.nodes() {
+        status_fails_with(&cluster, &format!("{} has a slow disk", node.address())).await;
+    }
+    delay(0)?;
+    eventually("the store recovers with the disks", AGREED, || async {
+        let (_, text) = command(cluster.node(0), &[]).await?;
+        ensure!(text.contains("all is well"), "{text}");
+        Ok(())
+    })
+    .await;
+    publishing.abort();
     Ok(())
 }

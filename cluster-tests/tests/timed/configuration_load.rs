@@ -25,7 +25,7 @@ async fn eventually_publish(http: &Http, data_id: &str, text: &str) {
 }
 
 /// Publishes `n` configurations of this size with 64 writers.
-async fn publish_many(cluster: &Cluster, n: usize, size: usize) -> Result<()> {
+pub(crate) async fn publish_many(cluster: &Cluster, n: usize, size: usize) -> Result<()> {
     let next = AtomicUsize::new(0);
     let write = async |writer: usize| {
         let http = cluster.node(writer % cluster.nodes().len()).http();

@@ -1,5 +1,6 @@
 //! Tests that keep the processors busy and bound times or memory. They run one after the other, on an idle machine.
 
+mod comparison_load;
 mod configuration_load;
 mod instructions;
 mod many_clients;

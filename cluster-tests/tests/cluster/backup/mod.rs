@@ -8,7 +8,7 @@
 //! | `round_trip.rs` | that any accepted data come back the same |
 
 mod copies;
-mod manual;
+pub(crate) mod manual;
 #[cfg(feature = "full")]
 mod recipes;
 #[cfg(feature = "full")]

@@ -3,7 +3,7 @@
 use anyhow::{Result, ensure};
 use cluster_tests::cluster::SOON;
 use cluster_tests::earlier_release::EarlierRelease;
-use cluster_tests::{Cluster, Instance, SdkClient, Service, Watch, binary, eventually};
+use cluster_tests::{Cluster, Instance, SdkClient, Service, Watch, binary, eventually, replicas};
 use reqwest::Method;
 use serde_json::{Value, json};
 
@@ -170,6 +170,10 @@ async fn upgrade_and_take_back(release: EarlierRelease) -> Result<()> {
         node.replace_program(program, 6 * SOON).await;
         cluster.ready().await;
         all_members_work_together(&cluster, step + 1).await?;
+        if step == 2 {
+            // Each node has applied other writes with the earlier release.
+            replicas::found_equal(&cluster).await;
+        }
         if is_oldest {
             edits_wait_for_all_members(&cluster, step).await?;
         }
