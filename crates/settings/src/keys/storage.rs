@@ -6,7 +6,7 @@ use rollcall_domain::configs::syntax::Modes;
 
 use crate::error::ValueError;
 use crate::keys::topic::topic;
-use crate::values::{events_size, filled, positive_time, retention, size, time, truth};
+use crate::values::{events_size, filled, retention, size, time, truth};
 
 /// Longest time between two copies on disk. Nodes do not use a copy older than [`COPY_LIFE`]. With half of that time,
 /// there is always a copy that is young enough.
@@ -20,10 +20,11 @@ topic! {
     ephemeral_copy: Millis = value "1s", "time", ephemeral_copy,
         "shortest time between two disk snapshots of ephemeral instances in `data_dir`, used when the whole cluster \
          starts again. Only what has changed is written. From 1s to 5m, or 0s for none. Always 0s if `data_dir` is `none`";
-    history_life: Millis = value "720h", "time", positive_time,
-        "time for which former contents of configurations stay. All members need the same";
+    history_life: Millis = value "720h", "time", retention,
+        "time for which former contents of configurations stay; up to `36500d`. All members need the same";
     history_size: usize = value "1GiB", "size", size,
-        "largest size of all former contents of configurations. With more, the oldest ones go. All members need the same";
+        "largest size of all former contents of configurations. With more, those with the most entries give way. \
+         All members need the same";
     events_life: Millis = value "168h", "time", retention,
         "time for which the [event journal](../use/events.md) keeps events; up to `36500d`";
     events_size: usize = value "256MiB", "size", events_size,

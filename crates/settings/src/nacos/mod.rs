@@ -137,6 +137,18 @@ impl TakenOver {
             },
             Effect::Sets(key) => self.set(key, &given.text, &given.source_name),
             Effect::TimeZone => self.take_time_zone(&given.text, &given.name, &given.source_name),
+            // Any value lets the node start.
+            Effect::HistoryLife => match given.text.parse::<u64>() {
+                Ok(days @ 1..) => self.set(
+                    "history_life",
+                    &format!("{}d", days.min(36_500)),
+                    &given.source_name,
+                ),
+                _ => self.notes.push(format!(
+                    "{} is not used: {:?} is no positive number of days",
+                    given.name, given.text
+                )),
+            },
             Effect::RefusesTrue(rule) if has_login && given.truth()? => {
                 return Err(given.error(format!("{rule}. Set it to false")));
             }
@@ -217,7 +229,7 @@ impl TakenOver {
 fn check_readable(given: &Given) -> Result<(), ConfigError> {
     let is_key = matches!(given.row.effect, Effect::Secret | Effect::TokenKey);
     match given.row.effect {
-        Effect::Nothing(_) | Effect::DatabaseAddress => Ok(()),
+        Effect::Nothing(_) | Effect::DatabaseAddress | Effect::HistoryLife => Ok(()),
         // Any bytes make a secret, and all members read their files alike.
         Effect::Secret if given.rank == Rank::File => Ok(()),
         _ if given.text.contains(char::REPLACEMENT_CHARACTER) => Err(given.error("is not UTF-8")),

@@ -43,6 +43,8 @@ pub(crate) enum Effect {
     Provider,
     /// Time zone of the log.
     TimeZone,
+    /// The life of the history, in days.
+    HistoryLife,
     /// Has no effect, for this reason.
     Nothing(&'static str),
     /// With logins, `true` is refused, for this reason. Other values have no effect.
@@ -141,6 +143,7 @@ pub(crate) static ROWS: &[Row] = &[
     row(&["nacos.console.port"], &["NACOS_CONSOLE_PORT"], Effect::Sets("console_port")),
     row(&["nacos.console.contextPath"], &["NACOS_CONSOLE_CONTEXTPATH"], Effect::Sets("console_context_path")),
     row(&["nacos.console.ui.enabled"], &["NACOS_CONSOLE_UI_ENABLED"], Effect::Sets("console")),
+    row(&["nacos.config.retention.days"], &[], Effect::HistoryLife),
     row(&["nacos.remote.server.rpc.tls.*", "nacos.remote.peer.rpc.tls.*", "server.ssl.*"],
         &["NACOS_REMOTE_SERVER_RPC_TLS_*", "NACOS_REMOTE_PEER_RPC_TLS_*", "SERVER_SSL_*"], Effect::Tls),
     row(&[], &["TZ", "TIME_ZONE"], Effect::TimeZone),

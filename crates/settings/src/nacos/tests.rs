@@ -417,6 +417,20 @@ fn comments_may_have_any_encoding() {
 }
 
 #[test]
+fn the_retention_of_configurations_becomes_the_life_of_the_history() {
+    for (days, life) in [
+        ("180", Some("180d")),
+        ("99999", Some("36500d")),
+        ("0", None),
+        ("${DAYS}", None),
+    ] {
+        let home = Home::new(&[(PROPERTIES, &format!("nacos.config.retention.days={days}"))]);
+        let taken = home.read(&[("MODE", "standalone")]).unwrap();
+        assert_eq!(texts(&taken).get("history_life").copied(), life);
+    }
+}
+
+#[test]
 fn the_settings_of_dns_count_only_when_it_is_enabled() {
     let properties = "nacos.naming.dns.domainSuffix=svc\nnacos.naming.dns.default-group=G\nnacos.naming.dns.namespace=dev\n\
                       nacos.naming.dns.ttl=60\nnacos.naming.dns.port=${NACOS_NAMING_DNS_PORT:5353}\n";
