@@ -161,6 +161,7 @@ impl PartCommand for proposals::ClosedCommand {
 impl Command {
     /// The level that every member must know before the command may be written. All versions know level 1.
     pub fn level(&self) -> u8 {
+        use configurations::Command as Plain;
         match self {
             Command::Instances(command) => match command {
                 instances::Command::Put { .. }
@@ -169,16 +170,12 @@ impl Command {
                 | instances::Command::DeleteIf { .. } => 1,
             },
             Command::Configurations(command) => match command {
-                configurations::Command::Publish(..)
-                | configurations::Command::Remove(..)
-                | configurations::Command::Promote(..)
-                | configurations::Command::Complete => 1,
-                configurations::Command::Edit(_) => 2,
-                configurations::Command::Batch(..)
-                | configurations::Command::BatchWithInstances(..)
-                | configurations::Command::SetRule(_)
-                | configurations::Command::RemoveRule(_) => 5,
-                configurations::Command::RuledBatch(..) | configurations::Command::SetEnforcingRule(_) => 6,
+                Plain::Publish(..) | Plain::Remove(..) | Plain::Promote(..) | Plain::Complete => 1,
+                Plain::Edit(_) => 2,
+                Plain::Batch(..) | Plain::BatchWithInstances(..) => 5,
+                Plain::SetRule(_) | Plain::RemoveRule(_) => 5,
+                Plain::RuledBatch(..) | Plain::SetEnforcingRule(_) => 6,
+                Plain::Evict(_) => configurations::eviction::LEVEL,
             },
             Command::Users(command) => match command {
                 users::Command::Add(_)
@@ -258,9 +255,11 @@ impl Command {
                     edits.iter().any(|edit| changes(&edit.action))
                 }
                 Plain::RuledBatch(edits, ..) => edits.iter().any(|(edit, _)| changes(&edit.action)),
-                Plain::Complete | Plain::SetRule(_) | Plain::SetEnforcingRule(_) | Plain::RemoveRule(_) => {
-                    false
-                }
+                Plain::Complete
+                | Plain::SetRule(_)
+                | Plain::SetEnforcingRule(_)
+                | Plain::RemoveRule(_)
+                | Plain::Evict(_) => false,
             },
             Command::Rollouts(command) => match command {
                 rollouts::Command::Start(..) => true,

@@ -2,7 +2,7 @@
 
 use super::publish::{complete, holds};
 use super::rules::{self, Exemption, Reach, RuleViolation};
-use super::{Action, Command, Edit, Outcome, Which};
+use super::{Action, Command, Edit, Outcome, Which, history};
 use crate::parts::instances;
 use crate::parts::rollouts::{edit_beside, has_gray_release};
 use crate::tables::{ReadRows, RowsError, Tables};
@@ -26,7 +26,8 @@ impl Command {
             Command::Complete
             | Command::SetRule(_)
             | Command::SetEnforcingRule(_)
-            | Command::RemoveRule(_) => return self,
+            | Command::RemoveRule(_)
+            | Command::Evict(_) => return self,
         };
         Command::Batch(edits, exemption)
     }
@@ -51,6 +52,10 @@ impl Command {
             Command::Complete => complete(tables),
             Command::SetRule(rule) | Command::SetEnforcingRule(rule) => rules::set(tables, *rule),
             Command::RemoveRule(pattern) => rules::remove(tables, &pattern),
+            Command::Evict(numbers) => {
+                history::evict(tables, &numbers);
+                Outcome::Done
+            }
         }
     }
 }

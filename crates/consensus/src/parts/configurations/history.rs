@@ -1,8 +1,8 @@
 //! Former texts of configurations: one entry for each change, as operators know them from Nacos. The entry of a creation
 //! has the new text, the entry of a change or a removal the text before it.
 //!
-//! The oldest entries go when there are too many bytes, or when they are too old. With the entry of a change or a removal
-//! goes its text, because nothing else has it any more.
+//! Each change removes the oldest entries that are beyond its [`Kept`]. That limits the size only beside members that know no
+//! `eviction.rs`. With the entry of a change or a removal goes its text, because nothing else has it any more.
 //!
 //! A note follows its entry in the same row. Versions that know no notes read the entry, and remove both in time.
 
@@ -129,14 +129,14 @@ pub(super) fn add(
     tables.put(CONFIGURATION_STATE, BYTES, bytes.to_be_bytes().to_vec());
 }
 
-fn n_bytes(tables: &mut Tables<'_>) -> u64 {
+pub(super) fn n_bytes(tables: &mut Tables<'_>) -> u64 {
     let row = tables.get(CONFIGURATION_STATE, BYTES);
     let bytes = row.and_then(|row| Some(u64::from_be_bytes(row.try_into().ok()?)));
     bytes.unwrap_or_default()
 }
 
 /// Bytes that go with an entry.
-fn size(entry: &Entry, row: &[u8]) -> u64 {
+pub(super) fn size(entry: &Entry, row: &[u8]) -> u64 {
     let own = ENTRY_BYTES.max(row.len() as u64);
     match entry.what {
         What::Created => own,
@@ -160,11 +160,32 @@ fn remove_old(tables: &mut Tables<'_>, mut bytes: u64, kept: Kept) -> u64 {
         ControlFlow::Continue(())
     });
     for (number, entry) in oldest {
-        tables.remove(CONFIGURATION_HISTORY, &number.to_be_bytes());
-        tables.remove(CONFIGURATION_HISTORY_OF, &key_of(&entry.key, number));
-        if entry.what != What::Created {
-            tables.remove(CONFIGURATION_TEXTS, &text_key(entry.release.version));
-        }
+        remove(tables, number, &entry);
     }
     bytes
+}
+
+/// Removes those of these entries that are still there.
+pub(super) fn evict(tables: &mut Tables<'_>, numbers: &[u64]) {
+    let mut freed = 0;
+    for number in numbers {
+        if let Some(row) = tables.get(CONFIGURATION_HISTORY, &number.to_be_bytes())
+            && let Ok(entry) = postcard::from_bytes(&row)
+        {
+            freed += size(&entry, &row);
+            remove(tables, *number, &entry);
+        }
+    }
+    if freed > 0 {
+        let left = n_bytes(tables).saturating_sub(freed);
+        tables.put(CONFIGURATION_STATE, BYTES, left.to_be_bytes().to_vec());
+    }
+}
+
+fn remove(tables: &mut Tables<'_>, number: u64, entry: &Entry) {
+    tables.remove(CONFIGURATION_HISTORY, &number.to_be_bytes());
+    tables.remove(CONFIGURATION_HISTORY_OF, &key_of(&entry.key, number));
+    if entry.what != What::Created {
+        tables.remove(CONFIGURATION_TEXTS, &text_key(entry.release.version));
+    }
 }

@@ -6,11 +6,13 @@
 //! | `reverts.rs` | which edits take back the last change |
 //! | `publish.rs` | what each edit changes |
 //! | `history.rs` | former texts, and when they go |
+//! | [`eviction`] | which of them give way when the history is full |
 //! | `author_name.rs` | the facts in the name of an author |
 //! | `look.rs` | what the rest of the program reads |
 
 mod author_name;
 mod commands;
+pub mod eviction;
 mod history;
 mod look;
 mod publish;
@@ -205,6 +207,8 @@ pub enum Command {
     RuledBatch(Vec<(Edit, Reach)>, Exemption, Vec<instances::Command>),
     /// Does a [`Command::SetRule`], for a rule whose plan every member must enforce.
     SetEnforcingRule(Box<Rule>),
+    /// Removes the entries of the history with these numbers, which [`eviction::plan`] has chosen.
+    Evict(Vec<u64>),
 }
 
 impl From<Edit> for Command {

@@ -377,3 +377,61 @@ fn the_history_is_read_forward_in_batches_with_the_md5_after_each_change() {
     }
     assert_eq!(found, Vec::from_iter(texts.iter().map(|text| Some(md5(text)))));
 }
+
+impl World {
+    fn publish_often(&mut self, name: &str, n_times: usize) {
+        for number in 0..n_times {
+            self.publish(&number.to_string(), |it| it.key = key(name));
+        }
+    }
+
+    fn evict_to(&mut self, budget: u64) {
+        let command = Command::Evict(eviction::plan(&self.rows, budget).unwrap());
+        self.run(command.clone());
+        assert!(eviction::history_bytes(&self.rows).unwrap() <= budget);
+        self.run(command);
+        assert_eq!(self.changes, [], "two members may have the same plan");
+    }
+}
+
+#[test]
+fn the_configurations_with_the_most_entries_give_way_first() {
+    let mut world = World::new();
+    for (name, n_times) in [("quiet", 2), ("lively", 30), ("busy", 200)] {
+        world.publish_often(name, n_times);
+    }
+    let lengths = |world: &World| ["quiet", "lively", "busy"].map(|name| world.history(name).len());
+    world.evict_to(eviction::history_bytes(&world.rows).unwrap());
+    assert_eq!(lengths(&world), [2, 30, 200]);
+    world.evict_to(100 * 260);
+    assert_eq!(lengths(&world), [2, 30, 58]);
+    world.evict_to(10 * 260);
+    assert_eq!(lengths(&world), [2, 3, 4]);
+    assert_eq!(
+        world.history("lively"),
+        ["Changed=28", "Changed=27", "Changed=26"]
+    );
+    world.evict_to(0);
+    assert_eq!(world.n_rows(table_numbers::CONFIGURATION_HISTORY_OF), 0);
+    assert_eq!(world.n_rows(table_numbers::CONFIGURATION_TEXTS), 3);
+    assert_eq!(world.seen().len(), 3);
+}
+
+#[test]
+fn the_newest_entries_stay_for_webhooks() {
+    let mut world = World::new();
+    (0..100).for_each(|name| world.publish_often(&name.to_string(), 1));
+    world.publish_often("new", 4);
+    world.evict_to(100 * 256);
+    assert_eq!(
+        ["0", "99", "new"].map(|name| world.history(name).len()),
+        [0, 1, 4]
+    );
+}
+
+#[test]
+fn an_eviction_keeps_its_bytes_and_its_level() {
+    let command = parts::Command::from(Command::Evict(vec![256, 513]));
+    assert_eq!(hex(&postcard::to_stdvec(&command).unwrap()), "010b0280028104");
+    assert_eq!(command.level(), 8);
+}
