@@ -1,28 +1,43 @@
-//! Decides when a snapshot is written, after which the old part of the log can go.
+//! Decides when a snapshot marker is written, after which the old part of the log can go.
 
 use std::sync::Arc;
 use std::time::Duration;
 
+use rollcall_os::blocking_work::run_blocking;
 use tokio::time::sleep;
 
+use crate::disk_space;
 use crate::group::Group;
 
 /// Pause between two looks at the log.
 const PAUSE: Duration = Duration::from_secs(1);
 
-/// Writes snapshots as long as the store runs, each time when the log has grown by `growth` bytes. A larger state waits for as
-/// much as it has itself, so that snapshots never write more than the log does.
+/// Writes markers as long as the store runs, each time when the log has grown by `growth` bytes. What earlier processes
+/// have left counts as growth.
 pub(crate) async fn run(group: Arc<Group>, growth: u64) {
-    let (mut after_last, mut applied) = (group.log.size(), group.state.feed().watch_applied());
+    let (mut after_last, mut applied) = (0, group.state.feed().watch_applied());
     loop {
         let _ = applied.changed().await; // The sender lives as long as the group.
-        after_last = after_last.min(group.log.size());
+        after_last = group.log.size().min(after_last);
         sleep(PAUSE).await;
         let size = group.log.size();
         after_last = after_last.min(size);
-        if size - after_last > growth.max(group.state.snapshot_size()) {
+        let grown = size - after_last;
+        if grown > growth / 8 && grown > allowed_growth(&group, growth).await {
             after_last = size;
             let _ = group.raft.trigger().snapshot().await; // Fails only when the store ends.
         }
     }
+}
+
+/// A member that gets a large snapshot needs the log after it for longer. But the log must not fill the disk.
+async fn allowed_growth(group: &Group, growth: u64) -> u64 {
+    let state = group.state.clone();
+    let measure = move || {
+        let free = disk_space::free_beside_reserve(state.dir(), growth / 2);
+        growth
+            .max(state.snapshot_size())
+            .min(free.unwrap_or(u64::MAX) / 2)
+    };
+    run_blocking(measure).await.unwrap_or(growth)
 }

@@ -13,6 +13,7 @@ use tracing::{info, warn};
 
 use crate::command_levels::SavedLevels;
 use crate::damage::OpenError;
+use crate::disk_space;
 use crate::identity::Identity;
 use crate::log::RaftLog;
 use crate::raft_types::NodeId;
@@ -48,6 +49,7 @@ fn open_files(settings: &Settings, new_id: NodeId, trouble: &Trouble) -> Result<
     make_private_directory(dir).map_err(|error| OpenError::io(dir, error))?;
     // The state comes first, because its lock keeps other processes away.
     let state = RaftState::open(dir, settings.log_growth / 8, trouble.clone())?;
+    disk_space::release_reserve(dir);
     let log = RaftLog::open(&dir.join("log"), state.feed().watch_applied(), trouble.clone())?;
     if log.is_pristine() && state.feed().applied() > 0 {
         return Err(OpenError::damaged(

@@ -24,6 +24,7 @@ mod comparison;
 mod damage;
 mod digests;
 mod directory;
+mod disk_space;
 mod elections;
 mod error;
 #[cfg(test)]
@@ -66,6 +67,7 @@ mod writes;
 pub use self::any_bytes::read_any_bytes;
 pub use self::changes::Changes;
 pub use self::damage::OpenError;
+pub use self::disk_space::DiskSpace;
 pub use self::error::{Failure, ReadError, StoreError};
 pub use self::listed::Listed;
 pub use self::membership::MembershipError;

@@ -106,6 +106,11 @@ impl Progress {
         self.change(id, |member| member.snapshot_offset = None);
     }
 
+    /// Notes that the member has waited for this node for some time.
+    pub(crate) fn excuse(&self, id: NodeId, waited: Duration) {
+        self.change(id, |member| member.deadline += waited);
+    }
+
     /// Judges a member. Returns whether it is stalled, if this has just changed.
     pub(crate) fn judge(&self, id: NodeId, sample: Sample) -> Option<bool> {
         self.change(id, |member| {

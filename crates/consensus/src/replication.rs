@@ -3,6 +3,7 @@
 //! The library gives each message with entries the time of a heartbeat, which is too short for a slow link. So the entries
 //! travel in a task of their own, for as long as the link needs, and the library gets the answers to heartbeats meanwhile.
 
+use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
@@ -19,7 +20,7 @@ use openraft::raft::{
 };
 use openraft::{BasicNode, OptionalSend, RaftNetwork, RaftNetworkFactory, Snapshot};
 use tokio::task::JoinSet;
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout};
 
 use crate::messages::{Answer, Question};
 use crate::peers::{AskError, Peers};
@@ -216,6 +217,32 @@ impl Peer {
         }
     }
 
+    /// Writes a snapshot in the place of a marker, if the member is there to take it. Returns why nothing is sent yet.
+    async fn prepare_snapshot(&mut self) -> AskError {
+        let Link { shared, id, .. } = &self.link.clone();
+        if !shared.peers.present().iter().any(|hello| hello.id == *id) {
+            sleep(PAUSE).await;
+            return AskError::Nowhere;
+        }
+        let mut writing = pin!(shared.state.repair_snapshot());
+        let is_new = loop {
+            match timeout(HEARTBEAT, &mut writing).await {
+                Ok(is_new) => break is_new,
+                Err(_) => shared.progress.excuse(*id, HEARTBEAT),
+            }
+        };
+        shared.progress.note_new_snapshot(*id);
+        if !is_new {
+            self.pause_after_refusal().await;
+        }
+        AskError::Unreachable("the snapshot had to be written first".into())
+    }
+
+    async fn pause_after_refusal(&mut self) {
+        sleep(self.refused_pause).await;
+        self.refused_pause = REFUSED_PAUSE.min(self.refused_pause * 2);
+    }
+
     /// Gives the next entries more time after a timeout, and less when the link is fast again.
     fn adapt(&mut self, n_kib: u32, took: Duration, response: &Result<Response, AskError>) {
         let per_kib = match response {
@@ -289,6 +316,10 @@ impl RaftNetwork<Types> for Peer {
         cancel: impl Future<Output = ReplicationClosed> + OptionalSend + 'static,
         option: RPCOption,
     ) -> Result<SnapshotResponse<NodeId>, StreamingError<Types, Fatal<NodeId>>> {
+        if RaftState::is_marker(&snapshot.snapshot).await {
+            // The library asks again, and then brings the new file with its position.
+            return Err(Unreachable::new(&self.prepare_snapshot().await).into());
+        }
         self.is_snapshot_refused = false;
         let error = match Chunked::send_snapshot(self, vote, snapshot, cancel, option).await {
             // This error would end the library.
@@ -302,8 +333,7 @@ impl RaftNetwork<Types> for Peer {
         if self.link.shared.state.repair_snapshot().await {
             self.link.shared.progress.note_new_snapshot(self.link.id);
         }
-        sleep(self.refused_pause).await;
-        self.refused_pause = REFUSED_PAUSE.min(self.refused_pause * 2);
+        self.pause_after_refusal().await;
         Err(error)
     }
 

@@ -20,7 +20,7 @@ pub struct Settings {
     pub listed: Listed,
     /// The number of members of which a majority must be here to found the store, if the list is shorter.
     pub expected_members: Option<usize>,
-    /// Growth of the log after which a snapshot is written and old entries go, in bytes. Default [`LOG_GROWTH`].
+    /// Growth of the log after which a snapshot marker is written and old entries go, in bytes. Default [`LOG_GROWTH`].
     /// Texts move to a file of their own when they have an eighth of this size.
     pub log_growth: u64,
     /// A random number of the operating system. The number of the node, and all others, come from it.

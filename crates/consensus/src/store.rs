@@ -18,6 +18,7 @@ use tracing::info;
 
 use crate::catching_up::CatchingUp;
 use crate::damage::OpenError;
+use crate::disk_space::{self, DiskSpace};
 use crate::error::{Failure, ReadError, StoreError};
 use crate::group::{Group, raft_config};
 use crate::listed::Listed;
@@ -355,6 +356,11 @@ impl Store {
     pub fn all_know(&self, command: &Command) -> bool {
         let running = self.0.running.get().and_then(Option::as_ref);
         running.is_some_and(|running| running.group.check_level(command.level()).is_ok())
+    }
+
+    /// The space on the disk. `None` without open files, or if the system does not say. Blocks.
+    pub fn disk_space(&self) -> Option<DiskSpace> {
+        disk_space::measure(self.running()?.group.state.dir())
     }
 
     /// The state of the store, for operators.

@@ -1,4 +1,4 @@
-//! Private files, the identity of a file, the fsync of a directory, and reads and writes at an offset.
+//! Private files, the identity of a file, the fsync of a directory, disk space, and reads and writes at an offset.
 //!
 //! Windows has no modes. There a file inherits the rights of its directory.
 
@@ -78,6 +78,29 @@ pub fn sync_directory_of(path: &Path) -> io::Result<()> {
     match cfg!(unix) {
         true => File::open(directory_of(path))?.sync_all(),
         false => Ok(()),
+    }
+}
+
+/// Bytes that an unprivileged user can still write to the file system of `path`. `None`: the system does not say, as on Windows.
+#[cfg_attr(windows, expect(unused_variables))]
+pub fn free_space(path: &Path) -> Option<u64> {
+    cfg_select! {
+        unix => {
+            let found = rustix::fs::statvfs(path).ok()?;
+            (found.f_blocks > 0).then(|| found.f_bavail.saturating_mul(found.f_frsize))
+        }
+        windows => { None }
+    }
+}
+
+/// Bytes that a file takes on the disk, which is less than the length of a sparse file. 0 for a missing one.
+pub fn allocated_size(path: &Path) -> u64 {
+    let Ok(file) = path.metadata() else {
+        return 0;
+    };
+    cfg_select! {
+        unix => { std::os::unix::fs::MetadataExt::blocks(&file) * 512 }
+        windows => { file.len() }
     }
 }
 

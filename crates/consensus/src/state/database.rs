@@ -16,8 +16,9 @@ use tokio::time::Instant;
 use crate::damage::OpenError;
 use crate::parts::Change;
 use crate::raft_types::{Applied, Entry, StoredMembership, size_of};
+use crate::state::deferred_texts::{self, DeferredTexts, NextRow};
 use crate::state::disk_rows::{Buffers, DiskRows, Moment, Reached, Unwritten};
-use crate::state::redb_file::{RedbFile, WriteError, begin};
+use crate::state::redb_file::{RedbFile, WriteError, begin, sort};
 use crate::state::texts::{self, TextFile};
 use crate::state::write_buffer::{BufferedRows, WriteBuffer};
 use crate::state::{ROWS, machine};
@@ -357,27 +358,71 @@ impl Database {
         Ok(())
     }
 
-    /// Replaces everything by the rows that `next` gives.
+    /// Replaces everything by the rows that `next` gives. Call [`Database::add_deferred_texts`] next.
     pub(super) fn replace(
         &self,
         reached: &Reached,
         mut next: impl FnMut() -> std::io::Result<Option<(Vec<u8>, Vec<u8>)>>,
     ) -> Result<(), WriteError> {
+        let moving = self.moving.lock();
         self.work(|open| {
             let transaction = begin(open, true)?;
             transaction.delete_table(ROWS)?;
             texts::forget_all(&transaction)?;
             let mut rows = transaction.open_table(ROWS)?;
+            let mut deferred = DeferredTexts::new(&transaction, self.batch)?;
             while let Some((key, value)) = next()? {
-                rows.insert(key.as_slice(), value.as_slice())?;
+                if !deferred.takes(&key, &value)? {
+                    rows.insert(key.as_slice(), value.as_slice())?;
+                }
             }
             drop(rows);
+            if deferred.finish() {
+                self.expect_texts();
+                self.texts.write(&[], &Vec::new())?; // A state with checksums needs the file.
+                keep_earlier_builds_out(&transaction)?;
+            }
             set_reached(&transaction, reached)?;
             transaction.commit()?;
             Ok(())
         })?;
         *self.unsynced.lock() = Unsynced::default();
         self.grown.store(self.batch, Ordering::Relaxed);
+        drop(moving);
+        // Before readers begin anew, because their views would hold the pages of old texts. The next call reports an error.
+        while self.texts.is_incomplete.load(Ordering::SeqCst) && matches!(self.move_texts(), Ok(true)) {}
+        Ok(())
+    }
+
+    /// Notes that a missing text is no damage until [`Database::add_deferred_texts`] has run.
+    pub(super) fn expect_texts(&self) {
+        self.texts.is_incomplete.store(true, Ordering::SeqCst);
+    }
+
+    /// Writes the texts that [`Database::replace`] has left out of the same rows.
+    pub(super) fn add_deferred_texts(&self, next: NextRow<'_>) -> Result<(), WriteError> {
+        while self.texts.is_incomplete.load(Ordering::SeqCst) {
+            while self.move_texts().map_err(sort)? {}
+            let _moving = self.moving.lock();
+            let batch = deferred_texts::next_batch(&self.view()?, next, self.batch).map_err(sort)?;
+            // A view of an earlier state may need another text under the same key.
+            drop(self.viewing.write());
+            match batch.is_empty() {
+                true => self.texts.is_incomplete.store(false, Ordering::SeqCst),
+                false => self.texts.write(&[], &batch).map_err(sort)?,
+            }
+        }
+        Ok(())
+    }
+
+    /// Gives the space of removed rows back if the disk is short of it. Call this before anybody reads.
+    pub(super) fn shrink(&self) -> Result<(), RowsError> {
+        for file in self.texts.file().into_iter().chain([&self.file]) {
+            if file.crowds_the_disk(self.batch / 8) {
+                while self.move_texts()? {}
+                file.shrink()?;
+            }
+        }
         Ok(())
     }
 }

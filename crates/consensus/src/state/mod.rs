@@ -9,6 +9,7 @@
 //! | `write_buffer.rs` | the changes that this file does not have yet. Pure |
 //! | `sorted_runs.rs` | how many changes go to a file together |
 //! | `texts.rs` | a second file, for the texts of a large store |
+//! | `deferred_texts.rs` | the texts of a snapshot that go straight to that file |
 //! | `redb_file.rs` | what both files do after an error of the disk |
 //! | `overlay.rs` | lets redb read a file on a full disk |
 //! | `snapshot_file.rs` | all rows in one file, for members that are far behind |
@@ -21,6 +22,7 @@
 mod checkpoints;
 mod contents;
 mod database;
+mod deferred_texts;
 mod disk_rows;
 mod feed;
 mod machine;

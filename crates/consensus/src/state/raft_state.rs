@@ -83,6 +83,9 @@ impl RaftState {
     /// before the Raft library starts. Blocks.
     pub(crate) fn recover(&self, purged: Option<Position>, last: Option<Position>) -> Result<(), OpenError> {
         let applied = self.0.snapshots.recover(purged, last)?;
+        if let Err(error) = self.0.database.shrink() {
+            warn!(%error, "cannot shrink the files of the store");
+        }
         self.0.feed.restart(n_entries(applied));
         Ok(())
     }
@@ -213,7 +216,19 @@ impl RaftState {
         Ok(run_blocking(check).await??)
     }
 
-    /// Reads all of the snapshot of this node, and writes it anew if it is damaged. True when there is a new one.
+    /// True when this file of a snapshot has no rows.
+    pub(crate) async fn is_marker(file: &tokio::fs::File) -> bool {
+        let Ok(file) = file.try_clone().await else {
+            return false;
+        };
+        let file = file.into_std().await;
+        matches!(
+            run_blocking(move || snapshot_file::is_marker(&file)).await,
+            Ok(true)
+        )
+    }
+
+    /// Writes a snapshot with all rows, unless this node has an intact one. True when there is a new one.
     pub(crate) async fn repair_snapshot(&self) -> bool {
         let repaired = self.blocking(|shared| shared.snapshots.repair()).await;
         match repaired.unwrap_or_else(|panic| Err(panic.into())) {
@@ -373,11 +388,14 @@ impl RaftStateMachine<Types> for RaftState {
         meta: &SnapshotMeta,
         snapshot: Box<tokio::fs::File>,
     ) -> Result<(), StorageError> {
-        let file = snapshot.into_std().await;
+        let file = Arc::new(snapshot.into_std().await);
+        let same = file.clone();
         let position = meta.last_log_id;
         self.persist(move |shared| shared.snapshots.install(&file))
             .await?;
         self.0.feed.restart(n_entries(position));
+        self.persist(move |shared| shared.snapshots.finish_installation(&same))
+            .await?;
         info!(?position, "all persistent data have come from another member");
         Ok(())
     }

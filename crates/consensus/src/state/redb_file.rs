@@ -13,7 +13,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use parking_lot::{Mutex, RwLock};
 use redb::{CommitError, Durability, StorageError, TableError, TransactionError, WriteTransaction};
-use rollcall_os::files::{FileId, PositionalIo, sync_directory_of};
+use rollcall_os::files::{FileId, PositionalIo, allocated_size, free_space, sync_directory_of};
 
 use super::overlay::Overlay;
 use crate::damage::OpenError;
@@ -50,13 +50,18 @@ fn storage_error(error: &RowsError) -> Option<&StorageError> {
 
 /// Says whether an error may go away.
 pub(super) fn sort(error: RowsError) -> WriteError {
+    let error = match error.downcast::<WriteError>() {
+        Ok(sorted) => return *sorted,
+        Err(error) => error,
+    };
     let is_disk = storage_error(&error).is_some_and(|error| match error {
         StorageError::Io(error) => !is_damage(error),
         StorageError::PreviousIo | StorageError::DatabaseClosed | StorageError::Backend(_) => true,
         _ => false,
     });
     let is_file = error.downcast_ref().is_some_and(|error| !is_damage(error));
-    match is_disk || is_file || error.is::<Reopened>() {
+    let is_unopened = matches!(error.downcast_ref(), Some(OpenError::Io { .. }));
+    match is_disk || is_file || is_unopened || error.is::<Reopened>() {
         true => WriteError::Disk(error),
         false => WriteError::Final(error),
     }
@@ -191,6 +196,26 @@ impl RedbFile {
         let open = without_panic(|| builder(self.cache).open(&self.path))??;
         without_panic(|| restore(&open))??;
         Ok(open)
+    }
+
+    /// True when the disk has less room than this file takes, but at least `needed` bytes.
+    pub(super) fn crowds_the_disk(&self, needed: u64) -> bool {
+        free_space(&self.path).is_some_and(|free| (needed..allocated_size(&self.path)).contains(&free))
+    }
+
+    /// Gives unused pages back to the file system. Fails while a view is open.
+    pub(super) fn shrink(&self) -> Result<(), RowsError> {
+        let compact = || -> Result<(), RowsError> {
+            if let Some(open) = self.open.write().as_mut() {
+                open.compact()?;
+            }
+            Ok(())
+        };
+        let done = without_panic(compact).unwrap_or_else(|panic| Err(panic.into()));
+        done.inspect_err(|_| {
+            self.is_doubtful.store(true, Ordering::Relaxed);
+            self.give_up();
+        })
     }
 
     /// Drops the overlay. The next read makes another one, and calls its `restore`.

@@ -7,13 +7,16 @@
 //! ```
 //!
 //! Files are written and read in small pieces, never as a whole.
+//!
+//! A marker has another magic and no rows. It says that the state on disk has all entries up to its position. Releases up to
+//! 0.4.0 take it for damage, and write a snapshot at their start.
 
 use std::fs::File;
 use std::io::{self, BufReader, BufWriter, Read, Seek, SeekFrom, Write};
 use std::ops::ControlFlow;
 use std::path::Path;
 
-use rollcall_os::files::private_options;
+use rollcall_os::files::{PositionalIo, private_options};
 use xxhash_rust::xxh3::Xxh3;
 
 use super::disk_rows::{self, Moment};
@@ -21,6 +24,7 @@ use crate::raft_types::SnapshotMeta;
 use crate::tables::RowsError;
 
 const MAGIC: &[u8; 8] = b"RCSNAP01";
+const MARKER: &[u8; 8] = b"RCMARK01";
 const END: u32 = u32::MAX;
 /// Longest key or value, in bytes. A longer one is damage.
 const LONGEST: u32 = 64 << 20;
@@ -86,13 +90,45 @@ fn write_row(out: &mut Summed<BufWriter<File>>, key: &[u8], value: &[u8]) -> io:
     out.write(value)
 }
 
-/// Writes all rows of `view` to `path`.
-pub(super) fn write(path: &Path, meta: &SnapshotMeta, view: &Moment) -> Result<(), RowsError> {
+fn begin(path: &Path, magic: &[u8], meta: &SnapshotMeta) -> Result<Summed<BufWriter<File>>, RowsError> {
     let mut out = Summed::new(BufWriter::new(create(path)?));
     let head = postcard::to_stdvec(meta)?;
-    out.write(MAGIC)?;
+    out.write(magic)?;
     out.write_length(head.len())?;
     out.write(&head)?;
+    Ok(out)
+}
+
+/// Writes a marker to `path`.
+pub(super) fn write_marker(path: &Path, meta: &SnapshotMeta) -> Result<(), RowsError> {
+    let mut out = begin(path, MARKER, meta)?.inner;
+    out.flush()?;
+    Ok(out.get_ref().sync_all()?)
+}
+
+/// Turns a snapshot into a marker in place, which also works on a full disk.
+pub(super) fn drop_rows(path: &Path) -> io::Result<()> {
+    let file = private_options().read(true).write(true).open(path)?;
+    let head = SnapshotRows::read(file.try_clone()?)?
+        .file
+        .inner
+        .stream_position()?;
+    if file.metadata()?.len() > head {
+        file.set_len(head)?;
+        file.write_all_at(MARKER, 0)?;
+    }
+    Ok(())
+}
+
+/// True for a file without rows. Moves its cursor.
+pub(super) fn is_marker(mut file: &File) -> bool {
+    let mut magic = [0; 8];
+    file.rewind().and_then(|()| file.read_exact(&mut magic)).is_ok() && magic == *MARKER
+}
+
+/// Writes all rows of `view` to `path`.
+pub(super) fn write(path: &Path, meta: &SnapshotMeta, view: &Moment) -> Result<(), RowsError> {
+    let mut out = begin(path, MAGIC, meta)?;
     let mut written = Ok(());
     disk_rows::all_rows(view, &mut |key, value| {
         written = write_row(&mut out, key, value);
@@ -121,6 +157,7 @@ pub(super) fn check(file: &File) -> io::Result<SnapshotMeta> {
 /// The rows in a file.
 pub(super) struct SnapshotRows {
     file: Summed<BufReader<File>>,
+    has_ended: bool,
     /// What the Raft library wants to know.
     pub(super) meta: SnapshotMeta,
 }
@@ -130,21 +167,29 @@ impl SnapshotRows {
     pub(super) fn read(mut file: File) -> io::Result<SnapshotRows> {
         file.seek(SeekFrom::Start(0))?;
         let mut file = Summed::new(BufReader::new(file));
-        if file.read::<8>()? != *MAGIC {
+        if ![*MAGIC, *MARKER].contains(&file.read()?) {
             return Err(damaged("this is no snapshot of this version"));
         }
         let length = u32::from_le_bytes(file.read()?);
         let head = file.read_long(length)?;
         let meta = postcard::from_bytes(&head).map_err(|_| damaged("the head is wrong"))?;
-        Ok(SnapshotRows { file, meta })
+        Ok(SnapshotRows {
+            file,
+            has_ended: false,
+            meta,
+        })
     }
 
     /// The next row. After the last one, checks the checksum of the file.
     pub(super) fn next(&mut self) -> io::Result<Option<(Vec<u8>, Vec<u8>)>> {
+        if self.has_ended {
+            return Ok(None);
+        }
         let key = u32::from_le_bytes(self.file.read()?);
         if key == END {
             let sum = self.file.sum.digest();
-            return match u64::from_le_bytes(self.file.read()?) == sum {
+            self.has_ended = u64::from_le_bytes(self.file.read()?) == sum;
+            return match self.has_ended {
                 true => Ok(None),
                 false => Err(damaged("the checksum is wrong")),
             };

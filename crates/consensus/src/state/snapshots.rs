@@ -1,10 +1,14 @@
 //! The snapshot of this node: how it is written, installed, and repaired after damage or a crash. All calls block.
 //!
-//! An installation has three steps, and a crash may come between any two:
+//! The state is durable by itself, so the file `snapshot` is mostly a marker without rows. It gets them when a member needs
+//! them.
 //!
-//! 1. The state takes all rows of `snapshot.received`, in one synced transaction.
-//! 2. The file becomes `snapshot`.
-//! 3. The log drops the entries that the snapshot covers.
+//! An installation has three steps, and a crash may come between any two. After the first, the log may drop the entries that
+//! the snapshot covers.
+//!
+//! 1. The state takes the rows of `snapshot.received`, in one synced transaction.
+//! 2. The file of texts takes those that were left out (`deferred_texts.rs`).
+//! 3. The file becomes the marker.
 
 use std::fs::{self, File};
 use std::io;
@@ -17,6 +21,7 @@ use rollcall_os::files::sync_directory_of;
 use tracing::{info, warn};
 
 use super::database::Database;
+use super::disk_rows::Moment;
 use super::redb_file::{WriteError, sort};
 use super::snapshot_file::{self, SnapshotRows};
 use crate::damage::OpenError;
@@ -70,6 +75,7 @@ impl Snapshots {
             WriteError::Disk(error) => OpenError::io(&state, io::Error::other(error)),
             WriteError::Final(error) => OpenError::damaged(&state, error),
         };
+        self.free_space();
         let (mut applied, _) = self.database.reached().map_err(failed)?;
         // Earlier builds took the third step of an installation first.
         if applied.next_index() < purged.next_index() {
@@ -81,6 +87,12 @@ impl Snapshots {
                 return Err(OpenError::damaged(&state, what));
             };
             applied = self.install(&file).map_err(failed)?;
+        }
+        let is_installed =
+            |file: &File| snapshot_file::check(file).is_ok_and(|meta| meta.last_log_id == applied);
+        if let Some(file) = File::open(self.received()).ok().filter(is_installed) {
+            self.database.expect_texts();
+            self.finish_installation(&file).map_err(failed)?;
             info!("finished the installation of a snapshot that a crash had interrupted");
         }
         let _ = fs::remove_file(self.received()); // The leader sends it again, if it is needed.
@@ -95,6 +107,13 @@ impl Snapshots {
         let position = self.read_head().ok().and_then(|(_, meta)| meta.last_log_id);
         *self.current.lock() = position.filter(fits);
         Ok(applied)
+    }
+
+    /// Removes what only a leader needs. A failure costs nothing but space.
+    fn free_space(&self) {
+        let (_writing, _current) = (self.writing.lock(), self.current.lock());
+        let _ = fs::remove_file(self.dir.join("snapshot.new"));
+        let _ = snapshot_file::drop_rows(&self.path());
     }
 
     fn read_head(&self) -> io::Result<(File, SnapshotMeta)> {
@@ -130,23 +149,29 @@ impl Snapshots {
         sync_directory_of(&self.path())
     }
 
-    /// Writes a snapshot of the state.
+    /// Writes a marker of the state.
     pub(super) fn build(&self) -> Result<(File, SnapshotMeta), RowsError> {
         let _writing = self.writing.lock();
-        self.write()
+        self.write(|path, meta, _| snapshot_file::write_marker(path, meta))
     }
 
-    /// Reads all of the snapshot, and writes it anew if that fails. True when there is a new one.
+    /// Writes a snapshot with all rows, unless there is an intact one. True when there is a new one.
     pub(super) fn repair(&self) -> Result<bool, RowsError> {
         let _writing = self.writing.lock();
-        let Err(error) = File::open(self.path()).and_then(|file| snapshot_file::check(&file)) else {
-            return Ok(false);
-        };
-        warn!(file = %self.path().display(), %error, "cannot read the snapshot of the store; a new one is written");
-        self.write().map(|_| true)
+        let file = File::open(self.path());
+        if !file.as_ref().is_ok_and(snapshot_file::is_marker) {
+            let Err(error) = file.and_then(|file| snapshot_file::check(&file)) else {
+                return Ok(false);
+            };
+            warn!(file = %self.path().display(), %error, "cannot read the snapshot of the store; a new one is written");
+        }
+        self.write(snapshot_file::write).map(|_| true)
     }
 
-    fn write(&self) -> Result<(File, SnapshotMeta), RowsError> {
+    fn write(
+        &self,
+        write_file: fn(&Path, &SnapshotMeta, &Moment) -> Result<(), RowsError>,
+    ) -> Result<(File, SnapshotMeta), RowsError> {
         let view = self.database.view()?;
         // The state on disk must have all that the snapshot has, because the log drops these entries afterwards.
         self.database.sync()?;
@@ -157,7 +182,7 @@ impl Snapshots {
             last_membership,
         };
         let path = self.dir.join("snapshot.new");
-        let written = snapshot_file::write(&path, &meta, &view);
+        let written = write_file(&path, &meta, &view);
         if written.is_err() {
             let _ = fs::remove_file(&path); // The disk is probably full.
         }
@@ -169,19 +194,34 @@ impl Snapshots {
 
     /// Creates the file for a snapshot that another member sends.
     pub(super) fn receive(&self) -> io::Result<File> {
+        self.free_space();
         snapshot_file::create(&self.received())
     }
 
-    /// Replaces the state by the snapshot that another member has sent. Returns its position.
+    /// The first step of an installation. Returns the position of the snapshot.
     pub(super) fn install(&self, file: &File) -> Result<Option<Position>, WriteError> {
-        let rows = file.try_clone().and_then(SnapshotRows::read);
-        let mut rows = rows.map_err(|error| sort(error.into()))?;
+        // After a crash, the second step needs the file.
+        sync_directory_of(&self.received()).map_err(|error| sort(error.into()))?;
+        let mut rows = rows_of(file)?;
         let reached = (rows.meta.last_log_id, rows.meta.last_membership.clone());
         self.database.replace(&reached, || rows.next())?;
-        // Without the file, a new one is written when a member needs it.
-        if let Err(error) = self.keep(&self.received(), reached.0) {
-            warn!(%error, "cannot keep the snapshot that another member has sent");
-        }
         Ok(reached.0)
     }
+
+    /// The other steps.
+    pub(super) fn finish_installation(&self, file: &File) -> Result<(), WriteError> {
+        let mut rows = rows_of(file)?;
+        self.database.add_deferred_texts(&mut || rows.next())?;
+        // Without the file, a new one is written when a member needs it.
+        if let Err(error) = self.keep(&self.received(), rows.meta.last_log_id) {
+            warn!(%error, "cannot keep the snapshot that another member has sent");
+        }
+        self.free_space();
+        Ok(())
+    }
+}
+
+fn rows_of(file: &File) -> Result<SnapshotRows, WriteError> {
+    let rows = file.try_clone().and_then(SnapshotRows::read);
+    rows.map_err(|error| sort(error.into()))
 }

@@ -11,6 +11,7 @@
 
 use std::ops::Bound;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use redb::{
@@ -30,7 +31,7 @@ use crate::trouble::Trouble;
 /// In the state: the checksums of the texts that have moved.
 pub(super) const SUMS: TableDefinition<'_, &[u8], u64> = TableDefinition::new("sums of texts");
 /// In the state: keys that the file of texts may have, and that nobody looks for there.
-const UNUSED: TableDefinition<'_, &[u8], ()> = TableDefinition::new("unused texts");
+pub(super) const UNUSED: TableDefinition<'_, &[u8], ()> = TableDefinition::new("unused texts");
 /// Largest number of texts that move at a time. Writes wait during the first and the last step.
 pub(super) const AT_A_TIME: usize = 4_096;
 /// Largest file that is checked at the start, as a multiple of the bytes that move at a time.
@@ -63,6 +64,8 @@ pub(super) struct TextFile {
     path: PathBuf,
     /// Unset until the first texts move.
     file: OnceLock<RedbFile>,
+    /// True while texts of a snapshot are still to come.
+    pub(super) is_incomplete: AtomicBool,
     trouble: Trouble,
 }
 
@@ -78,7 +81,12 @@ impl TextFile {
             Err(error) => return Err(OpenError::io(path, error)),
         };
         let path = path.to_owned();
-        Ok(TextFile { path, file, trouble })
+        Ok(TextFile {
+            path,
+            file,
+            is_incomplete: AtomicBool::new(false),
+            trouble,
+        })
     }
 
     /// The path, if it no longer leads to the open file.
@@ -93,12 +101,17 @@ impl TextFile {
 
     /// The texts of this moment. An error shows only when a text is read.
     pub(super) fn view(self: &Arc<Self>) -> Texts {
+        let is_incomplete = self.is_incomplete.load(Ordering::SeqCst);
         let table = match self.file.get() {
             Some(file) => file.read(|_| Ok(()), |open| Ok(open.begin_read()?.open_table(ROWS)?)),
             None => Err(WriteError::Final("the file is missing".into())),
         };
         let file = self.clone();
-        Texts { file, table }
+        Texts {
+            file,
+            table,
+            is_incomplete,
+        }
     }
 
     /// The second step of a move.
@@ -111,18 +124,29 @@ impl TextFile {
                 self.file.get_or_init(|| file)
             }
         };
-        let write = |open: &redb::Database| {
-            let transaction = begin(open, true)?;
-            let mut texts = transaction.open_table(ROWS)?;
-            sorted_runs::write(&mut texts, unused.iter().map(|key| (&key[..], None)))?;
-            sorted_runs::write(
-                &mut texts,
-                batch.iter().map(|(key, text)| (&key[..], Some(&text[..]))),
-            )?;
-            drop(texts);
-            Ok(transaction.commit()?)
+        let write = |changes: Vec<(&[u8], Option<&[u8]>)>| {
+            let commit = |open: &redb::Database| {
+                let transaction = begin(open, true)?;
+                sorted_runs::write(&mut transaction.open_table(ROWS)?, changes)?;
+                Ok(transaction.commit()?)
+            };
+            file.work(|_| Ok(()), commit)
         };
-        Ok(file.work(|_| Ok(()), write)?)
+        // In a transaction of their own, because a full disk takes the new texts only in the place of these.
+        if !unused.is_empty() {
+            write(unused.iter().map(|key| (&key[..], None)).collect())?;
+        }
+        Ok(write(
+            batch
+                .iter()
+                .map(|(key, text)| (&key[..], Some(&text[..])))
+                .collect(),
+        )?)
+    }
+
+    /// The file, if any texts have moved.
+    pub(super) fn file(&self) -> Option<&RedbFile> {
+        self.file.get()
     }
 
     /// Tells operators of damage. Returns the error for the reader.
@@ -139,6 +163,7 @@ impl TextFile {
 pub(super) struct Texts {
     file: Arc<TextFile>,
     table: Result<RowTable, WriteError>,
+    is_incomplete: bool,
 }
 
 impl Texts {
@@ -152,6 +177,9 @@ impl Texts {
         let read = || table.get(key).map(|text| text.map(|text| text.value().to_vec()));
         match without_panic(read).map_err(|panic| self.file.damaged(panic))? {
             Ok(Some(text)) if xxh3_64(&text) == sum => Ok(text),
+            Ok(_) if self.is_incomplete => {
+                Err(Reopened("this node still loads the history; try again".into()).into())
+            }
             Ok(_) => Err(self.file.damaged("a text is missing or wrong")),
             Err(error @ (StorageError::PreviousIo | StorageError::DatabaseClosed)) => {
                 Err(Reopened(error.to_string()).into())

@@ -7,18 +7,22 @@ use std::time::Duration;
 
 use fastrand::Rng;
 use parking_lot::Mutex;
-use rollcall_consensus::{Listed, SendError, Sending, Settings, Store, Transport};
+use rollcall_consensus::parts::configurations as part;
+use rollcall_consensus::{Command, Listed, SendError, Sending, Settings, Store, Transport};
 use tokio::time::{sleep, timeout};
 
 use crate::disk::Disk;
+use crate::publication::publication;
 use crate::recording::{Event, Recording};
-use crate::store::{DIR, in_runtime, put, read};
+use crate::store::{DIR, in_runtime, put, read, write};
 use crate::{copy_of, directory};
 
 /// Variable with the directory of the leader, whose disk is not recorded.
 pub(crate) const LEADER: &str = "STORE_TEST_LEADER";
 /// Number of writes: more than the log keeps after a snapshot.
 const N_WRITES: u32 = 230;
+/// Number of versions of a configuration.
+const N_TEXTS: u8 = 8;
 
 /// The running nodes, by address.
 #[derive(Clone, Default)]
@@ -70,6 +74,14 @@ async fn until(what: &str, condition: impl Fn() -> bool) {
 /// Makes a store whose log lacks its first entries.
 async fn prepare(dir: &Path) {
     let leader = Net::default().start("leader:1", dir, &["leader:1"]).await;
+    // A history that is too large for the first step of an installation.
+    for byte in 1..=N_TEXTS {
+        let mut command = publication("history", vec![byte; 6_000]);
+        if let Command::Configurations(part::Command::Publish(_, origin)) = &mut command {
+            origin.kept.bytes = u64::MAX;
+        }
+        write(&leader, command).await;
+    }
     for number in 0..N_WRITES {
         put(&leader, number).await;
     }
@@ -95,6 +107,10 @@ pub(crate) async fn join(leader: &Path, member: &Path) {
     .await;
     put(&member, 1).await;
     assert!(read(&member).await == read(&leader).await, "the data differ");
+    for byte in 1..=N_TEXTS {
+        let text = member.read(move |rows| part::text(rows, byte.into())).await;
+        assert!(text.unwrap() == Some(vec![byte; 6_000]), "the history differs");
+    }
     member.stop().await;
     leader.stop().await;
 }

@@ -87,7 +87,7 @@ pub(crate) async fn put(store: &Store, number: u32) {
     write(store, Command::Instances(Instances::Put { key, value })).await;
 }
 
-async fn write(store: &Store, command: Command) {
+pub(crate) async fn write(store: &Store, command: Command) {
     while let Err(error) = store.write(command.clone()).await {
         assert!(error.is_retryable(), "{error}");
     }

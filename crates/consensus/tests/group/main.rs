@@ -5,6 +5,7 @@
 
 mod accidents;
 mod command_levels;
+mod compaction;
 mod damaged_files;
 mod divergence;
 mod founding_and_growth;

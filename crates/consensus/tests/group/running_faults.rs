@@ -80,7 +80,9 @@ async fn a_member_that_cannot_apply_an_entry_stops_and_the_leader_reports_it() {
 #[tokio::test(start_paused = true)]
 async fn a_damaged_snapshot_of_the_leader_is_written_anew() {
     type Damage = fn(&std::path::Path);
-    let damages: [Damage; 4] = [
+    let damages: [Damage; 5] = [
+        // It has no rows until the first member needs them.
+        |path| flip(path, 13),
         |path| flip(path, path.metadata().unwrap().len() / 2),
         // The position in the head.
         |path| flip(path, 13),

@@ -94,7 +94,7 @@ pub(crate) async fn with_snapshot() -> Cluster {
 }
 
 /// Writes more entries than the log keeps, and waits for the next snapshot.
-async fn outrun_the_log(cluster: &Cluster, node: usize, byte: u8) {
+pub(crate) async fn outrun_the_log(cluster: &Cluster, node: usize, byte: u8) {
     let snapshot = || std::fs::read(cluster.dir(node).join("snapshot")).ok();
     let store = cluster.store(node);
     for number in 0..220_u32 {
@@ -154,7 +154,11 @@ async fn each_mix_of_files_that_an_interrupted_installation_leaves_heals_or_name
         copy(&log.join("log"), &dir.join("log"));
         std::fs::write(dir.join("state.redb"), file(state, "state.redb")).unwrap();
         if has_received {
-            std::fs::write(dir.join("snapshot.received"), file(after, "snapshot")).unwrap();
+            std::fs::write(
+                dir.join("snapshot.received"),
+                file(&cluster.dir(leader), "snapshot"),
+            )
+            .unwrap();
         }
         match open(&crashed).await {
             Ok(store) => {
