@@ -233,6 +233,11 @@ tier_soak() {
   cargo test --locked --release -p cluster-tests --features all --test timed -- --ignored --nocapture --test-threads 1 _load::
   ignored_tests --test native -- configurations::scale cli::folders::cost events::cost rollouts::cost ai::cost logins::cost bridge::cost secrets::cost callers::cost fallbacks::cost
   ignored_tests --test native -- ageing::years
+  if unshare --mount true 2>/dev/null; then
+    ignored_tests --config "target.'cfg(unix)'.runner = 'unshare --mount'" --test native -- capacity::volumes::
+  else
+    echo "skipped: small volumes need root and a mount namespace"
+  fi
   # Twenty rounds of all crashes instead of two, and ten times the power cuts.
   STORE_ROUNDS=20 STORE_CUTS=400 cargo_test --test processes --test disk_faults
   cargo test --locked --profile sim -p rollcall-journal --lib -- --ignored --nocapture

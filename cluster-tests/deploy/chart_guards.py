@@ -125,8 +125,8 @@ def fits_the_limits_into_the_volume() -> None:
     for persistence, mebibytes in [({}, 1024), ({"size": "500M"}, 476), ({"size": "4Gi"}, 4096), ({"size": "5Gi"}, 5120)]:
         found = defaults | settings({"persistence": persistence})
         history, audit, events = (int(found[key][:-3]) << (10 if "G" in found[key] else 0) for key in defaults)
-        # The history is in the store, in its snapshot, and in the next snapshot while that is written.
-        assert 3 * history + audit + events < 0.75 * mebibytes, f"{persistence}: {found}"
+        # The formula of docs/operate/install.md.
+        assert 3.5 * history + audit + events + 80 < mebibytes, f"{persistence}: {found}"
     assert not defaults.keys() & settings({"persistence": {"size": "5Gi"}}).keys()
     own = settings({"settings": {"history_size": "300MiB", "events_size": 0, "audit-size": "10MiB"}})
     assert (own["history_size"], own["events_size"], own["audit_size"]) == ("300MiB", 0, "10MiB"), own

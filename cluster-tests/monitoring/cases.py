@@ -35,6 +35,7 @@ LINK = 'rollcall_peer_link_up{member="b"}'
 BEHIND = 'rollcall_peer_log_behind{member="b"}'
 BUCKET = 'rollcall_push_sent_seconds_bucket{{le="{}"}}'.format
 UNDECRYPTABLE = "rollcall_secrets_undecryptable"
+LIMIT_USED = 'rollcall_limit_used_ratio{limit="accounts"}'
 EXPIRY = "rollcall_tls_certificate_expiry_timestamp_seconds"
 TOKEN_EXPIRY = "rollcall_token_expiry_timestamp_seconds"
 SECRET_REFUSALS = "rollcall_secret_refusals_total"
@@ -108,6 +109,9 @@ CASES = [
     ),
     *(counter("RollcallQueuesOverflow", 11, one, *set(QUEUES) - {one}) for one in QUEUES),
     counter("RollcallLimitReached", 6, 'rollcall_above_limit_total{limit="batch"}'),
+    Case("RollcallLimitNear", 5, {LIMIT_USED: "0.8x60"}, {LIMIT_USED: "0.79x60"}),
+    Case("RollcallHistoryFull", 5, {"rollcall_history_used_ratio": "0.8x60"}, {"rollcall_history_used_ratio": "0.79x60"}),
+    flag("RollcallDiskSpaceLow", 5, "rollcall_disk_lacking_bytes", 1),
     flag("RollcallBridgeFailing", 2, "rollcall_bridge_mirror_failing", 1),
     flag("RollcallBridgeFailing", 2, "rollcall_bridge_copy_failing", 1),
     flag("RollcallBridgeIncomplete", 10, "rollcall_bridge_refused_instances", 1),

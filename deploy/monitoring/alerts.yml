@@ -240,6 +240,30 @@ groups:
             "Dropped from full queues" in the dashboard says which. For connections check the clients, for heartbeats the
             network between the members, and for writes the CPU of all nodes.
 
+      - alert: RollcallDiskSpaceLow
+        expr: rollcall_disk_lacking_bytes > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "A snapshot of the store may not fit on the disk of {{ $labels.instance }}."
+          action: Free some space, enlarge the volume, or lower `history_size`.
+
+      - alert: RollcallHistoryFull
+        expr: rollcall_history_used_ratio >= 0.8
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The history at {{ $labels.instance }} is at or near `history_size`, where busy configurations lose entries early."
+          action: Find the program that publishes so often, or raise `history_size` if the disk has room.
+
+      - alert: RollcallLimitNear
+        expr: rollcall_limit_used_ratio >= 0.8
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has used {{ $value | humanizePercentage }} of the limit `{{ $labels.limit }}`."
+          action: Remove what is unused, or raise the limit.
+
       - alert: RollcallLimitReached
         expr: rate(rollcall_above_limit_total[2m]) > 0
         for: 5m

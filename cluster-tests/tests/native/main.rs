@@ -10,6 +10,7 @@ mod api;
 mod balancers;
 mod bridge;
 mod callers;
+mod capacity;
 mod cli;
 mod clock_steps;
 mod configurations;

@@ -101,12 +101,7 @@ pub async fn run(mut config: Config, log: Log) -> Result<(), StartError> {
     let (on_failure, initial_failure) = tokio::sync::oneshot::channel();
     let changes = follow_store::follow(app.clone(), app.store().changes(), on_failure);
     tokio::spawn(SUPERVISOR.service("changes of the store", changes));
-    let sending = SUPERVISOR.service("webhooks", webhooks::run(app.clone()));
-    tokio::spawn(process.stop.clone().run_until_cancelled_owned(sending));
-    let bridging = SUPERVISOR.service("the bridge", rollcall_bridge::run(app.clone()));
-    tokio::spawn(process.stop.clone().run_until_cancelled_owned(bridging));
-    let driving = SUPERVISOR.service("rollouts", rollcall_app::rollouts::driver::run(app.clone()));
-    tokio::spawn(process.stop.clone().run_until_cancelled_owned(driving));
+    start_services(&app, &process.stop);
     log.lost_lines.add_metrics(exec.sources());
     let counts = DiscoveryCounts::start(exec.sources());
     // Measure this only in a real process, because a simulated one has no machine that could be busy.
@@ -170,6 +165,22 @@ async fn end(process: Process, replicated: ReplicatedStore, drain_time: Option<D
         let _ = tokio::task::spawn_blocking(move || exec.store().map(OperatorDataFile::close)).await;
     }
     info!("ended");
+}
+
+/// Starts the background work of the features.
+fn start_services(app: &Application, stop: &CancellationToken) {
+    for (name, work) in [
+        ("webhooks", webhooks::run(app.clone())),
+        ("the bridge", rollcall_bridge::run(app.clone())),
+        ("rollouts", rollcall_app::rollouts::driver::run(app.clone())),
+        ("the history", rollcall_app::history_eviction::run(app.clone())),
+        ("capacity", rollcall_app::capacity::run(app.clone())),
+    ] {
+        tokio::spawn(
+            stop.clone()
+                .run_until_cancelled_owned(SUPERVISOR.service(name, work)),
+        );
+    }
 }
 
 /// Writes the copy of ephemeral instances once more. If all members end, no other member has the instances when they

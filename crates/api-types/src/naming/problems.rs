@@ -158,6 +158,12 @@ pub enum ProblemKind {
     PushesOff,
     /// A note: the member has refused calls above the limit in `message` in the last minute.
     LimitReached,
+    /// A note: 80 % of the limit in `message` are used.
+    LimitNear,
+    /// A note: the history has 80 % of `history_size`, at which size removes entries before their age does.
+    HistoryFull,
+    /// A note: a snapshot of the replicated store may not fit on the disk of the member.
+    DiskSpaceLow,
     /// A note: the journal of the member has dropped events, or failed to write them, in the last minute.
     EventsLost,
     /// A note: entries of the audit log of the member went to its process log in the last minute.
@@ -187,6 +193,9 @@ impl ProblemKind {
                 | Self::PeerPortOpen
                 | Self::PushesOff
                 | Self::LimitReached
+                | Self::LimitNear
+                | Self::HistoryFull
+                | Self::DiskSpaceLow
                 | Self::EventsLost
                 | Self::AuditLogFailing
                 | Self::OldSettingsKept

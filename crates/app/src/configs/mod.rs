@@ -15,6 +15,7 @@
 //! | `baselines.rs`, [`initial`] | what `config apply` remembers; the folder that fills a new store |
 //! | [`clone`] | copies configurations to another namespace or name |
 //! | `change_counts.rs` | the configurations that change most |
+//! | `history_budget.rs` | whether changes or evictions limit the size of the history |
 //! | [`edit`], `versions.rs` | native API: changes on a base version; reads a configuration and its versions |
 //! | [`list`], `filter.rs` | native API: pages, filters, the search in contents, removed configurations |
 //! | [`listeners`], [`compare`], [`take_over`], [`transfer`] | native API: listeners at all members; differences; chosen keys of another content; export, import and copies |
@@ -34,6 +35,7 @@ pub mod export;
 pub mod fetches;
 mod filter;
 pub(crate) mod group_watch;
+pub(crate) mod history_budget;
 pub mod import;
 pub mod import_zip;
 pub mod initial;
@@ -84,6 +86,7 @@ use tracing::warn;
 use self::change_counts::ChangeCounts;
 use self::disk_reads::DiskReads;
 use self::group_watch::GroupWatch;
+use self::history_budget::HistoryBudget;
 use self::listener_census::ListenerCensus;
 use self::rollout_releases::RolloutReleases;
 use self::texts::Texts;
@@ -119,6 +122,7 @@ pub struct Configurations {
     texts: Texts,
     vault: Vault,
     history: DiskReads,
+    pub(crate) history_budget: HistoryBudget,
     pub(crate) checks: WorkLimit,
     transfer: WorkLimit,
     pub(crate) searches: WorkLimit,
@@ -156,6 +160,7 @@ impl Configurations {
             texts: Texts::new(&store, rules.cache_bytes),
             vault: Vault::new(rules.encryption_keys.clone(), member),
             history: DiskReads::new(&store),
+            history_budget: HistoryBudget::new(rules.history_bytes),
             store,
             checks: WorkLimit::new(CHECKS),
             transfer: WorkLimit::new(1),

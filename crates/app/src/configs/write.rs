@@ -1,6 +1,7 @@
 //! The way of every change into the store: rules, the upstream server, and the choice of the command.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use rollcall_consensus::StoreError;
 use rollcall_consensus::parts::configurations::rules::Exemption;
@@ -40,6 +41,11 @@ impl Configurations {
         self.upstream().map_or(Ok(()), |_| Err(Refusal::Bridged(what)))
     }
 
+    /// The time for which the history keeps an entry.
+    pub fn history_life(&self) -> Duration {
+        self.rules.history_life
+    }
+
     /// Who makes a change and when, and how much history stays.
     pub fn origin(&self, writer: &Writer, exec: &Executor) -> Origin {
         let now = exec.now();
@@ -49,7 +55,7 @@ impl Configurations {
             time: now.wall.0,
             kept: Kept {
                 since: now.cutoff(Millis(life)).0,
-                bytes: self.rules.history_bytes,
+                bytes: self.history_budget.announce_change(),
             },
         }
     }

@@ -18,9 +18,11 @@ const RECENT: Millis = Millis::secs(60);
 const CERTIFICATE_WARNING: Millis = Millis::secs(14 * 86_400);
 /// Share of `memory_limit` above which there is a note, in percent.
 const MEMORY_WARNING: u64 = 70;
+/// Share of a limit above which there is a note: 80 % are enough.
+const NEARLY_FULL: f64 = 0.8_f64.next_down();
 
 /// A gauge is above a value, or a counter has lately risen, and that has lasted for some seconds.
-const CHECKS: [(&str, f64, u64, ProblemKind); 19] = [
+const CHECKS: [(&str, f64, u64, ProblemKind); 22] = [
     ("rollcall_impaired", 0.0, 0, ProblemKind::DiskFailing),
     ("rollcall_copy_failing", 0.0, 0, ProblemKind::DiskFailing),
     ("rollcall_store_failures", 0.0, 0, ProblemKind::DiskFailing),
@@ -52,6 +54,19 @@ const CHECKS: [(&str, f64, u64, ProblemKind); 19] = [
         ProblemKind::PeerPortOpen,
     ),
     ("rollcall_above_limit", 0.0, 0, ProblemKind::LimitReached),
+    (
+        "rollcall_limit_used_ratio",
+        NEARLY_FULL,
+        0,
+        ProblemKind::LimitNear,
+    ),
+    (
+        "rollcall_history_used_ratio",
+        NEARLY_FULL,
+        0,
+        ProblemKind::HistoryFull,
+    ),
+    ("rollcall_disk_lacking_bytes", 0.0, 0, ProblemKind::DiskSpaceLow),
     ("rollcall_events_dropped", 0.0, 0, ProblemKind::EventsLost),
     ("rollcall_events_write_failures", 0.0, 0, ProblemKind::EventsLost),
     ("rollcall_audit_diverted", 0.0, 0, ProblemKind::AuditLogFailing),

@@ -128,14 +128,21 @@ pub(super) fn check_takes(
         key,
         &formal.map(|formal| formal.attributes.clone()).unwrap_or_default(),
     )?;
-    let n_present: usize = configurations
-        .vault()
-        .of_all(|all| versions(all).map(|(.., known)| known.n_bytes()).sum());
-    let limit = TOTAL_BYTES.max(app.executor().node().memory.limit() / MEMORY_PER_BYTE);
+    let (n_present, limit) = used_and_allowed_bytes(app);
     match n_present + n_bytes <= limit {
         true => Ok(()),
         false => Err(SecretError::TooLarge(limit)),
     }
+}
+
+/// The size of all values, and its limit at this node.
+pub(crate) fn used_and_allowed_bytes(app: &Application) -> (usize, usize) {
+    let vault = app.configurations().vault();
+    let used = vault.of_all(|all| versions(all).map(|(.., known)| known.n_bytes()).sum());
+    (
+        used,
+        TOTAL_BYTES.max(app.executor().node().memory.limit() / MEMORY_PER_BYTE),
+    )
 }
 
 /// Writes a command that adds a version. Returns false if its number is taken.

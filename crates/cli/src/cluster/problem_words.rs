@@ -18,6 +18,17 @@ pub(crate) fn sentence(problem: &Problem) -> String {
     )
 }
 
+fn lack_of_instances(problem: &Problem, name: &str) -> String {
+    if problem.unregistered {
+        let subscribers = counted(problem.count.unwrap_or_default(), "subscriber");
+        format!("{name} is not registered, but has {subscribers}")
+    } else if problem.detail == Some(Weightless) {
+        format!("each healthy instance of {name} has the weight 0")
+    } else {
+        format!("{name} has no healthy instance")
+    }
+}
+
 /// What is wrong.
 pub(crate) fn finding(problem: &Problem) -> String {
     let node = problem.node.as_deref().unwrap_or("a member");
@@ -59,13 +70,7 @@ pub(crate) fn finding(problem: &Problem) -> String {
                 .into()
         }
         Kind::BridgeIncomplete => format!("the bridge holds back or refuses {}", many("item")),
-        Kind::NoHealthyInstance if problem.unregistered => {
-            format!("{name} is not registered, but has {}", many("subscriber"))
-        }
-        Kind::NoHealthyInstance if problem.detail == Some(Weightless) => {
-            format!("each healthy instance of {name} has the weight 0")
-        }
-        Kind::NoHealthyInstance => format!("{name} has no healthy instance"),
+        Kind::NoHealthyInstance => lack_of_instances(problem, &name),
         Kind::KeptList => format!("clients still get the last list of {name}"),
         Kind::PushesFailing => format!("pushes of {name} fail"),
         Kind::ListenersBehind => format!("listeners lack the current {name}"),
@@ -88,6 +93,9 @@ pub(crate) fn finding(problem: &Problem) -> String {
         Kind::PeerPortOpen => format!("{node} accepts members without a cluster secret"),
         Kind::PushesOff => "pushes are switched off, so subscribers learn of changes late".into(),
         Kind::LimitReached => format!("{node} has just refused calls above the limit {message}"),
+        Kind::LimitNear => format!("{node} has used 80 % or more of the limit {message}"),
+        Kind::HistoryFull => format!("the history at {node} is at or near history_size"),
+        Kind::DiskSpaceLow => format!("a snapshot of the store may not fit on the disk of {node}"),
         Kind::EventsLost => format!("the journal of {node} loses events"),
         Kind::AuditLogFailing => format!("{node} writes entries of the audit log to its process log"),
         Kind::OldSettingsKept => format!("{node} has returned with old operator settings"),
@@ -163,6 +171,11 @@ fn advice(problem: &Problem) -> String {
         Kind::PeerPortOpen => "Set `cluster_secret_file` on all nodes".into(),
         Kind::PushesOff => "Run `rollcall switches set pushEnabled true`".into(),
         Kind::LimitReached => "Mend the caller, or raise the limit".into(),
+        Kind::LimitNear => "Remove what is unused, or raise the limit".into(),
+        Kind::HistoryFull => "Beyond it, busy configurations lose entries before history_life ends. Raise it if the disk has room".into(),
+        Kind::DiskSpaceLow => {
+            "A member that falls behind needs one. Free some space, or lower history_size".into()
+        }
         Kind::EventsLost => "Its timeline gets gaps. Check its disk, and see `rollcall events`".into(),
         Kind::AuditLogFailing => "Check the disk, and keep that log".into(),
         Kind::OldSettingsKept => "Check whether removed overrides or namespaces are back".into(),

@@ -133,6 +133,8 @@ struct State {
     all: All,
     /// Configurations by the id of their formal release.
     by_id: BTreeMap<u64, ConfigurationKey>,
+    /// Size of the texts of all releases.
+    n_bytes: u64,
     /// What the store has told since it began anew. Readers go on with the former table until all is told.
     anew: Option<All>,
     /// See [`Change::Complete`].
@@ -142,6 +144,12 @@ struct State {
 
 impl State {
     fn index(&mut self) {
+        self.n_bytes = self
+            .all
+            .values()
+            .flat_map(Releases::all)
+            .map(|release| release.size)
+            .sum();
         self.by_id = { self.all.iter() }
             .filter_map(|(key, releases)| Some((releases.formal()?.id, key.clone())))
             .collect();
@@ -177,6 +185,8 @@ impl Table {
         let id = now.as_ref().map(|now: &Arc<Release>| now.id);
         let is_formal = which == Which::Formal;
         let former = set(&mut state.all, &key, which, now.clone());
+        state.n_bytes += now.as_ref().map_or(0, |now| now.size);
+        state.n_bytes -= former.as_ref().map_or(0, |former| former.size);
         if is_formal {
             if let Some(former) = &former {
                 state.by_id.remove(&former.id);
@@ -204,6 +214,11 @@ impl Table {
             .filter(|(key, now)| former.get(key).is_none_or(|former| former.seen().ne(now.seen())));
         let gone = former.keys().filter(|key| !state.all.contains_key(key));
         changed.map(|(key, _)| key).chain(gone).cloned().collect()
+    }
+
+    /// Size of the texts of all releases, in bytes.
+    pub fn n_bytes(&self) -> u64 {
+        self.state.read().n_bytes
     }
 
     /// The release of a configuration that a reader gets.

@@ -1,7 +1,8 @@
 //! Drift, changes by others, and pruning.
 
-use anyhow::Result;
-use cluster_tests::Cluster;
+use anyhow::{Result, ensure};
+use cluster_tests::cluster::SOON;
+use cluster_tests::{Cluster, eventually};
 use reqwest::Method;
 use serde_json::json;
 
@@ -60,7 +61,11 @@ async fn changes_by_others_stay_also_after_the_history_has_dropped_them() -> Res
     shell
         .ok("for n in 1 2 3; do seq $n 999 | rollcall config put other -; done")
         .await?;
-    assert!(api.all("configurations?removed=true").await?.is_empty());
+    eventually("the history has dropped the removal", SOON, || async {
+        ensure!(api.all("configurations?removed=true").await?.is_empty());
+        Ok(())
+    })
+    .await;
 
     shell
         .ok("for id in fixed foreign plain; do echo 2 >conf/public/G/$id; done")

@@ -78,6 +78,12 @@ fn write_state(out: &mut Vec<u8>, app: &HttpApp, api: Api) {
     let is_on = app.exec().node().rights().login() == Login::On;
     let has_login = is_on || !users.settings.closed_paths.is_empty();
     let word = |is_so| if is_so { "true" } else { "false" };
+    let days = app
+        .configurations()
+        .history_life()
+        .as_secs()
+        .div_ceil(86_400)
+        .to_string();
     let fields = [
         ("startup_mode", mode),
         ("version", api.version()),
@@ -91,7 +97,7 @@ fn write_state(out: &mut Vec<u8>, app: &HttpApp, api: Api) {
         ("login_page_enabled", word(has_login)),
         ("console_ui_enabled", "false"),
         ("datasource_platform", ""),
-        ("config_retention_days", "30"),
+        ("config_retention_days", &days),
     ];
     // Null stands for a server with services and configurations.
     out.extend_from_slice(b"{\"function_mode\":null");

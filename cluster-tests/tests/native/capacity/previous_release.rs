@@ -1,0 +1,61 @@
+//! A full history and a compacted log beside members of 0.4.0.
+
+use std::cell::Cell;
+use std::path::Path;
+use std::time::Duration;
+
+use anyhow::Result;
+use cluster_tests::earlier_release::EarlierRelease;
+use cluster_tests::{Cluster, binary};
+
+use super::{histories_agree, make_quiet_changes, publish, shell_at, undo_quiet_changes};
+use crate::cli::shell::PATIENCE;
+
+/// Replaces each node in turn, while another one takes publications.
+async fn roll(cluster: &Cluster, program: &Path) -> Result<()> {
+    for (index, node) in cluster.nodes().iter().enumerate() {
+        let is_done = Cell::new(false);
+        let publishing = async {
+            for round in (0..).take_while(|_| !is_done.get()) {
+                publish(cluster.node((index + 1) % 3), round * 5..round * 5 + 5, 1_000).await?;
+                tokio::time::sleep(Duration::from_millis(50)).await;
+            }
+            anyhow::Ok(())
+        };
+        let replacing = async {
+            node.replace_program(program, PATIENCE).await;
+            node.ready().await;
+            shell_at(node)?.shows("rollcall store", &["all is well"]).await?;
+            is_done.set(true);
+            Ok(())
+        };
+        tokio::try_join!(publishing, replacing)?;
+        publish(node, 0..100, 1_000).await?;
+        histories_agree(cluster, 65).await;
+    }
+    Ok(())
+}
+
+#[tokio::test]
+#[ignore = "run by scripts/test.sh upgrade"]
+async fn an_upgrade_and_its_rollback_refuse_no_publication_and_keep_the_histories_equal() -> Result<()> {
+    let old = EarlierRelease::V0_4.program()?.canonicalize()?;
+    let builder = Cluster::builder(3).flag("--history-size", "64KiB");
+    let cluster = builder.hold_back(0).hold_back(1).hold_back(2).launch();
+    for node in cluster.nodes() {
+        node.use_program(&old);
+        node.start();
+    }
+    cluster.ready().await;
+    cluster.all_vote().await;
+    roll(&cluster, binary::rollcall()).await?;
+    // Enough for a snapshot marker, which the previous release must replace.
+    publish(cluster.node(0), 0..1_400, 50_000).await?;
+    publish(cluster.node(0), 0..100, 1_000).await?;
+    histories_agree(&cluster, 65).await;
+    make_quiet_changes(cluster.node(0)).await?;
+    publish(cluster.node(0), 0..150, 1_000).await?;
+    histories_agree(&cluster, 65).await;
+    undo_quiet_changes(cluster.node(0)).await?;
+    roll(&cluster, &old).await
+}
