@@ -87,6 +87,7 @@ async fn a_node_keeps_writes_that_the_leader_lacks_also_after_a_restart_and_agai
 }
 
 #[tokio::test(start_paused = true)]
+#[ignore = "run by scripts/test.sh sim"]
 async fn a_difference_is_found_under_steady_writes_and_ends_with_the_replica() {
     static VICTIM: std::sync::OnceLock<u64> = std::sync::OnceLock::new();
     let mut cluster = three_nodes(1).await;
