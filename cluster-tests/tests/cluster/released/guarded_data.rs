@@ -7,12 +7,12 @@ use cluster_tests::cluster::ClusterBuilder;
 use cluster_tests::command_line::rollcall_with;
 use cluster_tests::users::TOKEN_FILE;
 use cluster_tests::wall_clock::WallClock;
-use cluster_tests::{Cluster, Node};
+use cluster_tests::{Cluster, Http, Node};
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
-use crate::released::stored_data::{expect, unpacked};
-use crate::released::{WITH_SECRETS, recorded, since};
+use crate::released::stored_data::{expect, is_since, unpacked};
+use crate::released::{WITH_LEVEL_7, WITH_SECRETS, level_7, recorded, since};
 
 const BACKUP: &str = "guarded/backup.jsonl";
 
@@ -29,17 +29,25 @@ fn settings(release: &str) -> Result<ClusterBuilder> {
     ))
 }
 
+fn application(node: &Node, release: &str) -> Result<Http> {
+    let token = fs::read_to_string(recorded(release, "guarded/machine.token"))?;
+    Ok(node.http().with_token(token.trim()))
+}
+
 async fn has_secrets(node: &Node, release: &str) -> Result<()> {
     const READ: &str = "GET /nacos/v1/cs/configs?group=DEFAULT_GROUP&dataId=orders";
-    let versions = json!([{"version": 2, "secret": "db", "state": "usable", "class": "verbatim"}]); // The first one is destroyed.
+    // The first one is destroyed.
+    let mut versions = vec![json!({"version": 2, "secret": "db", "state": "usable", "class": "verbatim"})];
+    if is_since(WITH_LEVEL_7, release) {
+        versions.extend(level_7::secret_versions());
+    }
     expect(
         &node.operator(),
         "/rollcall/v1/secrets",
         json!({"items": versions}),
     )
     .await;
-    let token = fs::read_to_string(recorded(release, "guarded/machine.token"))?;
-    let read = node.http().with_token(token.trim()).call(READ).await?;
+    let read = application(node, release)?.call(READ).await?;
     ensure!(read.text == "password: hunter2", "{read:?}");
     node.operator().call(READ).await?.with_status(403)?;
     Ok(())
@@ -74,6 +82,10 @@ async fn each_data_dir_keeps_its_secrets_plans_and_closed_proposals() -> Result<
         let node = cluster.node(0);
         has_plans(node).await;
         has_secrets(node, release).await?;
+        if is_since(WITH_LEVEL_7, release) {
+            level_7::has_state(node, &application(node, release)?).await?;
+            level_7::has_logs(node).await?;
+        }
         let proposals = json!({"items": [
             {"name": "open", "closed": null},
             {"name": "rejected", "closed": {"outcome": "rejected", "by": "nacos", "remark": "不行"}},
@@ -100,6 +112,9 @@ async fn each_backup_brings_back_its_secrets_and_plans() -> Result<()> {
             .ok()?;
         has_plans(node).await;
         has_secrets(node, release).await?;
+        if is_since(WITH_LEVEL_7, release) {
+            level_7::has_state(node, &application(node, release)?).await?;
+        }
     }
     Ok(())
 }

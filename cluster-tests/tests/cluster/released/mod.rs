@@ -4,6 +4,7 @@
 
 mod bridged_data;
 mod guarded_data;
+mod level_7;
 mod native_api;
 #[cfg(feature = "all")]
 mod rolling_upgrade;
@@ -17,8 +18,8 @@ mod surface;
 mod library_of_3f39ca0;
 #[allow(warnings, clippy::all)]
 #[rustfmt::skip]
-#[path = "7d551c8/library.rs"]
-mod library_of_7d551c8;
+#[path = "4f144aa/library.rs"]
+mod library_of_4f144aa;
 
 use std::path::{Path, PathBuf};
 
@@ -32,7 +33,9 @@ const WITH_NATIVE_API: &str = "15fc371";
 const WITH_BRIDGE: &str = "e44712b";
 /// The first release with secrets, closed proposals, bound users of LDAP, and a bridge that stores what it holds back.
 const WITH_SECRETS: &str = "7d551c8";
-const RELEASES: [&str; 9] = [
+/// The first release with fallbacks, classes of secrets, owners of baselines, and the access log.
+const WITH_LEVEL_7: &str = "4f144aa";
+const RELEASES: [&str; 10] = [
     FIRST,
     WITH_STORE,
     "fb899b3",
@@ -42,6 +45,7 @@ const RELEASES: [&str; 9] = [
     "9b1b697",
     WITH_BRIDGE,
     WITH_SECRETS,
+    WITH_LEVEL_7,
 ];
 
 /// This release and all later ones.

@@ -216,7 +216,7 @@ async fn has_replicated_data(node: &Node, release: &str) -> Result<()> {
     Ok(())
 }
 
-fn is_since(first: &'static str, release: &str) -> bool {
+pub(super) fn is_since(first: &'static str, release: &str) -> bool {
     since(first).any(|later| later == release)
 }
 

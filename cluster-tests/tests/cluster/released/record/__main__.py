@@ -3,8 +3,8 @@
     python cluster-tests/tests/cluster/released/record PROGRAM SOURCES FOLDER
 
 PROGRAM is the `rollcall` of the release, and SOURCES is a checkout of it. Writes `data_dir.zip`, `surface.txt`, `library.rs`
-and, if the release has such things, `backup.jsonl`, `machine.token`, `profile.toml`, `openapi.json`, `bridged.zip` and the folder
-`guarded` into FOLDER. Needs the packages of clients/python/requirements-grpc.txt.
+and, if the release has such things, `backup.jsonl`, `machine.token`, `profile.toml`, `openapi.json`, `bridged.zip`, `client.rs`
+and the folder `guarded` into FOLDER. Needs the packages of clients/python/requirements-grpc.txt.
 """
 
 import sys
@@ -13,6 +13,7 @@ import zipfile
 from pathlib import Path
 
 from bridge import start_bridge
+from client_library import client_check
 from every_kind import fill
 from guarded import KEYS, fill_guarded
 from library import library_check
@@ -44,6 +45,8 @@ def record_guarded(program: Path, home: Path, folder: Path) -> None:
 def main(program: Path, sources: Path, folder: Path) -> None:
     folder.mkdir(parents=True, exist_ok=True)
     (folder / "library.rs").write_text(library_check(sources / "cluster-tests/src"), encoding="utf-8")
+    if (client := sources / "crates/client/src").exists():
+        (folder / "client.rs").write_text(client_check(client), encoding="utf-8")
     serve_all()
     with tempfile.TemporaryDirectory() as name:
         node = Node(program, Path(name))

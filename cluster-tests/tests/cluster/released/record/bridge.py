@@ -58,4 +58,4 @@ def hold_removals(node: Node) -> None:
     wait_for("the first removals", lambda: n_copies("removed") == 0)
     at_nacos("DELETE", "held")
     wait_for("the holds", lambda: n_held() == 2)
-    wait_for("the disk", lambda: any(b"held" in file.read_bytes() for file in node.data_dir.glob("ephemeral-*")))
+    wait_for("the disk", lambda: node.has_written("ephemeral-*", b"held"))

@@ -39,12 +39,11 @@ def fill(node: Node, backup: Path) -> None:
         if "\n  apply " in node.help("config"):
             baseline(node)
         node.command("backup", str(backup), "--with-hashes")
-    threading.Thread(target=lambda: asyncio.run(stay_connected(node.home)), daemon=True).start()
-    wait_for("the gRPC client", lambda: "10.0.0.4" in node.call("GET /nacos/v1/ns/instance/list", None, **ORDERS))
+    connect_provider(node)
     # The gRPC instance is the last write. Files this small are not compressed.
-    wait_for("the disk", lambda: any(b"10.0.0.4" in file.read_bytes() for file in node.data_dir.glob("ephemeral-*")))
+    wait_for("the disk", lambda: node.has_written("ephemeral-*", b"10.0.0.4"))
     if is_native:
-        wait_for("the journal", lambda: any(b"10.0.0.4" in file.read_bytes() for file in node.data_dir.glob("events-*/*.events")))
+        wait_for("the journal", lambda: node.has_written("events-*/*.events", b"10.0.0.4"))
 
 
 def sealed_events(node: Node) -> None:
@@ -167,8 +166,13 @@ def users(node: Node, token: Path) -> None:
     token.write_text(node.command("tokens", "add", "prometheus", "--roles", "ROLE_VIEWER"), encoding="utf-8")
 
 
-async def stay_connected(home: Path) -> None:
-    config = ClientConfigBuilder().server_address(f"{HOST}:{PORT}").namespace_id("dev")
+def connect_provider(node: Node, user: str | None = None, password: str | None = None) -> None:
+    threading.Thread(target=lambda: asyncio.run(stay_connected(node.home, user, password)), daemon=True).start()
+    wait_for("the gRPC client", lambda: "10.0.0.4" in node.call("GET /nacos/v1/ns/instance/list", None, **ORDERS))
+
+
+async def stay_connected(home: Path, user: str | None, password: str | None) -> None:
+    config = ClientConfigBuilder().server_address(f"{HOST}:{PORT}").namespace_id("dev").username(user).password(password)
     naming = await NacosNamingService.create_naming_service(config.cache_dir(str(home)).log_dir(str(home)).build())
     await naming.register_instance(RegisterInstanceParam(service_name="orders", group_name="SHOP", ip="10.0.0.4", port=80))
     await asyncio.Event().wait()

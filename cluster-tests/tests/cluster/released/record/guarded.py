@@ -5,6 +5,7 @@ import json
 from pathlib import Path
 from typing import Any
 
+from level_7 import fill_level_7
 from node import Node, wait_for
 
 KEYS = base64.b64encode(b"a key only for recorded test use").decode() + "\n"
@@ -16,6 +17,8 @@ def fill_guarded(node: Node, folder: Path) -> None:
     wait_for("the administrator", lambda: log_in(node, "nacos"))
     node.call("POST /rollcall/users", username="author", password="password-of-author", roles="ROLE_ADMIN")
     secrets(node, folder / "machine.token")
+    if node.has_command("fallbacks"):
+        fill_level_7(node)
     reviews(node)
     node.command("backup", str(folder / "backup.jsonl"), "--with-hashes")
 
@@ -27,8 +30,9 @@ def log_in(node: Node, user: str) -> bool:
 
 
 def secrets(node: Node, token: Path) -> None:
+    options = {"verbatim": True} if "--verbatim" in node.help("secrets", "set") else {}
     for value in ["destroyed", "hunter2"]:
-        node.native("POST", "secret?name=orders&secret=db", value=value)
+        node.native("POST", "secret?name=orders&secret=db", value=value, **options)
     node.native("DELETE", "secret?name=orders&secret=db&version=1")
     node.native("PUT", "configuration?name=orders", content="password: ${rollcall.secret.db.2}", baseVersion="0")
     for kind in ["config", "secret"]:

@@ -57,6 +57,9 @@ class Node:
     def has_native_api(self) -> bool:
         return self.has_command("why")
 
+    def has_written(self, files: str, text: bytes) -> bool:
+        return any(text in file.read_bytes() for file in self.data_dir.glob(files))
+
     def native(self, method: str, path: str, **body: object) -> Any:
         """Calls the native API."""
         data = json.dumps(body).encode() if body else None

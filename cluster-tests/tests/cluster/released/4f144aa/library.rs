@@ -245,6 +245,7 @@ mod command_line {
     const _: fn(&Printed) -> &String = |it| &it.error;
     async fn rollcall(node: &Node, arguments: &[&str]) -> Result<Printed> { released::rollcall(node, arguments).await }
     async fn rollcall_with(node: &Node, token_file: &str, arguments: &[&str]) -> Result<Printed> { released::rollcall_with(node, token_file, arguments).await }
+    async fn operate(node: &Node, command: &str) -> Result<()> { released::operate(node, command).await }
     struct Methods0(Printed);
     impl Methods0 {
         fn ok(self) -> Result<String> { Printed::ok(self.0) }
@@ -316,6 +317,7 @@ mod earlier_release {
     const _: fn(EarlierRelease) -> bool = |it| matches!(it, EarlierRelease::Former { .. });
     const _: fn(EarlierRelease) -> bool = |it| matches!(it, EarlierRelease::Previous { .. });
     const _: fn(EarlierRelease) -> bool = |it| matches!(it, EarlierRelease::Last { .. });
+    const _: fn(EarlierRelease) -> bool = |it| matches!(it, EarlierRelease::V0_3 { .. });
     struct Methods0(EarlierRelease);
     impl Methods0 {
         fn program(self) -> Result<PathBuf> { EarlierRelease::program(self.0) }
@@ -399,6 +401,7 @@ mod http {
         fn new(address: SocketAddr) -> Http { Http::new(address) }
         fn from_address(address: SocketAddr, own: Option<IpAddr>) -> Http { Http::from_address(address, own) }
         fn with_token(&self, token: &str) -> Http { Http::with_token(&self.0, token) }
+        fn with_agent(&self, agent: &'static str) -> Http { Http::with_agent(&self.0, agent) }
         fn base(&self) -> &str { Http::base(&self.0) }
         async fn query(&self, method: Method, path: &str, params: &Params) -> Result<Reply> { Http::query(&self.0, method, path, params).await }
         async fn form(&self, method: Method, path: &str, params: &Params) -> Result<Reply> { Http::form(&self.0, method, path, params).await }
