@@ -38,11 +38,17 @@ async fn push_delays(nodes: [&Node; 2]) -> Result<[Duration; 2]> {
         [clients(nodes[0], 2).await?, clients(nodes[1], 2).await?],
         [Vec::new(), Vec::new()],
     );
-    for n in 0..N_PUSHES {
-        let service = Service::new(format!("pushed-{n}"));
+    let services: Vec<_> = (0..N_PUSHES)
+        .map(|n| Service::new(format!("pushed-{n}")))
+        .collect();
+    for subscriber in [&clients[0][1], &clients[1][1]] {
+        try_join_all(services.iter().map(|service| subscriber.subscribe(service, ""))).await?;
+    }
+    // Changes are held back from new subscriptions.
+    tokio::time::sleep(Duration::from_secs(1)).await;
+    for (n, service) in services.into_iter().enumerate() {
         for at in order(n) {
             let (provider, subscriber) = (&clients[at][0], &clients[at][1]);
-            subscriber.subscribe(&service, "").await?;
             let began = Instant::now();
             provider.register(&service, &instance(n)).await?;
             while subscriber.next_push(IN_TIME).await?.list()?.hosts.is_empty() {}

@@ -60,7 +60,7 @@ async fn report_delay(
             subscribe(caller, &service(namespace, number)).await?;
         }
     }
-    // A change soon after a push would wait for further ones.
+    // Changes are held back from new subscriptions.
     tokio::time::sleep(Duration::from_secs(1)).await;
     let mut delays = Times::default();
     for number in numbers {
