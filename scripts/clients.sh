@@ -6,7 +6,8 @@ source "$(dirname "$0")/lib.sh"
 
 clients=$PWD/cluster-tests/clients
 default=(python-grpc python-http python-2 python-ai formats)
-other=(rust rust-tls go node java-1 java-2 java-3 java-admin mcp-router java-restart@{1.1.4,1.2.1,1.4.7,2.0.3})
+other=(rust rust-tls go node java-1 java-2 java-3 java-admin mcp-router java-restart@{1.1.4,1.2.1,1.4.7,2.0.3}
+  java-races@{1.4.7,2.2.3,2.5.1})
 
 # node_modules NAME FOLDER: installs the exact versions of the lock file in the folder, and prints the new folder.
 # Installs them again when the lock file changes.
@@ -72,6 +73,9 @@ client() {
     java-3) maven "$1" fuzzy.Java3 ;;
     java-admin) maven "$1" admin.Admin ;;
     java-restart@*) maven "$1" restart.Survivor "-Dnacos.version=${1#*@}" ;;
+    java-races@*) maven "$1" races.Holder "-Dnacos.version=${1#*@}" ;;
+    go-races) client go | sed 's/=/-races=env RACES=1 /' ;;
+    python-races) client python-grpc | sed 's/-grpc=/-races=/; s/_client.py$/_races.py/' ;;
     java-ai) maven java-3 ai.AiClient | sed 's/^java-3=/java-ai=/' ;;
     java-admin-ai) maven java-admin admin.AiAdmin | sed 's/=/-ai=/' ;;
     go-gateway) client go | sed 's/=/-gateway=env GATEWAY=1 /' ;;

@@ -31,6 +31,10 @@ func main() {
 		obey()
 		return
 	}
+	if os.Getenv("RACES") != "" {
+		race()
+		return
+	}
 	if os.Getenv("GATEWAY") != "" {
 		os.Exit(runAll([]scenario{{name: "gateway", run: gateway}}))
 	}

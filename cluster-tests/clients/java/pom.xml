@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- The programs java-1, java-2, java-3, java-admin and java-restart: a profile for each, see scripts/clients.sh. -->
+<!-- The programs java-1, java-2, java-3, java-admin, java-restart and java-races: a profile for each, see scripts/clients.sh. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>rollcall</groupId>
@@ -103,6 +103,15 @@
         <shared.sources>none</shared.sources>
         <sources>restart</sources>
         <more.sources>restart</more.sources>
+      </properties>
+    </profile>
+    <profile>
+      <!-- The caller sets nacos.version. -->
+      <id>java-races</id>
+      <properties>
+        <shared.sources>driver/Driver.java</shared.sources>
+        <sources>races</sources>
+        <more.sources>races</more.sources>
       </properties>
     </profile>
   </profiles>

@@ -9,6 +9,8 @@ mod ai;
 mod dns;
 mod fallbacks;
 mod login;
+#[cfg(feature = "all")]
+mod races;
 mod rolling_restart;
 mod secrets;
 mod tls;
