@@ -44,7 +44,7 @@ JAVA_HOME=${jdk%/bin} mvn --batch-mode --no-transfer-progress -Dmaven.repo.local
   die "the applications could not be built, see $log"
 }
 echo "java=$jdk/java"
-for application in spring dubbo dubbo-2 gateway recipes; do
+for application in spring dubbo dubbo-2 dubbo-3.2 gateway recipes; do
   folder=$PWD/cluster-tests/ecosystem/$application/target
   echo "$application=$folder/classes:$(<"$folder/classpath")"
 done

@@ -13,6 +13,7 @@
     <module>spring</module>
     <module>dubbo</module>
     <module>dubbo-2</module>
+    <module>dubbo-3.2</module>
     <module>gateway</module>
     <module>recipes</module>
   </modules>

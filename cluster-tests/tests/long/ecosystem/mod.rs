@@ -10,6 +10,7 @@
 //! | [`login`] | applications with credentials |
 //! | [`migration`] | applications that move from a real Nacos, and back |
 //! | [`older_frameworks`] | Dubbo 2 and Spring Cloud Gateway, with a client 1.x |
+//! | [`races`] | providers that register while Dubbo creates its references |
 //! | [`rollouts`] | rollouts that watch the actuator |
 //! | [`secrets`] | a password that becomes a secret, and changes |
 //! | [`secrets_manual`] | the examples of the page on secrets, also beside a node without the key |
@@ -25,6 +26,7 @@ mod fallbacks;
 mod login;
 mod migration;
 mod older_frameworks;
+mod races;
 mod rollouts;
 mod secret_values;
 mod secrets;
