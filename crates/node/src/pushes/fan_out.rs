@@ -85,9 +85,12 @@ impl Pushes {
             topic.changed = list.changed.or(topic.changed);
             topic.cut = Some(cut);
             round.retry_at = Some(now);
-        } else if is_continued {
-            // The list may have changed after the first subscribers got it.
-            round.retry(topic.next_slot(now));
+        } else {
+            if is_continued {
+                round.retry(now); // The list may have changed after the first subscribers got it.
+            }
+            // The holds of a starting fleet end one by one, and each fan-out serves all subscribers. So keep the merge window.
+            round.retry_at = round.retry_at.map(|at| topic.next_slot(at));
         }
         if let Some(at) = round.retry_at {
             self.topics.schedule(service, topic, at);

@@ -4,6 +4,7 @@
 //! with the number of changes in the last second, the size of the list and the number of subscribers. Each
 //! subscription has at most one unacknowledged push. After the acknowledgement, all changes made meanwhile are sent as
 //! one list. So only the newest list waits, and a subscriber that does not answer does not delay the others.
+//! A new subscription gets changes only when it has settled (`subscriber_progress.rs`).
 
 pub(crate) mod acknowledgements;
 mod borrowers;

@@ -16,7 +16,7 @@ pub(super) const FIRST_PUSH_AFTER: Millis = Millis(10);
 
 impl Pushes {
     /// Subscribes a client to a service, and returns the current list. After the first subscription of a connection to
-    /// a service, the client also gets one push.
+    /// a service, the client also gets one push. Changes are held back from a new subscription until it has settled.
     ///
     /// # Errors
     /// [`NodeError::UnknownConnection`], [`NodeError::NotNaming`], [`NodeError::AboveLimit`]. After an error of
@@ -29,21 +29,8 @@ impl Pushes {
         turn: &mut Turn<'_>,
     ) -> Result<ServiceAnswer, NodeError> {
         let connection = self.connections.naming(id, turn.now)?;
-        // Subscribe before reading the list, so that a change between the two is pushed and not lost.
-        if let Err(refused) = self.add(&connection, service, clusters.clone(), turn) {
-            self.topics.drop_if_empty(service);
-            return Err(refused);
-        }
-        let answer = self.lists.serve(service, turn.now)?;
-        if let Some(topic) = self.topics.get(service) {
-            for subscriber in &mut topic.lock().subscribers {
-                let is_it = subscriber.connection == id && subscriber.clusters == clusters;
-                if is_it && subscriber.outstanding.is_none() {
-                    subscriber.progress.answered(answer.view.version());
-                }
-            }
-        }
-        Ok(answer)
+        self.add(&connection, service, clusters, turn)
+            .inspect_err(|_| self.topics.drop_if_empty(service))
     }
 
     fn add(
@@ -52,27 +39,42 @@ impl Pushes {
         service: &ServiceKey,
         clusters: Option<ClusterFilter>,
         turn: &mut Turn<'_>,
-    ) -> Result<(), NodeError> {
+    ) -> Result<ServiceAnswer, NodeError> {
         let id = connection.id;
         let mut topic = self.topics.get_or_new(service);
-        let mut own = topic.subscribers.iter().filter(|s| s.connection == id).peekable();
-        let is_first = own.peek().is_none();
-        if own.any(|s| s.clusters == clusters) {
-            return Ok(());
+        // Read under the lock of the topic, so that each later change finds the subscription.
+        let answer = self.lists.serve(service, turn.now);
+        let now = turn.now.mono;
+        let respond = |progress: &mut Progress| {
+            if let Ok(answer) = &answer {
+                progress.responded(answer.view.version(), now);
+            }
+        };
+        let mut own = topic
+            .subscribers
+            .iter_mut()
+            .filter(|s| s.connection == id)
+            .peekable();
+        let needs_push = own.peek().is_none() || answer.is_err();
+        if let Some(repeating) = own.find(|s| s.clusters == clusters) {
+            respond(&mut repeating.progress);
+            return answer;
         }
         connection.add_subscription(service, &self.base.limits)?;
+        let mut progress = Progress::new(needs_push);
+        respond(&mut progress);
         topic.subscribers.push(Subscriber {
             connection: id,
             clusters,
-            progress: Progress::new(is_first),
+            progress,
             outstanding: None,
         });
-        if is_first {
-            let at = turn.now.mono + FIRST_PUSH_AFTER;
+        if needs_push {
+            let at = now + FIRST_PUSH_AFTER;
             self.topics.schedule(service, &mut topic, at);
             turn.wake_at(at);
         }
-        Ok(())
+        answer
     }
 
     /// Ends the subscription with this clusters text, if there is one, and returns the current list.

@@ -4,6 +4,12 @@ use std::num::{NonZeroU32, NonZeroU64};
 
 use rollcall_core::{Micros, Millis, Now};
 
+/// Time for which a new subscription gets no push that differs from its response.
+///
+/// Official clients handle responses and pushes in different threads, and call listeners only when their cache changes. So an
+/// early push is overwritten by the response, or passes before the listener is added. They rely on the push delay of Nacos,
+/// 500 ms. Tests of applications often sleep for a second.
+const HOLD: Millis = Millis(750);
 /// Pause after a failed push. Doubles with each further failure, up to [`RETRY_MAX`].
 const RETRY_FIRST: Millis = Millis(1_000);
 /// Longest pause after a failed push.
@@ -12,7 +18,7 @@ const RETRY_MAX: Millis = Millis(30_000);
 /// Progress of a subscriber with the list of a service.
 #[derive(Debug)]
 pub(super) struct Progress {
-    /// Version of the last list sent to the subscriber. `None` when the last push failed.
+    /// Version of the last list sent to the subscriber. `None` when the last push failed, or a change was held back.
     version: Option<u64>,
     /// Time of the oldest change that was not sent to the subscriber.
     behind_since: Option<Micros>,
@@ -20,6 +26,8 @@ pub(super) struct Progress {
     is_first_due: bool,
     failures: u32,
     not_before: Millis,
+    /// End of the [`HOLD`]; 0 until a response has had a list.
+    settled_at: Millis,
     /// Time of the last push, as in [`Now::fine`].
     sent_at: Option<NonZeroU64>,
     /// Microseconds until the last push was acknowledged.
@@ -57,7 +65,7 @@ pub struct LastPush {
 pub(super) enum Due {
     /// No push: the subscriber has the current list.
     No,
-    /// At this time, because the last push failed.
+    /// At this time, because the last push failed or the subscription is new.
     At(Millis),
     /// At once.
     Now,
@@ -68,6 +76,7 @@ impl Progress {
     pub(super) fn new(is_first_due: bool) -> Self {
         Progress {
             version: None,
+            settled_at: Millis(0),
             behind_since: None,
             is_first_due,
             failures: 0,
@@ -87,6 +96,8 @@ impl Progress {
         };
         if has_version && !self.is_first_due {
             Due::No
+        } else if let Some(end) = self.hold_back(version, now) {
+            Due::At(end)
         } else if now < self.not_before {
             Due::At(self.not_before)
         } else {
@@ -99,12 +110,27 @@ impl Progress {
         (self.sent_at, self.acked_after) = (NonZeroU64::new(now.fine.0.max(1)), None);
         self.version = Some(version);
         self.is_first_due = false;
-        self.behind_since.take()
+        // The hold is intended, so it does not count as latency.
+        let settled_at = Micros(self.settled_at.0.saturating_mul(1_000));
+        self.behind_since.take().map(|since| since.max(settled_at))
     }
 
-    /// Notes the version in the answer to a subscription, unless a push has already sent one.
-    pub(super) fn answered(&mut self, version: u64) {
-        self.version.get_or_insert(version);
+    /// Notes the version in a response. The first one begins the hold. Returns the time of a push that this makes necessary.
+    pub(super) fn responded(&mut self, version: u64, now: Millis) -> Option<Millis> {
+        if self.settled_at == Millis(0) {
+            self.version.get_or_insert(version);
+            self.settled_at = now + HOLD;
+        }
+        self.hold_back(version, now)
+    }
+
+    /// Returns the end of the hold if `version` must wait for it. A push is then due even if the former version comes back, as
+    /// it does after a fallback: the response to a repeated request may have given the client this one.
+    fn hold_back(&mut self, version: u64, now: Millis) -> Option<Millis> {
+        (now < self.settled_at && !self.has(version)).then(|| {
+            self.version = None;
+            self.settled_at
+        })
     }
 
     /// Notes that the last push arrived.

@@ -6,7 +6,7 @@
 
 use std::ops::Bound;
 
-use rollcall_core::{Limit, Millis, Now, ServiceKey};
+use rollcall_core::{Limit, Millis, Now, ServiceKey, ServiceView};
 use smol_str::SmolStr;
 
 use crate::action::{Action, UdpPush};
@@ -29,12 +29,12 @@ impl Pushes {
     /// Takes the poll of a 1.x client that names a port for pushes. Subscribes the client, or prolongs its
     /// subscription. After the first poll, the client gets one push, as after the first subscription of a connection.
     /// A new clusters text replaces the old one without a push, because the answer to the poll has the new list.
-    pub fn udp_polled(&self, target: &UdpTarget, poll: Poll<'_>, turn: &mut Turn<'_>) {
+    /// `view` is the list in that answer.
+    pub fn udp_served(&self, target: &UdpTarget, poll: Poll<'_>, view: &ServiceView, turn: &mut Turn<'_>) {
         if !self.switches.has_push() {
             return; // Begins and prolongs no subscription, as recorded of Nacos 2.5.1.
         }
-        let view = self.lists.query(poll.service, turn.now).view;
-        let life = match is_empty(&view, Some(&poll.clusters)) {
+        let life = match is_empty(view, Some(&poll.clusters)) {
             true => LIFE_WHILE_EMPTY,
             false => LIFE,
         };
@@ -62,18 +62,30 @@ impl Pushes {
                     self.udp.waits.lock().remove(target, unacked.push.stamp);
                 }
             }
+            if let Some(at) = subscriber.progress.responded(view.version(), turn.now.mono) {
+                self.topics.schedule(service, &mut topic, at);
+                turn.wake_at(at);
+            }
             return;
         }
+        let mut progress = Progress::new(true);
+        progress.responded(view.version(), turn.now.mono);
         let subscriber = UdpSubscriber {
             clusters,
             identity,
-            progress: Progress::new(true),
+            progress,
             unacked: None,
         };
         topic.udp.insert(target.clone(), subscriber);
         let at = turn.now.mono + FIRST_PUSH_AFTER;
         self.topics.schedule(service, &mut topic, at);
         turn.wake_at(at);
+    }
+
+    /// Does the same as [`Pushes::udp_served`] for a poll that gets the current list.
+    pub fn udp_polled(&self, target: &UdpTarget, poll: Poll<'_>, turn: &mut Turn<'_>) {
+        let view = self.lists.query(poll.service, turn.now).view;
+        self.udp_served(target, poll, &view, turn);
     }
 
     /// Sends a list to subscribers over UDP. Returns false when `round` has too few pushes left for all. Then `cut`

@@ -3,7 +3,7 @@
 use std::net::{IpAddr, Ipv4Addr};
 
 use rollcall_app::switches::push_versions::GRANTED;
-use rollcall_core::{ClusterFilter, ServiceKey, limits};
+use rollcall_core::{ClusterFilter, ServiceView, limits};
 use rollcall_node::{Poll, UdpTarget};
 use rollcall_runtime::executor::Executor;
 use rollcall_runtime::udp_push::ip_text;
@@ -26,10 +26,9 @@ pub(crate) fn port_name(api: Api) -> &'static str {
 pub(crate) fn polled(
     exec: &Executor,
     (caller, params): (&Caller, &Params),
-    ip: Option<&str>,
-    port: i64,
-    service: &ServiceKey,
-    clusters: ClusterFilter,
+    (ip, port): (Option<&str>, i64),
+    response: &ServiceView,
+    clusters: &ClusterFilter,
 ) {
     let port = u16::try_from(port).ok().filter(|port| *port > 0);
     let is_pushed = exec.udp().is_some() && is_granted(&caller.agent, &|name| exec.node().switches.get(name));
@@ -43,13 +42,13 @@ pub(crate) fn polled(
             port,
         };
         let poll = Poll {
-            service,
-            clusters,
+            service: response.service(),
+            clusters: clusters.clone(),
             agent: caller.agent.clone(),
             app: limits::clipped(params.get("app").unwrap_or_default()).into(),
             identity: params.sender().identity.clone(),
         };
-        exec.with_node(|node, turn| node.pushes.udp_polled(&target, poll, turn));
+        exec.with_node(|node, turn| node.pushes.udp_served(&target, poll, response, turn));
     }
 }
 

@@ -31,6 +31,7 @@ use smol_str::SmolStr;
 
 use crate::http::app::HttpApp;
 use crate::http::handler::handlers;
+use crate::http::naming::udp_poll;
 use crate::http::reply::Reply;
 use crate::http::request::name_and_metadata_checks::split_grouped;
 use crate::http::request::params::Params;
@@ -265,8 +266,19 @@ pub(crate) fn list(
     params: &Params,
     service: &ServiceKey,
     clusters: &ClusterFilter,
+    udp_address: Option<(Option<&str>, i64)>,
 ) -> Result<Reply, HttpFailure> {
+    let healthy_only = match params.api() {
+        // Old clients poll this list, so a wrong text counts as false, as in Nacos 2.5.1.
+        Api::V1 => params
+            .get("healthyOnly")
+            .is_some_and(|text| text.eq_ignore_ascii_case("true")),
+        Api::V2 | Api::V3 => params.choice("healthyOnly", false)?,
+    };
     let answer = app.exec().node().lists.serve(service, params.sender().admitted)?;
+    if let Some((caller, address)) = params.caller().zip(udp_address) {
+        udp_poll::polled(app.exec(), (caller, params), address, &answer.view, clusters);
+    }
     let header = Header {
         name: Some(service.grouped_name()),
         group: Some(service.group()),
@@ -274,13 +286,6 @@ pub(crate) fn list(
         last_ref_time: answer.last_ref_time,
         cache: answer.cache,
         generation: Generation::Two,
-    };
-    let healthy_only = match params.api() {
-        // Old clients poll this list, so a wrong text counts as false, as in Nacos 2.5.1.
-        Api::V1 => params
-            .get("healthyOnly")
-            .is_some_and(|text| text.eq_ignore_ascii_case("true")),
-        Api::V2 | Api::V3 => params.choice("healthyOnly", false)?,
     };
     Ok(Reply::data(params.api(), |out| {
         out.reserve(service_info::capacity_for(&answer.view));

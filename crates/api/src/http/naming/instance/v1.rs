@@ -4,7 +4,7 @@ use rollcall_core::registry::OverrideEdit;
 
 use crate::http::app::HttpApp;
 use crate::http::handler::handlers;
-use crate::http::naming::{instance, udp_poll};
+use crate::http::naming::instance;
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::status_codes::HttpFailure;
@@ -38,13 +38,9 @@ async fn patch(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 /// 400 for a missing or illegal parameter.
 fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let checked = app.check(params)?;
-    let port = params.integer("udpPort")?.unwrap_or(0);
+    let port = params.integer("udpPort")?;
     let clusters = instance::clusters(app, params, "clusters")?;
     let service = checked.require_service()?;
-    let reply = instance::list(app, params, service, &clusters)?;
-    if let Some(caller) = params.caller() {
-        let ip = params.get("clientIP");
-        udp_poll::polled(app.exec(), (caller, params), ip, port, service, clusters);
-    }
-    Ok(reply)
+    let udp_address = port.map(|port| (params.get("clientIP"), port));
+    instance::list(app, params, service, &clusters, udp_address)
 }

@@ -29,12 +29,8 @@ fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let checked = params.check_list(app.settings().metadata_limit)?;
     let clusters = instance::clusters(app, params, "clusterName")?;
     let service = checked.require_service()?;
-    let reply = instance::list(app, params, service, &clusters)?;
-    if let (Some(caller), Some(port)) = (params.caller(), params.integer("port")?) {
-        let ip = params.get("ip");
-        udp_poll::polled(app.exec(), (caller, params), ip, port, service, clusters);
-    }
-    Ok(reply)
+    let udp_address = params.integer("port")?.map(|port| (params.get("ip"), port));
+    instance::list(app, params, service, &clusters, udp_address)
 }
 
 /// PATCH: sets weight, `enabled` and metadata of the override. All three are required, and the name of the service
