@@ -17,6 +17,9 @@ const ACK_STEP: Millis = Millis(2_000);
 const REPETITIONS: u64 = 50;
 /// Time in which a client asks for a configuration after it has acknowledged a message. Each reminder doubles the time.
 const READ_WAIT: Millis = Millis(5_000);
+/// Shortest time between two messages about one configuration. `nacos-sdk` for Rust before 0.8.3 deadlocks when the second one
+/// arrives during its fetch.
+const MIN_INTERVAL: Millis = Millis(100);
 /// Number of reminders for a client that does not ask.
 const REMINDERS: u32 = 5;
 /// Largest number of other changes in one answer. The client hears of the rest in the next answer.
@@ -73,6 +76,10 @@ pub(super) struct Listener {
     /// Changed configurations, until the client is told, each with the number of reminders so far.
     changed: BTreeMap<ConfigurationKey, u32>,
     told: BTreeMap<ConfigurationKey, Told>,
+    /// The earliest time for the next message, for each configuration that has had one.
+    not_before: BTreeMap<ConfigurationKey, Millis>,
+    /// The first of these times for which an entry of `changed` waits.
+    pub(super) resume_at: Option<Millis>,
     unread: BTreeMap<ConfigurationKey, Unread>,
     /// The time at which the first entry of `unread` may be due.
     remind_at: Option<Millis>,
@@ -180,18 +187,28 @@ impl Listener {
         self.fetches.remove(key);
         self.unfetched.remove(key);
         self.changed.remove(key);
+        self.not_before.remove(key);
         self.told.remove(key);
         self.unread.remove(key);
     }
 
     /// The next message to send now. Call [`Listener::sent`] with its number.
-    pub(super) fn next(&mut self) -> Option<Message> {
+    pub(super) fn next(&mut self, now: Millis) -> Option<Message> {
+        self.resume_at = None;
         if self.told.len() >= UNDER_WAY {
             return None;
         }
         // A second message about the same configuration waits until the client has taken the first one.
-        let next = self.changed.iter().find(|(key, _)| !self.told.contains_key(key));
-        let (key, reminders) = next.map(|(key, reminders)| (key.clone(), *reminders))?;
+        let waiting = self
+            .changed
+            .iter()
+            .filter(|(key, _)| !self.told.contains_key(key));
+        let due = |key| self.not_before.get(key).copied().unwrap_or(now);
+        let Some((key, &reminders)) = waiting.clone().find(|(key, _)| due(*key) <= now) else {
+            self.resume_at = waiting.map(|(key, _)| due(key)).min();
+            return None;
+        };
+        let key = key.clone();
         self.changed.remove(&key);
         let repetitions = 0;
         self.message(
@@ -254,6 +271,7 @@ impl Listener {
             is_read: false,
         };
         self.told.insert(key.clone(), told);
+        self.not_before.insert(key.clone(), now + MIN_INTERVAL);
     }
 
     /// Takes the acknowledgement of a message. A refused message is sent again when its time is over.
@@ -273,10 +291,14 @@ impl Listener {
         }
     }
 
-    /// The time at which a message must be repeated.
+    /// The time at which a message must be sent or repeated.
     pub(super) fn next_due(&self) -> Option<Millis> {
         let repeat_at = self.told.values().map(|told| told.until).min();
-        repeat_at.into_iter().chain(self.remind_at).min()
+        repeat_at
+            .into_iter()
+            .chain(self.remind_at)
+            .chain(self.resume_at)
+            .min()
     }
 
     fn message(&self, key: ConfigurationKey, tries: Tries) -> Option<Message> {

@@ -362,8 +362,11 @@ impl Configurations {
     }
 
     fn send_next(&self, id: ConnectionId, listener: &mut Listener, turn: &mut Turn<'_>) {
-        while let Some(message) = listener.next() {
+        while let Some(message) = listener.next(turn.now.mono) {
             self.send(id, listener, message, turn);
+        }
+        if let Some(at) = listener.resume_at {
+            turn.wake_at(at);
         }
     }
 

@@ -110,10 +110,10 @@ impl<'a> Request<'a> for ConfigBatchListenRequest<'a> {
             group: context.group.as_str(),
             namespace: sent(&context.tenant),
         });
+        // Do not compare these with the MD5 that the client has last named: it may have fetched another content since.
         let others = others
             .iter()
-            .filter(|(key, _)| context.sender.scope.shows(key) && !listener.is_withheld(key))
-            .filter(|(key, heard)| table.release(key, &reader).map(|release| release.md5) != heard.md5);
+            .filter(|(key, _)| context.sender.scope.shows(key) && !listener.is_withheld(key));
         let others = others.map(|(key, heard)| Changed {
             data_id: key.data_id(),
             group: key.group(),
