@@ -31,7 +31,7 @@ handlers! {
 }
 
 object! {
-    /// The JSON of a full beat. A missing weight is 0, as in Nacos.
+    /// The JSON of a full beat. A missing weight is 1, as in a registration. Nacos takes 0, and the instance gets no calls.
     BeatInfo<'a> {
         /// Address.
         ip ("ip"): Text<'a> = Text(None),
@@ -40,7 +40,7 @@ object! {
         /// Cluster. Replaces the cluster in the parameters.
         cluster ("cluster"): Text<'a> = Text(None),
         /// Weight.
-        weight ("weight"): Double = Double(0.0),
+        weight ("weight"): Double = Double(1.0),
         /// Text pairs.
         metadata ("metadata"): Pairs = Pairs::default(),
     }
