@@ -186,7 +186,8 @@ pub enum Action {
     },
     /// Find out whether a persistent instance is healthy. Call `Persistent::probed` afterwards.
     ProbeInstance(Probe),
-    /// Keep changes of operator data on disk, in order. Pass them to `Records::restore` at the next start.
+    /// Keep changes of operator data on disk, in order. Pass them to `Records::restore` at the next start. Only a
+    /// tick asks for this, so a process takes `Registry::take_durable` itself after its last tick.
     Store(Vec<RowOp>),
     /// Write to the log that expiry is put on hold, or continues.
     Brake {

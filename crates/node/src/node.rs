@@ -202,11 +202,14 @@ impl Node {
         let mut turn = Turn::new(self.base.engine.turn(now), actions);
         let result = call(&mut turn);
         self.settle(&mut turn);
+        if self.base.registry.has_durable() {
+            turn.wake();
+        }
         turn.end(&self.timer);
         result
     }
 
-    /// Does all work that is due. Returns the latest time for the next tick.
+    /// Does all work that is due. Returns the latest time for the next tick. All ticks must come from one task.
     pub fn tick(&self, turn: &mut Turn<'_>) -> Millis {
         let now = turn.now.mono;
         self.timer.begin_tick();
@@ -218,6 +221,10 @@ impl Node {
             self.settle(turn);
         }
         next = next.min(self.base.registry.next_release().unwrap_or(next));
+        let durable = self.base.registry.take_durable();
+        if !durable.is_empty() {
+            turn.ask(Action::Store(durable));
+        }
         self.timer.end_tick(next);
         next.max(now)
     }
@@ -229,10 +236,6 @@ impl Node {
             self.base.engine.signal_writes(turn);
             self.base.registry.bound_tombstones(turn);
             self.watches.names_changed(turn);
-            let durable = self.base.registry.take_durable();
-            if !durable.is_empty() {
-                turn.ask(Action::Store(durable));
-            }
             let changes = std::mem::take(&mut turn.changes);
             let effects = std::mem::take(&mut turn.effects);
             let progress = std::mem::take(&mut turn.progress);

@@ -313,6 +313,11 @@ impl Process {
         let _ = tokio::time::timeout(STOP_GRACE, self.tasks.wait()).await;
         self.peers_stop.cancel();
         self.ticking.abort();
+        let _ = self.ticking.await;
+        let exec = self.application.executor();
+        if let Some(file) = exec.store() {
+            file.keep(&exec.node().registry().take_durable());
+        }
     }
 }
 

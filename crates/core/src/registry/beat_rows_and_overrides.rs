@@ -290,7 +290,7 @@ impl Registry {
             value: value.clone(),
         };
         if kind == VersionedKind::Override {
-            self.durable.lock().push(op());
+            self.durable.push(op());
             self.record_override(edit, key, &value);
         }
         let own = (author == Author::This).then(op);
@@ -406,7 +406,7 @@ impl Registry {
             if is_orphan {
                 edit.remove(hash, Publisher::Connection(client));
             } else {
-                self.deregistered.lock().push(DeregisteredHolder {
+                self.deregistered.push(DeregisteredHolder {
                     client,
                     service: edit.service.key.clone(),
                     is_deferred: edit.defers,

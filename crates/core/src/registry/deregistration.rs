@@ -171,7 +171,7 @@ impl Registry {
 
     /// Takes the connections of all members that publish a row which was deregistered since the last call.
     pub fn take_deregistered(&self) -> Vec<DeregisteredHolder> {
-        let mut taken = std::mem::take(&mut *self.deregistered.lock());
+        let mut taken = self.deregistered.take();
         taken.sort_unstable();
         taken.dedup();
         taken

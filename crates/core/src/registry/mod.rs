@@ -34,6 +34,7 @@ mod digest;
 mod edit;
 mod empty_list_guard;
 mod event_recording;
+mod flagged_queue;
 mod held_lists;
 mod host_texts;
 mod inspection;

@@ -100,7 +100,7 @@ impl Registry {
         if matches!(key, RecordKey::Switch(_)) {
             self.records.n_switched.fetch_add(1, Ordering::Release);
         }
-        self.durable.lock().push(op.clone());
+        self.durable.push(op.clone());
         match author {
             Author::This => {
                 let delta = own_delta.wrapping_add(more);

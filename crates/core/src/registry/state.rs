@@ -25,6 +25,7 @@ use crate::registry::change_counts::ChangeCounts;
 use crate::registry::client_id::ClientId;
 use crate::registry::clients::Clients;
 use crate::registry::digest::Digests;
+use crate::registry::flagged_queue::FlaggedQueue;
 use crate::registry::held_lists::HeldLists;
 use crate::registry::listing_observer::ListingObserver;
 use crate::registry::masks::MaskedServices;
@@ -90,9 +91,9 @@ pub struct Registry {
     /// For each bucket, the services that have something that expires.
     pub(super) to_clean: Vec<Mutex<BTreeSet<ServiceKey>>>,
     /// Changes of operator data since the last call of [`Registry::take_durable`].
-    pub(super) durable: Mutex<Vec<RowOp>>,
+    pub(super) durable: FlaggedQueue<RowOp>,
     /// Connections whose living rows were deregistered since the last call of [`Registry::take_deregistered`].
-    pub(super) deregistered: Mutex<Vec<DeregisteredHolder>>,
+    pub(super) deregistered: FlaggedQueue<DeregisteredHolder>,
 }
 
 /// A connection that still publishes a deregistered row.
@@ -144,8 +145,8 @@ impl Registry {
             supersessions: Supersessions::default(),
             change_counts: ChangeCounts::new(),
             to_clean: (0..N_BUCKETS).map(|_| Mutex::default()).collect(),
-            durable: Mutex::default(),
-            deregistered: Mutex::default(),
+            durable: FlaggedQueue::new(),
+            deregistered: FlaggedQueue::new(),
         }
     }
 
@@ -248,9 +249,15 @@ impl Registry {
     }
 
     /// Removes and returns the changes of overrides and records since the last call, in order. The caller stores them
-    /// on disk.
+    /// on disk. Only one task may do so, or an older change could overtake a newer one.
     pub fn take_durable(&self) -> Vec<RowOp> {
-        std::mem::take(&mut self.durable.lock())
+        self.durable.take()
+    }
+
+    /// True when [`Registry::take_durable`] has changes.
+    #[inline]
+    pub fn has_durable(&self) -> bool {
+        self.durable.has_items()
     }
 
     /// Adds the metrics of the registry.
