@@ -107,7 +107,7 @@ impl Log {
     /// The root over this member's rows, if the log stands at `position`. A digest belongs to one position.
     pub(crate) fn root_at(&self, position: u64, digests: &Digests) -> Option<u64> {
         let ring = self.ring.lock();
-        (ring.head == position).then(|| digests.root(self.me))
+        (ring.head == position).then(|| digests.logged_root(self.me))?
     }
 
     pub(crate) fn metrics(&self, out: &mut Metrics) {

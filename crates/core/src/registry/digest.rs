@@ -2,7 +2,7 @@
 //! two members can compare any number of rows by a few numbers.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering, fence};
 
 use foldhash::fast::FixedState;
 use hashbrown::HashMap;
@@ -18,6 +18,17 @@ use crate::registry::operation::VersionedKind;
 #[derive(Debug)]
 pub struct Digests {
     origins: RwLock<HashMap<MemberId, Arc<Buckets>, FixedState>>,
+    /// Number of [`UnloggedChange`]s.
+    n_unlogged: AtomicUsize,
+}
+
+/// Lives while the digest of this member is ahead of its log: one operation ends a connection, after all its rows have gone.
+pub(super) struct UnloggedChange<'a>(&'a AtomicUsize);
+
+impl Drop for UnloggedChange<'_> {
+    fn drop(&mut self) {
+        self.0.fetch_sub(1, Ordering::Release);
+    }
 }
 
 #[derive(Debug)]
@@ -27,6 +38,7 @@ impl Digests {
     pub(crate) fn new(seed: u64) -> Self {
         Digests {
             origins: RwLock::new(HashMap::with_hasher(FixedState::with_seed(seed))),
+            n_unlogged: AtomicUsize::new(0),
         }
     }
 
@@ -58,6 +70,19 @@ impl Digests {
     /// One digest over all buckets of `origin`; zero when there is no row.
     pub fn root(&self, origin: MemberId) -> u64 {
         root_of(&self.all(origin))
+    }
+
+    /// The root of this member, unless it includes a change that the log lacks. The caller holds the lock of the log.
+    pub fn logged_root(&self, me: MemberId) -> Option<u64> {
+        let root = self.root(me);
+        fence(Ordering::Acquire);
+        (self.n_unlogged.load(Ordering::Relaxed) == 0).then_some(root)
+    }
+
+    pub(super) fn begin_unlogged_change(&self) -> UnloggedChange<'_> {
+        self.n_unlogged.fetch_add(1, Ordering::Relaxed);
+        fence(Ordering::Release);
+        UnloggedChange(&self.n_unlogged)
     }
 
     /// All origins that have ever had a row at this member, sorted.

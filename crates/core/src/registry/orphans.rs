@@ -81,6 +81,7 @@ impl Registry {
         if is_own && let Some(mut published) = self.clients.open(client) {
             published.is_gone = true;
         }
+        let _unlogged = is_own.then(|| self.digests.begin_unlogged_change());
         let n_rows = self.set_orphans(&mut Fleet::from_iter([client]), true, usize::MAX, turn);
         if is_own {
             let provenance = self.provenance(cause, turn);

@@ -211,6 +211,7 @@ impl Registry {
             published.is_gone = true;
             (published.has_published, published.take_all())
         };
+        let _unlogged = self.digests.begin_unlogged_change();
         let mut n_rows = 0;
         let provenance = self.provenance(cause, turn);
         turn.with_provenance(provenance.clone(), |turn| {

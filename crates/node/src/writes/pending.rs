@@ -74,6 +74,8 @@ pub(super) struct Way {
 #[derive(Debug, Default)]
 struct Waits {
     next_id: u64,
+    /// The position up to which some other member has the log of this node.
+    replicated: u64,
     forwards: BTreeMap<ForwardId, Forwarded>,
     /// Answers that wait until this node has applied the log of a member up to a position. With `None`, they wait
     /// until any other member has the log of this node up to there.
@@ -136,17 +138,31 @@ impl Pending {
 
     /// Keeps an answer until this node has applied the log of `member` up to `seq`, but not longer than until
     /// `deadline`. With `None`, keeps the answer until any other member has the log of this node up to `seq`.
-    pub(super) fn add_wait(&self, member: Option<MemberId>, seq: u64, deadline: Millis, answer: Answer) {
+    /// Returns the answer if that is so already.
+    pub(super) fn add_wait(
+        &self,
+        member: Option<MemberId>,
+        seq: u64,
+        deadline: Millis,
+        answer: Answer,
+    ) -> Option<Answer> {
         let mut waits = self.0.lock();
+        if member.is_none() && waits.replicated >= seq {
+            return Some(answer);
+        }
         waits.next_id += 1;
         let n = waits.next_id;
         waits.positions.insert((member, seq, n), (deadline, answer));
         waits.deadlines.insert((deadline, n), (member, seq));
+        None
     }
 
     /// Removes and returns the answers that waited for this position.
     pub(super) fn reached(&self, member: Option<MemberId>, seq: u64) -> Vec<Answer> {
         let mut waits = self.0.lock();
+        if member.is_none() {
+            waits.replicated = waits.replicated.max(seq);
+        }
         let mut ready = Vec::new();
         while let Some((&key, _)) = waits
             .positions

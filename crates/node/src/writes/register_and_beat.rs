@@ -54,8 +54,10 @@ impl Writes {
             accepted,
             forwarded: None,
         };
-        self.pending.add_wait(None, seq, deadline, waiting);
-        turn.wake_at(deadline);
+        match self.pending.add_wait(None, seq, deadline, waiting) {
+            Some(replicated) => answer(ticket, replicated.result, accepted, turn),
+            None => turn.wake_at(deadline),
+        }
     }
 
     /// Applies a write that its owner has accepted, and whose change has not arrived: the owner may be able to answer, and
