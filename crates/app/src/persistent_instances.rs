@@ -143,15 +143,15 @@ pub(crate) async fn remove(
         bridge.deregister(service, ip, port).await?;
     }
     let exec = app.executor();
-    let row = exec.node().persistent.row(service, ip, port);
-    if let Some(row) = &row {
-        announce(exec, service, row, cause, by);
+    if let Some(row) = exec.node().persistent.row(service, ip, port) {
+        announce(exec, service, &row, cause, by);
     }
-    delete(app, service, ip, port).await?;
-    if let Some(row) = row {
-        exec.with_node(|node, turn| node.persistent.deregistered(service, &row, turn));
-    }
-    Ok(())
+    // An exiting provider may not wait for the response, so the write outlives its request. The store bounds such writes.
+    let (store, key) = (app.store().clone(), key(service, ip, port));
+    let writing = tokio::spawn(async move { write(&store, InstanceCommand::Delete { key }).await });
+    writing
+        .await
+        .map_err(|error| NodeError::NotStored(error.to_string()))?
 }
 
 /// Deletes an instance from the store. Its override stays.

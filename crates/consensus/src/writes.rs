@@ -5,6 +5,7 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::task::Poll;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -120,6 +121,7 @@ impl Writes {
 
     async fn write_now(&self, command: &Command) -> Result<Outcome, StoreError> {
         self.0.group.check_level(command.level())?;
+        let_caller_cancel().await;
         let mut deadline = Instant::now() + LIMIT;
         let command =
             postcard::to_stdvec(command).map_err(|error| StoreError::NoLeader(error.to_string()))?;
@@ -228,6 +230,22 @@ impl Writes {
             Err(reason) => Answer::refused(reason),
         }
     }
+}
+
+/// Returns to the caller's task once. An HTTP connection then reads its socket, and drops the request if the client has closed
+/// it. Such a client may have written something newer at another node since.
+///
+/// `tokio::task::yield_now` would not keep the order of writes that one task begins together.
+async fn let_caller_cancel() {
+    let mut has_yielded = false;
+    std::future::poll_fn(|context| {
+        if std::mem::replace(&mut has_yielded, true) {
+            return Poll::Ready(());
+        }
+        context.waker().wake_by_ref();
+        Poll::Pending
+    })
+    .await;
 }
 
 /// Counts the end of a write.

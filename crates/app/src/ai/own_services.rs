@@ -154,14 +154,11 @@ impl<'a> ServiceChanges<'a> {
         Ok(())
     }
 
-    /// Removes the overrides of former addresses, and the services that are neither used nor have registered endpoints.
+    /// Removes the services that are neither used nor have registered endpoints.
     pub(super) fn clean_up(&self) {
         // A release that was refused meanwhile may have abandoned the service.
         _ = self.prepare();
         self.app.executor().with_node(|node, turn| {
-            for (service, row) in &self.former {
-                node.persistent.deregistered(service, row, turn);
-            }
             for service in &self.unused {
                 _ = node.records.delete_service(service, turn);
             }

@@ -60,17 +60,19 @@ struct Held {
 struct Place {
     row: RowKey,
     round: u64,
+    /// A client has asked this member to remove the instance, so its override goes with it.
+    is_deregistering: bool,
 }
 
 impl Held {
-    fn take(&mut self, service: &ServiceKey, address: &Address) -> Option<RowKey> {
+    fn take(&mut self, service: &ServiceKey, address: &Address) -> Option<Place> {
         let instances = self.services.get_mut(service)?;
         let place = instances.remove(address)?;
         if instances.is_empty() {
             self.services.remove(service);
         }
         self.n_instances -= 1;
-        Some(place.row)
+        Some(place)
     }
 
     fn rows(&self) -> impl Iterator<Item = (&ServiceKey, &RowKey)> {
@@ -120,6 +122,12 @@ impl Persistent {
 
     /// Tells all members who is about to register or deregister an instance, for their events.
     pub fn announce(&self, service: &ServiceKey, row: &RowKey, cause: Cause, turn: &mut Turn<'_>) {
+        if cause != Cause::Registered
+            && let Some(instances) = self.held.lock().services.get_mut(service)
+            && let Some(place) = instances.get_mut(&(row.ip.clone(), row.port))
+        {
+            place.is_deregistering = true;
+        }
         let provenance = self.base.registry.provenance(cause, turn);
         self.base
             .engine
@@ -153,6 +161,7 @@ impl Persistent {
             let place = Place {
                 row: row.clone(),
                 round,
+                is_deregistering: false,
             };
             let former = instances.insert(address, place);
             held.n_instances += usize::from(former.is_none());
@@ -175,8 +184,11 @@ impl Persistent {
     /// Removes an instance that the store no longer has.
     pub fn remove(&self, service: &ServiceKey, ip: &str, port: u16, turn: &mut Turn<'_>) {
         let removed = self.held.lock().take(service, &(ip.into(), port));
-        if let Some(row) = removed {
-            self.drop_row(service, &row, turn);
+        if let Some(place) = removed {
+            self.drop_row(service, &place.row, turn);
+            if place.is_deregistering {
+                self.deregistered(service, &place.row, turn);
+            }
         }
     }
 
@@ -234,7 +246,7 @@ impl Persistent {
         self.may_be_old.store(true, Ordering::Relaxed);
     }
 
-    /// Ends the override of an instance that a client has deregistered. The member that the client asked calls this.
+    /// Ends the override of an instance that a client has deregistered.
     pub fn deregistered(&self, service: &ServiceKey, row: &RowKey, turn: &mut Turn<'_>) {
         self.base.registry.end_persistent_override(service, row, turn);
     }
