@@ -47,4 +47,5 @@ pub mod switches;
 mod text_filter;
 mod vault;
 pub mod webhooks;
+mod weighted_cache;
 pub mod why;

@@ -22,6 +22,7 @@ use tracing::warn;
 use super::error::AiError;
 use crate::configs::group_watch::GroupWatch;
 use crate::configs::{Configurations, Refusal};
+use crate::weighted_cache::weighted_cache;
 
 /// Memory for prepared versions, in bytes.
 const CACHE_BYTES: u64 = 64 << 20;
@@ -107,7 +108,7 @@ impl AiIndex {
             configurations,
             catalogs: RwLock::default(),
             scanning: tokio::sync::Mutex::default(),
-            prepared: Cache::with_weighter(128, CACHE_BYTES, ByLength),
+            prepared: weighted_cache(128, CACHE_BYTES, ByLength),
             counts,
         }
     }

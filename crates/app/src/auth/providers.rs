@@ -13,6 +13,7 @@ use tokio::sync::Mutex;
 use crate::auth::ldap_passwords::LdapPasswords;
 use crate::auth::passwords::Passwords;
 use crate::auth::provider_health::ProviderHealth;
+use crate::weighted_cache::weighted_cache;
 
 /// Number of bearer tokens that a node remembers, if they have few groups.
 const REMEMBERED: usize = 16_384;
@@ -54,7 +55,7 @@ impl Providers {
                 .clone()
                 .map(|ldap| LdapPasswords::new(ldap, passwords.clone(), health.clone())),
             oidc: settings.oidc.clone().map(OidcClient::new),
-            bearers: Cache::with_weighter(REMEMBERED, REMEMBERED as u64, ByGroups),
+            bearers: weighted_cache(REMEMBERED, REMEMBERED as u64, ByGroups),
             health,
             linking: Mutex::default(),
         }

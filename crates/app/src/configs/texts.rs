@@ -9,6 +9,7 @@ use rollcall_consensus::{Store, StoreError};
 use rollcall_platform::work_limit::WorkLimit;
 
 use super::disk_reads::DiskReads;
+use crate::weighted_cache::weighted_cache;
 
 /// Length of a text for which the cache makes room at the start.
 const USUAL: usize = 4 << 10;
@@ -35,7 +36,7 @@ impl Texts {
     /// An empty cache for this number of bytes.
     pub fn new(store: &Store, bytes: usize) -> Self {
         Texts {
-            cache: Cache::with_weighter(bytes / USUAL, bytes as u64, Weigh),
+            cache: weighted_cache(bytes / USUAL, bytes as u64, Weigh),
             disk: DiskReads::new(store),
         }
     }

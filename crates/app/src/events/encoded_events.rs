@@ -8,6 +8,7 @@ use quick_cache::sync::Cache;
 use rollcall_journal::{EventId, Record};
 
 use crate::events::convert;
+use crate::weighted_cache::weighted_cache;
 
 /// Memory for the events, in bytes.
 const BUDGET: u64 = 4 << 20;
@@ -37,11 +38,7 @@ pub(crate) struct EncodedEvents(Cache<EventId, Arc<Encoded>, BySize>);
 
 impl Default for EncodedEvents {
     fn default() -> Self {
-        EncodedEvents(Cache::with_weighter(
-            (BUDGET / USUAL_SIZE) as usize,
-            BUDGET,
-            BySize,
-        ))
+        EncodedEvents(weighted_cache((BUDGET / USUAL_SIZE) as usize, BUDGET, BySize))
     }
 }
 
