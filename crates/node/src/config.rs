@@ -99,6 +99,8 @@ pub struct NodeConfig {
     pub empty_service_life: Millis,
     /// Time for which an override stays after its row is gone. Default 24 h.
     pub override_life: Millis,
+    /// The same for an override of an ephemeral instance that was set through the Nacos API, if it is shorter. Default 60 s.
+    pub nacos_override_life: Millis,
     /// Largest sum of the lengths of all metadata keys and values of an instance. Default 1024.
     pub metadata_limit: usize,
     /// Values of the table of limits that differ from the defaults.
@@ -162,6 +164,7 @@ impl NodeConfig {
             replicate_wait: Millis(20),
             empty_service_life: Millis::secs(60),
             override_life: Millis::secs(24 * 3600),
+            nacos_override_life: Millis::secs(60),
             metadata_limit: rollcall_core::limits::MAX_METADATA,
             limits: Vec::new(),
             operators: OperatorAccess::Open,

@@ -26,6 +26,7 @@ pub mod moving;
 pub mod node;
 pub mod operators;
 pub mod overload;
+pub mod override_expiry;
 pub mod pattern_watches;
 pub mod peers;
 pub mod persistent;

@@ -40,6 +40,7 @@ use crate::moving::store_lag::StoreLag;
 use crate::operators::services_and_namespaces::Records;
 use crate::operators::switches::Switches;
 use crate::overload::Overload;
+use crate::override_expiry::OverrideExpiry;
 use crate::pattern_watches::{Kind, Watches};
 use crate::peers::Peers;
 use crate::persistent::Persistent;
@@ -82,6 +83,8 @@ pub struct Node {
     pub configurations: Configurations,
     /// Settings of operators for services, clusters, namespaces and rows.
     pub records: Arc<Records>,
+    /// Ends the overrides of instances that have gone.
+    pub override_expiry: OverrideExpiry,
     /// Persistent instances and their probes.
     pub persistent: Arc<Persistent>,
     /// What the mirror of a bridge needs to know.
@@ -154,6 +157,7 @@ impl Node {
             even_out: EvenOut::new(&base, &connections, &moves, seed, now),
             store_lag: StoreLag::new(&base, &connections, &moves),
             cleaning: Cleaning::new(&base, now),
+            override_expiry: OverrideExpiry::new(&base),
             timer: Timer::new(),
             lists,
             fallbacks,
@@ -173,7 +177,7 @@ impl Node {
 
     /// The rooms, in the order in which a tick calls them: first those that change rows, then those that send messages
     /// to clients.
-    fn rooms(&self) -> [&dyn Room; 19] {
+    fn rooms(&self) -> [&dyn Room; 20] {
         [
             &*self.overload,
             &*self.memory,
@@ -182,6 +186,7 @@ impl Node {
             &self.health,
             &*self.persistent,
             &self.cleaning,
+            &self.override_expiry,
             &*self.departures,
             &*self.deregistrations,
             &*self.moves,

@@ -226,6 +226,13 @@ fn node(draft: &Draft, advertise: &str, members: &[SmolStr]) -> Result<NodeConfi
         (Limit::Metadata, node.metadata_limit),
         (Limit::Message, draft.connections.message_limit),
     ]);
+    let for_all = draft.given("override_life").map(|_| node.override_life);
+    node.nacos_override_life = draft
+        .naming
+        .nacos_override_life
+        .or(for_all)
+        .unwrap_or(node.nacos_override_life);
+    node.override_life = node.override_life.max(node.nacos_override_life);
     // Clients give up after 3 s.
     node.request_wait = draft
         .given("busy_after")

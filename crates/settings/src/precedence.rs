@@ -107,6 +107,11 @@ fn read(
         if own.iter().any(names_members) {
             taken_over.settings.retain(|setting| !names_members(setting));
         }
+        if own.iter().any(|setting| setting.key == "override_life") {
+            taken_over
+                .settings
+                .retain(|setting| setting.key != "nacos_override_life");
+        }
         for setting in &taken_over.settings {
             draft.set(setting)?;
         }

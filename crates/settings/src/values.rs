@@ -58,12 +58,15 @@ pub fn positive_time(text: &str) -> Result<Millis, ValueError> {
     above_zero(time(text)?)
 }
 
+/// The largest result of [`retention`].
+pub(crate) const LONGEST_RETENTION: Millis = Millis::secs(36_500 * 86_400);
+
 /// Reads a time above zero for data whose size has a limit of its own, so that they may stay for good.
 ///
 /// # Errors
 /// The rule that the text breaks.
 pub fn retention(text: &str) -> Result<Millis, ValueError> {
-    above_zero(time_up_to(text, ("36500d", Millis::secs(36_500 * 86_400)))?)
+    above_zero(time_up_to(text, ("36500d", LONGEST_RETENTION))?)
 }
 
 fn above_zero(time: Millis) -> Result<Millis, ValueError> {

@@ -6,6 +6,8 @@ use futures_util::future::BoxFuture;
 use futures_util::future::join;
 use rollcall_api_types::naming::SeriesName;
 use rollcall_core::events::Cause;
+use rollcall_core::registry::Override;
+use rollcall_core::{RowKey, ServiceKey};
 use rollcall_node::Node;
 use rollcall_node::rights::Scope;
 use rollcall_runtime::executor::Executor;
@@ -13,16 +15,20 @@ use tokio::time::sleep;
 use tracing::warn;
 
 use crate::application::Application;
-use crate::naming::dismissal;
+use crate::naming::aspects::Aspect;
 use crate::naming::notes::Note;
 use crate::naming::override_changes::end_target;
 use crate::naming::target::Target;
+use crate::naming::{dismissal, followed_values};
 
 /// Time between two looks at the notes with an end.
 const ROUND: Duration = Duration::from_millis(500);
 
 /// Number of rounds in which each note without an end gets one look.
 const ROUNDS: usize = 32;
+
+/// Number of rounds between two searches for the overrides of instances that have gone.
+const EXPIRY_ROUNDS: usize = 4;
 
 /// Milliseconds for which the other members leave a note to its owner. They act too, because the owner may be of a release
 /// that knows no notes.
@@ -48,6 +54,12 @@ pub fn run(app: Application) -> BoxFuture<'static, ()> {
                 app.serving_time().sample(is_ready, app.executor().now().mono);
                 if is_ready {
                     end_overrides(app.executor(), round);
+                }
+                if round % EXPIRY_ROUNDS == 0 {
+                    app.executor().with_node(|node, turn| {
+                        node.override_expiry
+                            .end_due(&|service, row, over| is_native(node, service, row, over), turn);
+                    });
                 }
             }
         };
@@ -109,6 +121,14 @@ fn end_overrides(exec: &Executor, round: usize) {
             warn!(subject = %target.subject(), %error, "an override cannot end");
         }
     }
+}
+
+/// True when somebody has set a part of an override through the native API. A bridge only repeats calls of the Nacos API.
+fn is_native(node: &Node, service: &ServiceKey, row: &RowKey, over: &Override) -> bool {
+    Aspect::ALL.into_iter().any(|aspect| {
+        let note = Note::stored(node, &Target::Row(service.clone(), row.clone(), aspect));
+        note.is_some_and(|note| note.fits_row(aspect, over) && note.intent.by != followed_values::AUTHOR)
+    })
 }
 
 fn still_counts(node: &Node, target: &Target, note: &Note) -> bool {

@@ -365,12 +365,14 @@ impl Registry {
             VersionedValue::Override(value) => {
                 edit.touch(hash, key);
                 self.overridden.lock().insert(edit.service.key.clone());
+                let has_met_instance = !edit.is_loading && edit.rows.find(hash).is_some();
                 edit.rows.overrides.insert(
                     key.clone(),
                     OverrideRow {
                         stamp,
                         value,
                         row_seen: now,
+                        has_met_instance,
                     },
                 );
             }

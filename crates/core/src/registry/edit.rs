@@ -84,6 +84,9 @@ impl Edit<'_> {
     /// Notes the state of a row before its change.
     pub(crate) fn touch(&mut self, hash: u64, key: &RowKey) {
         if self.is_first_touch(hash) {
+            if !self.rows.overrides.is_empty() {
+                self.note_overridden_row(hash, key);
+            }
             self.touched.push(Touched {
                 hash,
                 key: key.clone(),
@@ -91,6 +94,17 @@ impl Edit<'_> {
                 n_orphans: self.rows.n_orphans(hash),
                 provenance: self.provenance.clone(),
             });
+        }
+    }
+
+    /// Tells the override of a row that the row has existed until now.
+    #[cold]
+    fn note_overridden_row(&mut self, hash: u64, key: &RowKey) {
+        let Some(row) = self.rows.find(hash) else { return };
+        let (is_ephemeral, is_running) = (!row.is_persistent(), row.has_sign_of_life());
+        if let Some(over) = self.rows.overrides.get_mut(key) {
+            over.row_seen = self.now.mono;
+            over.has_met_instance = is_ephemeral && (is_running || over.has_met_instance);
         }
     }
 

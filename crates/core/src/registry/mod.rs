@@ -15,6 +15,7 @@
 //!
 //! Each file uses only files that come before it in this table.
 
+mod abandoned_overrides;
 mod address_filter;
 mod address_search;
 mod apply_operation;

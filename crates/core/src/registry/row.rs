@@ -132,6 +132,14 @@ impl Row {
         self.publications.iter().any(|p| p.instance.is_persistent)
     }
 
+    /// True when a publisher has given a sign of life. A row from a disk snapshot has none until its client returns.
+    pub(crate) fn has_sign_of_life(&self) -> bool {
+        self.publications.iter().any(|p| match p.publisher {
+            Publisher::Beats => self.beats.as_ref().is_some_and(|beats| beats.alive.is_some()),
+            _ => !p.is_orphan,
+        })
+    }
+
     /// True when a connection other than `client` publishes the row.
     pub(crate) fn has_other_connection(&self, client: ClientId) -> bool {
         let mut connections = self.publications.iter().filter_map(|p| p.publisher.connection());

@@ -101,6 +101,9 @@ pub(crate) struct OverrideRow {
     pub(crate) value: Arc<Override>,
     /// Time when the row of this override was last seen.
     pub(crate) row_seen: Millis,
+    /// True when this process has seen the override on a running, ephemeral instance. One from the disk or a backup may still
+    /// wait for its instance.
+    pub(crate) has_met_instance: bool,
 }
 
 impl Service {

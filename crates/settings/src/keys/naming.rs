@@ -5,7 +5,7 @@ use rollcall_platform::ip_network::Network;
 
 use crate::error::ValueError;
 use crate::keys::topic::topic;
-use crate::values::{count, positive_time, time};
+use crate::values::{count, positive_time, retention, time};
 use crate::webhooks;
 
 topic! {
@@ -26,7 +26,10 @@ topic! {
     empty_service_life: Millis = value "60s", "time", positive_time,
         "time for which a service without instances stays listed";
     override_life: Millis = value "24h", "time", positive_time,
-        "time for which settings of operators for an instance are kept after the instance has gone";
+        "time for which an [override](../use/instances.md#how-long-an-override-stays) is kept after its instance has gone";
+    nacos_override_life: Millis = optional "`override_life` if that is set, otherwise 60s", "time", retention,
+        "the same for an override of an ephemeral instance that was set through the Nacos API. A longer time than \
+         `override_life` applies to all overrides";
     metadata_limit: usize = value "1024", "UTF-16 units", count(0, 1 << 24),
         "largest total length of the metadata of an instance";
     beat_interval: Millis = value "5s", "time", beat_interval,

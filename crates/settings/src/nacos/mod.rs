@@ -127,6 +127,17 @@ impl TakenOver {
                     values::number(&given.text, 1, u32::MAX.into()).map_err(|rule| given.error(rule))?;
                 self.set("token_life", &format!("{seconds}s"), &given.source_name);
             }
+            // Nacos takes any number: 0 for "at once", and the largest one for "never".
+            Effect::OverrideLife => match given.text.parse::<i64>() {
+                Ok(millis) => {
+                    let millis = millis.max(1).cast_unsigned().min(values::LONGEST_RETENTION.0);
+                    self.set("nacos_override_life", &format!("{millis}ms"), &given.source_name);
+                }
+                Err(_) => self.notes.push(format!(
+                    "{} is not used: {:?} is no number of milliseconds",
+                    given.name, given.text
+                )),
+            },
             // Nacos skips quotes around a key, which the lists of compose files leave there.
             Effect::TokenKey => match TokenKey::read(given.text.trim_matches(QUOTES)) {
                 Ok(_) => self.set("token_keys", given.text.trim_matches(QUOTES), &given.source_name),

@@ -15,6 +15,8 @@ pub(crate) enum Effect {
     TokenKey,
     /// The life of tokens, in seconds.
     TokenLife,
+    /// The life of an override after its instance has gone, in milliseconds.
+    OverrideLife,
     /// `standalone` or `cluster`, or `true` for `standalone`.
     Mode,
     /// Lists the members, separated by blanks or commas.
@@ -148,6 +150,7 @@ pub(crate) static ROWS: &[Row] = &[
         &["NACOS_REMOTE_SERVER_RPC_TLS_*", "NACOS_REMOTE_PEER_RPC_TLS_*", "SERVER_SSL_*"], Effect::Tls),
     row(&[], &["TZ", "TIME_ZONE"], Effect::TimeZone),
 
+    row(&["nacos.naming.clean.expired-metadata.expired-time"], &[], Effect::OverrideLife),
     row(&["nacos.naming.dns.enabled"], &[], Effect::Dns(DnsPart::Enabled)),
     row(&["nacos.naming.dns.port"], &[], Effect::Dns(DnsPart::Sets("dns_port"))),
     row(&["nacos.naming.dns.bind-address"], &[], Effect::Dns(DnsPart::Sets("dns_bind"))),

@@ -60,6 +60,42 @@ fn texts(taken_over: &TakenOver) -> BTreeMap<&str, &str> {
 }
 
 #[test]
+fn overrides_live_as_long_as_in_nacos_unless_override_life_is_set() {
+    const DAY: u64 = 86_400_000;
+    for (property, own, lives) in [
+        ("", None, (60_000, DAY)),
+        ("5000", None, (5_000, DAY)),
+        ("0", None, (1, DAY)),
+        ("soon", None, (60_000, DAY)),
+        ("9223372036854775807", None, (36_500 * DAY, 36_500 * DAY)),
+        ("", Some("24h"), (DAY, DAY)),
+        ("5000", Some("24h"), (DAY, DAY)),
+        ("", Some("10s"), (10_000, 10_000)),
+    ] {
+        let home = Home::new(&[(
+            PROPERTIES,
+            &format!("nacos.naming.clean.expired-metadata.expired-time={property}"),
+        )]);
+        let mut variables = vec![
+            ("MODE", "standalone"),
+            ("ROLLCALL_NACOS_HOME", home.0.path().to_str().unwrap()),
+        ];
+        variables.extend(own.map(|life| ("ROLLCALL_OVERRIDE_LIFE", life)));
+        let variables = variables
+            .into_iter()
+            .map(|(name, text)| (name.to_owned(), text.to_owned()));
+        let node = crate::config::Config::load(&Default::default(), variables)
+            .unwrap()
+            .node;
+        assert_eq!(
+            (node.nacos_override_life.0, node.override_life.0),
+            lives,
+            "{property} {own:?}"
+        );
+    }
+}
+
+#[test]
 fn manifests_for_several_nodes_start_a_cluster() {
     let home = Home::new(&[]);
     for (variables, advertise, members) in [

@@ -6,7 +6,6 @@ use rollcall_wire::api_version::{Api, MissingText};
 use crate::http::app::HttpApp;
 use crate::http::handler::handlers;
 use crate::http::naming::instance::{self, beat};
-use crate::http::naming::udp_poll;
 use crate::http::reply::Reply;
 use crate::http::request::name_and_metadata_checks::split_grouped;
 use crate::http::request::params::Params;
