@@ -161,7 +161,8 @@ async fn end(process: Process, replicated: ReplicatedStore, drain_time: Option<D
     if drain_time.is_some() {
         write_last_copy(exec.clone()).await;
     }
-    if exec.store().is_some() {
+    if let Some(file) = exec.store() {
+        file.keep(&exec.node().registry().take_durable()); // No tick does so any more.
         let _ = tokio::task::spawn_blocking(move || exec.store().map(OperatorDataFile::close)).await;
     }
     info!("ended");
@@ -314,10 +315,6 @@ impl Process {
         self.peers_stop.cancel();
         self.ticking.abort();
         let _ = self.ticking.await;
-        let exec = self.application.executor();
-        if let Some(file) = exec.store() {
-            file.keep(&exec.node().registry().take_durable());
-        }
     }
 }
 
