@@ -15,6 +15,7 @@ pub mod metrics;
 pub mod model;
 pub mod registry;
 pub mod steady_clock;
+pub mod sync;
 
 pub use clock::{HybridClock, Micros, Millis, Now, Stamp};
 pub use latency::{Latencies, LatencyCounts, Peak};

@@ -3,9 +3,8 @@
 
 use std::sync::atomic::{AtomicI64, Ordering::Relaxed};
 
-use parking_lot::Mutex;
-
 use crate::clock::{Millis, Now, SETTLING_TIME};
+use crate::sync::Mutex;
 
 /// Largest change of the wall clock against the monotonic one that is no step, in milliseconds.
 const DRIFT: u64 = 2_000;

@@ -5,8 +5,8 @@
 
 use std::sync::Arc;
 
-use parking_lot::Mutex;
 use rollcall_core::Millis;
+use rollcall_core::sync::Mutex;
 
 use crate::config::DistroConfig;
 use crate::life::{Basis, Life};

@@ -42,8 +42,8 @@ mod staged;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use parking_lot::Mutex;
 use rollcall_core::expiry::silence::Silence;
+use rollcall_core::sync::Mutex;
 use rollcall_core::{MemberId, Metrics, Millis, Registry};
 
 use crate::config::DistroConfig;

@@ -24,7 +24,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU32, AtomicU64, Ordering};
 
-use parking_lot::{Mutex, MutexGuard, RwLock};
+use rollcall_core::sync::{Mutex, MutexGuard, RwLock};
 use rollcall_core::{MemberId, Metrics, Millis, Now, Registry};
 use smol_str::SmolStr;
 

@@ -6,9 +6,9 @@ pub(crate) mod grace_periods;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use parking_lot::Mutex;
 use rollcall_core::events::{Cause, Provenance};
 use rollcall_core::registry::{ClientId, RowOp, Source};
+use rollcall_core::sync::Mutex;
 use rollcall_core::{Count, MemberId, Metrics, Millis, Registry, RowKey, ServiceKey, Stamp};
 
 use crate::config::DistroConfig;

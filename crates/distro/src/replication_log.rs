@@ -3,9 +3,9 @@
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use parking_lot::Mutex;
 use rollcall_core::events::Provenance;
 use rollcall_core::registry::{Digests, Journal, RowOp};
+use rollcall_core::sync::Mutex;
 use rollcall_core::{Count, MemberId, Metrics};
 
 /// The operation log of this member. Bounded by number and by bytes. Sequence numbers start at 1.

@@ -15,8 +15,8 @@ pub(crate) mod unheard;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use parking_lot::Mutex;
 use rollcall_core::registry::N_BUCKETS;
+use rollcall_core::sync::Mutex;
 use rollcall_core::{MemberId, Metrics, Millis, Now, Registry};
 
 use crate::config::DistroConfig;

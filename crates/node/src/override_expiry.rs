@@ -5,8 +5,8 @@
 
 use std::sync::Arc;
 
-use parking_lot::Mutex;
 use rollcall_core::registry::Override;
+use rollcall_core::sync::Mutex;
 use rollcall_core::{Metrics, Millis, Now, RowKey, ServiceKey};
 
 use crate::base::Base;

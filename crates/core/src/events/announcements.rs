@@ -6,10 +6,9 @@
 
 use std::collections::VecDeque;
 
-use parking_lot::Mutex;
-
 use crate::clock::Millis;
 use crate::events::provenance::{Cause, Provenance};
+use crate::sync::Mutex;
 
 /// Largest number of announcements that wait. A further one replaces the oldest.
 const CAPACITY: usize = 1024;

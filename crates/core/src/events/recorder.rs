@@ -7,12 +7,12 @@ use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering::Relaxed};
 use std::task::Waker;
 
-use parking_lot::Mutex;
 use smol_str::SmolStr;
 
 use crate::events::event::Event;
 use crate::member_id::MemberId;
 use crate::metrics::{Count, Metrics};
+use crate::sync::Mutex;
 
 /// A write that arrives later than this gets the time of its arrival, because readers here have not seen it before.
 const LATE: u64 = 10_000 << 16;

@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::ops::Bound;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use parking_lot::RwLock;
 use smol_str::SmolStr;
 
 use crate::model::service_key::{GROUP_SEPARATOR, ServiceKey};
+use crate::sync::RwLock;
 
 /// The listed services. A service is listed from its first instance, or its settings, until it is cleaned.
 #[derive(Debug, Default)]

@@ -3,9 +3,8 @@
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
-use parking_lot::Mutex;
-
 use crate::model::service_key::{N_BUCKETS, ServiceKey};
+use crate::sync::Mutex;
 
 /// Number of changes of a bucket whose services are remembered. Who is further behind looks at the whole bucket.
 const RECENT: usize = 16;

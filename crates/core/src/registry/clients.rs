@@ -4,15 +4,14 @@ use std::cmp::Reverse;
 use std::collections::{BTreeSet, BinaryHeap, VecDeque};
 use std::sync::Arc;
 
-use dashmap::DashMap;
 use foldhash::fast::FixedState;
 use hashbrown::HashMap;
-use parking_lot::{ArcMutexGuard, Mutex, RawMutex};
 use smallvec::SmallVec;
 
 use crate::member_id::MemberId;
 use crate::model::service_key::ServiceKey;
 use crate::registry::client_id::ClientId;
+use crate::sync::{ArcMutexGuard, DashMap, Mutex};
 
 /// Hashes of the rows that one connection publishes for one service.
 pub(crate) type RowHashes = SmallVec<[u64; 1]>;
@@ -178,7 +177,7 @@ impl Clients {
     }
 
     /// The locked rows of a connection of this member; `None` when the connection is not open.
-    pub(crate) fn open(&self, id: ClientId) -> Option<ArcMutexGuard<RawMutex, Published>> {
+    pub(crate) fn open(&self, id: ClientId) -> Option<ArcMutexGuard<Published>> {
         let published = self.get(id)?.lock_arc();
         (!published.is_gone).then_some(published)
     }

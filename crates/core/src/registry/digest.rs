@@ -6,13 +6,13 @@ use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering, fence};
 
 use foldhash::fast::FixedState;
 use hashbrown::HashMap;
-use parking_lot::RwLock;
 
 use crate::clock::Stamp;
 use crate::member_id::MemberId;
 use crate::model::service_key::N_BUCKETS;
 use crate::registry::client_id::ClientId;
 use crate::registry::operation::VersionedKind;
+use crate::sync::RwLock;
 
 /// The digests of all origins.
 #[derive(Debug)]

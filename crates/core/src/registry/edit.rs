@@ -5,7 +5,6 @@ use std::sync::atomic::Ordering;
 
 use foldhash::fast::FixedState;
 use hashbrown::HashSet;
-use parking_lot::MutexGuard;
 
 use crate::clock::{Millis, Now, Stamp};
 use crate::events::{self, Cause, InstanceView, Provenance};
@@ -20,6 +19,7 @@ use crate::registry::row::{MirroredRow, Publication, Publisher};
 use crate::registry::service::{Rows, Service};
 use crate::registry::state::Registry;
 use crate::registry::turn::{Changes, Journal, Turn};
+use crate::sync::MutexGuard;
 
 /// Largest number of touched rows that are searched one by one.
 const FEW: usize = 16;

@@ -2,11 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use parking_lot::Mutex;
-
 use crate::clock::Millis;
 use crate::model::service_key::ServiceKey;
 use crate::registry::record::Guarded;
+use crate::sync::Mutex;
 
 /// Longest time of a guard.
 pub const GUARD_MAX: Millis = Millis(60_000);

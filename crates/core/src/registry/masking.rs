@@ -2,8 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use parking_lot::Mutex;
-
 use crate::clock::Millis;
 use crate::member_id::MemberId;
 use crate::model::instance::RowKey;
@@ -15,6 +13,7 @@ use crate::registry::row::{Publication, Publisher, Row};
 use crate::registry::service::Rows;
 use crate::registry::state::Registry;
 use crate::registry::turn::Turn;
+use crate::sync::Mutex;
 
 /// Which publishers count as silent.
 #[derive(Clone, Copy, Debug)]

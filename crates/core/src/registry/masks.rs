@@ -3,10 +3,9 @@
 
 use std::collections::BTreeSet;
 
-use parking_lot::Mutex;
-
 use crate::clock::Millis;
 use crate::model::service_key::ServiceKey;
+use crate::sync::Mutex;
 
 /// Why the list differs from a row.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

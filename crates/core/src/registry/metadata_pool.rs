@@ -2,9 +2,9 @@
 
 use foldhash::fast::FixedState;
 use hashbrown::HashSet;
-use parking_lot::Mutex;
 
 use crate::model::metadata::Metadata;
+use crate::sync::Mutex;
 
 /// Smallest size at which the pool removes unused entries.
 const SWEEP_FROM: usize = 1024;

@@ -4,11 +4,10 @@ use std::collections::BTreeMap;
 use std::ops::Bound::{Included, Unbounded};
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
-use parking_lot::RwLock;
-
 use crate::clock::{Millis, Stamp};
 use crate::model::service_key::N_BUCKETS;
 use crate::registry::record::{N_KINDS, Record, RecordKey};
+use crate::sync::RwLock;
 
 /// A record with its version.
 #[derive(Clone, Debug)]

@@ -6,7 +6,6 @@ use std::sync::Arc;
 use arc_swap::ArcSwap;
 use foldhash::fast::FixedState;
 use hashbrown::{HashMap, HashTable};
-use parking_lot::Mutex;
 
 use crate::clock::{Millis, Stamp};
 use crate::events::{InstanceView, Since};
@@ -22,6 +21,7 @@ use crate::registry::ref_time::RefTime;
 use crate::registry::row::{MirroredRow, Publication, Publisher, Row, overlaid};
 use crate::registry::tombstones::Tombstones;
 use crate::registry::view::ServiceView;
+use crate::sync::Mutex;
 
 /// A service with its rows and its view.
 #[derive(Debug)]

@@ -10,7 +10,6 @@ use std::sync::{Arc, OnceLock};
 
 use foldhash::fast::FixedState;
 use hashbrown::HashMap;
-use parking_lot::{Mutex, RwLock};
 
 use crate::clock::{HybridClock, Millis, Now, Stamp};
 use crate::events::{Announcements, Recorder};
@@ -38,6 +37,7 @@ use crate::registry::service::Service;
 use crate::registry::supersessions::Supersessions;
 use crate::registry::tombstone_index::TombstoneIndex;
 use crate::registry::view::{AnswerBudget, ServiceView};
+use crate::sync::{Mutex, RwLock};
 
 pub(super) type Shard = RwLock<HashMap<ServiceKey, Arc<Service>, FixedState>>;
 

@@ -8,12 +8,12 @@ use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::sync::{Arc, OnceLock};
 
 use bytes::{Buf, Bytes};
-use parking_lot::Mutex;
 use smol_str::SmolStr;
 
 use crate::model::instance::{Instance, RowKey};
 use crate::model::service_key::ServiceKey;
 use crate::registry::selection::{Selected, Selection};
+use crate::sync::Mutex;
 
 /// Largest number of rows in a chunk.
 const MAX_CHUNK: usize = 64;

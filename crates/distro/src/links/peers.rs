@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use parking_lot::{Mutex, RwLock};
 use rollcall_core::expiry::silence::Silence;
 use rollcall_core::metrics::Value;
+use rollcall_core::sync::{Mutex, RwLock};
 use rollcall_core::{Count, Latencies, LatencyCounts, MemberId, Metrics, Millis, RowKey, ServiceKey};
 use smol_str::SmolStr;
 

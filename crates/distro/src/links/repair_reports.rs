@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use parking_lot::Mutex;
+use rollcall_core::sync::Mutex;
 use rollcall_core::{Count, MemberId, Metrics, Millis, Now};
 
 /// Number of repairs that are remembered.

@@ -6,8 +6,8 @@
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use parking_lot::Mutex;
 use rollcall_core::registry::{ClientId, Fleet};
+use rollcall_core::sync::Mutex;
 use rollcall_core::{MemberId, Millis};
 
 /// The orphans of all members.

@@ -14,8 +14,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use parking_lot::Mutex;
 use rollcall_core::registry::Source;
+use rollcall_core::sync::Mutex;
 use rollcall_core::{MemberId, Millis, Now, Registry};
 
 use crate::config::DistroConfig;

@@ -5,8 +5,8 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use parking_lot::Mutex;
 use rollcall_core::registry::{N_BUCKETS, RowOp, Service, VersionedValue, connection_rows, versioned_rows};
+use rollcall_core::sync::Mutex;
 use rollcall_core::{MemberId, Millis, Now, Registry, ServiceKey};
 
 use crate::batches::next_batch;

@@ -7,9 +7,9 @@ use std::sync::{Arc, OnceLock};
 
 use foldhash::fast::FixedState;
 use hashbrown::HashMap;
-use parking_lot::Mutex;
 use rollcall_core::model::audience::Channel;
 use rollcall_core::registry::ClientId;
+use rollcall_core::sync::Mutex;
 use rollcall_core::{ClusterFilter, ConfigurationKey, Limit, Limits, Millis, ServiceKey};
 use smol_str::SmolStr;
 

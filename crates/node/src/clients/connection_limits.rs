@@ -2,7 +2,7 @@
 
 use foldhash::fast::FixedState;
 use hashbrown::HashMap;
-use parking_lot::Mutex;
+use rollcall_core::sync::Mutex;
 use smol_str::SmolStr;
 
 use crate::config::NodeConfig;

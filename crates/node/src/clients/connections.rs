@@ -3,9 +3,9 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
-use dashmap::DashMap;
 use foldhash::fast::FixedState;
 use rollcall_core::registry::ClientId;
+use rollcall_core::sync::DashMap;
 use rollcall_core::{Count, Metrics, Millis, Now, ServiceKey};
 
 use crate::clients::connection::{Awaited, Connection};

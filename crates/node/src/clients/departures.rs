@@ -16,9 +16,9 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
-use parking_lot::Mutex;
 use rollcall_core::events::Cause;
 use rollcall_core::registry::ClientId;
+use rollcall_core::sync::Mutex;
 use rollcall_core::{Metrics, Millis, Now, ServiceKey};
 use rollcall_distro::{Basis, Fault};
 

@@ -9,8 +9,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use parking_lot::Mutex;
 use rollcall_core::events::Cause;
+use rollcall_core::sync::Mutex;
 
 use rollcall_core::registry::ClientId;
 use rollcall_core::{Count, Limit, MemberId, Metrics, Millis, Now, RowKey, ServiceKey};

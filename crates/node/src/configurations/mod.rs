@@ -17,8 +17,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use parking_lot::Mutex;
 use rollcall_core::model::audience::Channel;
+use rollcall_core::sync::Mutex;
 use rollcall_core::{ConfigurationKey, Count, Limit, Metrics, Millis, Now};
 use smol_str::SmolStr;
 

@@ -10,10 +10,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 
 use arc_swap::ArcSwap;
-use dashmap::DashMap;
 use foldhash::fast::FixedState;
-use parking_lot::Mutex;
 use rollcall_core::registry::RefTime;
+use rollcall_core::sync::{DashMap, Mutex};
 use rollcall_core::{Metrics, Millis, Now, ServiceKey, ServiceView};
 
 pub use self::borrowing::Borrowing;

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use parking_lot::Mutex;
 use rollcall_core::Millis;
 use rollcall_core::registry::{N_BUCKETS, SilenceRules};
+use rollcall_core::sync::Mutex;
 
 use crate::base::Base;
 use crate::turn::Turn;

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use parking_lot::Mutex;
 use rollcall_core::Millis;
 use rollcall_core::expiry::silence::Silence;
 use rollcall_core::expiry::wheel::Wheel;
+use rollcall_core::sync::Mutex;
 
 use crate::action::Action;
 use crate::clients::connection::Connection;

@@ -8,7 +8,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use parking_lot::Mutex;
+use rollcall_core::sync::Mutex;
 use rollcall_core::{Count, MemberId, Metrics, Millis, Now};
 use rollcall_distro::Member;
 use smol_str::SmolStr;

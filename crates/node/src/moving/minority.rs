@@ -8,7 +8,7 @@
 
 use std::sync::Arc;
 
-use parking_lot::Mutex;
+use rollcall_core::sync::Mutex;
 use rollcall_core::{Count, Metrics, Millis, Now};
 use rollcall_distro::Sides;
 

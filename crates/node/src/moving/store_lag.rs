@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use parking_lot::Mutex;
+use rollcall_core::sync::Mutex;
 use rollcall_core::{Count, Metrics, Millis, Now};
 
 use crate::action::MovingReport;

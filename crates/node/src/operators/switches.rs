@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use arc_swap::{ArcSwap, Guard};
-use parking_lot::Mutex;
 use rollcall_core::registry::{Record, RecordKey};
+use rollcall_core::sync::Mutex;
 use rollcall_core::{AboveLimit, Limit, Metrics, Millis, Now};
 use smol_str::SmolStr;
 

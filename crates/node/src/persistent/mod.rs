@@ -9,10 +9,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use parking_lot::Mutex;
 use rollcall_core::events::Cause;
 use rollcall_core::metrics::Value;
 use rollcall_core::registry::{Kind, Record, RecordKey};
+use rollcall_core::sync::Mutex;
 use rollcall_core::{Instance, Limit, Metrics, Millis, Now, RowKey, ServiceKey};
 use rollcall_distro::StoreGate;
 use smol_str::SmolStr;

@@ -1,8 +1,8 @@
 //! Latencies of pushes: the time from a change until its push is sent, and until the push is acknowledged.
 
-use parking_lot::Mutex;
 use rollcall_core::latency::MINUTE;
 use rollcall_core::metrics::Value;
+use rollcall_core::sync::Mutex;
 use rollcall_core::{Latencies, LatencyCounts, Metrics, Micros, Now, Peak};
 
 /// Transport of a push.

@@ -4,9 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use dashmap::DashMap;
 use foldhash::fast::FixedState;
-use parking_lot::{ArcMutexGuard, Mutex, RawMutex};
+use rollcall_core::sync::{ArcMutexGuard, DashMap, Mutex};
 use rollcall_core::{ClusterFilter, Micros, Millis, ServiceKey};
 use smol_str::SmolStr;
 
@@ -78,7 +77,7 @@ pub(super) struct Topic {
     is_gone: bool,
 }
 
-pub(super) type TopicGuard = ArcMutexGuard<RawMutex, Topic>;
+pub(super) type TopicGuard = ArcMutexGuard<Topic>;
 
 /// The number of changes within [`RECENT`].
 #[derive(Debug, Default)]
@@ -271,7 +270,7 @@ impl Topics {
 
     /// Calls `visit` with each subscribed service, in no order.
     pub(super) fn each(&self, mut visit: impl FnMut(&ServiceKey, &Topic)) {
-        for topic in &self.table {
+        for topic in self.table.iter() {
             visit(topic.key(), &topic.value().lock());
         }
     }

@@ -21,7 +21,7 @@ mod udp_subscribers;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use parking_lot::Mutex;
+use rollcall_core::sync::Mutex;
 use rollcall_core::{ClusterFilter, Count, Metrics, Micros, Millis, Now, Selection, ServiceKey, ServiceView};
 use rollcall_distro::Fault;
 

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use foldhash::fast::FixedState;
 use hashbrown::HashMap;
-use parking_lot::Mutex;
+use rollcall_core::sync::Mutex;
 use rollcall_core::{ClusterFilter, Count, Metrics, Micros, Millis, ServiceKey};
 use smol_str::SmolStr;
 

@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use parking_lot::Mutex;
 use rollcall_core::events::Author;
+use rollcall_core::sync::Mutex;
 use rollcall_core::{MemberId, Millis};
 
 use crate::action::{Accepted, ForwardId, Ticket};
