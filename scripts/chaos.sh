@@ -48,7 +48,8 @@ while [ $# -gt 0 ]; do
 done
 
 ROLLCALL_BIN=${ROLLCALL_BIN:-$(optimised_program)}
-export ROLLCALL_BIN
+[[ " ${args[*]} " == *' --figures '* ]] || CLUSTER_TESTS_FLAGS=$(with_many_threads)
+export ROLLCALL_BIN CLUSTER_TESTS_FLAGS
 # The load program is optimised too, so that it is not slower than the nodes.
 [ -n "${CHAOS_BIN:-}" ] || cargo build --release --locked -p cluster-tests --bin chaos >&2
 if [ ${#sdks[@]} -gt 0 ]; then

@@ -72,6 +72,9 @@ needs_c_toolchain() {
   needs make make
 }
 
+# Prints CLUSTER_TESTS_FLAGS for nodes with more threads than cores. Some races show only then.
+with_many_threads() { printf '%s\n' "--worker-threads 32 ${CLUSTER_TESTS_FLAGS:-}"; }
+
 # debug_program [ARGUMENT...]: builds the program without optimisation, and prints its path. With a test program in the selection,
 # dependencies have the features of `cargo test --workspace`, so both share one build.
 debug_program() {

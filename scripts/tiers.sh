@@ -227,7 +227,7 @@ tier_hostile() {
 tier_soak() {
   needs /usr/bin/time time
   with_optimised_program
-  RUST_TEST_THREADS=6 ignored_tests --test long -- soak::
+  CLUSTER_TESTS_FLAGS=$(with_many_threads) RUST_TEST_THREADS=6 ignored_tests --test long -- soak::
   ignored_tests --test timed --test cluster -- many_clients:: overload:: memory:: tls::
   # Optimise the clients too. Otherwise these tests measure the clients instead of the nodes.
   cargo test --locked --release -p cluster-tests --features all --test timed -- --ignored --nocapture --test-threads 1 _load::

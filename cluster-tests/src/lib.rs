@@ -27,6 +27,7 @@
 //! | [`faulty_disk`], [`wall_clock`] | a disk that can hang or be full; a wall clock that can be set |
 //! | [`link_proxy`] | a proxy between two members that can delay, cut, pause and refuse connections |
 //! | [`connection`], [`client`], [`sdk`] | gRPC: a connection, a client on it, a client that reconnects as SDKs do |
+//! | [`applications`] | what applications with each official SDK would hold after the same pushes |
 //! | [`address_server`] | an HTTP server that gives nodes the member list |
 //! | [`configuration_listener`] | gRPC: a client that always has the newest text of its configurations |
 //! | [`command_line`] | commands of `rollcall` beside a node |
@@ -42,6 +43,7 @@
 //! | [`wait`], [`speed`] | waits for a condition with a deadline; whether deadlines judge the speed |
 
 pub mod address_server;
+pub mod applications;
 pub mod attack;
 pub mod authority;
 pub mod beating_instance;

@@ -7,13 +7,14 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use anyhow::{Result, bail};
+use anyhow::{Context, Result, bail, ensure};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
+use crate::applications::{Applications, Hosts, Message};
 use crate::client::Client;
 use crate::model::{Instance, List, Service};
 use crate::ports::GRPC_OFFSET;
@@ -36,6 +37,8 @@ struct Shared {
     servers: Vec<SocketAddr>,
     wanted: Mutex<Wanted>,
     lists: Mutex<BTreeMap<Service, List>>,
+    applications: Mutex<BTreeMap<Service, Applications>>,
+    started: Instant,
     current: watch::Sender<Option<Session>>,
     sessions: AtomicU64,
     lost: Mutex<BTreeSet<String>>,
@@ -70,6 +73,8 @@ impl SdkClient {
             servers,
             wanted: Mutex::default(),
             lists: Mutex::default(),
+            applications: Mutex::default(),
+            started: Instant::now(),
             current: watch::channel(None).0,
             sessions: AtomicU64::new(0),
             lost: Mutex::default(),
@@ -118,6 +123,24 @@ impl SdkClient {
     /// The last known list of a subscribed service.
     pub fn latest(&self, service: &Service) -> Option<List> {
         self.shared.lists.lock().get(service).cloned()
+    }
+
+    /// Checks that the cache and the listener of each official SDK would have the addresses of `current`.
+    ///
+    /// # Errors
+    /// Names the [`Applications`] that have others.
+    pub fn check_applications(&self, service: &Service, current: &List) -> Result<()> {
+        let all = self.shared.applications.lock();
+        let stale = all
+            .get(service)
+            .context("not subscribed")?
+            .stale(message(current).0);
+        ensure!(
+            stale.is_empty(),
+            "{stale:?} do not hold {:?}",
+            current.addresses()
+        );
+        Ok(())
     }
 
     /// The server of the current session, if there is one.
@@ -250,9 +273,26 @@ impl Shared {
     }
 
     async fn follow(&self, client: &Client, service: &Service) -> Result<()> {
+        let asked_at = self.now();
         let list = client.subscribe(service, "").await?;
+        self.applications
+            .lock()
+            .entry(service.clone())
+            .and_modify(Applications::finish_start)
+            .or_insert_with(|| {
+                let mut new = Applications::subscribe(message(&list), asked_at);
+                // The first push may have overtaken the response.
+                if let Some(pushed) = self.lists.lock().get(service) {
+                    new.push(message(pushed), self.now());
+                }
+                new
+            });
         self.learn(service, list);
         Ok(())
+    }
+
+    fn now(&self) -> u64 {
+        self.started.elapsed().as_millis() as u64
     }
 
     fn take_push(&self, list: List) {
@@ -264,11 +304,15 @@ impl Shared {
             .find(|s| list.is_of(s))
             .cloned();
         if let Some(service) = service {
+            let mut all = self.applications.lock();
+            if let Some(applications) = all.get_mut(&service) {
+                applications.push(message(&list), self.now());
+            }
             self.learn(&service, list);
         }
     }
 
-    /// Stores a list unless a newer one is known. An answer and a push may arrive in the wrong order, and SDKs compare
+    /// Stores a list unless a newer one is known. An answer and a push may arrive in the wrong order, and some SDKs compare
     /// `lastRefTime`, also between servers.
     fn learn(&self, service: &Service, list: List) {
         let mut lists = self.lists.lock();
@@ -284,6 +328,10 @@ impl Shared {
         }
         lists.insert(service.clone(), list);
     }
+}
+
+fn message(list: &List) -> Message {
+    (Hosts::of(&list.addresses()), list.last_ref_time())
 }
 
 async fn publish(client: &Client, service: &Service, instances: &[Instance]) -> Result<()> {

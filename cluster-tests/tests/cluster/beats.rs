@@ -108,6 +108,7 @@ async fn subscribers_everywhere_are_pushed_when_beats_stop() -> Result<()> {
     for subscriber in &clients {
         subscriber.subscribe(&service, "").await?;
     }
+    cluster_tests::wait::subscriptions_settled().await;
     cluster.node(2).http().register(&service, &instance).await?.ok()?;
 
     for subscriber in &clients {
@@ -412,5 +413,19 @@ async fn kf_043_two_instances_go_one_after_the_other() -> Result<()> {
         declines(&cluster, &service, address, stopped, SECOND * 2..SECOND * 5, gone).await?;
     }
     cluster.eventually_listed(&service, &[""; 0]).await;
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_heartbeat_without_a_weight_registers_the_weight_one() -> Result<()> {
+    let cluster = CLUSTER.get().await;
+    let http = cluster.node(0).http();
+    for (field, weight) in [("", 1.0), (r#","weight":0"#, 0.0)] {
+        let service = Service::unique("unweighted");
+        let beat = format!(r#"{{"ip":"10.3.0.66","port":80{field}}}"#);
+        http.beat_with(&joined(&service, vec![("beat".into(), beat)]))
+            .await?;
+        assert_eq!(http.list(&service).await?.at("10.3.0.66:80")?.weight, weight);
+    }
     Ok(())
 }

@@ -47,6 +47,37 @@ async fn removed(http: &Http, data_id: &str) -> Result<()> {
     Ok(())
 }
 
+#[tokio::test]
+async fn a_listener_that_has_fetched_a_change_hears_that_it_was_undone() -> Result<()> {
+    let cluster = CLUSTER.get().await;
+    let (data_id, http) = (unique("undone"), cluster.node(0).http());
+    publish(&http, &data_id, "one").await;
+    let client = cluster.node(0).client().await?;
+    let listen = async |data_id: &str, md5: &str| {
+        let request = json!({"listen": true, "configListenContexts": [{"dataId": data_id, "group": GROUP, "md5": md5}]});
+        anyhow::Ok(
+            client
+                .send("ConfigBatchListenRequest", &request)
+                .await?
+                .accepted()?
+                .body["changedConfigs"]
+                .take(),
+        )
+    };
+    assert_eq!(
+        listen(&data_id, "f97c5d29941bfb1b2fdab0874906ab82").await?,
+        json!([])
+    );
+    let key = json!({"dataId": data_id, "group": GROUP});
+    publish(&http, &data_id, "two").await;
+    client.next_push(deadline(SOON)).await?;
+    client.send("ConfigQueryRequest", &key).await?.accepted()?;
+    publish(&http, &data_id, "one").await;
+    client.next_push(deadline(SOON)).await?;
+    assert_eq!(listen(&unique("other"), "").await?, json!([key]));
+    Ok(())
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_change_at_one_node_reaches_the_clients_of_all() -> Result<()> {
     let cluster = CLUSTER.get().await;

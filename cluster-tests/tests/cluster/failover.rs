@@ -44,6 +44,7 @@ impl Fleet {
             }
         }))
         .await?;
+        cluster_tests::wait::subscriptions_settled().await;
         let beats = try_join_all((0..n).map(|i| {
             let mut nodes = https.clone();
             nodes.rotate_left(usize::from(i) % https.len());

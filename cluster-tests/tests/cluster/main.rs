@@ -3,6 +3,7 @@
 // Tests of other tiers use the rest. `scripts/check` lints with all features.
 #![cfg_attr(not(feature = "all"), allow(dead_code, unused_imports))]
 
+mod abandoned_requests;
 mod agreement;
 mod backup;
 mod bad_input;
@@ -12,6 +13,7 @@ mod configurations;
 mod connection_limits;
 mod console_port;
 mod disk_faults;
+mod drained_instances;
 mod ephemeral_or_persistent;
 mod failover;
 mod forwarding;

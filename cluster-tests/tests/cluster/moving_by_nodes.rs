@@ -33,6 +33,7 @@ impl Fleet {
             }
         }))
         .await?;
+        cluster_tests::wait::subscriptions_settled().await;
         let addresses = |at: usize| {
             let ports = (0..n).filter(move |n| usize::from(*n) % SERVICES == at);
             ports.map(|n| format!("10.17.0.1:{}", n + 1)).collect()

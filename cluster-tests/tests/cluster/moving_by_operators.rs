@@ -138,6 +138,7 @@ async fn kf_061_connections_even_out_and_no_instance_is_missing_meanwhile() -> R
         }
     }))
     .await?;
+    cluster_tests::wait::subscriptions_settled().await;
     let live: Vec<(Service, Vec<String>)> = (0..6)
         .map(|at| {
             let ports = (0..CLIENTS).filter(|n| usize::from(*n) % 6 == at);

@@ -24,6 +24,27 @@ async fn is_left_alone(client: &Client, service: &Service) -> Result<()> {
 }
 
 #[tokio::test]
+async fn every_application_gets_a_change_that_follows_its_subscription() -> Result<()> {
+    let cluster = CLUSTER.get().await;
+    let (service, node) = (Service::unique("settling"), cluster.node(0));
+    let provider = node.client().await?;
+    provider.register(&service, &Instance::at("10.8.0.1", 80)).await?;
+    let subscriber = SdkClient::start(vec![node.grpc_address()], 0).await;
+    subscriber.subscribe(&service).await?;
+    provider.register(&service, &Instance::at("10.8.0.1", 81)).await?;
+    let current = provider.query(&service).await?;
+    current.expect(&["10.8.0.1:81"])?;
+    eventually("the change is pushed", SOON, || async {
+        subscriber
+            .latest(&service)
+            .context("no list")?
+            .expect(&current.addresses())
+    })
+    .await;
+    subscriber.check_applications(&service, &current)
+}
+
+#[tokio::test]
 async fn kf_052_changes_of_metadata_and_weight_are_pushed() -> Result<()> {
     let cluster = CLUSTER.get().await;
     let service = Service::unique("changing");
@@ -57,6 +78,7 @@ async fn kf_053_a_burst_of_changes_makes_a_few_pushes() -> Result<()> {
     for subscriber in &subscribers {
         subscriber.subscribe(&service, "").await?;
     }
+    cluster_tests::wait::subscriptions_settled().await;
     let providers = try_join_all((0..10).map(|_| cluster.node(0).client())).await?;
     let mut pace = interval(Duration::from_millis(20));
     for round in 0..CHANGES / 10 {
@@ -318,6 +340,7 @@ async fn a_guarded_service_is_empty_only_when_its_provider_stays_away_or_deregis
     let receiver = UdpReceiver::open().await?;
     receiver.poll(cluster.node(2), &service, "").await?;
     receiver.pushed(&service, &["10.8.0.8:1"], SOON).await?;
+    cluster_tests::wait::subscriptions_settled().await;
 
     drop(provider);
     for node in cluster.nodes() {

@@ -232,6 +232,7 @@ async fn two_publishers_of_one_row(closes_older_first: bool) -> Result<()> {
     };
     let watcher = cluster.node(2).client().await?;
     watcher.subscribe(&service, "").await?;
+    cluster_tests::wait::subscriptions_settled().await;
     drop(first);
     cluster.eventually_list(&service, SOON, weighs(left)).await;
     for push in watcher.take_pushes().await {

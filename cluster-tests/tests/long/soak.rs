@@ -194,6 +194,60 @@ async fn an_override_ends_so_long_after_its_row_was_seen() -> Result<()> {
     cluster.node(0).http().list(&kept).await?.expect(&NOBODY)
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "run by scripts/test.sh soak"]
+async fn a_disabled_instance_stays_disabled_through_outages_and_its_successor_does_not() -> Result<()> {
+    let cluster = Cluster::builder(3).proxied().start().await;
+    let service = cluster.service_owned_by(0, "drained").await?;
+    let instance = Instance::at("10.17.0.64", 80);
+    // It knows one node only, so the others lose it in the partition.
+    let provider = SdkClient::start(vec![cluster.node(2).grpc_address()], 0).await;
+    provider.register(&service, &instance).await?;
+    cluster.eventually_listed(&service, &[instance.address()]).await;
+    let disabled = Instance {
+        enabled: false,
+        ..instance.clone()
+    };
+    cluster.node(0).http().update(&service, &disabled).await?.ok()?;
+    let is_still_disabled = async || {
+        cluster.ready().await;
+        provider.register(&service, &instance).await?;
+        cluster.equal(60 * SECOND).await;
+        for http in cluster.nodes().iter().map(Node::http) {
+            ensure!(
+                !http.rows(&service).await?.is_empty(),
+                "the instance is not registered"
+            );
+            http.list(&service).await?.expect(&NOBODY)?;
+        }
+        Ok(())
+    };
+    for node in cluster.nodes() {
+        node.terminate();
+        node.wait_exit(60 * SECOND).await;
+        node.start();
+        cluster.ready().await;
+    }
+    is_still_disabled().await.context("after a rolling restart")?;
+    cluster.nodes().iter().for_each(Node::kill);
+    sleep_until(Clock::now() + 300 * SECOND).await;
+    cluster.nodes().iter().for_each(Node::start);
+    is_still_disabled()
+        .await
+        .context("after five minutes without a node")?;
+    cluster.links().set_around(2, LinkState::Paused);
+    sleep_until(Clock::now() + 120 * SECOND).await;
+    cluster.links().set_around(2, LinkState::Open);
+    is_still_disabled().await.context("after a partition")?;
+
+    drop(provider);
+    sleep_until(Clock::now() + 90 * SECOND).await;
+    let successor = cluster.node(1).client().await?;
+    successor.register(&service, &instance).await?;
+    cluster.eventually_listed(&service, &[instance.address()]).await;
+    Ok(())
+}
+
 /// KF-104, and the default timeouts of idle connections: clients that answer stay for as long as they like. Clients
 /// that do not answer are disconnected within 20 s. An idle node uses almost no processor time.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

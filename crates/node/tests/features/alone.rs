@@ -6,6 +6,8 @@ use rollcall_core::{Instance, Millis, Now, ServiceKey};
 use rollcall_node::{Action, Actions, ConnectionId, ConnectionInfo, Node, NodeConfig, NodeError, Turn};
 
 pub(crate) const ME: &str = "10.0.0.1:8848";
+/// Milliseconds until a new subscription gets changes.
+pub(crate) const HOLD: u64 = 750;
 
 pub(crate) fn clock(now: u64) -> Now {
     Now::at(Millis(now), Millis(1_700_000_000_000 + now))

@@ -95,16 +95,22 @@ fn each_change_is_told_once_to_everybody_who_listens() {
     assert_eq!(told(&node, 20, change("x")), []);
     assert_eq!(told(&node, 30, change("x")), []);
     assert_eq!(told(&node, 30, change("y")).len(), 1);
-    let again = told(&node, 40, |turn| node.answered(a, first[0].1, true, turn));
+    // It comes 100 ms after the former one.
+    assert_eq!(
+        told(&node, 40, |turn| node.answered(a, first[0].1, true, turn)),
+        []
+    );
+    assert_eq!(run(&node, 109, |turn| node.tick(turn)).0, Millis(110));
+    let again = told(&node, 110, |turn| _ = node.tick(turn));
     assert_eq!((again.len(), again[0].0), (1, a));
     assert_eq!(
-        told(&node, 50, |turn| node.answered(a, again[0].1, true, turn)),
+        told(&node, 150, |turn| node.answered(a, again[0].1, true, turn)),
         []
     );
 
     node.configurations.end(b, &[key("x")], clock(0));
-    run(&node, 60, |turn| node.close_connection(a, turn));
-    assert_eq!(told(&node, 70, change("x")), []);
+    run(&node, 260, |turn| node.close_connection(a, turn));
+    assert_eq!(told(&node, 270, change("x")), []);
     assert_eq!(node.configurations.listeners_to(&key("x")), []);
 }
 

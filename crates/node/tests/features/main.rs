@@ -2,6 +2,9 @@
 
 mod ageing;
 mod alone;
+#[allow(unreachable_pub)]
+#[path = "../../../../cluster-tests/src/applications.rs"]
+mod applications;
 mod bytes;
 mod configurations;
 mod copy;
@@ -12,11 +15,14 @@ mod fleet;
 mod forwarding;
 mod fuzzy;
 mod gone_on_time;
+mod interleaving;
 mod links;
 mod memory;
 mod mirrored_rows;
 mod moving;
 mod moving_by_operators;
+mod new_subscriptions;
+mod override_expiry;
 mod pushing;
 mod quotas;
 mod relays;

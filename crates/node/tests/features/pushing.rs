@@ -6,7 +6,7 @@ use rollcall_core::registry::Guarded;
 use rollcall_core::{Instance, Millis, ServiceKey};
 use rollcall_node::{Action, Actions, ConnectionId, ConnectionInfo, NodeConfig, Push};
 
-use crate::alone::{Alone, clock};
+use crate::alone::{Alone, HOLD, clock};
 
 impl Alone {
     fn connect_sdk(&self) -> ConnectionId {
@@ -85,7 +85,7 @@ fn subscribers_of_a_guarded_service_see_its_empty_list_only_when_it_lasts() {
     let query = alone.node.lists.query(&service(), clock(alone.now));
     assert_eq!(query.view.len(), 1);
     alone.publish(provider, &service(), &[2]);
-    for push in alone.pushes(100) {
+    for push in alone.pushes(HOLD) {
         assert_eq!(ports(&push), [2], "who comes back takes the place");
         alone.ack(&push, true);
     }
@@ -102,7 +102,7 @@ fn a_change_of_a_quiet_service_is_pushed_at_once_and_the_time_rises() {
     let mut alone = Alone::new();
     let (provider, subscriber) = (alone.connect_sdk(), alone.connect_sdk());
     alone.subscribe(subscriber, "");
-    let empty = alone.pushes(100);
+    let empty = alone.pushes(HOLD);
     assert_eq!(ports(&empty[0]), [] as [u16; 0]);
     alone.ack(&empty[0], true);
     alone.publish(provider, &service(), &[1]);
@@ -144,7 +144,7 @@ fn subscribed() -> (Alone, ConnectionId) {
     let mut alone = Alone::new();
     let (provider, subscriber) = (alone.connect_sdk(), alone.connect_sdk());
     alone.subscribe(subscriber, "");
-    for push in alone.pushes(100) {
+    for push in alone.pushes(HOLD) {
         alone.ack(&push, true);
     }
     (alone, provider)
@@ -185,7 +185,7 @@ fn a_fixed_delay_is_kept_however_busy_the_service_is() {
     let mut alone = Alone::of(config);
     let (provider, subscriber) = (alone.connect_sdk(), alone.connect_sdk());
     alone.subscribe(subscriber, "");
-    for push in alone.pushes(100) {
+    for push in alone.pushes(HOLD) {
         alone.ack(&push, true);
     }
     let (n_pushes, longest) = burst(&mut alone, provider, 1_000, 1, 2);
@@ -217,6 +217,7 @@ fn kf_054_who_never_acknowledges_is_tried_ever_more_rarely() {
     let (provider, silent, good) = (alone.connect_sdk(), alone.connect_sdk(), alone.connect_sdk());
     alone.subscribe(silent, "");
     alone.subscribe(good, "");
+    alone.now += HOLD;
     let mut to_silent = Vec::new();
     for port in 1..=1_200u16 {
         alone.publish(provider, &service(), &[port]);
@@ -252,7 +253,7 @@ fn kf_056_an_unsubscribe_ends_only_the_subscription_with_its_clusters_text() {
     let (provider, subscriber) = (alone.connect_sdk(), alone.connect_sdk());
     alone.subscribe(subscriber, "c1");
     alone.subscribe(subscriber, "c2");
-    for push in alone.pushes(100) {
+    for push in alone.pushes(HOLD) {
         alone.ack(&push, true);
     }
     let (now, actions) = (clock(alone.now), &mut Actions::default());
@@ -382,7 +383,7 @@ fn a_push_is_timed_from_the_first_change_that_its_subscriber_lacks() {
     let mut alone = Alone::new();
     let (provider, subscriber) = (alone.connect_sdk(), alone.connect_sdk());
     alone.subscribe(subscriber, "");
-    let first = alone.pushes(100);
+    let first = alone.pushes(HOLD);
     assert_eq!(first[0].changed, None, "it tells of no change");
     alone.ack(&first[0], true);
 
@@ -422,7 +423,7 @@ fn kf_044_clusters_in_two_orders_are_pushed_with_a_text_that_was_sent() {
     for clusters in ["A,B", "B,A"] {
         alone.subscribe(subscriber, clusters);
     }
-    for push in alone.pushes(100) {
+    for push in alone.pushes(HOLD) {
         alone.ack(&push, true);
     }
     let mut instance = Instance::at("10.1.0.1", 1);

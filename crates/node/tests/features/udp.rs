@@ -6,7 +6,7 @@ use rollcall_core::registry::Guarded;
 use rollcall_core::{Instance, Limit, Millis, ServiceKey};
 use rollcall_node::{Action, Actions, ConnectionId, ConnectionInfo, NodeConfig, Poll, UdpPush, UdpTarget};
 
-use crate::alone::{Alone, clock};
+use crate::alone::{Alone, HOLD, clock};
 
 /// A node with a provider.
 struct Polled {
@@ -75,7 +75,7 @@ impl Polled {
     /// Subscribes a port and acknowledges the push that follows.
     fn settled(&mut self, port: u16) {
         self.poll(port, "s", "");
-        let first = self.run(100);
+        let first = self.run(HOLD);
         assert_eq!(first.len(), 1, "{first:?}");
         self.ack(&first[0].1);
     }
@@ -301,7 +301,7 @@ fn a_port_gets_no_pushes_for_its_former_owner() {
         ("Nacos-Java-Client:v1.4.7", 30_000),
     ] {
         polled.poll_as("Nacos-Java-Client:v1.4.7", 7, "s", "");
-        let first = polled.run(100);
+        let first = polled.run(HOLD);
         assert_eq!(first.len(), 1, "{agent}");
         polled.ack(&first[0].1);
         polled.poll_as(agent, 7, "own", "");

@@ -12,6 +12,7 @@ use rollcall_node::{
 use smol_str::SmolStr;
 
 use super::Broken;
+use super::applications::{Applications, Hosts};
 use super::invariants::BEATEN_AGAIN;
 use super::network::SETTLED;
 use super::on_time::Leave;
@@ -27,6 +28,9 @@ pub(super) struct Held {
     pub(super) last_ref_time: u64,
     /// It has dropped another list, because that came from a clock behind the one it had its own from.
     pub(super) is_outrun: bool,
+    /// That has happened at some time. An equal list does not repair a listener, so applications may stay wrong afterwards.
+    pub(super) was_outrun: bool,
+    pub(super) applications: Option<Applications>,
 }
 
 /// A client with a connection.
@@ -186,6 +190,9 @@ impl World {
             self.report.deregistered_elsewhere += 1;
             self.deregister(client, &service);
         }
+        let held = self.clients.sdk[client].subscribes.values_mut();
+        held.flat_map(|held| &mut held.applications)
+            .for_each(Applications::finish_start);
         // What the subscription answers is thrown away, as the official clients do.
         let subscribed: Vec<_> = self.clients.sdk[client].subscribes.keys().cloned().collect();
         for service in subscribed {
@@ -491,6 +498,9 @@ impl World {
                     .map(|i| (i.row_key(), i.weight as u64))
                     .collect();
             }
+            let response = (Hosts::of(&held.rows), held.last_ref_time);
+            held.applications
+                .get_or_insert_with(|| Applications::subscribe(response, self.now));
         }
     }
 
@@ -556,7 +566,8 @@ impl World {
         }
     }
 
-    /// A list arrives. Like the Go client, the subscriber drops what is not newer than what it holds.
+    /// A list arrives. Like the Go client, the subscriber drops what is not newer than what it holds. Its applications
+    /// follow their own rules.
     pub(super) fn push(&mut self, n: usize, life: u64, push: Push) -> Result<(), Broken> {
         if !self.is_alive(n, life) {
             return Ok(());
@@ -571,12 +582,16 @@ impl World {
                 .instances()
                 .map(|i| (i.row_key(), i.weight as u64))
                 .collect();
+            if let Some(applications) = &mut held.applications {
+                applications.push((Hosts::of(&rows), push.last_ref_time.0), self.now);
+            }
             if push.last_ref_time.0 > held.last_ref_time {
                 held.last_ref_time = push.last_ref_time.0;
                 held.rows = rows;
                 held.is_outrun = false;
             } else {
                 held.is_outrun |= held.rows != rows;
+                held.was_outrun |= held.is_outrun;
             }
         }
         let delay = self.rng.u64(0..4);

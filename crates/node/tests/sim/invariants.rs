@@ -8,6 +8,7 @@ use rollcall_core::{MemberId, RowKey, ServiceKey, ServiceView};
 use rollcall_node::{Basis, Node};
 
 use super::Broken;
+use super::applications::Hosts;
 use super::clients::can_read;
 use super::network::SETTLED;
 use super::oracle::{Home, Listed, Promise, State};
@@ -492,6 +493,16 @@ impl World {
                 if held.rows != rows && !is_excused {
                     let what = format!("client {client} at node {n}, {service}: {held:?} against {rows:?}");
                     return broken("a subscriber holds the current list", what);
+                }
+                let stale: Vec<_> = held
+                    .applications
+                    .iter()
+                    .flat_map(|all| all.stale(Hosts::of(&rows)))
+                    .collect();
+                let is_excused = held.was_outrun && are_apart;
+                if !stale.is_empty() && !is_excused {
+                    let what = format!("client {client} at node {n}, {service}: {stale:?}");
+                    return broken("an application holds the current list", what);
                 }
             }
         }

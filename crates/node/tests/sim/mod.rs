@@ -2,6 +2,9 @@
 //!
 //! Everything is drawn from one seed; the same seed gives the same trace hash.
 
+#[allow(unreachable_pub)]
+#[path = "../../../../cluster-tests/src/applications.rs"]
+mod applications;
 pub(crate) mod blackout;
 pub(crate) mod clients;
 pub(crate) mod clocks;

@@ -5,6 +5,7 @@
 
 use rollcall_core::{Instance, MemberId, Millis, Now, ServiceKey};
 use rollcall_distro::codec::encode_as;
+use rollcall_distro::message::Frame;
 use rollcall_node::{
     Action, Actions, ConnectionId, ConnectionInfo, Effect, LinkId, MemberState, Node, NodeConfig,
     ProbeResult, Turn,
@@ -140,7 +141,7 @@ impl Trio {
         self.deliver(n, actions);
     }
 
-    fn deliver(&mut self, n: usize, actions: Actions) {
+    pub(crate) fn deliver(&mut self, n: usize, actions: Actions) {
         for action in actions.0 {
             let (to, probe) = match action {
                 Action::Distro(Effect::Probe(to, probe)) => (to, probe),
@@ -221,33 +222,51 @@ impl Trio {
     }
 
     fn pump(&mut self) {
+        for (n, actions) in self.exchange(|_, _| {}).into_iter().enumerate() {
+            self.deliver(n, actions);
+        }
+    }
+
+    /// Carries all frames and replies that wait, and returns the actions of each node. `inspect` gets each frame before its
+    /// receiver does, with the numbers of sender and receiver.
+    pub(crate) fn exchange(&self, inspect: impl Fn((usize, usize), &Frame)) -> [Actions; 3] {
         let now = self.clock();
-        for n in 0..self.links.len() {
-            let (from, to) = (self.links[n].from, self.links[n].to);
-            let (out, inbound) = (self.links[n].out, self.links[n].inbound);
+        let mut actions: [Actions; 3] = Default::default();
+        for &Link {
+            from,
+            to,
+            out,
+            inbound,
+        } in &self.links
+        {
+            let (sender, receiver) = (&self.nodes[from], &self.nodes[to]);
             let format = self.newest_formats[from].min(self.newest_formats[to]);
             loop {
-                let frame = self.nodes[from].peers.poll_link(out, now);
+                let frame = sender.peers.poll_link(out, now);
                 if let Some(frame) = frame.clone() {
                     encode_as(format, &frame).expect("a frame of a format that both speak");
-                    self.call(to, |node, actions| {
-                        node.run(now, actions, |turn| node.peers.on_frame(inbound, frame, turn))
-                            .unwrap()
-                    });
+                    inspect((from, to), &frame);
+                    receiver
+                        .run(now, &mut actions[to], |turn| {
+                            receiver.peers.on_frame(inbound, frame, turn)
+                        })
+                        .unwrap();
                 }
-                let reply = self.nodes[to].peers.poll_reply(inbound);
+                let reply = receiver.peers.poll_reply(inbound);
                 if let Some(reply) = reply.clone() {
                     encode_as(format, &reply).expect("a reply of a format that both speak");
-                    self.call(from, |node, actions| {
-                        node.run(now, actions, |turn| node.peers.on_reply(out, reply, turn))
-                            .unwrap()
-                    });
+                    sender
+                        .run(now, &mut actions[from], |turn| {
+                            sender.peers.on_reply(out, reply, turn)
+                        })
+                        .unwrap();
                 }
                 if frame.is_none() && reply.is_none() {
                     break;
                 }
             }
         }
+        actions
     }
 
     pub(crate) fn open(&self, n: usize) -> ConnectionId {
