@@ -62,6 +62,9 @@ impl Listener for TcpListener {
 
     async fn accept(&self) -> io::Result<Accepted<TcpStream>> {
         let (stream, remote) = TcpListener::accept(self).await?;
+        // tokio reads an accepted socket before it has polled it, and so would learn only after a request that the caller has
+        // closed it. A socket that is registered anew is polled first.
+        let stream = TcpStream::from_std(stream.into_std()?)?;
         let local = stream.local_addr()?;
         let _ = stream.set_nodelay(true); // Answers are small and must not wait for the next one.
         keep_alive(&stream, CLIENT_KEEPALIVE);
