@@ -73,7 +73,7 @@ where
 /// Waits until nodes push each change to the subscriptions made so far. They hold changes back for a fixed time, and show no sign
 /// of its end.
 pub async fn subscriptions_settled() {
-    tokio::time::sleep(Duration::from_millis(750)).await;
+    sleep(Duration::from_millis(750)).await;
 }
 
 #[cfg(test)]

@@ -138,6 +138,10 @@ impl Tls {
                     .map_err(|error| pem.invalid("TLS CA", error))?;
             }
         }
+        #[expect(
+            deprecated,
+            reason = "ring has no post-quantum key exchange, but builds for all our targets"
+        )]
         let builder = ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()))
             .with_safe_default_protocol_versions()
             .map_err(|error| Error::invalid("TLS settings", "", error.to_string()))?

@@ -151,6 +151,10 @@ impl AddressServer {
 }
 
 fn tls() -> Result<ConfigBuilder<ClientConfig, WantsVerifier>, rustls::Error> {
+    #[expect(
+        deprecated,
+        reason = "ring has no post-quantum key exchange, but builds for all our targets"
+    )]
     let provider = Arc::new(rustls::crypto::ring::default_provider());
     ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions()
 }
@@ -171,6 +175,10 @@ mod tests {
 
     /// Serves one list over HTTPS, and returns its URL.
     async fn serve(list: &'static str) -> String {
+        #[expect(
+            deprecated,
+            reason = "ring has no post-quantum key exchange, but builds for all our targets"
+        )]
         let provider = Arc::new(rustls::crypto::ring::default_provider());
         let config = ServerConfig::builder_with_provider(provider)
             .with_safe_default_protocol_versions()

@@ -28,7 +28,13 @@ impl Caller {
     ) -> Result<Self> {
         let mut roots = RootCertStore::empty();
         roots.add(CertificateDer::from_pem_file(trusted.file())?)?;
-        let builder = ClientConfig::builder_with_protocol_versions(&[version]).with_root_certificates(roots);
+        #[expect(
+            deprecated,
+            reason = "ring has no post-quantum key exchange, but builds for all our targets"
+        )]
+        let builder = ClientConfig::builder_with_provider(rustls::crypto::ring::default_provider().into())
+            .with_protocol_versions(&[version])?
+            .with_root_certificates(roots);
         Ok(Caller(match own.map(read).transpose()? {
             Some((chain, key)) => builder.with_client_auth_cert(chain, key)?,
             None => builder.with_no_client_auth(),
@@ -68,10 +74,15 @@ impl Caller {
 }
 
 /// A server of TLS with the defaults of rustls.
+#[expect(
+    deprecated,
+    reason = "ring has no post-quantum key exchange, but builds for all our targets"
+)]
 pub(crate) fn acceptor(own: &Identity) -> Result<TlsAcceptor> {
     let (chain, key) = read(own)?;
     Ok(Arc::new(
-        ServerConfig::builder()
+        ServerConfig::builder_with_provider(rustls::crypto::ring::default_provider().into())
+            .with_safe_default_protocol_versions()?
             .with_no_client_auth()
             .with_single_cert(chain, key)?,
     )

@@ -86,10 +86,17 @@ impl FakeProvider {
 
     pub(super) async fn with_tls(authority: &Authority) -> Result<Self> {
         let own = authority.issue("provider", &[[127, 0, 0, 1].into()])?;
-        let config = ServerConfig::builder().with_no_client_auth().with_single_cert(
-            vec![CertificateDer::from_pem_file(own.certificate)?],
-            PrivateKeyDer::from_pem_file(own.key)?,
-        )?;
+        #[expect(
+            deprecated,
+            reason = "ring has no post-quantum key exchange, but builds for all our targets"
+        )]
+        let config = ServerConfig::builder_with_provider(rustls::crypto::ring::default_provider().into())
+            .with_safe_default_protocol_versions()?
+            .with_no_client_auth()
+            .with_single_cert(
+                vec![CertificateDer::from_pem_file(own.certificate)?],
+                PrivateKeyDer::from_pem_file(own.key)?,
+            )?;
         Self::listen(Some(Arc::new(config).into())).await
     }
 

@@ -164,6 +164,10 @@ impl Receiver {
 
 fn acceptor(identity: Identity) -> Result<TlsAcceptor> {
     let chain = vec![CertificateDer::from_pem_file(identity.certificate)?];
+    #[expect(
+        deprecated,
+        reason = "ring has no post-quantum key exchange, but builds for all our targets"
+    )]
     let config = rustls::ServerConfig::builder_with_provider(rustls::crypto::ring::default_provider().into())
         .with_safe_default_protocol_versions()?
         .with_no_client_auth()

@@ -127,6 +127,10 @@ impl Network {
                 .default_tls
                 .get_or_init(|| Tls::new().client_config())
                 .clone()?,
+            #[expect(
+                deprecated,
+                reason = "ring has no post-quantum key exchange, but builds for all our targets"
+            )]
             None => ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()))
                 .with_safe_default_protocol_versions()
                 .map_err(Error::unreachable)?

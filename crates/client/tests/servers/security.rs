@@ -89,6 +89,10 @@ async fn users_and_machines_work_within_their_rights_beyond_the_life_of_a_token(
 fn rustls_trusting(authority: &Authority) -> Result<rustls::ClientConfig> {
     let mut roots = rustls::RootCertStore::empty();
     roots.add(CertificateDer::from_pem_slice(&std::fs::read(authority.file())?)?)?;
+    #[expect(
+        deprecated,
+        reason = "ring has no post-quantum key exchange, but builds for all our targets"
+    )]
     let builder =
         rustls::ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
     Ok(builder
