@@ -334,6 +334,7 @@ fn a_member_that_was_away_is_not_told_of_a_row_that_another_one_has_removed() {
     assert_eq!(told(&linked), [Op::from(&removal), Op::from(&kept)]);
 
     let forgetful = Lives {
+        operator_tombstone: Millis::secs(60),
         empty_service: Millis::secs(60),
         tombstone: Millis(0),
         over: Millis::secs(60),

@@ -74,6 +74,7 @@ impl Room for Cleaning {
                 true => config.tombstone_life.max(TOMBSTONE_LIFE_IN_CUT),
                 false => config.tombstone_life,
             },
+            operator_tombstone: config.operator_tombstone_life,
             over: config.override_life,
         };
         let mut due = self.next.load(Ordering::Relaxed);
@@ -82,7 +83,7 @@ impl Room for Cleaning {
             let bucket = self.bucket.fetch_add(1, Ordering::Relaxed) as usize % N_BUCKETS;
             if bucket.is_multiple_of(BUCKETS_PER_RECORDS) {
                 self.watch_comparison(turn.now);
-                registry.clean_records(&owns, turn);
+                registry.clean_records(lives.operator_tombstone, &owns, turn);
             }
             registry.clean(bucket, lives, &owns, turn);
             due += ROUND.0 / N_BUCKETS as u64;

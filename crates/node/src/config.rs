@@ -92,6 +92,8 @@ pub struct NodeConfig {
     pub log_bytes: usize,
     /// Time for which a removal is remembered. Default 2 min.
     pub tombstone_life: Millis,
+    /// Time for which a removal of operator data stays in memory. Only tests change the default of 7 days.
+    pub operator_tombstone_life: Millis,
     /// Longest time that the answer to a registration over HTTP waits until a second member has the change. Default 20
     /// ms.
     pub replicate_wait: Millis,
@@ -161,6 +163,7 @@ impl NodeConfig {
             log_capacity: 65_536,
             log_bytes: rollcall_distro::LOG_BYTES,
             tombstone_life: Millis::secs(120),
+            operator_tombstone_life: rollcall_core::registry::OPERATOR_TOMBSTONE_LIFE,
             replicate_wait: Millis(20),
             empty_service_life: Millis::secs(60),
             override_life: Millis::secs(24 * 3600),

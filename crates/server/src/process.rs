@@ -78,7 +78,7 @@ pub async fn run(mut config: Config, log: Log) -> Result<(), StartError> {
     let (store, kept) = match &config.data_dir {
         Some(dir) => {
             let (store, kept) =
-                OperatorDataFile::open(file_names(&config, dir).operator_data(), Clock::start().now())?;
+                OperatorDataFile::open_at(file_names(&config, dir).operator_data(), Clock::start().now())?;
             (Some(store), kept)
         }
         None => (None, KeptData::default()),

@@ -22,6 +22,8 @@ pub struct Lives {
     pub empty_service: Millis,
     /// Time for which the removal of an instance is remembered.
     pub tombstone: Millis,
+    /// Time for which the removal of operator data is remembered, counted from its stamp.
+    pub operator_tombstone: Millis,
     /// Time for which an override stays after its row is gone.
     pub over: Millis,
 }
@@ -50,7 +52,9 @@ impl Registry {
                     .tombstones
                     .forget_instances_before(now - lives.tombstone);
                 if let Some(expiry) = self.tombstone_expiry(edit.now) {
-                    edit.rows.tombstones.forget_overrides(expiry);
+                    edit.rows
+                        .tombstones
+                        .forget_overrides(expiry.after(lives.operator_tombstone));
                 }
                 self.count_tombstones(edit);
                 let mut ended = Vec::new();

@@ -55,7 +55,7 @@ const WORK: [Work; 7] = [
         let content = (round % 2 == 0).then(|| Record::Service(Arc::new(no_settings())));
         registry.set_record(&settings, content, turn);
     },
-    |registry, _, turn| registry.clean_records(&|_| true, turn),
+    |registry, _, turn| registry.clean_records(Millis::secs(600), &|_| true, turn),
     |registry, round, _| {
         registry.census(&|_| true);
         registry.publications(&service(round));

@@ -258,11 +258,11 @@ impl Registry {
         })
     }
 
-    /// Forgets expired removals. Of services that this member owns, ends quarantines whose time is
+    /// Forgets removals that are older than `life`. Of services that this member owns, ends quarantines whose time is
     /// over, and removes the health of instances that are gone.
-    pub fn clean_records(&self, owns: &dyn Fn(&ServiceKey) -> bool, turn: &mut Turn<'_>) {
+    pub fn clean_records(&self, life: Millis, owns: &dyn Fn(&ServiceKey) -> bool, turn: &mut Turn<'_>) {
         let now = turn.now;
-        let expiry = self.tombstone_expiry(now);
+        let expiry = self.tombstone_expiry(now).map(|expiry| expiry.after(life));
         if let Some(expiry) = expiry {
             self.tombstone_index.write().forget(expiry);
         }

@@ -941,7 +941,8 @@ fn a_quarantined_row_is_hidden_whatever_its_publisher_does_until_it_is_lifted() 
     assert_eq!(ports(&f), [2]);
     assert_eq!(f.registry.publications(&service()).len(), 2, "operators see it");
     let clean = |f: &Fixture, owns: bool| {
-        f.registry.clean_records(&|_| owns, &mut f.turn());
+        f.registry
+            .clean_records(Millis::secs(600), &|_| owns, &mut f.turn());
     };
     clean(&f, true);
     assert_eq!(ports(&f), [2]);
@@ -1138,6 +1139,7 @@ fn an_empty_service_leaves_the_catalogue_and_can_come_back() {
     f.publish(client, &[at(1, 1.0)]);
     f.publish(client, &[]);
     let lives = Lives {
+        operator_tombstone: Millis::secs(600),
         empty_service: Millis(60_000),
         tombstone: Millis(1),
         over: Millis(1),

@@ -8,10 +8,11 @@ use crate::registry::operation::{RowOp, VersionedValue};
 pub const OPERATOR_TOMBSTONE_LIFE: Millis = Millis::secs(7 * 86_400);
 
 /// Tells which tombstones of operator data have expired at one moment.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, Debug)]
 pub struct TombstoneExpiry {
     now: Now,
     hybrid: Millis,
+    life: Millis,
 }
 
 impl TombstoneExpiry {
@@ -22,7 +23,16 @@ impl TombstoneExpiry {
 
     pub(super) fn by(clock: &HybridClock, now: Now) -> Self {
         let hybrid = clock.wall(now);
-        TombstoneExpiry { now, hybrid }
+        TombstoneExpiry {
+            now,
+            hybrid,
+            life: OPERATOR_TOMBSTONE_LIFE,
+        }
+    }
+
+    /// The same with another lifetime.
+    pub(super) fn after(self, life: Millis) -> Self {
+        TombstoneExpiry { life, ..self }
     }
 
     /// True when `op` is an expired tombstone of operator data.
@@ -44,7 +54,7 @@ impl TombstoneExpiry {
         let (written, wall) = (Millis(stamp.time >> 16), self.now.earliest());
         // A wrong clock can leave the hybrid clock years ahead. That must neither age earlier stamps nor preserve later ones.
         let present = if written > wall { self.hybrid } else { wall };
-        present.since(written) > OPERATOR_TOMBSTONE_LIFE
+        present.since(written) > self.life
     }
 
     /// True when a tombstone that came at the monotonic time `arrived` may leave memory. One that has come late is part of a

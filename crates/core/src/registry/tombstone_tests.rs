@@ -68,11 +68,12 @@ fn held(registry: &Registry) -> Vec<RowOp> {
 
 fn held_after(registry: &Registry, uptime: Millis) -> Vec<RowOp> {
     let lives = Lives {
+        operator_tombstone: Millis::secs(7 * 86_400),
         empty_service: days(1),
         tombstone: days(1),
         over: days(1),
     };
-    registry.clean_records(&|_| false, &mut turn(uptime));
+    registry.clean_records(lives.operator_tombstone, &|_| false, &mut turn(uptime));
     for bucket in 0..N_BUCKETS {
         registry.clean(bucket, lives, &|_| false, &mut turn(uptime));
     }

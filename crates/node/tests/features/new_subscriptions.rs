@@ -39,7 +39,8 @@ fn subscribe(alone: &Alone, connection: Option<ConnectionId>) -> Message {
                 },
                 poll,
                 turn,
-            )
+            );
+            node.lists.query(&service(), turn.now)
         }
     });
     message(&list.view, list.last_ref_time)

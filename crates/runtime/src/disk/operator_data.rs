@@ -122,7 +122,15 @@ impl OperatorDataFile {
     ///
     /// # Errors
     /// [`OperatorDataError`]. Then nothing on disk has changed.
-    pub fn open(path: PathBuf, now: Now) -> Result<(OperatorDataFile, KeptData), OperatorDataError> {
+    pub fn open(path: PathBuf) -> Result<(OperatorDataFile, Vec<RowOp>), OperatorDataError> {
+        Self::open_at(path, Now::default()).map(|(file, kept)| (file, kept.rows))
+    }
+
+    /// Does the same, but loads no tombstone that has expired by `now`, and checks the tenure.
+    ///
+    /// # Errors
+    /// As [`OperatorDataFile::open`].
+    pub fn open_at(path: PathBuf, now: Now) -> Result<(OperatorDataFile, KeptData), OperatorDataError> {
         let dir = path.parent().unwrap_or(Path::new(""));
         make_private_directory(dir).map_err(|error| OperatorDataError::Directory {
             path: dir.to_owned(),
@@ -370,10 +378,6 @@ mod tests {
     use crate::disk::operator_data_error::RecordError;
     use crate::disk::operator_table::{OPERATOR, key_of, refusal, sealed, unsealed};
 
-    fn open(path: PathBuf) -> Result<(OperatorDataFile, Vec<RowOp>), OperatorDataError> {
-        OperatorDataFile::open(path, Now::default()).map(|(file, kept)| (file, kept.rows))
-    }
-
     fn day(number: u64) -> Now {
         Now::at(Millis(0), Millis::secs(number * 86_400))
     }
@@ -407,14 +411,15 @@ mod tests {
     #[test]
     fn what_was_kept_is_there_again_in_its_newest_version() {
         let dir = tempfile::tempdir().unwrap();
-        let (store, kept) = open(dir.path().join("operator-10.0.0.1_8848.redb")).unwrap();
+        let (store, kept) = OperatorDataFile::open(dir.path().join("operator-10.0.0.1_8848.redb")).unwrap();
         assert_eq!(kept, []);
         store.keep(&[switch("false", 1), switch("true", 2)]);
         store.close();
         assert_eq!((store.n_waiting(), store.n_failures()), (0, 0));
-        let (store, kept) = open(dir.path().join("operator-10.0.0.1_8848.redb")).unwrap();
+        let (store, kept) = OperatorDataFile::open(dir.path().join("operator-10.0.0.1_8848.redb")).unwrap();
         assert_eq!(kept, [switch("true", 2)]);
-        let (other, of_other) = open(dir.path().join("operator-10.0.0.2_8848.redb")).unwrap();
+        let (other, of_other) =
+            OperatorDataFile::open(dir.path().join("operator-10.0.0.2_8848.redb")).unwrap();
         assert_eq!(of_other, []);
         other.close();
         store.close();
@@ -433,14 +438,14 @@ mod tests {
             record: None,
         };
         let lasting = [removal(0, day(29)), switch("true", 1)];
-        let (store, _) = open(path.clone()).unwrap();
+        let (store, _) = OperatorDataFile::open(path.clone()).unwrap();
         store.keep(&Vec::from_iter((1..=5_000).map(|number| removal(number, day(1)))));
         store.keep(&lasting);
         store.close();
 
         let size = || path.metadata().unwrap().len();
         let before = size();
-        let (store, kept) = OperatorDataFile::open(path.clone(), day(30)).unwrap();
+        let (store, kept) = OperatorDataFile::open_at(path.clone(), day(30)).unwrap();
         assert_eq!((&kept.rows[..], kept.expired.len()), (&lasting[..], 5_000));
         store.purge(TombstoneExpiry::at(day(30)));
         let has_shrunk = (0..6_000).any(|_| {
@@ -449,7 +454,7 @@ mod tests {
         });
         assert!(has_shrunk, "{} of {before} bytes", size());
         store.close();
-        let (store, kept) = open(path).unwrap();
+        let (store, kept) = OperatorDataFile::open(path).unwrap();
         assert_eq!(kept, lasting);
         store.close();
     }
@@ -458,7 +463,7 @@ mod tests {
     fn a_file_whose_tenure_has_lapsed_stays_as_it_is_and_is_set_aside_whole() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("operator-a_1.redb");
-        let (store, _) = open(path.clone()).unwrap();
+        let (store, _) = OperatorDataFile::open(path.clone()).unwrap();
         store.keep(&[switch("own", 2)]);
         store.close();
         // As a file of 0.4.0, it has no tenure.
@@ -467,7 +472,7 @@ mod tests {
             .unwrap();
 
         let asides = [false, true].map(|decides| {
-            let (store, kept) = OperatorDataFile::open(path.clone(), day(30)).unwrap();
+            let (store, kept) = OperatorDataFile::open_at(path.clone(), day(30)).unwrap();
             assert_eq!(kept.lapsed.map(|tenure| tenure.until), Some(day(1).wall));
             assert_eq!(store.tenure(), None);
             store.keep(&[switch("theirs", 1)]);
@@ -479,7 +484,7 @@ mod tests {
             (asides[1].clone().unwrap(), switch("own", 2)),
             (path, switch("theirs", 1)),
         ] {
-            let (store, kept) = open(path).unwrap();
+            let (store, kept) = OperatorDataFile::open(path).unwrap();
             assert_eq!(kept, [row]);
             store.close();
         }
@@ -488,20 +493,22 @@ mod tests {
     #[test]
     fn a_file_in_use_and_a_damaged_one_stop_the_start_and_are_named() {
         let dir = tempfile::tempdir().unwrap();
-        let (store, _) = open(dir.path().join("operator-a_1.redb")).unwrap();
-        let text = open(dir.path().join("operator-a_1.redb"))
+        let (store, _) = OperatorDataFile::open(dir.path().join("operator-a_1.redb")).unwrap();
+        let text = OperatorDataFile::open(dir.path().join("operator-a_1.redb"))
             .unwrap_err()
             .to_string();
         assert!(text.contains("operator-a_1.redb is in use"), "{text}");
         store.close();
         std::fs::write(dir.path().join("operator-b_1.redb"), "not a database at all").unwrap();
-        let text = open(dir.path().join("operator-b_1.redb"))
+        let text = OperatorDataFile::open(dir.path().join("operator-b_1.redb"))
             .unwrap_err()
             .to_string();
         assert!(text.contains("operator-b_1.redb cannot be read"), "{text}");
         let file = dir.path().join("file");
         std::fs::write(&file, "").unwrap();
-        let text = open(file.join("operator-c_1.redb")).unwrap_err().to_string();
+        let text = OperatorDataFile::open(file.join("operator-c_1.redb"))
+            .unwrap_err()
+            .to_string();
         assert!(text.contains("cannot make the data directory"), "{text}");
     }
 
@@ -510,7 +517,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join("operator-a_1.redb");
         std::fs::write(&file, "").unwrap();
-        let text = open(dir.path().join("operator-a_1.redb"))
+        let text = OperatorDataFile::open(dir.path().join("operator-a_1.redb"))
             .unwrap_err()
             .to_string();
         assert!(text.contains("operator-a_1.redb cannot be read"), "{text}");
@@ -518,7 +525,7 @@ mod tests {
         std::fs::remove_file(&file).unwrap();
         let unfinished = file.with_extension("new");
         std::fs::write(&unfinished, "cut off").unwrap();
-        let (store, kept) = open(dir.path().join("operator-a_1.redb")).unwrap();
+        let (store, kept) = OperatorDataFile::open(dir.path().join("operator-a_1.redb")).unwrap();
         assert_eq!(kept, []);
         store.close();
         assert_eq!((file.exists(), unfinished.exists()), (true, false));
@@ -529,13 +536,16 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let in_the_way = dir.path().join("operator-a_1.new");
         std::fs::create_dir(&in_the_way).unwrap();
-        let text = open(dir.path().join("operator-a_1.redb"))
+        let text = OperatorDataFile::open(dir.path().join("operator-a_1.redb"))
             .unwrap_err()
             .to_string();
         assert!(text.contains("operator-a_1.redb cannot be made"), "{text}");
         assert!(!text.contains("move it away"), "{text}");
         std::fs::remove_dir(&in_the_way).unwrap();
-        open(dir.path().join("operator-a_1.redb")).unwrap().0.close();
+        OperatorDataFile::open(dir.path().join("operator-a_1.redb"))
+            .unwrap()
+            .0
+            .close();
     }
 
     #[test]
@@ -566,7 +576,7 @@ mod tests {
                 record: Some(Record::Switch(format!("value-{i}").into())),
             })
             .collect();
-        let (store, _) = open(dir.path().join("operator-a_1.redb")).unwrap();
+        let (store, _) = OperatorDataFile::open(dir.path().join("operator-a_1.redb")).unwrap();
         for op in &ops {
             store.keep(std::slice::from_ref(op));
         }
@@ -577,7 +587,7 @@ mod tests {
         let mut n_refused = 0;
         let mut check = |what: &str, bytes: &[u8], is_damage: bool| {
             std::fs::write(&file, bytes).unwrap();
-            match open(dir.path().join("operator-a_1.redb")) {
+            match OperatorDataFile::open(dir.path().join("operator-a_1.redb")) {
                 Ok((store, kept)) => {
                     store.close();
                     assert!(!is_damage, "{what}: read as good");
@@ -610,7 +620,7 @@ mod tests {
     #[test]
     fn a_record_whose_checksum_is_wrong_is_refused_by_its_kind() {
         let dir = tempfile::tempdir().unwrap();
-        let (store, _) = open(dir.path().join("operator-a_1.redb")).unwrap();
+        let (store, _) = OperatorDataFile::open(dir.path().join("operator-a_1.redb")).unwrap();
         store.close();
         let op = switch("true", 1);
         let key = key_of(&op).unwrap();
@@ -628,7 +638,7 @@ mod tests {
         drop(table);
         transaction.commit().unwrap();
         drop(database);
-        let text = open(dir.path().join("operator-a_1.redb"))
+        let text = OperatorDataFile::open(dir.path().join("operator-a_1.redb"))
             .unwrap_err()
             .to_string();
         assert!(text.contains("operator-a_1.redb cannot be read"), "{text}");
@@ -676,7 +686,7 @@ mod tests {
     fn a_write_that_fails_or_panics_is_counted_and_tried_again() {
         for is_panic in [false, true] {
             let dir = tempfile::tempdir().unwrap();
-            let (store, _) = open(dir.path().join("operator-a_1.redb")).unwrap();
+            let (store, _) = OperatorDataFile::open(dir.path().join("operator-a_1.redb")).unwrap();
             store.close();
             let path = dir.path().join("operator-a_1.redb");
             let file = std::fs::File::options()
@@ -699,7 +709,7 @@ mod tests {
             }
             store.close();
             assert_eq!((store.n_waiting(), store.n_failures()), (0, 1));
-            let (store, kept) = open(dir.path().join("operator-a_1.redb")).unwrap();
+            let (store, kept) = OperatorDataFile::open(dir.path().join("operator-a_1.redb")).unwrap();
             assert_eq!(kept, [switch("true", 1)]);
             store.close();
         }

@@ -130,14 +130,13 @@ fn operator_data() -> Vec<RowOp> {
 fn operator_data_of_all_versions_is_read() {
     for version in 1..=KEPT_VERSION {
         let dir = sample(version, "operator", |dir| {
-            let (store, _) = OperatorDataFile::open(dir.join(OPERATOR_FILE), Default::default()).unwrap();
+            let (store, _) = OperatorDataFile::open(dir.join(OPERATOR_FILE)).unwrap();
             store.keep(&operator_data());
             store.close();
         });
-        let (store, kept) =
-            OperatorDataFile::open(dir.path().join(OPERATOR_FILE), Default::default()).unwrap();
+        let (store, mut kept) = OperatorDataFile::open(dir.path().join(OPERATOR_FILE)).unwrap();
         store.close();
-        let (mut kept, mut expected) = (kept.rows, operator_data());
+        let mut expected = operator_data();
         let by_text = |op: &RowOp| format!("{op:?}");
         kept.sort_by_key(by_text);
         expected.sort_by_key(by_text);
@@ -191,16 +190,10 @@ fn other_users_can_read_neither_a_new_directory_nor_any_file() {
     let dir = above.path().join("data");
     let rights = |path: &Path| metadata(path).unwrap().permissions().mode() & 0o777;
     let file = dir.join("operator.redb");
-    OperatorDataFile::open(file.clone(), Default::default())
-        .unwrap()
-        .0
-        .close();
+    OperatorDataFile::open(file.clone()).unwrap().0.close();
     assert_eq!((rights(&dir), rights(&file)), (0o700, 0o600));
     // As an earlier version has made it.
     set_permissions(&file, Permissions::from_mode(0o644)).unwrap();
-    OperatorDataFile::open(file.clone(), Default::default())
-        .unwrap()
-        .0
-        .close();
+    OperatorDataFile::open(file.clone()).unwrap().0.close();
     assert_eq!(rights(&file), 0o600);
 }
