@@ -99,7 +99,7 @@ pub fn allocated_size(path: &Path) -> u64 {
         return 0;
     };
     cfg_select! {
-        unix => { std::os::unix::fs::MetadataExt::blocks(&file) * 512 }
+        unix => { file.blocks() * 512 }
         windows => { file.len() }
     }
 }

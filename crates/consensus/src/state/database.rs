@@ -390,7 +390,9 @@ impl Database {
         self.grown.store(self.batch, Ordering::Relaxed);
         drop(moving);
         // Before readers begin anew, because their views would hold the pages of old texts. The next call reports an error.
-        while self.texts.is_incomplete.load(Ordering::SeqCst) && matches!(self.move_texts(), Ok(true)) {}
+        if self.texts.is_incomplete.load(Ordering::SeqCst) {
+            while matches!(self.move_texts(), Ok(true)) {}
+        }
         Ok(())
     }
 

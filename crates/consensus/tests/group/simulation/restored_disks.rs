@@ -96,7 +96,7 @@ impl World {
 
     fn held_by_majority(&self) -> Rows {
         let mut counts = BTreeMap::<_, usize>::new();
-        for row in self.seen.lock().nodes.iter().cloned().flatten() {
+        for row in self.seen.lock().nodes.clone().into_iter().flatten() {
             *counts.entry(row).or_default() += 1;
         }
         counts.retain(|_, count| *count * 2 > self.nodes().len());
