@@ -249,7 +249,7 @@ mod tests {
             serde_json::from_str(r#"{"ip":"1.1.1.1","port":"80","zzz":1,"period":5000}"#).unwrap_or_default();
         assert_eq!(
             (info.ip.as_str(), info.port.0, info.weight.0),
-            ("1.1.1.1", 80, 0.0)
+            ("1.1.1.1", 80, 1.0)
         );
     }
 }
