@@ -52,7 +52,7 @@ async fn an_abandoned_deregistration_removes_the_instance_and_its_override() -> 
     let cluster = Cluster::start(1).await;
     let http = cluster.node(0).http();
     let instance = Instance::at("127.0.0.1", 9);
-    for is_ephemeral in [true, false] {
+    for (is_ephemeral, form) in [(true, ""), (true, "app=a"), (false, ""), (false, "app=a")] {
         let service = Service::unique("exiting");
         let path = format!(
             "/nacos/v1/ns/instance?serviceName={}&ip=127.0.0.1&port=9&ephemeral={is_ephemeral}",
@@ -63,7 +63,7 @@ async fn an_abandoned_deregistration_removes_the_instance_and_its_override() -> 
         http.send(http.request(Method::PUT, &format!("{path}&weight=7")))
             .await?
             .ok()?;
-        abandon(cluster.node(0), [(format!("DELETE {path}"), "")]).await?;
+        abandon(cluster.node(0), [(format!("DELETE {path}"), form)]).await?;
         cluster.eventually_listed(&service, &[""; 0]).await;
         register().await?;
         let weight = http.list(&service).await?.at(&instance.address())?.weight;

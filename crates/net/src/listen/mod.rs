@@ -8,6 +8,7 @@
 //! | `protocols.rs` | the limits of the HTTP library, and why it ends a connection |
 //! | `frame_pacing.rs` | how much of HTTP/2 the library reads at a time; floods of resets |
 //! | `first_byte.rs` | waits until a connection sends anything |
+//! | `deferred_eof.rs` | lets a handler begin although its caller has closed the connection |
 //! | `proxy_protocol.rs` | the header in which a load balancer names its client |
 //! | `newcomers.rs` | connections that have not asked anything yet |
 //! | `bytes_in_flight.rs`, `budget_sum.rs` | one budget for requests, answers and pushes of all connections |
@@ -23,6 +24,7 @@
 mod batched_writes;
 mod budget_sum;
 pub mod bytes_in_flight;
+mod deferred_eof;
 mod first_byte;
 mod frame_pacing;
 mod head_timer;
@@ -65,6 +67,7 @@ use tracing::{debug, error, warn};
 
 use self::batched_writes::BatchedWrites;
 use self::bytes_in_flight::{Held, Hold, InFlight, RequestBody};
+use self::deferred_eof::DeferredEof;
 use self::frame_pacing::FramePacing;
 use self::inline_streams::InlineStreams;
 use self::long_queries::{LongQueries, Tails};
@@ -332,7 +335,8 @@ async fn requests(stream: Dialed, transport: Arc<Transport>, place: Place, port:
     let builder = protocols::server(header_limit, streams.clone());
     let mut connection = pin!({
         let queries = LongQueries::new(shared.held.clone(), shared.tails.clone());
-        let stream = Explain::new(paced.clone(), sockets.node()).with_long_queries(queries);
+        let halves = tokio::io::join(DeferredEof::new(paced.clone()), paced.clone());
+        let stream = Explain::new(halves, sockets.node()).with_long_queries(queries);
         let (shared, socket) = (shared.clone(), socket.clone());
         let service = hyper::service::service_fn(move |request: Request<Incoming>| {
             if request.version() == Version::HTTP_2 {
