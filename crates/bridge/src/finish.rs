@@ -69,7 +69,7 @@ pub(crate) async fn decided(app: &Application, winner: Side) -> Result<usize, Br
 pub async fn finish(app: &Application, sender: &Sender, is_forced: bool) -> Result<BridgeFinished, ApiError> {
     let (version, link) = open(app).await?;
     if !is_forced {
-        let status = settled_status(app, sender).await?;
+        let status = settled_status(&link, sender).await?;
         if status.verdict != BridgeVerdict::Yes {
             let reasons = status.findings.iter().filter(|finding| finding.blocks);
             let reasons: Vec<_> = reasons
@@ -115,15 +115,17 @@ pub async fn finish(app: &Application, sender: &Sender, is_forced: bool) -> Resu
 }
 
 /// A change that is on its way between the sides shows as a difference, and is no reason to refuse the end.
-async fn settled_status(app: &Application, sender: &Sender) -> Result<BridgeStatus, ApiError> {
+async fn settled_status(link: &Link, sender: &Sender) -> Result<BridgeStatus, ApiError> {
     let deadline = Instant::now() + SETTLING.0;
     loop {
-        let status = status(app, sender, true).await?;
+        let status = status(&link.app, sender, true).await?;
         let mut obstacles = status.findings.iter().filter(|finding| finding.blocks);
         let may_pass = obstacles.all(|it| matches!(it.kind, Kind::ListsDiffer | Kind::ConfigurationsDiffer));
         if status.verdict == BridgeVerdict::Yes || !may_pass || Instant::now() >= deadline {
             return Ok(status);
         }
+        // The copier may rest for longer than this waits. Removals are left to it, and a failure shows in the next status.
+        let _ = Box::pin(round(link, Some(&mut removals::Gathering::new()))).await;
         sleep(SETTLING.1).await;
     }
 }
