@@ -8,7 +8,7 @@
 //! | `operator_tombstones` | when expired tombstones of operator data may go |
 //! | `event_recording` | makes events of changes |
 //! | `edit` | one change of one service; every change of rows uses this file |
-//! | `publish`, `beat_rows_and_overrides`, `mirrored_rows`, `deregistration`, `beat_expiry`, `records`, `empty_list_guard`, `masking`, `cleaning`, `abandoned_overrides` | writes of this member |
+//! | `publish`, `objection`, `beat_rows_and_overrides`, `mirrored_rows`, `deregistration`, `beat_expiry`, `records`, `empty_list_guard`, `masking`, `cleaning`, `abandoned_overrides` | writes of this member |
 //! | `publish_from_members`, `connection_rows`, `orphans`, `rows_by_origin`, `apply_operation` | data from other members |
 //! | `changed_services` | what background work asks for |
 //! | `address_search`, `publishers`, `census`, `inspection`, `operator_data` | reports for operators, and backups |
@@ -45,6 +45,7 @@ mod masking;
 mod masks;
 mod metadata_pool;
 mod mirrored_rows;
+mod objection;
 mod operation;
 mod operator_data;
 mod operator_tombstones;

@@ -10,7 +10,7 @@
 //! | `first_byte.rs` | waits until a connection sends anything |
 //! | `deferred_eof.rs` | lets a handler begin although its caller has closed the connection |
 //! | `proxy_protocol.rs` | the header in which a load balancer names its client |
-//! | `newcomers.rs` | connections that have not asked anything yet |
+//! | `newcomers.rs`, `first_request.rs` | connections that have not asked anything yet |
 //! | `bytes_in_flight.rs`, `budget_sum.rs` | one budget for requests, answers and pushes of all connections |
 //! | `unread_answers.rs` | clients that do not read their answers |
 //! | `malformed_requests.rs` | a text for requests that are no HTTP, or whose head is too large |
@@ -26,6 +26,7 @@ mod budget_sum;
 pub mod bytes_in_flight;
 mod deferred_eof;
 mod first_byte;
+mod first_request;
 mod frame_pacing;
 mod head_timer;
 mod inline_streams;
@@ -46,7 +47,7 @@ use std::net::SocketAddr;
 use std::panic::AssertUnwindSafe;
 use std::pin::{Pin, pin};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::Ordering;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
@@ -56,10 +57,8 @@ use futures_util::future::BoxFuture;
 use http::{Request, Response, Uri, Version};
 use hyper::body::Incoming;
 use hyper_util::rt::TokioIo;
-use parking_lot::Mutex;
 use rollcall_node::CloseReason;
 use rollcall_platform::clock::Clock;
-use tokio::sync::Notify;
 use tokio_io_timeout::TimeoutStream;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
@@ -68,6 +67,7 @@ use tracing::{debug, error, warn};
 use self::batched_writes::BatchedWrites;
 use self::bytes_in_flight::{Held, Hold, InFlight, RequestBody};
 use self::deferred_eof::DeferredEof;
+use self::first_request::Asked;
 use self::frame_pacing::FramePacing;
 use self::inline_streams::InlineStreams;
 use self::long_queries::{LongQueries, Tails};
@@ -447,43 +447,6 @@ impl Requests {
                 self.transport.closing().await;
                 Box::pin(tokio::time::sleep(LINGER)).await;
             } => Ending::Graceful(None),
-        }
-    }
-}
-
-/// Notes whether a connection has sent a request. Until then, the connection takes a place for newcomers.
-struct Asked {
-    is_so: AtomicBool,
-    has_place: AtomicBool,
-    place: Mutex<Option<Place>>,
-    /// Is notified when another connection has got the place of this one.
-    lost_place: Arc<Notify>,
-}
-
-impl Asked {
-    fn new(place: Place) -> Self {
-        Asked {
-            is_so: AtomicBool::new(false),
-            has_place: AtomicBool::new(true),
-            lost_place: place.lost(),
-            place: Mutex::new(Some(place)),
-        }
-    }
-
-    /// Notes a request. Gives the place back, unless `keeps_place`.
-    fn note(&self, keeps_place: impl FnOnce() -> bool) {
-        self.is_so.store(true, Ordering::Relaxed);
-        if self.has_place.load(Ordering::Relaxed) && !keeps_place() {
-            self.has_place.store(false, Ordering::Relaxed);
-            self.place.lock().take();
-        }
-    }
-
-    /// Completes when the connection has not sent a request within `limit`.
-    async fn not_in_time(&self, limit: Duration) {
-        tokio::time::sleep(limit).await;
-        if self.is_so.load(Ordering::Relaxed) {
-            std::future::pending().await
         }
     }
 }
