@@ -4,9 +4,9 @@ use std::cell::Cell;
 use std::path::Path;
 use std::time::Duration;
 
-use anyhow::{Result, ensure};
+use anyhow::Result;
 use cluster_tests::earlier_release::EarlierRelease;
-use cluster_tests::{Cluster, binary, eventually};
+use cluster_tests::{Cluster, binary};
 
 use super::{histories_agree, make_quiet_changes, publish, shell_at, undo_quiet_changes};
 use crate::cli::shell::PATIENCE;
@@ -49,27 +49,13 @@ async fn an_upgrade_and_its_rollback_refuse_no_publication_and_keep_the_historie
     cluster.ready().await;
     cluster.all_vote().await;
     roll(&cluster, binary::rollcall()).await?;
+    // Enough for a snapshot marker, which the previous release must replace.
+    publish(cluster.node(0), 0..1_400, 50_000).await?;
+    publish(cluster.node(0), 0..100, 1_000).await?;
+    histories_agree(&cluster, 65).await;
     make_quiet_changes(cluster.node(0)).await?;
     publish(cluster.node(0), 0..150, 1_000).await?;
     histories_agree(&cluster, 65).await;
     undo_quiet_changes(cluster.node(0)).await?;
     roll(&cluster, &old).await
-}
-
-#[tokio::test]
-#[ignore = "run by scripts/test.sh upgrade"]
-async fn the_previous_release_opens_a_store_with_a_snapshot_marker() -> Result<()> {
-    let cluster = Cluster::start(1).await;
-    let node = cluster.node(0);
-    make_quiet_changes(node).await?;
-    publish(node, 0..1_400, 50_000).await?;
-    eventually("the log is compacted", PATIENCE, || async {
-        ensure!(node.http().metric("rollcall_replicated_log_bytes").await? < 64e6);
-        Ok(())
-    })
-    .await;
-    let old = EarlierRelease::V0_4.program()?.canonicalize()?;
-    node.replace_program(&old, PATIENCE).await;
-    node.ready().await;
-    undo_quiet_changes(node).await
 }
