@@ -1,7 +1,7 @@
 //! Options of sockets, a pair of connected sockets, and the limit of open files.
 
 use std::io;
-use std::net::{SocketAddr, UdpSocket};
+use std::net::{IpAddr, SocketAddr, UdpSocket};
 use std::time::Duration;
 
 use socket2::{Domain, Socket, Type};
@@ -28,6 +28,11 @@ pub fn bind_udp(address: SocketAddr) -> io::Result<UdpSocket> {
     allow_dual_stack(&socket, address)?;
     socket.bind(&address.into())?;
     Ok(socket.into())
+}
+
+/// True for an address of this machine, because only those can be bound.
+pub fn is_own_address(ip: IpAddr) -> bool {
+    UdpSocket::bind((ip, 0)).is_ok()
 }
 
 /// True for the error by which Windows tells the reader of a UDP socket that an earlier datagram has met a closed port. The

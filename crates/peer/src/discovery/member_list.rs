@@ -23,6 +23,7 @@ use smol_str::SmolStr;
 use tokio::time::{sleep, timeout};
 use tracing::{info, warn};
 
+use super::dual_stack::drop_second_family;
 use crate::raft::replicated_store::listed;
 
 /// Time between two reads of the file.
@@ -221,14 +222,7 @@ impl MemberList {
     fn check(&self, text: &str) -> Result<Vec<SmolStr>, ReadError> {
         let mut entries = cluster_conf::parse(text);
         if let ListSource::Name { .. } = self.place {
-            // A machine with an A and an AAAA record is one member.
-            let is_ipv6 = |address: &str| address.starts_with('[');
-            let is_own_family =
-                |entry: &cluster_conf::Entry| is_ipv6(&entry.text) == is_ipv6(&self.rules.advertise);
-            // Without any such record, the error shows those that the name has.
-            if entries.iter().any(is_own_family) {
-                entries.retain(is_own_family);
-            }
+            drop_second_family(&mut entries, &self.rules.advertise);
             // Remove the line numbers, because [`look_up`] made this text.
             entries.iter_mut().for_each(|entry| entry.line = None);
         }
@@ -458,7 +452,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn each_address_of_the_advertised_family_is_a_member_in_whatever_order() {
+    async fn each_address_of_a_name_is_a_member_in_whatever_order_and_family() {
         let answers: [&[&str]; 2] = [
             &[
                 "10.0.0.2:8848",
@@ -470,7 +464,7 @@ mod tests {
         ];
         for answer in answers {
             let members = members_of(answer).await.unwrap();
-            assert_eq!(members, ["10.0.0.1:8848", "10.0.0.2:8848"]);
+            assert_eq!(members, ["10.0.0.1:8848", "10.0.0.2:8848", "[fd00::3]:8848"]);
         }
         let error = members_of(&["10.0.0.1:8848"]).await.unwrap_err().to_string();
         assert_eq!(

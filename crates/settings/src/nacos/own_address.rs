@@ -3,11 +3,12 @@
 //! Addresses of containers change at each start, and their names stay. So the node takes the entry that leads to this
 //! machine, in the spelling of the list.
 
-use std::net::{IpAddr, ToSocketAddrs, UdpSocket};
+use std::net::{IpAddr, ToSocketAddrs};
 use std::time::Duration;
 
 use crate::error::{ConfigError, ValueError};
 use rollcall_os::environment;
+use rollcall_os::sockets::is_own_address;
 use smol_str::SmolStr;
 
 use crate::address::{address, join, split};
@@ -66,8 +67,7 @@ impl Machine {
                     |found| found.map(|address| address.ip()).collect(),
                 )
             },
-            // Only addresses of this machine can be bound.
-            has: |ip| UdpSocket::bind((ip, 0)).is_ok(),
+            has: is_own_address,
             time_zone_file: environment::time_zone_file(),
             tries: TRIES,
         }
@@ -177,10 +177,9 @@ pub(crate) fn in_dns(draft: &Draft, machine: &Machine) -> Result<Option<Setting>
             std::thread::sleep(PAUSE);
         }
         let mut addresses = (machine.look_up)(host);
-        // All members must choose the same family, and `::` listens on both.
-        let is_ipv4 = draft.ports.bind.is_ipv4() || addresses.iter().any(IpAddr::is_ipv4);
-        addresses.retain(|ip| ip.is_ipv4() == is_ipv4);
-        if let Some(own) = addresses.into_iter().find(|ip| (machine.has)(*ip)) {
+        // `::` listens on both families. Members that have both must choose the same one.
+        addresses.retain(|ip| (ip.is_ipv4() || draft.ports.bind.is_ipv6()) && (machine.has)(*ip));
+        if let Some(own) = addresses.into_iter().min_by_key(IpAddr::is_ipv6) {
             return Ok(Some(Setting {
                 key: "advertise".to_owned(),
                 text: join(&own.to_string(), port.parse().unwrap_or_default()).to_string(),
@@ -190,7 +189,7 @@ pub(crate) fn in_dns(draft: &Draft, machine: &Machine) -> Result<Option<Setting>
     }
     Err(draft.error("member_dns", format!(
         "no address of {host} leads to this machine, {:?}. The name must have the addresses of all members, also of those \
-         that are not ready yet. AAAA records count only if bind is :: and the name has no A record",
+         that are not ready yet. AAAA records count only if bind is ::",
         machine.host_name
     )))
 }

@@ -17,6 +17,7 @@ fn machine() -> Machine {
         look_up: |host| match host {
             "node-a" => vec![IpAddr::from([172, 16, 238, 10])],
             "both" => vec!["fd00::a".parse().unwrap(), IpAddr::from([172, 16, 238, 10])],
+            "mixed" => vec![IpAddr::from([172, 16, 238, 11]), "fd00::a".parse().unwrap()],
             "only-v6" => vec!["fd00::a".parse().unwrap()],
             "node-b" => vec![IpAddr::from([172, 16, 238, 11])],
             _ => Vec::new(),
@@ -405,6 +406,7 @@ fn a_node_finds_its_own_address_among_those_of_a_name() {
         (&[all, ("member_dns", "node-a"), ("advertise", "10.0.0.1")], None),
         (&[("bind", "10.0.0.1"), ("member_dns", "node-a")], None),
         (&[all], None),
+        (&[("bind", "::"), ("member_dns", "mixed")], Some("[fd00::a]:8848")),
         (&[all, ("member_dns", "both")], Some("172.16.238.10:8848")),
         (
             &[("bind", "::"), ("member_dns", "both")],
