@@ -14,8 +14,8 @@ use tonic::{Request, Response, Status};
 use tonic_prost::ProstCodec;
 use tower::service_fn;
 
-/// Time in which callers learn that an instance has gone.
-const DRAIN: Duration = Duration::from_millis(500);
+/// Time in which callers learn that an instance has gone. Those that have just subscribed learn it last.
+const DRAIN: Duration = Duration::from_millis(1_500);
 const RETRY_PAUSE: Duration = Duration::from_millis(50);
 
 #[tokio::main]

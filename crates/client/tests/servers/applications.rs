@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 
 use anyhow::{Context, Result, ensure};
 use cluster_tests::binary::while_nothing_starts;
-use cluster_tests::wait::PAUSE;
+use cluster_tests::wait::{PAUSE, try_eventually};
 use cluster_tests::{Cluster, Service};
 use rollcall_client::{Resolver, ServiceWatch, Transport};
 use rustix::process::{Pid, Signal, kill_process};
@@ -81,6 +81,26 @@ fn is_listed(watch: &ServiceWatch, address: &str) -> bool {
         .any(|instance| instance.address() == address)
 }
 
+/// Waits until the test and both instances of the other application have the current list of a service. A caller that has just
+/// subscribed or lost its node may know only the instance that is about to go.
+async fn callers_are_current(cluster: &Cluster, service: &str) -> Result<()> {
+    cluster.equal(PATIENCE).await;
+    let (http, path) = (
+        cluster.node(0).operator(),
+        format!("/rollcall/v1/subscribers?name={service}"),
+    );
+    try_eventually(PATIENCE, || async {
+        let page = http.get_json(&path).await?;
+        let all = page["items"].as_array().context("no subscribers")?;
+        ensure!(
+            all.len() == 3 && all.iter().all(|one| one["push"]["state"] == "current"),
+            "{page}"
+        );
+        Ok(())
+    })
+    .await
+}
+
 #[tokio::test]
 async fn the_quickstart_sees_its_instance_and_removes_it() -> Result<()> {
     let cluster = CLUSTER.get().await;
@@ -116,6 +136,7 @@ async fn two_applications_call_each_other_while_nodes_and_instances_restart_and_
     for kind in [0, 1, 0, 1] {
         running[kind].push(Application::start(names[kind], &cluster, &watches[kind]).await?);
     }
+    callers_are_current(&cluster, "stock").await?;
     let resolver = Resolver::new(client.clone());
     let http = reqwest::Client::builder()
         .dns_resolver(resolver)
@@ -153,6 +174,7 @@ async fn two_applications_call_each_other_while_nodes_and_instances_restart_and_
         for (node, signal) in [(0, Signal::KILL), (1, Signal::TERM), (2, Signal::KILL)] {
             for kind in [0, 1] {
                 more_calls().await?;
+                callers_are_current(&cluster, names[kind]).await?;
                 running[kind].remove(0).stop(signal, &watches[kind]).await?;
                 running[kind].push(Application::start(names[kind], &cluster, &watches[kind]).await?);
             }
