@@ -1,27 +1,21 @@
-//! What the comparison of replicas costs. `CONFIGURATIONS` sets their number. With `CLUSTER_TESTS_0_4_PROGRAM`, a cluster of that
-//! release, which compares nothing, does the same in turns.
+//! What the comparison of replicas costs. `CONFIGURATIONS` sets their number. 0.4.0 compares nothing.
 
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
-use cluster_tests::earlier_release::EarlierRelease;
 use cluster_tests::replicas::found_equal;
-use cluster_tests::{Cluster, Node, binary, speed};
+use cluster_tests::{Cluster, speed};
 use tokio::time::sleep;
 
+use crate::beside_release;
 use crate::configuration_load::publish_many;
 
 const IDLE: Duration = Duration::from_secs(20);
 const CHECKPOINT_INTERVAL: Duration = Duration::from_secs(120);
-const N_ROUNDS: u32 = 5;
 
 /// The mean CPU time of the nodes that never restart.
 fn cpu_time(cluster: &Cluster) -> Result<Duration> {
-    Ok(cluster.nodes()[..2]
-        .iter()
-        .map(Node::cpu_time)
-        .sum::<Result<Duration>>()?
-        / 2)
+    beside_release::cpu_time(&cluster.nodes()[..2])
 }
 
 /// The CPU time of a node of each cluster during `work`.
@@ -51,28 +45,11 @@ async fn checkpoint(clusters: &[Cluster]) -> Result<()> {
 #[ignore = "run by scripts/test.sh soak"]
 async fn comparing_replicas_costs_little() -> Result<()> {
     let n: usize = std::env::var("CONFIGURATIONS").map_or(Ok(100_000), |n| n.parse())?;
-    let mut clusters = Vec::new();
-    for program in [binary::rollcall().to_owned()]
-        .into_iter()
-        .chain(EarlierRelease::V0_4.program())
-    {
-        let cluster = (0..3)
-            .fold(Cluster::builder(3), |builder, n| builder.hold_back(n))
-            .launch();
-        for node in cluster.nodes() {
-            node.use_program(&program);
-            node.start();
-        }
-        cluster.ready().await;
-        publish_many(&cluster, n, 200).await?;
-        clusters.push(cluster);
+    let clusters = beside_release::start(|defaults| defaults).await;
+    for cluster in &clusters {
+        publish_many(cluster, n, 200).await?;
     }
-    let mut publishing = vec![Duration::ZERO; clusters.len()];
-    for _ in 0..N_ROUNDS {
-        for (at, cluster) in clusters.iter().enumerate() {
-            publishing[at] += cost(&clusters, publish_many(cluster, n / 20, 200)).await?[at] / N_ROUNDS;
-        }
-    }
+    let publishing = beside_release::cost_of_publications(&clusters, n / 20, 200).await?;
     let restarting = cost(&clusters, checkpoint(&clusters)).await?;
     let idle = cost(&clusters, async {
         sleep(IDLE).await;
