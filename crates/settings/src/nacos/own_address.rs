@@ -3,7 +3,7 @@
 //! Addresses of containers change at each start, and their names stay. So the node takes the entry that leads to this
 //! machine, in the spelling of the list.
 
-use std::net::{IpAddr, ToSocketAddrs};
+use std::net::{IpAddr, ToSocketAddrs, UdpSocket};
 use std::time::Duration;
 
 use crate::error::{ConfigError, ValueError};
