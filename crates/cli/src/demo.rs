@@ -9,6 +9,8 @@ use rollcall_api_types::rollouts::{GetRollout, RolloutBody, RolloutPlan, StartRo
 use rollcall_api_types::{DEFAULT_NAMESPACE, Name, Span};
 use rollcall_demo::{GROUP, LAPTOP, ROLLOUTS, STAGING, Shop};
 use rollcall_os::signals::Signals;
+use rollcall_settings::flags::Flags;
+use rollcall_settings::{Config, environment};
 
 use crate::common_flags::InNamespace;
 use crate::error::CommandError;
@@ -20,7 +22,7 @@ use crate::output::{Output, note};
 const WAIT: Span = Span(5_000);
 
 /// Runs the command.
-pub(crate) async fn run(call: &Invocation) -> Result<Outcome, CommandError> {
+pub(crate) async fn run(call: &Invocation, settings: &Flags) -> Result<Outcome, CommandError> {
     for (id, name) in [(STAGING, "Staging (demo)"), (LAPTOP, "Laptop (demo)")] {
         let id = NewNamespaceId {
             namespace: Some(id.into()),
@@ -34,8 +36,10 @@ pub(crate) async fn run(call: &Invocation) -> Result<Outcome, CommandError> {
         let _ = call.connection.call::<CreateNamespace>(&id, &texts).await;
     }
     // With all members, the shop outlives the node beside it.
-    let members = call.target.config.node.members.iter().map(ToString::to_string);
-    let members: Vec<_> = members.filter(|_| call.target.is_local).collect();
+    let members = match Config::load(settings, environment::of_process()) {
+        Ok(config) if call.target.is_local => config.node.members.iter().map(ToString::to_string).collect(),
+        _ => Vec::new(),
+    };
     let namespace = call.namespace(&InNamespace::default()).await?;
     let shop = Box::pin(Shop::open(library::builder(call, &namespace, &members).await?)).await?;
     let mut signals = Signals::listen().map_err(CommandError::Signals)?;

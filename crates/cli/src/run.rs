@@ -191,6 +191,6 @@ async fn execute(action: Action, mut flags: GlobalFlags) -> Result<Outcome, Comm
         Action::Logout => login::log_out(&flags),
         Action::Whoami => login::who_am_i(&call()?).await,
         Action::Completion(it) => Ok(completion::script(it, arguments::for_completion()).into()),
-        Action::Demo => demo::run(&call()?).await,
+        Action::Demo => demo::run(&call()?, &flags.settings).await,
     }
 }

@@ -129,7 +129,7 @@ fn proxy_protocol(draft: &Draft) -> Result<Vec<ClientPort>, ConfigError> {
     Ok(ports.clone())
 }
 
-fn data_dir(draft: &Draft) -> Option<PathBuf> {
+pub(crate) fn data_dir(draft: &Draft) -> Option<PathBuf> {
     (draft.storage.data_dir != "none").then(|| PathBuf::from(&draft.storage.data_dir))
 }
 

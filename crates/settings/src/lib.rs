@@ -6,12 +6,14 @@
 //! | `nacos/`, `file.rs`, `environment.rs`, `flags.rs` | the sources; each has texts for keys |
 //! | `keys/`, `values.rs` | each key with its default, and the reading of its text into a [`draft::Draft`] |
 //! | `defaults_and_checks.rs` | checks the values against each other, and makes a [`Config`] |
+//! | `command_settings.rs` | the few settings that commands need |
 
 pub mod address;
 mod auth;
 mod client_port;
 pub mod cluster_conf;
 mod cluster_secret;
+mod command_settings;
 mod config;
 pub mod data_dir_names;
 pub mod defaults_and_checks;
@@ -39,6 +41,7 @@ pub mod webhooks;
 
 pub use self::auth::TOKEN_FILE;
 pub use self::client_port::ClientPort;
+pub use self::command_settings::CommandSettings;
 pub use self::config::{Config, Console, MemberSource, TokenPlace};
 pub use self::error::{ConfigError, ValueError};
 pub use self::log_format::LogFormat;

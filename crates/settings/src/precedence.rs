@@ -13,6 +13,17 @@ use crate::nacos::own_address::{self, Machine};
 use crate::setting::Setting;
 use crate::{defaults_and_checks, environment, file};
 
+/// What the settings are read for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    /// A node starts, and may wait for its record in DNS.
+    Start,
+    /// All is checked as for a start, without waiting.
+    Check,
+    /// A command asks a node, and does not look for the members.
+    Command,
+}
+
 impl Config {
     /// Reads the settings from all sources.
     ///
@@ -33,7 +44,7 @@ impl Config {
         flags: &Flags,
         environment: impl IntoIterator<Item = (String, String)>,
     ) -> Result<Self, ConfigError> {
-        Config::checked(read(flags, environment.into_iter().collect(), true)?)
+        Config::checked(read(flags, environment.into_iter().collect(), Purpose::Start)?)
     }
 
     fn checked((draft, mut notes): (Draft, Vec<String>)) -> Result<Self, ConfigError> {
@@ -83,13 +94,13 @@ pub fn given(
     flags: &Flags,
     environment: impl IntoIterator<Item = (String, String)>,
 ) -> Result<(Draft, Vec<String>), ConfigError> {
-    read(flags, environment.into_iter().collect(), false)
+    read(flags, environment.into_iter().collect(), Purpose::Check)
 }
 
-fn read(
+pub(crate) fn read(
     flags: &Flags,
     variables: BTreeMap<String, String>,
-    is_start: bool,
+    purpose: Purpose,
 ) -> Result<(Draft, Vec<String>), ConfigError> {
     let environment = environment::settings(&variables)?;
     let mut draft = Draft::defaults()?;
@@ -102,7 +113,8 @@ fn read(
     own.extend(environment.settings.iter().chain(&flags.settings).cloned());
     if let Some(home) = nacos_home(flags, &environment)? {
         draft.has_nacos_home = true;
-        let mut taken_over = nacos::read(home, &variables, &machine)?;
+        let needs_members = purpose != Purpose::Command;
+        let mut taken_over = nacos::read(home, &variables, &machine, needs_members)?;
         let names_members = |setting: &Setting| MEMBER_SOURCES.contains(&setting.key.as_str());
         if own.iter().any(names_members) {
             taken_over.settings.retain(|setting| !names_members(setting));
@@ -126,7 +138,11 @@ fn read(
     if let Some(error) = lacks_members.filter(|_| !draft.has_members()) {
         return Err(error);
     }
-    let machine = if is_start { machine.for_start() } else { machine };
+    let machine = match purpose {
+        Purpose::Start => machine.for_start(),
+        Purpose::Check => machine,
+        Purpose::Command => return Ok((draft, notes)),
+    };
     if let Some(own) = own_address::in_dns(&draft, &machine)? {
         draft.set(&own)?;
     }

@@ -70,6 +70,30 @@ async fn old_and_new_commands_pass_over_a_dead_and_a_hanging_node() -> Result<()
 }
 
 #[tokio::test]
+async fn a_typo_in_the_member_file_stops_only_the_check_of_the_settings() -> Result<()> {
+    let address: std::net::SocketAddr = OPEN.get().await.node(0).address().parse()?;
+    let shell = Shell::new()?;
+    let settings = format!(
+        "bind = '{}'\nport = {}\nmember_file = 'members'\n",
+        address.ip(),
+        address.port()
+    );
+    fs::write(shell.home().join("node.toml"), settings)?;
+    fs::write(
+        shell.home().join("members"),
+        format!("{address}\n127.0.0.1:88x48\n"),
+    )?;
+    for command in ["backup saved", "health", "members"] {
+        shell
+            .ok(&format!("rollcall {command} --config node.toml 2>&1"))
+            .await?;
+    }
+    shell
+        .fails("rollcall settings --config node.toml", 64, "line 2")
+        .await
+}
+
+#[tokio::test]
 async fn another_context_path_needs_no_flag() -> Result<()> {
     let cluster = Cluster::builder(1).flag("--context-path", "/registry").launch();
     let (address, shell) = (cluster.node(0).address(), Shell::new()?);

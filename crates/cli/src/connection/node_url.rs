@@ -6,7 +6,7 @@ use std::str::FromStr;
 
 use reqwest::Url;
 use rollcall_settings::address::address;
-use rollcall_settings::{Config, ValueError};
+use rollcall_settings::{CommandSettings, ValueError};
 
 /// Where the main port of a node is: `host:port`, or a URL.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -33,10 +33,10 @@ pub(crate) enum NodeUrlError {
 
 impl NodeUrl {
     /// The node on this machine with these settings.
-    pub(crate) fn beside(config: &Config) -> Self {
+    pub(crate) fn beside(config: &CommandSettings) -> Self {
         NodeUrl {
             is_https: config.tls.scheme() == "https",
-            address: reachable(config.address(config.port)).to_string(),
+            address: reachable(config.address).to_string(),
             path: String::new(),
         }
     }

@@ -4,7 +4,7 @@
 //! order is: nodes, a profile, the settings of the node on this machine.
 
 use rollcall_settings::tls::{CommandTls, File};
-use rollcall_settings::{Config, TOKEN_FILE, TokenPlace, environment, operator_token};
+use rollcall_settings::{CommandSettings, TOKEN_FILE, TokenPlace, environment, operator_token};
 
 use super::credentials::Credentials;
 use super::error::ClientError;
@@ -20,7 +20,7 @@ const GET_A_TOKEN: &str = "run `rollcall login`, or name a file with a token in 
 /// The nodes that a command asks.
 pub(crate) struct Target {
     /// The settings of the node on this machine; the defaults on a laptop.
-    pub config: Config,
+    pub config: CommandSettings,
     /// At least one.
     pub nodes: Vec<NodeUrl>,
     /// True when the settings have named the node.
@@ -93,7 +93,7 @@ impl Target {
         flags: &GlobalFlags,
         saved: impl FnOnce() -> Result<Option<(ProfileFile, Profile)>, ProfileError>,
     ) -> Result<Self, ClientError> {
-        let config = Config::load(&flags.settings, environment::of_process())?;
+        let config = CommandSettings::load(&flags.settings, environment::of_process())?;
         let choice = choice(flags)?;
         let mut profile = match choice {
             Some(Choice::Settings) => None,
@@ -122,7 +122,7 @@ impl Target {
                     NodeUrl::list(&nodes).map_err(|error| ClientError::Node("ROLLCALL_NODE", error))?;
                 (nodes, false)
             }
-            _ if config.port == 0 => return Err(ClientError::PortZero),
+            _ if config.address.port() == 0 => return Err(ClientError::PortZero),
             _ => (vec![NodeUrl::beside(&config)], true),
         };
         Ok(Target {
@@ -193,7 +193,7 @@ impl Target {
 }
 
 /// The files of the settings, or else those of the profile.
-fn tls_of(config: &Config, profile: Option<&Profile>) -> CommandTls {
+fn tls_of(config: &CommandSettings, profile: Option<&Profile>) -> CommandTls {
     let mut tls = config.tls.commands.clone();
     let file = |key, path: &Option<String>| path.clone().map(|path| File { key, path });
     if let Some(profile) = profile {

@@ -63,6 +63,7 @@ pub(crate) fn read(
     home: &Path,
     variables: &BTreeMap<String, String>,
     machine: &Machine,
+    needs_members: bool,
 ) -> Result<TakenOver, ConfigError> {
     let mut taken_over = TakenOver::default();
     let given = precedence::select(home, &sources::read(home, variables)?, &mut taken_over.notes)?;
@@ -88,7 +89,9 @@ pub(crate) fn read(
         taken_over.has_database = true;
         taken_over.await_import(&database.source_name);
     }
-    taken_over.take_members(home, &given, machine)?;
+    if needs_members {
+        taken_over.take_members(home, &given, machine)?;
+    }
     tls::take(&mut taken_over, home, &given)?;
     dns::take(&mut taken_over, &given)?;
     providers::take(&mut taken_over, &given)?;

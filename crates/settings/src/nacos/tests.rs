@@ -45,7 +45,7 @@ impl Home {
         let variables = variables
             .iter()
             .map(|(name, text)| ((*name).to_owned(), (*text).to_owned()));
-        read(self.0.path(), &variables.collect(), &machine())
+        read(self.0.path(), &variables.collect(), &machine(), true)
     }
 }
 
