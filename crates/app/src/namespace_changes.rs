@@ -64,17 +64,10 @@ fn mark(all: &Namespaces<'_>, id: &str, production: Option<bool>) -> Result<(), 
 pub fn remove(all: &Namespaces<'_>, sender: &Sender, id: &str) -> Result<(), NamingError> {
     let present = find_changeable(all, sender, id)?;
     match (present.services.unwrap_or_default(), present.configurations.unwrap_or_default()) {
-        (0, 0) => match all.secret_counts().get(id) {
-            None => all.remove(id).map_err(|error| match error {
-                RemovalError::InFallback(..) => ApiError::conflict(error).into(),
-                RemovalError::Node(error) => error.into(),
-            }),
-            Some(count) => Err(ApiError::conflict(format_args!(
-                "the namespace {id} has secrets, which a new one of this id would inherit: destroy their versions ({count}) \
-                 first. See `rollcall secrets list -n {id}`"
-            ))
-            .into()),
-        },
+        (0, 0) => all.remove(id).map_err(|error| match error {
+            RemovalError::InFallback(..) | RemovalError::HasSecrets(..) => ApiError::conflict(error).into(),
+            RemovalError::Node(error) => error.into(),
+        }),
         (services, configurations) => Err(ApiError::conflict(format_args!(
             "the namespace {id} is in use: remove its services ({services}) and its configurations ({configurations}) first"
         ))

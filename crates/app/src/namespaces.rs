@@ -40,6 +40,12 @@ pub enum RemovalError {
         "the fallback rule {1} names the namespace {0}: change or remove it first. See `rollcall fallbacks list -A`"
     )]
     InFallback(SmolStr, String),
+    /// It has this number of versions of secrets.
+    #[error(
+        "the namespace {0} has secrets, which a new one of this id would inherit: destroy their versions ({1}) first. See \
+         `rollcall secrets list -n {0}`"
+    )]
+    HasSecrets(SmolStr, usize),
     /// The node refuses the write.
     #[error(transparent)]
     Node(#[from] NodeError),
@@ -63,7 +69,7 @@ impl<'a> Namespaces<'a> {
     }
 
     /// The number of versions of secrets that are not destroyed, for each namespace that has any.
-    pub(crate) fn secret_counts(&self) -> BTreeMap<SmolStr, usize> {
+    fn secret_counts(&self) -> BTreeMap<SmolStr, usize> {
         let mut counts = BTreeMap::<SmolStr, usize>::new();
         self.vault.of_all(|all| {
             for (key, secrets) in all {
@@ -203,13 +209,16 @@ impl<'a> Namespaces<'a> {
         production_mark::set(self.exec, id, is_production)
     }
 
-    /// Removes the name, the description and the mark of a namespace. Its services, configurations and secrets stay.
+    /// Removes the name, the description and the mark of a namespace. Its services and configurations stay.
     ///
     /// # Errors
     /// [`RemovalError`].
     pub fn remove(&self, id: &str) -> Result<(), RemovalError> {
         if id == DEFAULT_NAMESPACE {
             return Ok(());
+        }
+        if let Some(count) = self.secret_counts().get(id) {
+            return Err(RemovalError::HasSecrets(id.into(), *count));
         }
         if let Some(rule) = self.in_fallbacks().get(id) {
             return Err(RemovalError::InFallback(

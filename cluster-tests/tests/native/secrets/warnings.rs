@@ -75,13 +75,20 @@ async fn a_namespace_with_secrets_is_not_empty() -> Result<()> {
             "destroy their versions (1) first",
         )
         .await?;
-    // The API of Nacos removes only the name, whatever a namespace has.
-    world
-        .node()
-        .operator()
-        .call("DELETE /nacos/v1/console/namespaces?namespaceId=team")
-        .await?
-        .with_status(200)?;
+    let operator = world.node().operator();
+    let removals = [
+        "v1/console/namespaces",
+        "v2/console/namespace",
+        "v3/admin/core/namespace",
+        "v3/console/core/namespace",
+    ]
+    .map(|path| format!("DELETE /nacos/{path}?namespaceId=team"));
+    for removal in &removals {
+        operator
+            .call(removal)
+            .await?
+            .refused(400, "destroy their versions (1) first")?;
+    }
     assert!(shell.ok("rollcall namespaces").await?.contains("team"));
     world
         .admin
@@ -91,6 +98,7 @@ async fn a_namespace_with_secrets_is_not_empty() -> Result<()> {
             None,
         )
         .await?;
+    operator.call(&removals[0]).await?.with_status(200)?;
     assert!(!shell.ok("rollcall namespaces").await?.contains("team"));
     Ok(())
 }

@@ -11,7 +11,9 @@ use super::{Code, HttpFailure};
 impl From<RemovalError> for HttpFailure {
     fn from(error: RemovalError) -> Self {
         match error {
-            RemovalError::InFallback(..) => HttpFailure::invalid(error.to_string()),
+            RemovalError::InFallback(..) | RemovalError::HasSecrets(..) => {
+                HttpFailure::invalid(error.to_string())
+            }
             RemovalError::Node(error) => error.into(),
         }
     }

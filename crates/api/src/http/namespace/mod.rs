@@ -219,7 +219,7 @@ fn update(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 /// DELETE: removes name and description. Succeeds also for an unknown namespace.
 ///
 /// # Errors
-/// 400 when no namespace is named, or a fallback rule names it.
+/// 400 when no namespace is named, it has secrets, or a fallback rule names it.
 fn remove(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let missing_text = match params.api() {
         Api::V1 | Api::V2 => MissingText::Argument,
