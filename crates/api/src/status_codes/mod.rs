@@ -410,7 +410,10 @@ impl From<&NodeError> for GrpcFailure {
     fn from(error: &NodeError) -> Self {
         let text = error.to_string();
         match error {
-            NodeError::Param(Violation::Blank { .. }) => Self::error(500, 500, text),
+            // Nacos finds these two only after its check of the parameters.
+            NodeError::Param(Violation::Blank {
+                param: "serviceName" | "groupName",
+            }) => Self::error(500, 500, text),
             NodeError::Param(violation) => GrpcFailure {
                 uncounted: violation.limit(),
                 ..Self::error(500, 400, format!("Param check invalid:{text}")).typed()

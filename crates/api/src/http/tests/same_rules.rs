@@ -62,12 +62,12 @@ impl Client {
         (status == 400).then(|| answer.to_string())
     }
 
-    /// Sends a request over gRPC. Returns the text of the refusal if it is refused.
+    /// Sends a request over gRPC. Returns the text of the refusal if it is refused as illegal.
     async fn grpc(&self, type_name: &str, request: &Value) -> Option<String> {
         let request = envelope(type_name, String::new(), Bytes::from(request.to_string()));
         let answer = self.unary.answer_to(&self.transport, &request).await;
         let answer: Value = serde_json::from_slice(&answer.body.into_bytes()).unwrap();
-        (answer["success"] == false).then(|| answer["message"].to_string())
+        (answer["success"] == false && answer["errorCode"] == 400).then(|| answer["message"].to_string())
     }
 
     /// Service, address, port, cluster and metadata of all rows.
