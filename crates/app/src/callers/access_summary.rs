@@ -15,6 +15,9 @@ use crate::rotating_log;
 /// Largest size of the different lines in a summary.
 const SUMMARY_BYTES: usize = 4 << 20;
 
+/// Follows the time in a line that notes a new value of the switch.
+const SWITCH_KEY: &[u8] = br#""accessLog":"#;
+
 /// A time as a line has it. Such texts sort as their times do.
 type TimeText = [u8; "2030-01-31T08:00:00.000Z".len()];
 
@@ -26,6 +29,8 @@ pub(crate) struct FileSummary {
     pub(crate) oldest: Option<Time>,
     /// True when there are too many different requests.
     pub(crate) is_cut: bool,
+    /// The number of lines that cannot be read, and may be of the time of the query.
+    pub(crate) n_unreadable: u64,
     /// From when to when the log was off, in the time of the query. The last one may have no end.
     pub(crate) pauses: Vec<(Time, Option<Time>)>,
 }
@@ -62,8 +67,12 @@ impl LineFilter {
         }
     }
 
-    fn matches(&self, time: &[u8], fields: &[u8]) -> bool {
+    fn covers(&self, time: &[u8]) -> bool {
         (self.since.as_bytes()..=self.until.as_bytes()).contains(&time)
+    }
+
+    fn matches(&self, time: &[u8], fields: &[u8]) -> bool {
+        self.covers(time)
             && self.text.find(fields).is_some()
             && (self.callers.is_empty() || self.has_caller(fields))
     }
@@ -81,12 +90,17 @@ impl LineFilter {
     }
 }
 
-/// The time of a line, and its fields between that and the duration. `None` for a line that is cut off.
+/// The time at the start of a line, and what follows it.
+fn split_time(line: &[u8]) -> Option<(TimeText, &[u8])> {
+    let (time, rest) = line.strip_prefix(br#"{"time":""#)?.split_first_chunk()?;
+    Some((*time, rest.strip_prefix(b"\",")?))
+}
+
+/// The time of a line, and its fields between that and the last one. `None` for a line that is cut off, or has another order.
 fn split(line: &[u8]) -> Option<(TimeText, &[u8])> {
-    let inside = line.strip_prefix(br#"{"time":""#)?.strip_suffix(b"}\n")?;
-    let (time, rest) = inside.split_first_chunk()?;
-    let fields = rest.strip_prefix(b"\",")?;
-    Some((*time, fields.get(..memchr::memrchr(b',', fields)?)?))
+    let (time, rest) = split_time(line.strip_suffix(b"}")?)?;
+    let (fields, last) = rest.split_at(memchr::memrchr(b',', rest)?);
+    (last.starts_with(br#","micros":"#) || fields.starts_with(SWITCH_KEY)).then_some((time, fields))
 }
 
 fn parse_time(text: TimeText) -> Option<Time> {
@@ -114,19 +128,32 @@ pub(crate) fn summarize(dir: &Path, query: &AccessLogQuery) -> io::Result<FileSu
     let mut switches = Vec::new();
     let mut n_bytes = 0;
     let mut is_cut = false;
+    let mut n_unreadable = 0;
     let mut line = Vec::new();
-    for file in rotating_log::newest_first(dir, FILE_NAME)? {
+    for (age, file) in rotating_log::newest_first(dir, FILE_NAME)?
+        .into_iter()
+        .enumerate()
+    {
         let mut file = BufReader::with_capacity(256 << 10, file);
         loop {
             line.clear();
             if file.read_until(b'\n', &mut line)? == 0 {
                 break;
             }
-            let Some((time, fields)) = split(&line) else {
+            let text = line
+                .strip_prefix("\u{feff}".as_bytes())
+                .unwrap_or(&line)
+                .trim_ascii();
+            let Some((time, fields)) = split(text) else {
+                if age == 0 && !line.ends_with(b"\n") {
+                    break; // The node is still writing this line.
+                }
+                let may_match = split_time(text).is_none_or(|(time, _)| filter.covers(&time));
+                n_unreadable += u64::from(may_match && !text.is_empty());
                 continue;
             };
             oldest = Some(oldest.unwrap_or(time).min(time));
-            if let Some(level) = fields.strip_prefix(br#""accessLog":"#) {
+            if let Some(level) = fields.strip_prefix(SWITCH_KEY) {
                 switches.extend(parse_time(time).map(|time| (time, level == br#""off""#)));
                 continue;
             }
@@ -145,16 +172,22 @@ pub(crate) fn summarize(dir: &Path, query: &AccessLogQuery) -> io::Result<FileSu
             }
         }
     }
-    let requests = groups.into_iter().filter_map(|(fields, (count, first, last))| {
-        Some(RepeatedRequest {
-            request: serde_json::from_slice(&[b"{", fields.as_slice(), b"}"].concat()).ok()?,
-            count,
-            first: parse_time(first)?,
-            last: parse_time(last)?,
-        })
-    });
+    let mut requests = Vec::new();
+    for (fields, (count, first, last)) in groups {
+        let request = serde_json::from_slice(&[b"{", fields.as_slice(), b"}"].concat());
+        match (request, parse_time(first), parse_time(last)) {
+            (Ok(request), Some(first), Some(last)) => requests.push(RepeatedRequest {
+                request,
+                count,
+                first,
+                last,
+            }),
+            _ => n_unreadable += count,
+        }
+    }
     Ok(FileSummary {
-        requests: requests.collect(),
+        requests,
+        n_unreadable,
         oldest: oldest.and_then(parse_time),
         is_cut,
         pauses: pauses(switches, query),
@@ -201,6 +234,39 @@ mod tests {
             (found, summary.oldest, summary.is_cut),
             (vec![(2, 2, 4)], Some(Time(1)), false)
         );
+    }
+
+    #[test]
+    fn each_line_is_read_or_counted_as_unreadable() {
+        let good = line(5, "anonymous", "a");
+        let sorted: std::collections::BTreeMap<String, serde_json::Value> =
+            serde_json::from_str(&good).unwrap();
+        let query = AccessLogQuery {
+            since: Some(Time(2)),
+            ..AccessLogQuery::default()
+        };
+        for (archived, n_read, n_unreadable) in [
+            (
+                format!("\u{feff}{good}\n{}", good.trim_end()).replace('\n', "\r\n"),
+                2,
+                0,
+            ),
+            (serde_json::to_string(&sorted).unwrap(), 0, 1),
+            (good.replace("200", "?").repeat(2), 0, 2),
+            (good[..70].to_owned(), 0, 1),
+            (line(1, "anonymous", "a")[..70].to_owned(), 0, 0),
+        ] {
+            let dir = tempfile::tempdir().unwrap();
+            std::fs::write(dir.path().join("requests.jsonl"), &good[..70]).unwrap();
+            std::fs::write(dir.path().join("requests.1.jsonl"), &archived).unwrap();
+            let summary = summarize(dir.path(), &query).unwrap();
+            let n_found: u64 = summary.requests.iter().map(|it| it.count).sum();
+            assert_eq!(
+                (n_found, summary.n_unreadable),
+                (n_read, n_unreadable),
+                "{archived}"
+            );
+        }
     }
 
     #[test]

@@ -54,6 +54,11 @@ impl Question for AccessLogHere {
                     .push(format!("it cannot read its access log: {error}"))
             })
             .unwrap_or_default();
+        if let n_lines @ 1.. = summary.n_unreadable {
+            coverage.gaps.push(format!(
+                "its files have lines that are cut off or rewritten: {n_lines}"
+            ));
+        }
         if summary.is_cut {
             coverage
                 .gaps
