@@ -187,6 +187,10 @@ async fn the_parsers_of_java_read_each_value_at_each_place_and_nothing_else_chan
         ("unix.yaml", YAML.to_owned()),
         ("windows.yaml", format!("\u{feff}{YAML}\n").replace('\n', "\r\n")),
         ("unix.json", JSON.to_owned()),
+        (
+            "comments.json",
+            format!("/* \" é */{JSON}").replace('\n', " // \"\r\n"),
+        ),
         ("unix.properties", PROPERTIES.to_owned()),
         ("windows.properties", PROPERTIES.replace('\n', "\r\n")),
         ("unix.xml", XML.to_owned()),
@@ -208,22 +212,27 @@ async fn the_parsers_of_java_read_each_value_at_each_place_and_nothing_else_chan
         }
     }
     run_java(&site, "Parsers", &[folder.path().display().to_string()]).await?;
-    let parsed = |name: &str| {
-        anyhow::Ok(serde_json::from_slice::<Value>(&fs::read(path(&format!(
-            "{name}.read"
-        )))?)?)
-    };
     let mut wrong = Vec::new();
-    for (name, _) in &templates {
-        let model = parsed(name)?;
-        ensure!(model.is_array(), "{name}: {model}");
-        for seed in 0..N_SEEDS {
-            let read = parsed(&format!("{seed}-{name}"))?;
-            if !agrees(&model, &read, &value_of(seed)) {
-                wrong.push(format!(
-                    "{name}, seed {seed}: {:?} is read as {read}",
-                    value_of(seed)
-                ));
+    for reader in ["plain", "spring"] {
+        let parsed = |name: &str| {
+            let read = fs::read(path(&format!("{name}.{reader}")))?;
+            anyhow::Ok(serde_json::from_slice::<Value>(&read)?)
+        };
+        for (name, _) in &templates {
+            let model = parsed(name)?;
+            ensure!(
+                model.is_array() && model.to_string().contains(WORD),
+                "{reader}, {name}: {model}"
+            );
+            for seed in 0..N_SEEDS {
+                let (read, value) = (parsed(&format!("{seed}-{name}"))?, value_of(seed));
+                // No escape keeps Spring from trimming a text of XML.
+                let is_trimmed = reader == "spring" && name.ends_with(".xml") && value.trim_ascii() != value;
+                if !is_trimmed && !agrees(&model, &read, &value) {
+                    wrong.push(format!(
+                        "{reader}, {name}, seed {seed}: {value:?} is read as {read}"
+                    ));
+                }
             }
         }
     }
@@ -246,6 +255,7 @@ async fn spring_reads_a_pem_key_and_100_random_passwords() -> Result<()> {
             "01234567",
             "2024_01",
             "a]]>b",
+            "x7Kq]",
             "Ab\\tc1",
             "pä 密码",
             "Mail2\"\nvalues.added: \"x",
@@ -261,6 +271,13 @@ async fn spring_reads_a_pem_key_and_100_random_passwords() -> Result<()> {
         ("yaml", "ALL\n", "values.KEY: |-\n  VALUE", "\n"),
         ("properties", "ALL\n", "values.KEY=VALUE", "\n"),
         ("json", "{\"values\": {ALL}}", "\"KEY\": \"VALUE\"", ","),
+        ("json", "{\"values\": {ALL}}", "\"KEY\": \"VALUE\" // c\n", ","),
+        (
+            "xml",
+            "<values>ALL</values>",
+            "<KEY>\n  <![CDATA[VALUE]]>\n</KEY>",
+            "\n",
+        ),
         ("xml", "<values>ALL</values>", "<KEY>VALUE</KEY>", "\n"),
     ] {
         // A content has at most 100 references.

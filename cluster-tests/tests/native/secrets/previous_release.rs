@@ -1,4 +1,4 @@
-//! Beside a member of 0.2.0, which knows neither secrets nor the baselines of `config apply`, and beside one of 0.3.0.
+//! Beside a member of 0.2.0, which knows neither secrets nor the baselines of `config apply`, and beside one of 0.3.0 or 0.4.0.
 
 use anyhow::{Result, ensure};
 use cluster_tests::earlier_release::EarlierRelease;
@@ -6,7 +6,7 @@ use cluster_tests::wait::try_eventually;
 use cluster_tests::{Cluster, binary};
 use reqwest::Method;
 
-use super::{CONFIGURATION, PATIENCE, World, key_file, operator_shell, query};
+use super::{CONFIGURATION, PATIENCE, QUERY_V1, World, key_file, operator_shell, query};
 use crate::api::Api;
 
 #[tokio::test]
@@ -119,4 +119,67 @@ async fn versions_are_verbatim_beside_0_3_and_keep_their_bytes_afterwards() -> R
     assert_eq!(world.set("0123").await?["class"], "simple");
     world.publish("a: ${rollcall.secret.db.2}").await?;
     try_eventually(PATIENCE, || all_serve("a: \"0123\"")).await
+}
+
+#[tokio::test]
+#[ignore = "run by scripts/test.sh upgrade"]
+async fn new_escapes_wait_for_the_last_member_of_0_4_and_change_no_release() -> Result<()> {
+    let former = EarlierRelease::V0_4.program()?;
+    let world = World::of_program(&former, 2, |builder| builder).await?;
+    let shell = &world.shell;
+    let token = world
+        .token(
+            "orders",
+            &[("public:*:config/*", "r"), ("public:*:secret/*", "r")],
+        )
+        .await?;
+    let publish = |name: &str, template: &str, value: &str| {
+        let set = format!("$(echo '{value}' | rollcall secrets set {name} db --value-file -)");
+        format!("printf '{template}' \"{set}\" | rollcall config put {name} -")
+    };
+    let in_cdata = |name, value| publish(name, "<p><![CDATA[%s]]></p>", value);
+    let text_in_json = publish("text.json", "[\"%s\"] // c", "a b");
+    let all_serve = async |name: &str, wanted: &str| {
+        for node in world.cluster.nodes() {
+            let reply = node
+                .http()
+                .with_token(&token)
+                .call(&QUERY_V1.replace("a.yaml", name))
+                .await?;
+            ensure!(reply.text == wanted, "{name}: {reply:?}");
+        }
+        Ok(())
+    };
+    let are_as_before = async || {
+        for name in ["old.xml", "mixed.xml"] {
+            all_serve(name, "<p><![CDATA[x]]>&#93;<![CDATA[]]></p>").await?;
+        }
+        all_serve("old.json", "[1e3] // c").await
+    };
+    let replace = async |node: usize, program: &std::path::Path| {
+        world.cluster.node(node).replace_program(program, PATIENCE).await;
+        world.cluster.ready().await;
+    };
+    shell.ok(&in_cdata("old.xml", "x]")).await?;
+    shell
+        .fails(&publish("old.json", "[%s] // c", "1e3"), 0, "")
+        .await?;
+
+    replace(0, binary::rollcall()).await;
+    let mixed = in_cdata("mixed.xml", "x]");
+    try_eventually(PATIENCE, || shell.fails(&mixed, 0, "is escaped as in 0.4.0")).await?;
+    shell.fails(&text_in_json, 1, "older version").await?;
+    try_eventually(PATIENCE, &are_as_before).await?;
+
+    replace(1, binary::rollcall()).await;
+    try_eventually(PATIENCE, || shell.fails(&text_in_json, 0, "")).await?;
+    shell.ok(&in_cdata("plain.xml", "a b")).await?;
+    shell.ok(&in_cdata("new.xml", "x]")).await?;
+    try_eventually(PATIENCE, || all_serve("new.xml", "<p>x&#93;</p>")).await?;
+    all_serve("text.json", "[\"a b\"] // c").await?;
+    are_as_before().await?;
+
+    // 0.4.0 can read a version with the new rules.
+    replace(1, &former).await;
+    try_eventually(PATIENCE, || all_serve("plain.xml", "<p><![CDATA[a b]]></p>")).await
 }

@@ -107,6 +107,54 @@ async fn a_value_adds_no_key_unless_it_is_verbatim_and_a_copy_is_served_alike() 
     Ok(())
 }
 
+#[tokio::test]
+async fn a_comment_in_json_stops_neither_a_folder_nor_a_secret() -> Result<()> {
+    let world = World::empty(1, |builder| builder).await?;
+    let token = world.token("orders", &ALL_SECRETS).await?;
+    let shell = &world.shell;
+    let content = "{\"pool\": 10, // at most 50\n\"password\": \"a\\\"b\"}\n";
+    std::fs::create_dir(shell.home().join("conf"))?;
+    std::fs::write(shell.home().join("conf/a.json"), content)?;
+    let apply = "rollcall config apply conf -g DEFAULT_GROUP";
+    let warning = "a.json: line 1: Spring Cloud Alibaba accepts comments";
+    shell.fails(apply, 0, warning).await?;
+    shell
+        .ok("rollcall secrets extract a.json db --key password 2>&1 >conf/a.json")
+        .await?;
+    shell.fails(apply, 0, warning).await?;
+    shell.shows("rollcall secrets list", &[" text"]).await?;
+    assert_eq!(served(&world, &token, "a.json").await?, content);
+    Ok(())
+}
+
+#[cfg(feature = "full")]
+#[tokio::test]
+async fn a_value_in_cdata_stays_in_one_piece_through_a_copy_and_a_restore() -> Result<()> {
+    let (world, restored) = tokio::try_join!(
+        World::empty(1, |builder| builder),
+        World::empty(1, |builder| builder)
+    )?;
+    let script = r#"set -e
+        echo "<p><![CDATA[$(echo 'x7Kq]' | rollcall secrets set a.xml db --value-file -)]]></p>" >content
+        rollcall secrets copy a.xml b.xml
+        rollcall config put a.xml content
+        rollcall config put b.xml content
+        rollcall backup saved 2>&1"#;
+    world.shell.ok(script).await?;
+    let saved = world.shell.home().join("saved");
+    restored
+        .shell
+        .ok(&format!("rollcall restore {} 2>&1", saved.display()))
+        .await?;
+    for world in [&world, &restored] {
+        let token = world.token("orders", &ALL_SECRETS).await?;
+        for name in ["a.xml", "b.xml"] {
+            assert_eq!(served(world, &token, name).await?, "<p>x7Kq&#93;</p>\n");
+        }
+    }
+    Ok(())
+}
+
 #[cfg(feature = "full")]
 #[tokio::test]
 async fn each_release_keeps_its_escapes_through_changes_of_type_an_undo_and_a_restore() -> Result<()> {

@@ -9,7 +9,7 @@ use rollcall_consensus::parts::configurations::{Action, Attributes, Edit, Outcom
 use rollcall_core::{ConfigurationKey, Limit};
 use rollcall_domain::configs::draft::{self, Draft, is_encrypted, store_key};
 use rollcall_domain::configs::refusal::Refusal;
-use rollcall_domain::configs::syntax::{Mode, SyntaxError, odd_space};
+use rollcall_domain::configs::syntax::{self, Mode, SyntaxError};
 use rollcall_domain::configs::table::Releases;
 use rollcall_domain::configs::writer::Writer;
 use rollcall_domain::secrets::SecretError;
@@ -272,7 +272,7 @@ impl Editor<'_> {
             .checks
             .take()
             .await
-            .run(move || odd_space(kind, &draft.text));
+            .run(move || syntax::warning(kind, &draft.text));
         let mistake = |error: SyntaxError| SyntaxMistake {
             line: error.place().0,
             column: error.place().1,

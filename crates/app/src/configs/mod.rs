@@ -194,6 +194,11 @@ impl Configurations {
         self.store.catch_up().await
     }
 
+    /// Checks that all members know a level of the store.
+    pub(crate) fn check_level(&self, level: u8) -> Result<(), StoreError> {
+        self.store.check_level(level)
+    }
+
     /// The cache of texts.
     pub fn texts(&self) -> &Texts {
         &self.texts

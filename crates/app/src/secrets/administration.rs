@@ -7,10 +7,12 @@ use rollcall_api_types::secrets::{
 use rollcall_api_types::{Page, Time, U64};
 use rollcall_consensus::StoreError;
 use rollcall_consensus::parts::configurations::hex;
-use rollcall_consensus::parts::secrets::{Class, Command, Outcome, Version, VersionId, VersionName};
+use rollcall_consensus::parts::secrets::{
+    Class, Command, ESCAPING_LEVEL, Outcome, Version, VersionId, VersionName,
+};
 use rollcall_core::ConfigurationKey;
 use rollcall_domain::configs::draft::store_key;
-use rollcall_domain::secrets::{KeyId, SecretError, SecretValue, references};
+use rollcall_domain::secrets::{KeyId, SecretError, SecretValue, newest_escaping, references};
 use rollcall_node::Subject;
 use rollcall_node::rights::Scope;
 use serde::{Deserialize, Serialize};
@@ -93,6 +95,11 @@ pub async fn set(
     shared_key(app, sender).await?;
     let configurations = app.configurations();
     check_takes(app, &key, body.value.len())?;
+    match app.store().check_level(ESCAPING_LEVEL) {
+        Ok(()) => value = value.with_escaping(newest_escaping(key.data_id())),
+        Err(StoreError::OlderMembers(_)) => {}
+        Err(error) => return Err(error.into()),
+    }
     for _ in 0..MAX_ATTEMPTS {
         let highest = configurations
             .vault()

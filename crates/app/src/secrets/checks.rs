@@ -7,11 +7,13 @@ use std::ops::Range;
 use rollcall_ai::layout::is_own_group;
 use rollcall_api_types::configurations::SyntaxMistake;
 use rollcall_consensus::parts::configurations::{Action, Attributes};
-use rollcall_consensus::parts::secrets::{Class, VersionName};
+use rollcall_consensus::parts::secrets::{Class, ESCAPING_LEVEL, Escaping, VersionName};
 use rollcall_core::ConfigurationKey;
 use rollcall_domain::configs::draft::{is_encrypted, table_key};
 use rollcall_domain::configs::writer::Writer;
-use rollcall_domain::secrets::{Expansion, SecretError, escaped_kind, position, references};
+use rollcall_domain::secrets::{
+    Expansion, SecretError, escaped_kind, is_in_cdata, needed_escaping, newest_escaping, position, references,
+};
 use rollcall_runtime::executor::Executor;
 
 use crate::configs::{Configurations, Refusal};
@@ -23,6 +25,23 @@ pub(super) fn check_fit(key: &ConfigurationKey, attributes: &Attributes) -> Resu
         true => Err(SecretError::Unfit),
         false => Ok(()),
     }
+}
+
+/// Warns of the first reference in a CDATA section that the older rules may split. Whether they do depends on the value.
+fn split_cdata(secrets: &Secrets, key: &ConfigurationKey, content: &[u8]) -> Option<(usize, String)> {
+    let all = Expansion::references(content, |_| Ok(())).ok()?;
+    let escaping =
+        |name: &VersionName| Some(secrets.versions.get(name)?.stored.ciphertext.as_ref()?.escaping);
+    if all.iter().filter_map(|(_, name)| escaping(name)).max()? >= newest_escaping(key.data_id()) {
+        return None;
+    }
+    let (bytes, name) = all.iter().find(|(bytes, name)| {
+        secrets.class(name) != Some(Class::Verbatim) && is_in_cdata(content, bytes.start)
+    })?;
+    let message = format!(
+        "{name} is escaped as in 0.4.0, so Spring may read only a part of it from CDATA: remove the CDATA, or set a new version"
+    );
+    Some((bytes.start, message))
 }
 
 impl Configurations {
@@ -88,6 +107,9 @@ impl Configurations {
             return Ok(found);
         }
         let kind = escaped_kind(key.data_id(), kind).to_owned();
+        if needed_escaping(&kind, content, &classes) > Escaping::V1 {
+            self.check_level(ESCAPING_LEVEL)?;
+        }
         let content = content.to_vec();
         let check = move || Expansion::check_places(&kind, &content, &found, &classes).map(|()| found);
         Ok(self.checks.take().await.run(check).await?)
@@ -107,7 +129,8 @@ impl Configurations {
     }
 
     /// Warns of the first reference that a publication would accept, but that its author hardly means: one to a version that is
-    /// not the newest, as in a content that is copied from elsewhere, or one that a node without keys would serve as it is.
+    /// not the newest, as in a content that is copied from elsewhere, one that may be split, or one that a node without keys would
+    /// serve as it is.
     pub(crate) fn reference_warning(&self, key: &ConfigurationKey, content: &[u8]) -> Option<SyntaxMistake> {
         let older = |secrets: &Secrets| {
             references::find(content).find_map(|reference| {
@@ -123,8 +146,9 @@ impl Configurations {
                 })
             })
         };
-        let (offset, message) = match self.vault().of(key, older) {
-            Some(older) => older?,
+        let warning = |secrets: &Secrets| older(secrets).or_else(|| split_cdata(secrets, key, content));
+        let (offset, message) = match self.vault().of(key, warning) {
+            Some(warning) => warning?,
             None if self.vault().keys.is_empty() => {
                 let message =
                     "this node has no encryption_keys_file, so clients get the reference, and no value";

@@ -57,7 +57,7 @@ pub async fn copy(
             ciphertext: Some(vault.keys.encrypt(&id, value)?),
             ..known.stored
         };
-        commands.push((name, Command::AddWithClass(id, Box::new(version), value.class())));
+        commands.push((name, Command::copying(id, version)));
     }
     let copied = commands.len();
     if copied + present == 0 {

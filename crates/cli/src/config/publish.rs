@@ -158,8 +158,8 @@ pub(super) fn check_syntax(
     refuses: bool,
 ) -> Result<String, CommandError> {
     let Err(wrong) = syntax::check(kind, text) else {
-        let odd = syntax::odd_space(kind, text).map(|odd| format!("warning: {odd}\n"));
-        return Ok(odd.unwrap_or_default());
+        let warning = syntax::warning(kind, text).map(|warning| format!("warning: {warning}\n"));
+        return Ok(warning.unwrap_or_default());
     };
     let mistake = format!("the text is no {kind}: {wrong}");
     match refuses {

@@ -234,6 +234,9 @@ impl Command {
                 | secrets::Command::Reencrypt(_)
                 | secrets::Command::Restore(..) => 6,
                 secrets::Command::AddWithClass(..) | secrets::Command::RestoreWithClass(..) => 7,
+                secrets::Command::AddWithEscaping(..) | secrets::Command::RestoreWithEscaping(..) => {
+                    secrets::ESCAPING_LEVEL
+                }
             },
         }
     }

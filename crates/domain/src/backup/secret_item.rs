@@ -3,7 +3,9 @@
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use rollcall_consensus::parts::configurations::{Author, Key, hex};
-use rollcall_consensus::parts::secrets::{Ciphertext, Class, Version, VersionId, VersionName, references};
+use rollcall_consensus::parts::secrets::{
+    Ciphertext, Class, Escaping, Version, VersionId, VersionName, references,
+};
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
@@ -43,6 +45,9 @@ struct Encoded {
     /// Left out for a verbatim version, so that 0.3.0 reads exactly those.
     #[serde(skip_serializing_if = "Option::is_none")]
     class: Option<Class>,
+    /// Left out for the rules of 0.4.0, so that it reads exactly those versions.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    escaping: Option<Escaping>,
 }
 
 impl From<Encrypted> for Encoded {
@@ -52,6 +57,7 @@ impl From<Encrypted> for Encoded {
             nonce: STANDARD.encode(ciphertext.nonce),
             ciphertext: STANDARD.encode(ciphertext.bytes),
             class: Some(ciphertext.class).filter(|class| *class != Class::Verbatim),
+            escaping: Some(ciphertext.escaping).filter(|escaping| *escaping != Escaping::V1),
         }
     }
 }
@@ -67,6 +73,7 @@ impl TryFrom<Encoded> for Encrypted {
                 nonce: STANDARD.decode(encoded.nonce).ok()?.try_into().ok()?,
                 bytes: Some(bytes).filter(|bytes| bytes.len() <= MAX_VALUE_BYTES + TAG_BYTES)?,
                 class: encoded.class.unwrap_or_default(),
+                escaping: encoded.escaping.unwrap_or_default(),
             }))
         };
         read().ok_or("the key id, the nonce or the ciphertext of a secret is malformed")

@@ -6,6 +6,7 @@ pub(super) enum Escape {
     /// Nothing is escaped.
     None,
     JsonString,
+    JsonComment,
     YamlSingleQuotes,
     YamlDoubleQuotes {
         has_several_lines: bool,
@@ -47,6 +48,9 @@ impl Escape {
         match self {
             Escape::None => None,
             Escape::JsonString => with_backslash(c, "\""),
+            Escape::JsonComment => {
+                (c == '*' && (after.is_empty() || after.starts_with('/'))).then(|| "* ".into())
+            }
             Escape::YamlSingleQuotes => (c == '\'').then(|| "''".into()),
             Escape::YamlDoubleQuotes { has_several_lines } => with_backslash(c, "\"").or_else(|| {
                 // Lines lose the spaces at their ends, and `---` or `...` at a start ends the document.
@@ -87,6 +91,15 @@ impl Escape {
             }
         }
     }
+}
+
+/// A part of a CDATA section, as a text outside of one. Line ends and the encoding mean the same in both.
+pub(super) fn cdata_as_text(part: &str) -> String {
+    let written = |c| match c {
+        '<' | '>' | '&' | ']' => xml_reference(c),
+        _ => c.into(),
+    };
+    part.chars().map(written).collect()
 }
 
 /// True for what only double quotes can hold. Some versions of SnakeYAML fail at characters above U+FFFF.

@@ -4,11 +4,11 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use md5::{Digest, Md5};
-use rollcall_consensus::parts::secrets::{Class, VersionName, references};
+use rollcall_consensus::parts::secrets::{Class, Escaping, VersionName, references};
 
 use super::error::{ReferenceFault, SecretError};
-use super::escape::Escape;
-use super::places::{self, Place};
+use super::escape::{Escape, cdata_as_text};
+use super::places::{self, Cdata, Place, needed_escaping};
 use super::quoting::Scalar;
 use super::value::SecretValue;
 
@@ -58,10 +58,10 @@ impl Expansion {
         references: &[(Range<usize>, VersionName)],
         classes: &[Class],
     ) -> Result<(), SecretError> {
-        places_of(kind, content, references, classes).map(drop)
+        places_of(kind, content, references, classes, Escaping::V2).map(drop)
     }
 
-    /// The expansion of `content`, with one value for each reference.
+    /// The expansion of `content`, with one value for each reference. The newest rules among the values hold for all.
     ///
     /// # Errors
     /// As [`Expansion::check_places`].
@@ -76,15 +76,20 @@ impl Expansion {
             insertions: Vec::new(),
             md5: [0; 16],
         };
-        for place in places_of(kind, content, references, &classes)? {
-            let values = &values[place.references.clone()];
+        let needed = needed_escaping(kind, content, &classes);
+        let escaping = values.iter().map(|value| value.escaping).fold(needed, Ord::max);
+        for place in places_of(kind, content, references, &classes, escaping)? {
+            let references = &references[place.references.clone()];
+            let values = &values[place.references];
             let texts = Vec::from_iter(values.iter().map(|value| &*value.text));
-            match place.scalar.filter(|scalar| !scalar.holds(&texts)) {
-                Some(scalar) => expansion.quote(content, &scalar, values),
-                None => {
-                    for ((bytes, _), value) in references[place.references].iter().zip(values) {
-                        expansion.insert(bytes.clone(), value, place.escape);
-                    }
+            let needs_escapes = || texts.iter().any(|text| place.escape.apply(text) != *text);
+            if let Some(scalar) = place.scalar.filter(|scalar| !scalar.holds(&texts)) {
+                expansion.quote(content, &scalar, values);
+            } else if let Some(cdata) = place.cdata.filter(|_| needs_escapes()) {
+                expansion.replace_cdata(content, &cdata, references, values);
+            } else {
+                for ((bytes, _), value) in references.iter().zip(values) {
+                    expansion.insert(bytes.clone(), value, place.escape);
                 }
             }
         }
@@ -132,6 +137,32 @@ impl Expansion {
             .push((end..end + n_blanks, format!("\"{}", " ".repeat(n_blanks)).into()));
     }
 
+    /// Replaces a whole section by one escaped text. An escape would split it, and Spring keeps only the last node of an element.
+    fn replace_cdata(
+        &mut self,
+        content: &[u8],
+        cdata: &Cdata,
+        references: &[(Range<usize>, VersionName)],
+        values: &[SecretValue],
+    ) {
+        let literal = |bytes: Range<usize>| {
+            Arc::from(cdata_as_text(&String::from_utf8_lossy(
+                content.get(bytes).unwrap_or_default(),
+            )))
+        };
+        let Range { start, end } = cdata.bytes;
+        let mut done = start + Cdata::START.len();
+        self.insertions.push((start..done, "".into()));
+        for ((bytes, _), value) in references.iter().zip(values) {
+            self.insertions
+                .push((done..bytes.start, literal(done..bytes.start)));
+            self.insert(bytes.clone(), value, cdata.text_escape);
+            done = bytes.end;
+        }
+        self.insertions
+            .push((done..end, literal(done..end - Cdata::END.len())));
+    }
+
     /// Expands the content that [`Expansion::new`] has got.
     pub fn apply(&self, content: &[u8]) -> Vec<u8> {
         let n_inserted: usize = self.insertions.iter().map(|(_, value)| value.len()).sum();
@@ -152,9 +183,10 @@ fn places_of(
     content: &[u8],
     references: &[(Range<usize>, VersionName)],
     classes: &[Class],
+    escaping: Escaping,
 ) -> Result<Vec<Place>, SecretError> {
     let ranges = Vec::from_iter(references.iter().map(|(bytes, _)| bytes.clone()));
-    places::find(kind, content, &ranges, classes).map_err(|(number, fault)| {
+    places::find(kind, content, &ranges, classes, escaping).map_err(|(number, fault)| {
         let (bytes, name) = &references[number];
         refusal(content, bytes, ReferenceFault::Misplaced(name.clone(), fault))
     })

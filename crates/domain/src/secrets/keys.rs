@@ -93,6 +93,7 @@ impl EncryptionKeys {
             nonce,
             bytes,
             class: value.class,
+            escaping: value.escaping,
         })
     }
 
@@ -105,7 +106,8 @@ impl EncryptionKeys {
             .open_in_place(nonce, associated_data(id, ciphertext.class), &mut bytes)
             .ok()?;
         let value = SecretValue::new(str::from_utf8(value).ok()?, ciphertext.class == Class::Verbatim);
-        value.ok().filter(|value| value.class == ciphertext.class)
+        let value = value.ok().filter(|value| value.class == ciphertext.class)?;
+        Some(value.with_escaping(ciphertext.escaping))
     }
 }
 
@@ -200,6 +202,7 @@ mod tests {
             nonce: [2; 12],
             bytes: STANDARD.decode("cbelPC/uF0jNQVA3hi0YbWXUKZFy").unwrap(),
             class: Class::Verbatim,
+            escaping: Default::default(),
         };
         let value = keys(&[1]).decrypt(&id(["public", "G", "a.yaml", "db"], 3), &ciphertext);
         assert!(value == SecretValue::new("value", true).ok());

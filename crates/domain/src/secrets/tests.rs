@@ -1,17 +1,24 @@
 //! The bytes that a value becomes at each kind of place. The tier `ecosystem` lets the parsers of Java read random ones.
 
-use rollcall_consensus::parts::secrets::VersionName;
+use rollcall_consensus::parts::secrets::{Escaping, VersionName};
 
 use super::{Expansion, SecretError, SecretValue, escaped_kind, true_value};
 
 /// Expands a content in which `§` names the value, and `¶` a verbatim `x\ty`.
 fn expanded(kind: &str, template: &str, value: &str) -> Result<String, SecretError> {
+    expanded_by(Escaping::V2, kind, template, value)
+}
+
+fn expanded_by(escaping: Escaping, kind: &str, template: &str, value: &str) -> Result<String, SecretError> {
     let content = template
         .replace('§', "${rollcall.secret.a.1}")
         .replace('¶', "${rollcall.secret.a.2}");
     let content = content.as_bytes();
     let references = Expansion::references(content, |_| Ok(()))?;
-    let versions = [SecretValue::new(value, false)?, SecretValue::new(r"x\ty", true)?];
+    let versions = [
+        SecretValue::new(value, false)?.with_escaping(escaping),
+        SecretValue::new(r"x\ty", true)?,
+    ];
     let values = Vec::from_iter(
         references
             .iter()
@@ -52,15 +59,53 @@ fn a_value_is_escaped_for_its_place() {
         ("properties", "§", "b=c", r"b\=c"),
         ("xml", "<a>§</a>", "R&d<é>]]>\"", "<a>R&amp;d&lt;é>]]&gt;\"</a>"),
         ("xml", "<a b='§'/>", "'\"\n", "<a b='&#39;\"&#10;'/>"),
+        ("xml", "<a><![CDATA[§]]></a>", "<&>", "<a><![CDATA[<&>]]></a>"),
+        (
+            "xml",
+            "<a><![CDATA[¶:§]]></a>",
+            "b]",
+            r"<a><![CDATA[x\ty:b]]>&#93;<![CDATA[]]></a>",
+        ),
+        (
+            "json",
+            "[/* \" */\"//§\"] // é",
+            "\"",
+            "[/* \" */\"//\\\"\"] // é",
+        ),
+        ("xml", "<a><!--§--></a>", "a-->b", "<a><!--a&#45;->b--></a>"),
+    ] {
+        for escaping in [Escaping::V1, Escaping::V2] {
+            assert_eq!(
+                expanded_by(escaping, kind, template, value).as_deref(),
+                Ok(served)
+            );
+        }
+    }
+}
+
+#[test]
+fn a_version_keeps_the_escapes_that_it_was_set_with() {
+    for (kind, template, value, served) in [
         (
             "xml",
             "<a><![CDATA[§]]></a>",
             "<]]>",
-            "<a><![CDATA[<]]]]>&gt;<![CDATA[]]></a>",
+            ["<a><![CDATA[<]]]]>&gt;<![CDATA[]]></a>", "<a>&lt;]]&gt;</a>"],
         ),
-        ("xml", "<a><!--§--></a>", "a-->b", "<a><!--a&#45;->b--></a>"),
+        (
+            "xml",
+            "<a><![CDATA[&§é]]]>></a>",
+            "x7Kq]",
+            [
+                "<a><![CDATA[&x7Kq]]>&#93;<![CDATA[é]]]>></a>",
+                "<a>&amp;x7Kq&#93;é&#93;></a>",
+            ],
+        ),
+        ("json", "[§] // c", "1e3", ["[1e3] // c", "[\"1e3\"] // c"]),
+        ("json", "[/*§*/]", "a*/b", ["[/*a*/b*/]", "[/*a* /b*/]"]),
     ] {
-        assert_eq!(expanded(kind, template, value).as_deref(), Ok(served));
+        let by = |escaping| expanded_by(escaping, kind, template, value).unwrap();
+        assert_eq!([Escaping::V1, Escaping::V2].map(by), served);
     }
 }
 
@@ -112,6 +157,7 @@ fn a_place_takes_all_values_of_a_class_or_none() {
         ("yaml", "\na: $§", "could form ${"),
         ("yaml", "\na: §§", "could form ${"),
         ("json", "{\n\"§\": 1}", "in a value"),
+        ("json", "{\n// \"§\"\n}", "in a value"),
         ("json", "{\n'a': '§'}", "valid JSON"),
         ("properties", "\na=1\r#§", "in a value"),
         ("properties", "\na=\\§", "in a value"),

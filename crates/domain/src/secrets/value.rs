@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use rollcall_consensus::parts::secrets::Class;
+use rollcall_consensus::parts::secrets::{Class, Escaping};
 
 use super::error::SecretError;
 
@@ -10,10 +10,18 @@ use super::error::SecretError;
 pub const MAX_VALUE_BYTES: usize = 16 << 10;
 
 /// A value. It has neither `Debug` nor `Serialize`, so that no log or response gets it by accident. Clones are cheap.
-#[derive(Clone, PartialEq, Eq)]
+#[derive(Clone, Eq)]
 pub struct SecretValue {
     pub(super) text: Arc<str>,
     pub(super) class: Class,
+    pub(super) escaping: Escaping,
+}
+
+/// The escaping does not count, because a backup from a member of 0.4.0 lacks it.
+impl PartialEq for SecretValue {
+    fn eq(&self, other: &Self) -> bool {
+        self.text == other.text && self.class == other.class
+    }
 }
 
 impl SecretValue {
@@ -32,7 +40,17 @@ impl SecretValue {
         Ok(SecretValue {
             text: text.into(),
             class,
+            escaping: Escaping::V1,
         })
+    }
+
+    /// The same value under these rules. A verbatim value has none.
+    #[must_use]
+    pub fn with_escaping(self, escaping: Escaping) -> Self {
+        match self.class {
+            Class::Verbatim => self,
+            Class::Simple | Class::Text => SecretValue { escaping, ..self },
+        }
     }
 
     /// Its class, which is no secret.

@@ -6,7 +6,7 @@ use rollcall_api_types::configurations::{BaselineOwner, CheckBody, CheckConfigur
 use rollcall_api_types::review::GetRequirements;
 use rollcall_api_types::{Name, U64};
 use rollcall_domain::configs::draft::kind_of;
-use rollcall_domain::configs::syntax::odd_space;
+use rollcall_domain::configs::syntax;
 use rollcall_domain::import::folder::{Cause, Fault, Faults, check_syntax};
 
 use super::decision::{Claim, Conflict, Ending, Step, Wishes};
@@ -172,8 +172,8 @@ fn check(Item { name, target, .. }: &Item) -> Result<(), Fault> {
         None => kind_of(&name.name).to_owned(),
     };
     check_syntax(path, &kind, content)?;
-    if let Some(odd) = odd_space(&kind, content) {
-        note(format_args!("warning: {}: {odd}", path.display()));
+    if let Some(warning) = syntax::warning(&kind, content) {
+        note(format_args!("warning: {}: {warning}", path.display()));
     }
     Ok(())
 }

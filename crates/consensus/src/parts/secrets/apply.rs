@@ -17,6 +17,8 @@ impl Command {
             | Command::Restore(..)
             | Command::AddWithClass(..)
             | Command::RestoreWithClass(..)
+            | Command::AddWithEscaping(..)
+            | Command::RestoreWithEscaping(..)
                 if bridge::is_running(tables) =>
             {
                 Outcome::BesideBridge
@@ -24,6 +26,10 @@ impl Command {
             Command::Add(id, version) => add(tables, &id, &version, 1),
             Command::AddWithClass(id, version, class) => {
                 add(tables, &id, &version.with_class(class), u32::MAX)
+            }
+            Command::AddWithEscaping(id, version, class, escaping) => {
+                let version = version.with_class(class).with_escaping(escaping);
+                add(tables, &id, &version, u32::MAX)
             }
             Command::Destroy(id) => destroy(tables, &id),
             Command::Reencrypt(all) => {
@@ -35,6 +41,7 @@ impl Command {
                     {
                         *present = Ciphertext {
                             class: present.class,
+                            escaping: present.escaping,
                             ..ciphertext
                         };
                         put(tables, &id, &version);
@@ -45,6 +52,9 @@ impl Command {
             }
             Command::Restore(id, version) => restore(tables, &id, &version),
             Command::RestoreWithClass(id, version, class) => restore(tables, &id, &version.with_class(class)),
+            Command::RestoreWithEscaping(id, version, class, escaping) => {
+                restore(tables, &id, &version.with_class(class).with_escaping(escaping))
+            }
         }
     }
 }

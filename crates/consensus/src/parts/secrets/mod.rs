@@ -46,6 +46,20 @@ pub enum Class {
     Text,
 }
 
+/// The rules by which nodes escape a value. A version keeps its rules, so that an upgrade changes no served byte.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub enum Escaping {
+    /// Splits a CDATA section at a character that it cannot hold, and takes JSON with comments for invalid.
+    #[default]
+    V1,
+    /// Turns such a section into one escaped text, and knows comments in JSON.
+    V2,
+}
+
+/// The level of members that know [`Escaping::V2`].
+pub const ESCAPING_LEVEL: u8 = 8;
+
 /// An encrypted value.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Ciphertext {
@@ -59,6 +73,9 @@ pub struct Ciphertext {
     /// The forms of level 6 lack it, so commands and rows have it after the version.
     #[serde(skip)]
     pub class: Class,
+    /// The forms of level 7 lack it, so commands and rows have it after the class.
+    #[serde(skip)]
+    pub escaping: Escaping,
 }
 
 /// A version of a secret.
@@ -78,9 +95,17 @@ impl Version {
         self.ciphertext.as_ref().map(|ciphertext| ciphertext.class)
     }
 
-    /// The class, unless level 6 implies it.
-    fn stated_class(&self) -> Option<Class> {
-        self.class().filter(|class| *class != Class::Verbatim)
+    /// Its class and its escaping; those of level 6 once it is destroyed.
+    fn insertion(&self) -> (Class, Escaping) {
+        let ciphertext = self.ciphertext.as_ref();
+        ciphertext.map(|it| (it.class, it.escaping)).unwrap_or_default()
+    }
+
+    fn with_escaping(mut self, escaping: Escaping) -> Self {
+        if let Some(ciphertext) = &mut self.ciphertext {
+            ciphertext.escaping = escaping;
+        }
+        self
     }
 
     fn with_class(mut self, class: Class) -> Self {
@@ -91,16 +116,23 @@ impl Version {
     }
 
     fn row(&self) -> postcard::Result<Vec<u8>> {
-        match self.stated_class() {
-            Some(class) => postcard::to_stdvec(&(self, class)),
-            None => postcard::to_stdvec(self),
+        match self.insertion() {
+            (Class::Verbatim, Escaping::V1) => postcard::to_stdvec(self),
+            (class, Escaping::V1) => postcard::to_stdvec(&(self, class)),
+            (class, escaping) => postcard::to_stdvec(&(self, class, escaping)),
         }
     }
 
     fn read(row: &[u8]) -> postcard::Result<Self> {
-        match postcard::take_from_bytes::<Version>(row)? {
-            (version, []) => Ok(version),
-            (version, class) => Ok(version.with_class(postcard::from_bytes(class)?)),
+        let (version, rest) = postcard::take_from_bytes::<Version>(row)?;
+        if rest.is_empty() {
+            return Ok(version);
+        }
+        match postcard::take_from_bytes(rest)? {
+            (class, []) => Ok(version.with_class(class)),
+            (class, escaping) => Ok(version
+                .with_class(class)
+                .with_escaping(postcard::from_bytes(escaping)?)),
         }
     }
 }
@@ -112,7 +144,7 @@ pub enum Command {
     Add(VersionId, Box<Version>),
     /// Removes the ciphertext of a version that nothing names.
     Destroy(VersionId),
-    /// Replaces each ciphertext that still has the given nonce. Its class stays.
+    /// Replaces each ciphertext that still has the given nonce. Its class and its escaping stay.
     Reencrypt(Vec<(VersionId, [u8; 12], Ciphertext)>),
     /// Writes a version of a backup, unless it has a ciphertext here.
     Restore(VersionId, Box<Version>),
@@ -120,22 +152,35 @@ pub enum Command {
     AddWithClass(VersionId, Box<Version>, Class),
     /// As `Restore`.
     RestoreWithClass(VersionId, Box<Version>, Class),
+    /// As `AddWithClass`.
+    AddWithEscaping(VersionId, Box<Version>, Class, Escaping),
+    /// As `Restore`.
+    RestoreWithEscaping(VersionId, Box<Version>, Class, Escaping),
 }
 
 impl Command {
     /// The command of the lowest level that adds this version as the next one.
     pub fn adding(id: VersionId, version: Version) -> Self {
-        match version.stated_class() {
-            Some(class) => Command::AddWithClass(id, Box::new(version), class),
-            None => Command::Add(id, Box::new(version)),
+        match version.insertion() {
+            (Class::Verbatim, Escaping::V1) => Command::Add(id, Box::new(version)),
+            _ => Command::copying(id, version),
+        }
+    }
+
+    /// The same for a copy, which may skip numbers.
+    pub fn copying(id: VersionId, version: Version) -> Self {
+        match version.insertion() {
+            (class, Escaping::V1) => Command::AddWithClass(id, Box::new(version), class),
+            (class, escaping) => Command::AddWithEscaping(id, Box::new(version), class, escaping),
         }
     }
 
     /// The same for a version of a backup.
     pub fn restoring(id: VersionId, version: Version) -> Self {
-        match version.stated_class() {
-            Some(class) => Command::RestoreWithClass(id, Box::new(version), class),
-            None => Command::Restore(id, Box::new(version)),
+        match version.insertion() {
+            (Class::Verbatim, Escaping::V1) => Command::Restore(id, Box::new(version)),
+            (class, Escaping::V1) => Command::RestoreWithClass(id, Box::new(version), class),
+            (class, escaping) => Command::RestoreWithEscaping(id, Box::new(version), class, escaping),
         }
     }
 }

@@ -35,6 +35,7 @@ fn ciphertext(nonce: u8) -> Ciphertext {
         nonce: [nonce; 12],
         bytes: vec![1],
         class: Class::Verbatim,
+        escaping: Escaping::V1,
     }
 }
 
@@ -322,23 +323,22 @@ fn secrets_and_their_permissions_wait_for_all_members() {
 }
 
 #[test]
-fn a_class_needs_level_7_and_outlasts_the_log_and_a_reencryption() {
-    for (class, level, suffix) in [
-        (Class::Verbatim, 6, &[][..]),
-        (Class::Simple, 7, &[1]),
-        (Class::Text, 7, &[2]),
+fn class_and_escaping_need_their_levels_and_outlast_the_log_and_a_reencryption() {
+    for (class, escaping, level, suffix) in [
+        (Class::Verbatim, Escaping::V1, 6, &[][..]),
+        (Class::Simple, Escaping::V1, 7, &[1]),
+        (Class::Text, Escaping::V1, 7, &[2]),
+        (Class::Text, Escaping::V2, 8, &[2, 1]),
     ] {
+        let stated = |nonce| version(nonce).with_class(class).with_escaping(escaping);
         for command in [Command::adding, Command::restoring] {
-            let command = parts::Command::from(command(id(1), version(1).with_class(class)));
+            let command = parts::Command::from(command(id(1), stated(1)));
             assert_eq!(command.level(), level);
             let logged = postcard::to_stdvec(&command).unwrap();
             let mut world = World::default();
             world.write(postcard::from_bytes::<parts::Command>(&logged).unwrap());
             world.write(Command::Reencrypt(vec![(id(1), [1; 12], ciphertext(2))]));
-            assert_eq!(
-                page(&world.rows, None, 1).unwrap(),
-                [(id(1), version(2).with_class(class))]
-            );
+            assert_eq!(page(&world.rows, None, 1).unwrap(), [(id(1), stated(2))]);
             let former_row = postcard::to_stdvec(&version(2)).unwrap();
             assert_eq!(
                 world.rows[&full_key(SECRETS, &id(1).row_key())],

@@ -4,6 +4,7 @@ use std::ops::Range;
 
 use super::{Typed, outline, values};
 use crate::configs::properties::split;
+use crate::configs::syntax::json_comments;
 use crate::configs::syntax::properties::BLANKS;
 
 /// Why a value cannot be replaced.
@@ -45,6 +46,10 @@ fn in_any_document(path: &str) -> &str {
 /// # Errors
 /// [`LocateError`].
 pub fn locate(Typed { kind, text }: Typed<'_>, path: &str) -> Result<Location, LocateError> {
+    let text = match kind {
+        "json" => json_comments::blanked(text),
+        _ => text.into(),
+    };
     let plain = text.trim_start_matches('\u{feff}');
     let whole = (kind != "toml" && values(kind, plain).is_some()).then(|| outline::of(kind, plain));
     let whole = whole.flatten().ok_or(LocateError::Unreadable)?;
@@ -102,6 +107,12 @@ mod tests {
             ("yaml", "a:\n- x\n- \"i\\\"t\"\n", "a[1]", Ok("i\\\"t")),
             ("yaml", "a: 1\n---\na: it", "#2.a", Ok("it")),
             ("json", "{\"a\": {\"b\":\"it\", \"c\": 1}}", "a.b", Ok("it")),
+            (
+                "json",
+                "{ // é\n\t\"a\": /* \"\t*/ \"i//t\" // c\n}",
+                "a",
+                Ok("i//t"),
+            ),
             ("properties", "a=old\r\n  a : i t\r\nb=2", "a", Ok("i t")),
             ("properties", "a=i\\\n  t\n", "a", Err(NoPlainValue)),
             ("yaml", "a: |\n  it\n", "a", Err(NoPlainValue)),

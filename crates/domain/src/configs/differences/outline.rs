@@ -8,6 +8,7 @@ use toml::de::{DeTable, DeValue};
 
 use super::properties;
 use super::tree::literal_key;
+use crate::configs::syntax::json_comments;
 use crate::configs::syntax::yaml_input::TightComments;
 
 /// The path of the entry that has the documents of YAML, or the sections of TOML. No key has it.
@@ -76,7 +77,8 @@ impl Entry {
 /// The outline of a text whose values could be read. That bounds its size and depth.
 pub(super) fn of(kind: &str, text: &str) -> Option<Entry> {
     let parts = match kind {
-        "yaml" | "json" => yaml_documents(text, kind == "json")?,
+        "yaml" => yaml_documents(text, false)?,
+        "json" => yaml_documents(&json_comments::blanked(text), true)?,
         "toml" => toml_sections(text)?,
         "properties" => {
             let entries = properties::places(text)?.into_iter();

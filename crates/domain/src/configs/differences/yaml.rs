@@ -6,6 +6,7 @@ use std::rc::Rc;
 use granit_parser::{Event, Parser, ScalarStyle};
 
 use super::tree::{Budget, Contents, Tree, Values, literal_key, string};
+use crate::configs::syntax::json_comments;
 use crate::configs::syntax::yaml_input::TightComments;
 
 /// A mapping or a list whose end has not come yet. Keys and values of a mapping take turns.
@@ -21,7 +22,7 @@ pub(super) fn of_yaml(text: &str) -> Option<Values> {
 }
 
 pub(super) fn of_json(text: &str) -> Option<Values> {
-    values(text, true)
+    values(&json_comments::blanked(text), true)
 }
 
 fn values(text: &str, is_json: bool) -> Option<Values> {

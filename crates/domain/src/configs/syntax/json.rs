@@ -1,11 +1,23 @@
-//! The syntax of JSON. Numbers of any size and keys that stand twice pass, as in Jackson.
+//! The syntax of JSON. Comments, numbers of any size and keys that stand twice pass, as in Spring Cloud Alibaba.
 
 use serde::de::IgnoredAny;
 
 use super::error::{Character, SyntaxError};
+use super::json_comments;
+
+/// Warns of the first comment.
+pub(super) fn warning(text: &str) -> Option<SyntaxError> {
+    let cause = "Spring Cloud Alibaba accepts comments in JSON, but strict parsers refuse them";
+    Some(SyntaxError::at(
+        text,
+        json_comments::find(text).next()?.start,
+        cause,
+    ))
+}
 
 pub(super) fn check(text: &str) -> Result<(), SyntaxError> {
-    let Err(error) = serde_json::from_str::<IgnoredAny>(text) else {
+    let blanked = json_comments::blanked(text);
+    let Err(error) = serde_json::from_str::<IgnoredAny>(&blanked) else {
         return Ok(());
     };
     if error.is_eof() {
@@ -15,7 +27,7 @@ pub(super) fn check(text: &str) -> Result<(), SyntaxError> {
     // The parser counts bytes, and has just read the wrong one.
     let lines_before = text.split_inclusive('\n').take(error.line().saturating_sub(1));
     let read = lines_before.map(str::len).sum::<usize>() + error.column();
-    let (before, rest) = text.split_at(text.floor_char_boundary(read.saturating_sub(1)));
+    let (before, rest) = blanked.split_at(blanked.floor_char_boundary(read.saturating_sub(1)));
     Err(SyntaxError::at(
         text,
         before.len(),
@@ -32,9 +44,7 @@ fn cause(problem: &str, before: &str, rest: &str) -> String {
         _ if problem.starts_with("control character") => {
             return "a string has no closing quote, or has a line break, tab or control character that is not escaped".into();
         }
-        _ if rest.starts_with("//") || rest.starts_with("/*") || rest.starts_with('#') => {
-            return "JSON has no comments".into();
-        }
+        _ if rest.starts_with("/*") => return "'/*' is not closed".into(),
         _ if rest.starts_with(['}', ']']) && before.trim_end().ends_with(',') => {
             return format!("a comma must not come before {found}");
         }

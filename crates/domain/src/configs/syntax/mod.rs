@@ -1,10 +1,11 @@
 //! Checks whether a text is what its type says: JSON, YAML, TOML, XML or properties.
 //!
-//! The measure is what applications can read: SnakeYAML as Spring calls it, Jackson, `java.util.Properties` and the XML parser
+//! The measure is what applications can read: SnakeYAML and Jackson as Spring calls them, `java.util.Properties` and the XML parser
 //! of the JDK. `corpus/` has texts with their verdicts. Each checker gets a text whose lines end with `\n`.
 
 mod error;
 mod json;
+pub(crate) mod json_comments;
 mod odd_spaces;
 pub(crate) mod properties;
 mod xml;
@@ -21,6 +22,7 @@ use smol_str::SmolStr;
 pub use self::error::SyntaxError;
 pub(crate) use self::odd_spaces::is_odd_space;
 pub use self::odd_spaces::odd_space;
+use super::line_search::plain;
 
 /// The types that have a syntax.
 pub const KINDS: [&str; 5] = ["json", "yaml", "toml", "xml", "properties"];
@@ -122,6 +124,14 @@ pub fn check(kind: &str, text: &str) -> Result<(), SyntaxError> {
             parsed.map_err(|error| SyntaxError::in_toml(text, &error))
         }
         _ => Ok(()),
+    }
+}
+
+/// The first thing in a valid text that some applications read otherwise than its author may think.
+pub fn warning(kind: &str, text: &str) -> Option<SyntaxError> {
+    match kind {
+        "json" => json::warning(&plain(text)),
+        _ => odd_space(kind, text),
     }
 }
 

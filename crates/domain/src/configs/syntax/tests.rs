@@ -90,7 +90,7 @@ fn a_message_names_line_and_cause() {
             "{\n\"a\": 1,\n}",
             "line 3: a comma must not come before '}'",
         ),
-        ("json", "{\n// c\n}", "line 2: JSON has no comments"),
+        ("json", "{\n/* c\n}", "line 2: '/*' is not closed"),
         ("json", "[1,\u{a0}2]", "line 1: expected a value, found U+00A0"),
         (
             "json",
@@ -175,6 +175,7 @@ fn aliases_are_not_expanded() {
 fn a_mistake_has_its_column_in_characters() {
     for (kind, text, place) in [
         ("json", "\u{feff}{\r\n  \"订单\": 1,}", (2, 11)),
+        ("json", "[1, /* 订单 */]", (1, 13)),
         ("yaml", "a:\n  b: 1\n   c: 2\n", (3, 5)),
         ("yaml", "a:\n  b: 1\n  b: 2\n", (3, 3)),
         ("yaml", "é: @x@\n", (1, 4)),
@@ -184,4 +185,11 @@ fn a_mistake_has_its_column_in_characters() {
     ] {
         assert_eq!(check(kind, text).unwrap_err().place(), place, "{text:?}");
     }
+}
+
+#[test]
+fn a_comment_in_json_gets_a_warning() {
+    let place = |text| warning("json", text).map(|warning| warning.place());
+    assert_eq!(place("\u{feff}[\r\n1 // c\r\n]"), Some((2, 3)));
+    assert_eq!(place(r#"["http://a/*", "\"//*/"]"#), None);
 }

@@ -1,14 +1,20 @@
-//! The places in JSON: strings, and references without quotes, which stand for a number, a truth value or a string.
+//! The places in JSON: strings, comments, and references without quotes, which stand for a number, a truth value or a string.
+
+use rollcall_consensus::parts::secrets::Escaping;
 
 use super::place::{Masked, Place};
-use crate::configs::syntax;
+use crate::configs::syntax::{self, json_comments};
 use crate::secrets::escape::Escape;
 use crate::secrets::quoting::{Scalar, Style};
 
-pub(super) fn places(masked: &Masked<'_>) -> Option<Vec<Place>> {
+pub(super) fn places(masked: &Masked<'_>, escaping: Escaping) -> Option<Vec<Place>> {
+    let text = json_comments::blanked(&masked.text);
+    if escaping == Escaping::V1 && text != masked.text {
+        return None;
+    }
     let mut places = Vec::new();
     let mut checked = String::new();
-    let mut rest = masked.text.as_str();
+    let mut rest = &*text;
     while !rest.is_empty() {
         let start = masked.text.len() - rest.len();
         let (mut token, after) = rest.split_at(token_length(rest)?);
@@ -16,7 +22,10 @@ pub(super) fn places(masked: &Masked<'_>) -> Option<Vec<Place>> {
         if let Some(references) = masked.within(bytes.clone()) {
             let is_value = !after.trim_start().starts_with(':');
             let mut place = Place::new(references.clone(), Escape::JsonString, is_value);
-            if !token.starts_with('"') {
+            if token == " " {
+                // The reference was in a comment.
+                place = Place::new(references, Escape::JsonComment, false);
+            } else if !token.starts_with('"') {
                 place.scalar = Some(Scalar {
                     bytes,
                     style: Style::Bare,
@@ -35,14 +44,8 @@ pub(super) fn places(masked: &Masked<'_>) -> Option<Vec<Place>> {
 
 /// The length of the string, the word or the other character at the start.
 fn token_length(text: &str) -> Option<usize> {
-    if let Some(inside) = text.strip_prefix('"') {
-        let mut is_escaped = false;
-        let length = inside.find(|c| {
-            let ends = !is_escaped && c == '"';
-            is_escaped = !is_escaped && c == '\\';
-            ends
-        });
-        return Some(length? + 2);
+    if text.starts_with('"') {
+        return json_comments::string_length(text);
     }
     match text.find(|c: char| !c.is_ascii_alphanumeric() && !"+-.".contains(c)) {
         Some(0) => text.chars().next().map(char::len_utf8),

@@ -10,19 +10,40 @@ mod yaml;
 
 use std::ops::Range;
 
-use rollcall_consensus::parts::secrets::Class;
+use rollcall_consensus::parts::secrets::{Class, Escaping};
 
 use self::place::Masked;
-pub(super) use self::place::Place;
+pub(super) use self::place::{Cdata, Place};
+pub use self::xml::is_in_cdata;
 use super::error::PlaceFault;
 use super::escape::Escape;
 use crate::configs::draft::{TEXT, kind_of};
+use crate::configs::syntax::json_comments;
 
 /// The type for which values are escaped. The extension counts before the type of the release, as it does for Spring.
 pub fn escaped_kind<'a>(data_id: &str, kind: Option<&'a str>) -> &'a str {
     match kind_of(data_id) {
         TEXT => kind.unwrap_or(TEXT),
         by_name => by_name,
+    }
+}
+
+/// The rules for a new version of a secret of this configuration. Where the extension names a format for which all rules are equal,
+/// these are the oldest ones, which earlier releases can restore.
+pub fn newest_escaping(data_id: &str) -> Escaping {
+    match kind_of(data_id) {
+        "json" | "xml" | TEXT => Escaping::V2,
+        _ => Escaping::V1,
+    }
+}
+
+/// The oldest rules that can serve a content with versions of these classes.
+pub fn needed_escaping(kind: &str, content: &[u8], classes: &[Class]) -> Escaping {
+    let has_comments =
+        || str::from_utf8(content).is_ok_and(|text| json_comments::find(text).next().is_some());
+    match kind == "json" && classes.contains(&Class::Text) && has_comments() {
+        true => Escaping::V2,
+        false => Escaping::V1,
     }
 }
 
@@ -35,10 +56,11 @@ pub(super) fn find(
     content: &[u8],
     references: &[Range<usize>],
     classes: &[Class],
+    escaping: Escaping,
 ) -> Result<Vec<Place>, (usize, PlaceFault)> {
     let known = match classes.iter().all(|class| *class == Class::Verbatim) {
         true => Ok(Vec::new()),
-        false => read(kind, content, references),
+        false => read(kind, content, references, escaping),
     };
     let unknown = known.as_ref().err().copied().unwrap_or(PlaceFault::NoValue);
     let mut known = known.unwrap_or_default().into_iter().peekable();
@@ -48,9 +70,10 @@ pub(super) fn find(
         let mut place = known
             .next_if(|place| place.references.start == next)
             .unwrap_or_else(|| Place::new(next..next + 1, Escape::None, false));
-        // New quotes would change what the verbatim value means.
+        // New quotes, or the loss of CDATA, would change what the verbatim value means.
         let has_verbatim = classes[place.references.clone()].contains(&Class::Verbatim);
         let has_fixed_style = place.scalar.take_if(|_| has_verbatim).is_some();
+        place.cdata.take_if(|_| has_verbatim);
         for number in place
             .references
             .clone()
@@ -73,16 +96,25 @@ pub(super) fn find(
     Ok(places)
 }
 
-fn read(kind: &str, content: &[u8], references: &[Range<usize>]) -> Result<Vec<Place>, PlaceFault> {
+fn read(
+    kind: &str,
+    content: &[u8],
+    references: &[Range<usize>],
+    escaping: Escaping,
+) -> Result<Vec<Place>, PlaceFault> {
     let masked = Masked::new(content, references);
     let masked = masked.as_ref();
     match kind {
         "yaml" => masked.and_then(yaml::places).ok_or(PlaceFault::Invalid("YAML")),
-        "json" => masked.and_then(json::places).ok_or(PlaceFault::Invalid("JSON")),
+        "json" => masked
+            .and_then(|it| json::places(it, escaping))
+            .ok_or(PlaceFault::Invalid("JSON")),
         "properties" => masked
             .and_then(properties::places)
             .ok_or(PlaceFault::Invalid("properties")),
-        "xml" => masked.and_then(xml::places).ok_or(PlaceFault::Invalid("XML")),
+        "xml" => masked
+            .and_then(|it| xml::places(it, escaping))
+            .ok_or(PlaceFault::Invalid("XML")),
         _ => Err(PlaceFault::OtherType),
     }
 }

@@ -15,6 +15,8 @@ pub(in crate::secrets) struct Place {
     pub(in crate::secrets) escape: Escape,
     /// Gets double quotes if it cannot hold the values.
     pub(in crate::secrets) scalar: Option<Scalar>,
+    /// Becomes a text if it cannot hold the values.
+    pub(in crate::secrets) cdata: Option<Cdata>,
     /// False in a key or a comment, and wherever the syntax is unknown.
     pub(super) is_value: bool,
 }
@@ -25,9 +27,23 @@ impl Place {
             references,
             escape,
             scalar: None,
+            cdata: None,
             is_value,
         }
     }
+}
+
+/// A CDATA section with references.
+pub(in crate::secrets) struct Cdata {
+    /// All of it, with its delimiters.
+    pub(in crate::secrets) bytes: Range<usize>,
+    /// The escapes of a text in its place.
+    pub(in crate::secrets) text_escape: Escape,
+}
+
+impl Cdata {
+    pub(in crate::secrets) const START: &str = "<![CDATA[";
+    pub(in crate::secrets) const END: &str = "]]>";
 }
 
 /// A content with a word of equal length for each reference, because braces are syntax. All offsets stay.

@@ -2,23 +2,34 @@
 
 use std::ops::Range;
 
-use super::place::{Masked, Place};
+use memchr::memmem::rfind;
+use rollcall_consensus::parts::secrets::Escaping;
+
+use super::place::{Cdata, Masked, Place};
 use crate::configs::syntax;
 use crate::secrets::escape::{Escape, XmlNode};
 
-pub(super) fn places(masked: &Masked<'_>) -> Option<Vec<Place>> {
+/// True when a CDATA section seems to be open at this byte. It parses nothing, so it is only good for a warning.
+pub fn is_in_cdata(content: &[u8], offset: usize) -> bool {
+    let before = content.get(..offset).unwrap_or_default();
+    rfind(before, Cdata::START.as_bytes()) > rfind(before, Cdata::END.as_bytes())
+}
+
+pub(super) fn places(masked: &Masked<'_>, escaping: Escaping) -> Option<Vec<Place>> {
     let text = masked.text.as_str();
     syntax::check("xml", text).ok()?;
     let declaration = text.split_once("?>").unwrap_or_default().0.to_ascii_lowercase();
     let is_utf8 = !declaration.contains("encoding") || declaration.contains("utf-8");
     let mut places = Vec::new();
     let mut add = |bytes: Range<usize>, node: XmlNode| {
-        let place = |references| {
-            Place::new(
-                references,
-                Escape::Xml { node, is_utf8 },
-                node != XmlNode::Comment,
-            )
+        let escape = |node| Escape::Xml { node, is_utf8 };
+        let cdata = (node == XmlNode::Cdata && escaping >= Escaping::V2).then(|| Cdata {
+            bytes: bytes.clone(),
+            text_escape: escape(XmlNode::Text),
+        });
+        let place = |references| Place {
+            cdata,
+            ..Place::new(references, escape(node), node != XmlNode::Comment)
         };
         places.extend(masked.within(bytes).map(place));
     };
@@ -31,8 +42,8 @@ pub(super) fn places(masked: &Masked<'_>) -> Option<Vec<Place>> {
             end = after(start + "!--".len(), "-->")?;
             add(start..end, XmlNode::Comment);
         } else if markup.starts_with("![CDATA[") {
-            end = after(start, "]]>")?;
-            add(start..end, XmlNode::Cdata);
+            end = after(start, Cdata::END)?;
+            add(start - 1..end, XmlNode::Cdata);
         } else if markup.starts_with('?') {
             end = after(start, "?>")?;
         } else {

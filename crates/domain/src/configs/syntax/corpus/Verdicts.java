@@ -1,4 +1,5 @@
 import com.fasterxml.jackson.core.JacksonException;
+import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.ByteArrayInputStream;
@@ -33,8 +34,10 @@ import org.yaml.snakeyaml.error.MarkedYAMLException;
  * </pre>
  */
 public class Verdicts {
-    /** Without this feature, Jackson stops after the first value and drops the rest unseen. */
-    private static final ObjectMapper JSON = new ObjectMapper().enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+    /** Spring Cloud Alibaba allows comments. Without the second feature, Jackson drops all after the first value unseen. */
+    private static final ObjectMapper JSON = new ObjectMapper()
+            .enable(JsonParser.Feature.ALLOW_COMMENTS)
+            .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
 
     public static void main(String[] files) throws Exception {
         for (String file : files) {
