@@ -6,7 +6,8 @@ use std::sync::Arc;
 
 use foldhash::quality::FixedState;
 use rollcall_core::registry::{HiddenRows, Quarantine};
-use rollcall_core::{Instance, Registry, ServiceKey, ServiceView};
+use rollcall_core::{Instance, Registry, Selection, ServiceKey, ServiceView};
+use smol_str::SmolStr;
 
 use crate::fallbacks::rules::{FallbackRule, FallbackRules};
 
@@ -20,6 +21,8 @@ pub struct Borrowing {
     pub rule: Arc<FallbackRule>,
     /// The sources that add instances, in order. Empty while callers get the own list.
     pub borrowed: Vec<(ServiceKey, Vec<Arc<Instance>>)>,
+    /// The protection threshold of the source, if it lends unhealthy instances as the last resort.
+    protection: Option<f64>,
     /// The sources that were needed for the decision.
     pub(super) consulted: Vec<ServiceKey>,
     /// See [`version_of`].
@@ -58,10 +61,7 @@ impl Borrowing {
         {
             let view = shown(registry, &source);
             let offered = view.as_deref().into_iter().flat_map(usable);
-            let added: Vec<_> = offered
-                .filter(|i| !excluded.contains(&(i.ip.clone(), i.port)))
-                .cloned()
-                .collect();
+            let added = without(offered, &excluded);
             excluded.extend(added.iter().map(|i| (i.ip.clone(), i.port)));
             n_usable += added.len();
             if !added.is_empty() {
@@ -70,10 +70,22 @@ impl Borrowing {
             consulted.push(source);
             views.push(view);
         }
+        let mut protection = None;
+        if n_usable == 0 && own.called(Selection::default()).next().is_none() {
+            for view in views.iter().flatten().filter(|view| view.is_protected()) {
+                let added = without(view.called(Selection::default()), &excluded);
+                if !added.is_empty() {
+                    borrowed.push((view.service().clone(), added));
+                    protection = view.protection();
+                    break;
+                }
+            }
+        }
         Borrowing {
             version: version_of(rule, own, &quarantines, views.into_iter()),
             rule: rule.clone(),
             borrowed,
+            protection,
             consulted,
         }
     }
@@ -88,7 +100,7 @@ impl Borrowing {
         Some(Arc::new(registry.empty_view(own.service()).changed(
             self.version,
             &rows,
-            None,
+            self.protection,
         )))
     }
 }
@@ -101,6 +113,16 @@ pub(super) fn shown(registry: &Registry, service: &ServiceKey) -> Option<Arc<Ser
 /// By their real health, whatever a protection threshold shows.
 fn usable(view: &ServiceView) -> impl Iterator<Item = &Arc<Instance>> {
     view.instances().filter(|instance| instance.is_usable())
+}
+
+fn without<'a>(
+    offered: impl Iterator<Item = &'a Arc<Instance>>,
+    excluded: &BTreeSet<(SmolStr, u16)>,
+) -> Vec<Arc<Instance>> {
+    offered
+        .filter(|i| !excluded.contains(&(i.ip.clone(), i.port)))
+        .cloned()
+        .collect()
 }
 
 /// A hash of all that a decision rests on. A list that is dropped and built again has the same version, and so causes no push.

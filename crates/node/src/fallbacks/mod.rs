@@ -78,6 +78,11 @@ impl Fallbacks {
         self.is_used.load(Ordering::SeqCst)
     }
 
+    /// The services that have borrowed at some time, and whose lists were read at this node within about ten minutes.
+    pub fn recently_read(&self) -> Vec<ServiceKey> {
+        self.views.iter().map(|kept| kept.key().clone()).collect()
+    }
+
     pub(crate) fn n_rule_changes(&self) -> u64 {
         self.n_rule_changes.load(Ordering::SeqCst)
     }
@@ -170,9 +175,9 @@ impl Fallbacks {
     }
 }
 
-/// True of a caller's list that has borrowed instances.
-pub(crate) fn is_borrowed(view: &ServiceView) -> bool {
-    view.version() & borrowing::BORROWED != 0
+/// True of the version of a caller's list that has borrowed instances.
+pub(crate) fn is_borrowed(version: u64) -> bool {
+    version & borrowing::BORROWED != 0
 }
 
 impl Room for Fallbacks {

@@ -38,7 +38,8 @@ impl Pushes {
         let mut topic = topic.lock();
         let now = turn.now.mono;
         let slot = topic.next_slot(now);
-        let current = self.lists.query(service, turn.now).view.version();
+        // A later change has scheduled its own fan-out. Reading the list here could build a borrowed one for each subscriber.
+        let current = topic.version;
         let is_it = |s: &&mut Subscriber| {
             let is_awaited = s.outstanding.is_some_and(|o| o.request_id == request_id);
             is_awaited && s.connection == id && s.clusters == *clusters

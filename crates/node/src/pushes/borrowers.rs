@@ -2,7 +2,7 @@
 
 use rollcall_core::ServiceKey;
 
-use crate::fallbacks::FallbackRules;
+use crate::fallbacks::{FallbackRules, is_borrowed};
 use crate::pushes::Pushes;
 use crate::turn::Turn;
 
@@ -28,7 +28,7 @@ impl Pushes {
     /// The number of subscribed lists that have borrowed instances.
     pub(super) fn n_borrowed(&self) -> usize {
         match self.fallbacks.is_used() {
-            true => self.topics.sum(|topic| usize::from(topic.is_borrowed)),
+            true => self.topics.sum(|topic| usize::from(is_borrowed(topic.version))),
             false => 0,
         }
     }

@@ -6,7 +6,6 @@ use rollcall_core::{Micros, Millis, ServiceKey, ServiceView};
 
 use crate::action::{Action, Push};
 use crate::clients::connection::Awaited;
-use crate::fallbacks;
 use crate::pushes::merging::{Cut, Outstanding, Topic};
 use crate::pushes::subscriber_progress::Due;
 use crate::pushes::{Pushes, is_empty};
@@ -63,7 +62,7 @@ impl Pushes {
             self.topics.schedule(service, topic, now + REFUSED_LIST_INTERVAL);
             return room;
         };
-        topic.is_borrowed = fallbacks::is_borrowed(&answer.view);
+        topic.version = answer.view.version();
         let list = CurrentList {
             service,
             view: answer.view,

@@ -62,8 +62,8 @@ pub(super) struct Cut {
 pub(super) struct Topic {
     pub(super) subscribers: Vec<Subscriber>,
     pub(super) udp: BTreeMap<UdpTarget, UdpSubscriber>,
-    /// True when the last fan-out had borrowed instances.
-    pub(super) is_borrowed: bool,
+    /// Version of the list at the last fan-out.
+    pub(super) version: u64,
     last_pushed: Option<Millis>,
     /// Time of the first change after the last fan-out.
     pub(super) changed: Option<Micros>,

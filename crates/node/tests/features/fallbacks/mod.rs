@@ -50,6 +50,26 @@ impl World {
         self.alone.publish(self.client, &orders(namespace), ports);
     }
 
+    fn set_health(&self, namespace: &str, ports: &[(u16, bool)]) {
+        let instance = |&(port, healthy): &(u16, bool)| Instance {
+            healthy,
+            ..Instance::at(IP, port)
+        };
+        self.register(&orders(namespace), ports.iter().map(instance).collect());
+    }
+
+    fn protect(&self, namespace: &str, protect_threshold: f64) {
+        let settings = ServiceSettings {
+            protect_threshold,
+            metadata: Metadata::default(),
+            selector: "".into(),
+            is_ephemeral: true,
+        };
+        self.alone
+            .call(|node, turn| node.records.create_service(&orders(namespace), settings, turn))
+            .unwrap();
+    }
+
     fn subscribe(&self, service: &ServiceKey) {
         self.alone
             .call(|node, turn| node.pushes.subscribe(self.client, service, None, turn))
@@ -165,26 +185,57 @@ fn each_switch_is_one_push_and_none_is_empty() {
 #[test]
 fn a_service_with_settings_borrows_by_its_real_health() {
     let world = borrowing();
-    let settings = ServiceSettings {
-        protect_threshold: 0.0,
-        metadata: Metadata::default(),
-        selector: "".into(),
-        is_ephemeral: true,
-    };
-    world
-        .alone
-        .call(|node, turn| node.records.create_service(&orders("mine"), settings, turn))
-        .unwrap();
-    world.register(
-        &orders("mine"),
-        vec![Instance {
-            healthy: false,
-            ..Instance::at(IP, 9)
-        }],
-    );
+    world.protect("mine", 0.0);
+    world.set_health("mine", &[(9, false)]);
     assert_eq!(world.listed("mine"), [1, 2, 3, 4]);
     let own = world.alone.node.lists.registered(&orders("mine"), clock(1)).view;
     assert!(own.is_protected());
+}
+
+#[test]
+fn the_threshold_of_a_source_is_the_last_resort() {
+    let mut both = rule("mine", "dev");
+    both.sources.extend(rule("mine", "spare").sources);
+    let world = World::new(&[both]);
+    let called = || {
+        let view = world.alone.node.lists.query(&orders("mine"), clock(1)).view;
+        Vec::from_iter(view.called(Default::default()).map(|it| it.port))
+    };
+    world.protect("dev", 0.5);
+    world.protect("spare", 0.5);
+    world.protect("mine", 0.5);
+    world.set_health("dev", &[(1, true), (2, false), (3, false)]);
+    assert_eq!(called(), [1]);
+    world.set_health("dev", &[(1, false), (2, false), (3, false)]);
+    world.set_health("spare", &[(5, true)]);
+    assert_eq!(called(), [5]);
+    world.set_health("spare", &[(5, false)]);
+    assert_eq!(called(), [1, 2, 3]);
+    world.set_health("mine", &[(3, false)]);
+    assert_eq!(called(), [3], "the own threshold comes first");
+    world.quarantine(&orders("mine"), 3);
+    assert_eq!(called(), [1, 2]);
+}
+
+#[test]
+fn an_acknowledgement_builds_no_list_and_loses_no_change() {
+    let mut world = World::new(&[rule("mine", "dev")]);
+    world.subscribe(&orders("mine"));
+    world.pushes();
+    world.publish("mine", &[9]);
+    let sent = world
+        .alone
+        .run_in_steps(250, 250)
+        .into_iter()
+        .find_map(|action| match action {
+            Action::Push(push) => Some(push.request_id),
+            _ => None,
+        });
+    world.publish("dev", &[1]);
+    world.publish("mine", &[]);
+    world.alone.answer(world.client, sent.unwrap(), true);
+    assert_eq!(world.alone.metric("rollcall_fallback_views"), 0);
+    assert_eq!(world.pushed_ports(), [[1]]);
 }
 
 #[test]
