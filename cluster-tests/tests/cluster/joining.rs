@@ -170,6 +170,13 @@ async fn stays_out(settings: ClusterBuilder) -> Result<()> {
         Ok(())
     })
     .await;
+    let status = cluster_tests::command_line::rollcall(cluster.node(1), &["status"])
+        .await?
+        .error;
+    ensure!(
+        status.contains("Compare the cluster secret") && !status.contains("does not answer"),
+        "{status}"
+    );
     // Whichever node owns a service, no write is forwarded to the other node.
     for service in &over_http {
         https[0]

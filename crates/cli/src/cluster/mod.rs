@@ -7,3 +7,4 @@ pub(crate) mod problem_words;
 pub(crate) mod status;
 pub(crate) mod switches;
 pub(crate) mod unconfirmed;
+mod unready;

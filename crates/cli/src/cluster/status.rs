@@ -5,6 +5,7 @@ use rollcall_api_types::naming::{DismissProblem, GetOverview, Overview, Overview
 use rollcall_platform::printable::Printable;
 
 use super::problem_words::sentence;
+use super::unready;
 use crate::common_flags::{InGroup, json};
 use crate::error::CommandError;
 use crate::exit_code::FAILURE;
@@ -12,7 +13,6 @@ use crate::invocation::{Invocation, Outcome};
 use crate::naming::selection::short_name;
 use crate::output::colour::Tone;
 use crate::output::{Output, counted};
-use crate::store;
 
 /// Shows how much the cluster holds, and what needs attention
 #[derive(Args)]
@@ -33,12 +33,12 @@ pub(crate) async fn run(call: &Invocation, arguments: Status) -> Result<Outcome,
         minutes: Some(0),
     };
     let mut overview = call.connection.call::<GetOverview>(&query, &()).await;
-    // A node that is not ready has no overview, but its store may know why.
     if let Err(refusal) = &mut overview
         && refusal.is_passing()
-        && let Some(problem) = store::first_problem(call).await
     {
-        refusal.text = format!("{}. Its store reports: {problem}", refusal.text);
+        for more in unready::explanation(call).await {
+            refusal.text = format!("{}. {more}", refusal.text.trim_end_matches('!'));
+        }
     }
     let overview = overview?;
     let counts = overview.counts;
