@@ -53,6 +53,7 @@ pub mod cluster;
 pub mod command_line;
 pub mod configuration_listener;
 pub mod connection;
+pub mod daemon;
 pub mod earlier_release;
 pub mod faulty_disk;
 pub mod http;

@@ -5,13 +5,14 @@ use std::net::{IpAddr, SocketAddr};
 use anyhow::{Context, Result, ensure};
 use cluster_tests::authority::Authority;
 use cluster_tests::cluster::SOON;
+use cluster_tests::daemon::{Daemon, unpacked};
 use cluster_tests::users::{ADMIN_PASSWORD, TOKEN_FILE};
 use cluster_tests::{Cluster, eventually};
 use serde_json::Value;
 
 use crate::cli::manual::blocks;
 use crate::cli::shell::Shell;
-use crate::dns::programs::{Daemon, beside, unpacked};
+use crate::dns::programs::beside;
 use crate::rollouts::fleet::python_with_sdk;
 
 const PAGE: &str = "docs/operate/load-balancers.md";

@@ -4,11 +4,10 @@ use std::net::IpAddr;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
+use cluster_tests::daemon::{Daemon, unpacked};
 use cluster_tests::ports::{HTTP, Place};
 use cluster_tests::{Node, always, binary, speed};
 use tempfile::TempDir;
-
-use super::programs::{Daemon, unpacked};
 
 /// Set for the test process inside the namespaces.
 const INSIDE: &str = "CLUSTER_TESTS_IN_NAMESPACE";

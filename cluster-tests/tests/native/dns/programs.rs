@@ -1,15 +1,10 @@
 //! Runs dig, resolvers and proxies, with the settings in `docs/use/dns.md`. All addresses in their settings are on loopback.
 
-use std::fs::{self, File};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
-use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
 
 use anyhow::{Context, Result, bail, ensure};
-use cluster_tests::cluster::SOON;
-use cluster_tests::wait::try_eventually;
-use cluster_tests::{Cluster, binary, reaper};
-use tokio::sync::OnceCell;
+use cluster_tests::daemon::{Daemon, program};
+use cluster_tests::{Cluster, binary};
 
 use super::dns_address;
 use crate::cli::manual::blocks;
@@ -22,26 +17,6 @@ pub(crate) fn beside(cluster: &Cluster, host: u8) -> Result<IpAddr> {
         }
         ip => bail!("the cluster is at {ip}"),
     }
-}
-
-async fn program(name: &str) -> Result<Command> {
-    Ok(Command::new(unpacked().await?.join(name)))
-}
-
-/// The directory with the programs.
-pub(crate) async fn unpacked() -> Result<&'static PathBuf> {
-    static DIR: OnceCell<PathBuf> = OnceCell::const_new();
-    let unpack = async || {
-        let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("../scripts/dns-clients.sh");
-        let output = binary::output(Command::new(script)).await?;
-        ensure!(
-            output.status.success(),
-            "{}",
-            String::from_utf8_lossy(&output.stderr)
-        );
-        Ok(PathBuf::from(String::from_utf8(output.stdout)?.trim_end()))
-    };
-    DIR.get_or_try_init(unpack).await
 }
 
 /// What dig has got.
@@ -110,65 +85,21 @@ pub(super) fn documented(language: &str, cluster: &Cluster, replacements: &[(&st
     Ok(text)
 }
 
-/// A program that runs until it is dropped.
-pub(crate) struct Daemon {
-    child: Child,
-    dir: tempfile::TempDir,
-}
-
-impl Daemon {
-    /// Starts a program in a directory of its own, and waits until `address` takes connections. The last argument is followed
-    /// by the path of `settings`.
-    pub(crate) async fn start(
-        name: &str,
-        arguments: &[&str],
-        settings: &str,
-        address: SocketAddr,
-    ) -> Result<Self> {
-        let dir = tempfile::tempdir()?;
-        let (path, log) = (dir.path().join("settings"), File::create(dir.path().join("log"))?);
-        fs::write(&path, settings)?;
-        let mut command = program(name).await?;
-        command.args(arguments).arg(path).current_dir(dir.path());
-        let child = binary::spawn(command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log))?;
-        reaper::watch_pid(child.id());
-        let daemon = Daemon { child, dir };
-        let connected = try_eventually(SOON, || async {
-            Ok(tokio::net::TcpStream::connect(address).await?)
-        })
-        .await;
-        connected.with_context(|| format!("{name} does not listen: {}", daemon.log()))?;
-        Ok(daemon)
-    }
-
-    /// Starts unbound with strict QNAME minimisation and random case. It refuses all names outside the zone, and sends only
-    /// from a loopback address, which reaches no other machine.
-    pub(super) async fn unbound(cluster: &Cluster) -> Result<(Self, SocketAddr)> {
-        let ip = beside(cluster, 53)?;
-        let settings = format!(
-            "server:\n interface: {ip}@5353\n outgoing-interface: {ip}\n do-ip6: no\n do-not-query-localhost: no\n\
-             username: \"\"\n chroot: \"\"\n directory: \"\"\n pidfile: \"\"\n use-syslog: no\n\
-             qname-minimisation-strict: yes\n use-caps-for-id: yes\n private-address: 10.0.0.0/8\n\
-             local-zone: \".\" refuse\n local-zone: \"nacos.\" transparent\n\
-             stub-zone:\n name: \".\"\n stub-addr: {ip}@9\n{}",
-            documented("unbound", cluster, &[])?
-        );
-        let address = SocketAddr::new(ip, 5353);
-        Ok((
-            Self::start("unbound", &["-d", "-c"], &settings, address).await?,
-            address,
-        ))
-    }
-
-    pub(crate) fn log(&self) -> String {
-        fs::read_to_string(self.dir.path().join("log")).unwrap_or_default()
-    }
-}
-
-impl Drop for Daemon {
-    fn drop(&mut self) {
-        let _ = self.child.kill();
-        let _ = self.child.wait();
-        reaper::forget_pid(self.child.id());
-    }
+/// Starts unbound with strict QNAME minimisation and random case. It refuses all names outside the zone, and sends only
+/// from a loopback address, which reaches no other machine.
+pub(super) async fn unbound(cluster: &Cluster) -> Result<(Daemon, SocketAddr)> {
+    let ip = beside(cluster, 53)?;
+    let settings = format!(
+        "server:\n interface: {ip}@5353\n outgoing-interface: {ip}\n do-ip6: no\n do-not-query-localhost: no\n\
+         username: \"\"\n chroot: \"\"\n directory: \"\"\n pidfile: \"\"\n use-syslog: no\n\
+         qname-minimisation-strict: yes\n use-caps-for-id: yes\n private-address: 10.0.0.0/8\n\
+         local-zone: \".\" refuse\n local-zone: \"nacos.\" transparent\n\
+         stub-zone:\n name: \".\"\n stub-addr: {ip}@9\n{}",
+        documented("unbound", cluster, &[])?
+    );
+    let address = SocketAddr::new(ip, 5353);
+    Ok((
+        Daemon::start("unbound", &["-d", "-c"], &settings, address).await?,
+        address,
+    ))
 }

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use cluster_tests::cluster::SOON;
+use cluster_tests::daemon::Daemon;
 use cluster_tests::speed::deadline;
 use cluster_tests::wait::PAUSE;
 use cluster_tests::{Cluster, Instance, Node, SdkClient, Service, always, eventually};
@@ -16,7 +17,7 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
-use super::programs::{Daemon, beside, documented};
+use super::programs::{beside, documented, unbound};
 use super::with_dns;
 
 /// The instances are at the hosts from this one on.
@@ -130,7 +131,7 @@ async fn nginx_and_haproxy_follow_instances_and_fail_no_request_while_the_nodes_
         anyhow::Ok(hosts)
     };
     let first = register([FIRST_HOST, FIRST_HOST + 1]).await?;
-    let (_unbound, resolver) = Daemon::unbound(&cluster).await?;
+    let (_unbound, resolver) = unbound(&cluster).await?;
     let ((nginx, at_nginx), (haproxy, at_haproxy)) =
         (nginx(&cluster, resolver).await?, haproxy(&cluster).await?);
     // HAProxy listens before it has its first answer.

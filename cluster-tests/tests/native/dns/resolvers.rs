@@ -4,9 +4,10 @@ use std::net::SocketAddr;
 
 use anyhow::{Result, ensure};
 use cluster_tests::cluster::SOON;
+use cluster_tests::daemon::Daemon;
 use cluster_tests::{Client, Cluster, Instance, Service, binary, eventually};
 
-use super::programs::{Daemon, beside, dig, documented};
+use super::programs::{beside, dig, documented, unbound};
 use super::with_dns;
 
 /// Registers `orders` in the group `PAY` of `dev`, and `large`, which fits into no datagram.
@@ -56,7 +57,7 @@ async fn resolves_all_forms(resolver: SocketAddr, client: &Client) -> Result<()>
 #[tokio::test]
 async fn unbound_resolves_with_strict_minimisation_and_random_case() -> Result<()> {
     let (cluster, client) = registered().await?;
-    let (_unbound, address) = Daemon::unbound(&cluster).await?;
+    let (_unbound, address) = unbound(&cluster).await?;
     resolves_all_forms(address, &client).await?;
     // It follows a CNAME, and still finds the SRV records below that name.
     let alias = Instance::at("orders.pay.dev.nacos", 3306);

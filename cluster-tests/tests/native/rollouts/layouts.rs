@@ -4,6 +4,7 @@
 use std::net::SocketAddr;
 
 use anyhow::{Result, ensure};
+use cluster_tests::daemon::{Daemon, unpacked};
 use cluster_tests::{Cluster, ClusterBuilder, eventually};
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -11,7 +12,7 @@ use serde_json::{Value, json};
 use super::fleet::{Fleet, processes, servers};
 use super::{CONFIGURATION, PATIENCE, ROLLOUT, act, is_moving, nodes, planned, stops_as, until};
 use crate::api::Api;
-use crate::dns::programs::{Daemon, beside, unpacked};
+use crate::dns::programs::beside;
 
 /// A cluster with running processes.
 struct Site {
