@@ -255,6 +255,11 @@ def takes_the_password_of_the_first_administrator_from_a_secret():
             pods.end()
 
 
+def tells_meshes_to_pass_grpc_on_as_tcp():
+    ports = [port for each in objects({}) if each["kind"] == "Service" for port in each["spec"]["ports"]]
+    assert {(port["name"], port.get("appProtocol")) for port in ports} == {("http", None), ("grpc", "tcp"), ("peer", "tcp")}
+
+
 def answers_dns_where_its_service_leads():
     found = objects({"replicaCount": 1, "dns": {"enabled": True}})
     by_name = {(each["kind"], each["metadata"]["name"]): each["spec"] for each in found if "spec" in each}
@@ -310,7 +315,7 @@ def main():
             is_the_source_of_the_plain_manifests, keeps_its_secret_when_upgraded, starts_a_cluster_and_adds_nodes_to_it,
             takes_the_password_of_the_first_administrator_from_a_secret, keeps_restarts_apart,
             answers_dns_where_its_service_leads, refuses_a_large_step_in_its_job,
-            probes_without_http_where_a_proxy_header_may_be_required,
+            probes_without_http_where_a_proxy_header_may_be_required, tells_meshes_to_pass_grpc_on_as_tcp,
         ]  # fmt: skip
         failed = 0
         for test in tests:

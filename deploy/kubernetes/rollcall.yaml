@@ -116,7 +116,8 @@ spec:
     app.kubernetes.io/instance: rollcall
   ports:
     - { name: http, port: 8848, targetPort: http }
-    - { name: grpc, port: 9848, targetPort: grpc }
+    # By the name alone, a service mesh would balance single calls. All calls of a client must stay on its connection.
+    - { name: grpc, port: 9848, targetPort: grpc, appProtocol: tcp }
 ---
 # Source: rollcall/templates/services.yaml
 # Gives each pod a name that stays the same. Members must find each other before they are ready.
@@ -138,8 +139,8 @@ spec:
     app.kubernetes.io/instance: rollcall
   ports:
     - { name: http, port: 8848, targetPort: http }
-    - { name: grpc, port: 9848, targetPort: grpc }
-    - { name: peer, port: 9849, targetPort: peer }
+    - { name: grpc, port: 9848, targetPort: grpc, appProtocol: tcp }
+    - { name: peer, port: 9849, targetPort: peer, appProtocol: tcp }
 
 ---
 # Source: rollcall/templates/statefulset.yaml

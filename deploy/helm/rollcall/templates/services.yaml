@@ -15,7 +15,8 @@ spec:
     {{- include "rollcall.selector" . | nindent 4 }}
   ports:
     - { name: http, port: 8848, targetPort: http }
-    - { name: grpc, port: 9848, targetPort: grpc }
+    # By the name alone, a service mesh would balance single calls. All calls of a client must stay on its connection.
+    - { name: grpc, port: 9848, targetPort: grpc, appProtocol: tcp }
 ---
 # Gives each pod a name that stays the same. Members must find each other before they are ready.
 apiVersion: v1
@@ -33,5 +34,5 @@ spec:
     {{- include "rollcall.selector" . | nindent 4 }}
   ports:
     - { name: http, port: 8848, targetPort: http }
-    - { name: grpc, port: 9848, targetPort: grpc }
-    - { name: peer, port: 9849, targetPort: peer }
+    - { name: grpc, port: 9848, targetPort: grpc, appProtocol: tcp }
+    - { name: peer, port: 9849, targetPort: peer, appProtocol: tcp }
