@@ -16,7 +16,7 @@ fn job(name: &str, checkout: &str, pipeline: u32) -> Result<String> {
     let lines = rest.lines().take_while(|line| line.starts_with(' '));
     let script: Vec<_> = lines.filter_map(|line| line.strip_prefix("    - ")).collect();
     Ok(format!(
-        "cd {checkout}; CI_PROJECT_PATH=team/shop CI_PIPELINE_IID={pipeline} CI_COMMIT_SHORT_SHA=$(git rev-parse --short HEAD); {}",
+        "cd {checkout}; CI_PIPELINE_IID={pipeline} CI_COMMIT_SHORT_SHA=$(git rev-parse --short HEAD); {}",
         script.join(" && ")
     ))
 }
@@ -78,4 +78,27 @@ async fn the_printed_pipeline_publishes_only_whole_and_current_checkouts() -> Re
     }
     assert_eq!(api.all("configurations").await?, published);
     Ok(())
+}
+
+#[tokio::test]
+async fn only_the_protected_variable_of_the_printed_pipeline_publishes() -> Result<()> {
+    let (cluster, shell, api) = start(Cluster::builder(1).with_login()).await?;
+    let operator = cluster.node(0).operator();
+    let reader = operator.add_user("preview", &[("*:*:config/*", "r")]).await?;
+    let publisher = operator.add_user("publish", &[("*:*:config/*", "rw")]).await?;
+    let branch = shell.with("ROLLCALL_TOKEN", &reader);
+    write(&branch, "gitconfig", GIT_SETTINGS)?;
+    write(&branch, "config/public/G/a.properties", "a=1\n")?;
+    branch
+        .ok("export GIT_CONFIG_GLOBAL=$PWD/gitconfig; git init && git add config && git commit -m one")
+        .await?;
+    assert!(branch.ok(&job("preview", ".", 1)?).await?.contains("+a=1"));
+    let publish = job("publish", ".", 1)?;
+    assert_eq!(branch.run(&publish).await?.code, 1);
+    assert!(api.all("configurations").await?.is_empty());
+    branch
+        .ok(&format!("PUBLISH_TOKEN={publisher}; {publish}"))
+        .await?;
+    assert_eq!(get(&api, "a.properties").await?["content"], "a=1\n");
+    branch.ok(&job("drift", ".", 2)?).await.map(drop)
 }
