@@ -356,6 +356,16 @@ groups:
           summary: "{{ $labels.instance }} cannot use its TLS files for {{ $labels.side }}, and would not start again."
           action: Do not restart the node. Run `rollcall settings`, which names the file and the reason, and mend the file.
 
+      - alert: RollcallProxyFailing
+        expr: rollcall_proxy_failing == 1
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: A proxy before {{ $labels.instance }} breaks the PROXY protocol, or balances single gRPC calls.
+          action: >-
+            `rollcall status` has the address and the reason. Pass the gRPC port on as TCP, and let exactly the `trusted_proxies`
+            send PROXY headers.
+
       - alert: RollcallLoginsDiffer
         expr: min by (job) (rollcall_auth_enabled) < max by (job) (rollcall_auth_enabled)
         for: 30m
@@ -392,7 +402,7 @@ groups:
           action: >-
             `rollcall secrets list` at this node shows the id of each version's key. Add the missing key to
             `encryption_keys_file`, and restart the node. If the key is lost, set and publish new versions, and destroy the old
-            ones. See "Keys" in docs/use/secrets.md.
+            ones. See "Keys" in docs/reference/secrets.md.
 
       - alert: RollcallPeerPortOpen
         expr: rollcall_peer_port_without_secret == 1

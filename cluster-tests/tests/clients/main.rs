@@ -322,6 +322,13 @@ async fn scenarios(name: &str, command: &[String], cluster: &Cluster) -> Result<
         "ended with {status} after {} scenarios",
         passed.len()
     );
+    for node in cluster.nodes() {
+        ensure!(
+            !node.log().contains("a proxy seems"),
+            "a direct client is taken for a proxy: {}",
+            node.log()
+        );
+    }
     Ok(passed)
 }
 

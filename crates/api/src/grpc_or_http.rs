@@ -80,6 +80,7 @@ impl App for ClientApp {
         let is_http2 = request.version() == Version::HTTP_2 && !request.headers().contains_key(ORIGIN);
         match request.uri().path() {
             UNARY_PATH if is_http2 => {
+                transport.note_call();
                 let (head, body) = request.into_parts();
                 let mut messages = match IncomingMessages::new(&head.headers, body, self.message_limit) {
                     Ok(messages) => messages,

@@ -4,6 +4,7 @@
 //! it. When the TCP connection ends, all registrations and subscriptions of its client end.
 
 use std::net::SocketAddr;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -38,6 +39,7 @@ pub struct Transport {
     labels: OnceLock<Box<str>>,
     client: OnceLock<Box<ClientNames>>,
     stage: Mutex<Stage>,
+    has_calls: AtomicBool,
     changed: Notify,
     close: CancellationToken,
 }
@@ -88,6 +90,7 @@ impl Transport {
             labels: OnceLock::new(),
             client: OnceLock::new(),
             stage: Mutex::new(Stage::Fresh),
+            has_calls: AtomicBool::new(false),
             changed: Notify::new(),
             close: CancellationToken::new(),
         }
@@ -101,6 +104,11 @@ impl Transport {
     /// The same connection, from one of these proxies.
     pub(crate) fn through(self, proxies: Option<Arc<TrustedProxies>>) -> Self {
         Transport { proxies, ..self }
+    }
+
+    /// True when the other end is a trusted proxy.
+    pub(crate) fn is_from_proxy(&self) -> bool {
+        self.proxies.is_some()
     }
 
     /// The address of the caller of an HTTP request with these headers. gRPC calls give none, because they all belong to the
@@ -170,6 +178,17 @@ impl Transport {
     /// IP address of this node, as each message on the stream names it.
     pub fn local_ip(&self) -> &SmolStr {
         &self.local_ip
+    }
+
+    /// Notes a unary gRPC call, whether or not it is served.
+    #[inline]
+    pub fn note_call(&self) {
+        self.has_calls.store(true, Ordering::Relaxed);
+    }
+
+    /// True after the first unary gRPC call.
+    pub fn has_calls(&self) -> bool {
+        self.has_calls.load(Ordering::Relaxed)
     }
 
     /// Notes that a stream opens. Call this before the next request is handled.

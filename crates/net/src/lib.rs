@@ -5,5 +5,6 @@ pub mod caller_address;
 pub mod client_connection;
 pub mod listen;
 pub mod log_pause;
+pub mod proxy_faults;
 pub mod sockets;
 pub mod tls;

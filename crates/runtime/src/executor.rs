@@ -11,6 +11,7 @@ use rollcall_core::{ConfigurationKey, Now};
 use rollcall_distro::{Effect, ProbeResult, Report};
 use rollcall_net::client_connection::Transport;
 use rollcall_net::listen::bytes_in_flight::InFlight;
+use rollcall_net::proxy_faults::ProxyFaults;
 use rollcall_node::action::{Accepted, Action, Actions, Ticket};
 use rollcall_node::error::NodeError;
 use rollcall_node::request::{ConnectionId, WriteDone};
@@ -46,6 +47,7 @@ struct Shell {
     node: Arc<Node>,
     clock: Clock,
     in_flight: InFlight,
+    proxy_faults: Arc<ProxyFaults>,
     streams: Arc<ClientStreams>,
     ended: Arc<EndedConnections>,
     sources: Sources,
@@ -90,6 +92,7 @@ impl Executor {
         Executor(OpaqueArc::new(Shell {
             unusable_addresses: UnusableAddresses::start(&sources),
             ended: EndedConnections::start(&sources),
+            proxy_faults: ProxyFaults::start(&sources),
             in_flight: InFlight::new(Some(node.memory.clone()), clock.clone()),
             node,
             clock,
@@ -184,6 +187,11 @@ impl Executor {
     /// The clock of the process.
     pub fn clock(&self) -> &Clock {
         &self.0.clock
+    }
+
+    /// The recent signs of a misconfigured proxy.
+    pub fn proxy_faults(&self) -> &Arc<ProxyFaults> {
+        &self.0.proxy_faults
     }
 
     /// The budget for the bytes that clients have in flight.

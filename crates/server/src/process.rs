@@ -17,6 +17,7 @@ use rollcall_consensus::Store;
 use rollcall_core::Millis;
 use rollcall_net::caller_address::TrustedProxies;
 use rollcall_net::listen::newcomers::Newcomers;
+use rollcall_net::listen::proxy_protocol::RefusedHeaders;
 use rollcall_net::listen::{self, Port, sockets_per_address};
 use rollcall_net::sockets::{Listener, raise_file_limit};
 use rollcall_net::tls::Tls;
@@ -337,6 +338,7 @@ fn limit_port(port: &mut Port, config: &Config, exec: &Executor) {
     port.sockets = sockets_per_address::Sockets::new(exec.node().clone(), n_open_files());
     port.newcomers = Newcomers::new(config.newcomer_limit);
     port.newcomers.add_metrics(exec.sources());
+    port.refused_headers = Arc::new(RefusedHeaders::new(exec.proxy_faults().clone()));
     port.refused_headers.clone().add_metrics(exec.sources());
 }
 

@@ -10,6 +10,7 @@
 //! | [`login`] | applications with credentials |
 //! | [`migration`] | applications that move from a real Nacos, and back |
 //! | [`older_frameworks`] | Dubbo 2 and Spring Cloud Gateway, with a client 1.x |
+//! | [`proxies`] | an application behind proxies for HTTP/2 and for TCP |
 //! | [`races`] | providers that register while Dubbo creates its references |
 //! | [`rollouts`] | rollouts that watch the actuator |
 //! | [`secrets`] | a password that becomes a secret, and changes |
@@ -26,6 +27,7 @@ mod fallbacks;
 mod login;
 mod migration;
 mod older_frameworks;
+mod proxies;
 mod races;
 mod rollouts;
 mod secret_values;

@@ -31,6 +31,7 @@ pub(crate) async fn has_no_problems(cluster: &Cluster) {
     eventually("the status has no problem", 3 * SOON, || async {
         let printed = rollcall_with(cluster.node(0), TOKEN_FILE, &["status", "--exit-code"]).await?;
         ensure!(printed.code == 0, "{}{}", printed.output, printed.error);
+        ensure!(!printed.output.contains("a proxy"), "{}", printed.output);
         Ok(())
     })
     .await;

@@ -2,4 +2,5 @@
 
 #[cfg(feature = "all")]
 mod documented;
+mod faults;
 mod ports;

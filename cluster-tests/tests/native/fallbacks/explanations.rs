@@ -95,6 +95,16 @@ async fn a_reader_of_the_borrowing_namespace_sees_what_a_name_without_a_service_
     let stranger = Api::anonymous(node).with_token(&token);
     assert_eq!(stranger.get(path).await?["total"], 0);
     assert_eq!(stranger.get("why?name=orders").await?["services"], json!([]));
+
+    let token = node.operator().add_user("eve", &[("dev:*:*", "r")]).await?;
+    let at_source = shell
+        .with("ROLLCALL_TOKEN", &token)
+        .ok("rollcall why orders -n dev")
+        .await?;
+    assert!(
+        at_source.contains("1 fallback rule not shown") && !at_source.contains("mine"),
+        "{at_source}"
+    );
     Ok(())
 }
 
@@ -186,4 +196,71 @@ async fn operators_hear_where_calls_go_and_who_else_gets_a_service() -> Result<(
     let sources = json!({"sources": [{"namespace": "dev", "group": "DEFAULT_GROUP"}]});
     api.put("fallback?namespace=dev", sources).await?;
     shell.fails(who_reads, 0, "dev/*/*").await
+}
+
+/// Waits until the notes about production are of exactly these kinds.
+async fn notes_are(api: &Api, wanted: &[&str]) {
+    eventually("the notes", 3 * SOON, || async {
+        let overview = api.get("overview").await?;
+        let notes = overview["notes"].as_array().into_iter().flatten();
+        let kinds = notes.filter_map(|it| it["kind"].as_str()?.strip_prefix("production"));
+        ensure!(Vec::from_iter(kinds) == wanted, "{}", overview["notes"]);
+        Ok(())
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_failover_of_production_shows_at_both_ends() -> Result<()> {
+    let cluster = Cluster::start(1).await;
+    let api = Api::of(cluster.node(0));
+    let shell = lend_orders(&cluster).await?;
+    let client = cluster.node(0).client().await?;
+    client.subscribe(&orders("mine"), "").await?;
+    notes_are(&api, &[]).await;
+    for (id, note) in [("dev", "Linked"), ("mine", "Borrows")] {
+        api.put(
+            &format!("namespace?namespace={id}"),
+            json!({"name": id, "production": true}),
+        )
+        .await?;
+        notes_are(&api, &[note]).await;
+    }
+    let note = "note: orders in the production namespace mine borrows instances from dev/DEFAULT_GROUP";
+    shell.shows("rollcall status -n dev", &[note]).await?;
+    let lent = "lent now by the fallback rule mine/*/*";
+    shell.shows("rollcall why orders -n dev", &[lent]).await?;
+    shell.fails("rollcall subscribers orders -n dev", 0, lent).await?;
+    shell
+        .fails(
+            "rollcall subscribers -n dev",
+            0,
+            "source of the fallback rule mine/*/*",
+        )
+        .await?;
+    shell.ok("rollcall disable orders 127.0.0.1:1 -n dev").await?;
+    shell
+        .fails("rollcall quarantine orders 127.0.0.1:2 -n dev --dry-run", 0, lent)
+        .await?;
+
+    client
+        .register(&orders("mine"), &Instance::at("127.0.0.1", 3))
+        .await?;
+    notes_are(&api, &[]).await;
+    shell
+        .fails(
+            "rollcall disable orders 127.0.0.1:2 -n dev",
+            0,
+            "stands by for the fallback rule mine/*/*",
+        )
+        .await?;
+    shell
+        .run("rollcall fallbacks set -n dev -g GATEWAY --to dev/DEFAULT_GROUP")
+        .await?;
+    shell
+        .shows(
+            "rollcall why orders -n dev -g GATEWAY",
+            &["rule dev/GATEWAY/* sends calls"],
+        )
+        .await
 }

@@ -132,7 +132,7 @@ pub struct CheckResult {
     pub kind: ConfigurationType,
     /// The first mistake; null if none was found.
     pub error: Option<SyntaxMistake>,
-    /// The first thing that is valid but hardly meant: a no-break or full-width space around a key or a value, or a
+    /// The first thing that is valid but risky, such as a comment in JSON, a no-break or full-width space around a key or a value, or a
     /// reference to an older version of a secret.
     #[serde(default)]
     pub warning: Option<SyntaxMistake>,

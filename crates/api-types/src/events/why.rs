@@ -8,7 +8,7 @@ use super::event::{Cause, Event, EventAuthor};
 use super::list::{Gap, SubjectFilter};
 use super::refusal::RefusalInfo;
 use crate::administration::UnconfirmedLists;
-use crate::naming::{ClientIdentity, ServiceFallback};
+use crate::naming::{ClientIdentity, ServiceFallback, ServiceLending};
 use crate::{Limit, MissingMember, Name, Time, U64};
 
 /// Which instances to explain. The query must have `name` or `ip`.
@@ -96,6 +96,9 @@ pub struct ServiceExplanation {
     /// Its fallback rule and what it borrows, if a rule applies.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub fallback: Option<ServiceFallback>,
+    /// The fallback rules that have it as a source, if there are any.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lending: Option<ServiceLending>,
 }
 
 impl ServiceExplanation {

@@ -21,6 +21,20 @@ pub struct ServiceFallback {
     pub borrowed: Vec<BorrowedShare>,
 }
 
+/// The fallback rules that have a service as a source. Ten are named at most, first those of production namespaces.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(JsonSchema))]
+pub struct ServiceLending {
+    /// The source.
+    pub service: Name,
+    /// The rules whose callers get its instances now.
+    pub active: Vec<Fallback>,
+    /// The rules that take none of its instances now.
+    pub idle: Vec<Fallback>,
+    /// The number of further rules, including those of namespaces that the caller may not see.
+    pub unnamed: usize,
+}
+
 /// What one source adds to a list.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[cfg_attr(test, derive(JsonSchema))]
@@ -33,7 +47,7 @@ pub struct BorrowedShare {
     pub addresses: Vec<String>,
 }
 
-/// An instance that callers get from another service. It is healthy and enabled.
+/// An instance that callers get from another service. It is enabled, and healthy unless the source's protection threshold lends it.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 #[cfg_attr(test, derive(JsonSchema))]
 #[serde(rename_all = "camelCase")]

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::naming::borrowed::ServiceFallback;
+use crate::naming::borrowed::{ServiceFallback, ServiceLending};
 use crate::naming::overrides::OverrideInfo;
 use crate::naming::selector::ServiceSelector;
 use crate::{May, Name, Paging, Span, Time};
@@ -249,4 +249,7 @@ pub struct TouchedInstances {
     /// For `disable`, `quarantine` and the weight 0: the services that are left with so few instances that they fall back.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub fallbacks: Vec<ServiceFallback>,
+    /// For the same changes: the sources of fallback rules that are left without a usable instance, as they were before; 100 at most.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub lending: Vec<ServiceLending>,
 }

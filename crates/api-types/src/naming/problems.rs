@@ -114,6 +114,11 @@ pub enum ProblemKind {
     MassExpiry,
     /// The member keeps refusing clients for lack of CPU or memory.
     RefusesClients,
+    /// The member keeps refusing connections of a trusted proxy, or of several addresses, because of their PROXY headers.
+    /// `message` has the latest address and reason.
+    ProxyProtocolFailing,
+    /// A trusted proxy, or several addresses, keep sharing or splitting gRPC connections. `message` has the latest address and sign.
+    GrpcProxyFailing,
     /// The member is short of memory.
     MemoryShort,
     /// The member lacks the data of a majority, so its lists may have dead instances, and lack new ones.
@@ -142,6 +147,14 @@ pub enum ProblemKind {
     SecretsRefused,
     /// The member lacks the key of `count` versions of secrets, and refuses the contents that name them.
     SecretsUndecryptable,
+    /// A note: callers of the service, which is in a production namespace, get instances of the sources in `message`.
+    ProductionBorrows,
+    /// A note: the fallback rule in `message` links a production namespace with an unmarked one.
+    ProductionLinked,
+    /// A note: the member has refused a connection because of its PROXY header. `message` has the address and the reason.
+    ProxyHeaderRefused,
+    /// A note: a proxy seems to share or split gRPC connections to the member. `message` has the address and the sign.
+    GrpcProxySuspected,
     /// A note: a certificate of the member ends within 14 days. `message` is `clients` or `members`.
     CertificateExpires,
     /// A note: the machine token in `message` is in use, and ends within 14 days.
@@ -187,6 +200,10 @@ impl ProblemKind {
             self,
             Self::CertificateExpires
                 | Self::TokenExpires
+                | Self::ProductionBorrows
+                | Self::ProductionLinked
+                | Self::ProxyHeaderRefused
+                | Self::GrpcProxySuspected
                 | Self::MemoryHigh
                 | Self::MemberListsDiffer
                 | Self::LoginsDiffer

@@ -8,6 +8,7 @@ use rollcall_core::Limit;
 use rollcall_net::client_connection::{Established, Transport};
 use rollcall_net::listen::bytes_in_flight::{Hold, RequestBody};
 use rollcall_net::listen::unread_answers::Lasting;
+use rollcall_net::proxy_faults::GrpcFault;
 use rollcall_runtime::client_streams::Handle;
 use rollcall_runtime::executor::Executor;
 use rollcall_runtime::outgoing::Outgoing;
@@ -35,6 +36,8 @@ struct Up {
     stream: Handle,
     /// True once this is the stream over which the connection gets its messages.
     is_attached: bool,
+    /// True when an HTTP proxy has added its header to the stream, as Envoy does.
+    is_forwarded: bool,
     /// Bytes of the message that arrives.
     received: Arc<Hold>,
 }
@@ -73,6 +76,7 @@ impl BiStream {
             exec: self.exec.clone(),
             stream,
             is_attached: false,
+            is_forwarded: head.headers.contains_key("x-forwarded-proto"),
             received: received.clone(),
         };
         tokio::spawn(up.run(messages));
@@ -106,10 +110,19 @@ impl Up {
                 Err(error) => break self.broke_off(&error),
             }
         };
+        if self.is_attached && !self.stream.transport.has_calls() {
+            self.report(GrpcFault::Split);
+        }
         self.stream.transport.stream_without_setup();
         // The client's half of the stream has ended, so the server ends the other half. The connection stays until the TCP
         // connection ends.
         self.stream.end_with(last);
+    }
+
+    fn report(&self, fault: GrpcFault) {
+        self.exec
+            .proxy_faults()
+            .note_grpc(&self.stream.transport, fault, self.exec.now().mono);
     }
 
     /// Logs why the stream cannot be read, and returns its last message.
@@ -165,7 +178,12 @@ impl Up {
             return;
         };
         match self.stream.transport.established() {
-            Some(established) => self.attach_again(established),
+            Some(established) => {
+                if self.is_of_second_client(&setup.info.client_ip, &setup.labels) {
+                    self.report(GrpcFault::Shared);
+                }
+                self.attach_again(established);
+            }
             None => {
                 self.stream.transport.set_labels(setup.labels);
                 self.stream.transport.set_client(&setup.info);
@@ -204,6 +222,13 @@ impl Up {
             self.stream.answer(Outgoing::End);
         }
         is_open
+    }
+
+    /// Judges a further set-up of the connection. An SDK may repeat its own, on the same stream or on a new one.
+    fn is_of_second_client(&self, ip: &str, labels: &str) -> bool {
+        let transport = &self.stream.transport;
+        let is_same = transport.client().is_some_and(|first| first.ip == ip) && transport.labels() == labels;
+        !self.is_attached && (self.is_forwarded || !is_same)
     }
 
     /// Takes a second set-up of the same connection. If the former stream has ended, this one replaces it.

@@ -14,6 +14,7 @@ use crate::application::Application;
 use crate::cluster::{nodes, store};
 use crate::member_questions::{Question, ask_all, ask_others};
 use crate::problems::diagnosis::{Health, Observation, diagnose, leaderless};
+use crate::problems::proxies;
 use crate::problems::ranking::fold;
 use crate::problems::store_report::StoreReport;
 use crate::sender::Sender;
@@ -110,6 +111,7 @@ fn own_health(app: &Application) -> Health {
             since: Some(state.since),
             ..Problem::new(ProblemKind::UnconfirmedLists)
         }));
+    health.findings.extend(proxies::findings(exec));
     for finding in app.self_checks().run(exec) {
         match finding {
             Problem {

@@ -10,9 +10,8 @@ use rollcall_api_types::naming::{
 };
 use rollcall_api_types::{ApiError, Cursor, Page};
 use rollcall_core::{Instance, RowKey, ServiceKey};
-use rollcall_domain::users::warning::Warning;
-use rollcall_node::rights::{Scope, subject_of};
-use rollcall_node::{Node, Subject};
+use rollcall_node::Node;
+use rollcall_node::rights::Scope;
 use rollcall_settings::address::join;
 
 use crate::application::Application;
@@ -22,7 +21,7 @@ use crate::naming::instances::InstanceFilter;
 use crate::naming::names;
 use crate::sender::Sender;
 
-/// Largest number of addresses of a source, and of rules in a warning.
+/// Largest number of addresses of a source.
 const NAMED_MAX: usize = 10;
 
 /// True while the callers of a service get instances of another one.
@@ -66,9 +65,9 @@ pub(crate) fn borrowers(node: &Node, scope: &Scope, selector: &ServiceSelector) 
     let is_missed = |service: &ServiceKey| {
         namespace.is_some()
             && rules.rule_for(service).is_some()
-            && namesakes
-                .iter()
-                .any(|other| other.group() == service.group() && scope.shows(other))
+            && namesakes.iter().any(|other| {
+                (other.group() == service.group() || rules.lends(other, service)) && scope.shows(other)
+            })
     };
     let mut found = BTreeSet::new();
     for rule in rules
@@ -117,10 +116,7 @@ pub async fn list(
                 continue;
             };
             for (source, instances) in &found.borrowed {
-                for it in instances
-                    .iter()
-                    .filter(|it| filter.has(it, InstanceStatus::Healthy))
-                {
+                for it in instances.iter().filter(|it| filter.has(it, status_of(it))) {
                     total += 1;
                     let place = format!("{} {} {:05} {}", service.as_str(), it.ip, it.port, it.cluster);
                     if after.as_ref().is_none_or(|after| place > *after) {
@@ -159,46 +155,34 @@ pub async fn list(
     Ok(page.await)
 }
 
-/// The fallbacks of the services that have too few usable instances without these rows.
-pub(super) fn fallbacks_without(node: &Node, rows: &[(ServiceKey, RowKey)]) -> Vec<ServiceFallback> {
+fn status_of(borrowed: &Instance) -> InstanceStatus {
+    match borrowed.healthy {
+        true => InstanceStatus::Healthy,
+        false => InstanceStatus::Unhealthy,
+    }
+}
+
+/// Each service of these rows, with the number of usable instances that it has without them.
+pub(super) fn usable_without(node: &Node, rows: &[(ServiceKey, RowKey)]) -> Vec<(ServiceKey, usize)> {
     let mut by_service: BTreeMap<&ServiceKey, BTreeSet<&RowKey>> = BTreeMap::new();
     for (service, row) in rows {
         by_service.entry(service).or_default().insert(row);
     }
-    let found = by_service.into_iter().filter_map(|(service, rows)| {
-        let fallback = fallback_of(node, service).filter(|it| !it.rule.sources.is_empty())?;
+    let counted = by_service.into_iter().filter_map(|(service, rows)| {
         let own = node.registry().service(service)?.shown();
-        let n_left = own
+        let left = own
             .instances()
-            .filter(|it| it.is_usable() && !rows.contains(&it.row_key()))
-            .count();
-        (n_left < fallback.rule.min_instances as usize).then_some(fallback)
+            .filter(|it| it.is_usable() && !rows.contains(&it.row_key()));
+        Some((service.clone(), left.count()))
     });
-    found.collect()
+    counted.collect()
 }
 
-/// Names the rules that lend the service in the resource of a permission, whether or not they do so now.
-pub fn lending_rules(node: &Node, resource: &str) -> Option<Warning> {
-    let Subject::Service {
-        namespace,
-        group,
-        name,
-    } = subject_of(resource)?
-    else {
-        return None;
-    };
-    let source = ServiceKey::new(namespace, group, name);
-    let rules = node.fallbacks.rules();
-    let lending = rules.iter().filter(|rule| {
-        // No group is called `*`, so it stands for all that have no rule of their own.
-        [source.group(), "*"].into_iter().any(|asked| {
-            let service = ServiceKey::new(&rule.namespace, rule.group.as_deref().unwrap_or(asked), name);
-            rules.rule_for(&service) == Some(*rule) && rules.lends(&source, &service)
-        })
+/// The fallbacks of those services for which so many usable instances are too few.
+pub(super) fn fallbacks_with(node: &Node, usable: &[(ServiceKey, usize)]) -> Vec<ServiceFallback> {
+    let found = usable.iter().filter_map(|(service, n_usable)| {
+        fallback_of(node, service)
+            .filter(|it| !it.rule.sources.is_empty() && *n_usable < it.rule.min_instances as usize)
     });
-    let mut named: Vec<_> = lending.map(|rule| shown(rule).to_string()).collect();
-    let n_more = named.len().saturating_sub(NAMED_MAX);
-    named.truncate(NAMED_MAX);
-    named.extend((n_more > 0).then(|| format!("and {n_more} more in `rollcall fallbacks list -A`")));
-    (!named.is_empty()).then(|| Warning::Lent(named.join(", ")))
+    found.collect()
 }

@@ -23,7 +23,7 @@ use crate::naming::record_changes::check_namespace;
 use crate::naming::registrations::{self, RegistrationError};
 use crate::naming::service_changes::metadata_limit;
 use crate::naming::target::Target;
-use crate::naming::{borrowed, instances, names, rights, rows};
+use crate::naming::{borrowed, instances, lending, names, rights, rows};
 use crate::persistent_instances;
 use crate::sender::Sender;
 
@@ -277,6 +277,13 @@ pub async fn change(
             return Err(ApiError::new(ErrorCode::TooLarge, message).into());
         }
         rows.iter().try_for_each(|row| action.check(node, &sender, row))?;
+        let left = match action {
+            Action::Disable | Action::Quarantine | Action::Weight(0.0) => {
+                borrowed::usable_without(node, &rows)
+            }
+            _ => Vec::new(),
+        };
+        let lending = lending::of_emptied(&exec, &sender.scope, &left);
         if !is_dry_run {
             apply(&exec, &sender, (&action, &intent), &rows)?;
         }
@@ -286,17 +293,12 @@ pub async fn change(
             port: row.port,
             cluster: row.cluster.to_string(),
         };
-        let fallbacks = match action {
-            Action::Disable | Action::Quarantine | Action::Weight(0.0) => {
-                borrowed::fallbacks_without(node, &rows)
-            }
-            _ => Vec::new(),
-        };
         Ok(TouchedInstances {
             touched: rows.len(),
             instances: rows.iter().map(key).collect(),
             until: intent.until,
-            fallbacks,
+            fallbacks: borrowed::fallbacks_with(node, &left),
+            lending,
         })
     });
     changing.await

@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `error`, `rights`, `names`, `filters`, `rows` | checks of the caller and of the input, and walks through the registry |
 //! | `target`, `notes`, `aspects` | what an override is about; its author, reason and end; the parts of a row's override |
-//! | `overrides`, `instances`, `services`, `borrowed` | lists and details, from the data of this node |
+//! | `overrides`, `instances`, `services`, `borrowed`, `lending` | lists and details, from the data of this node |
 //! | `registrations` | writes of clients over HTTP |
 //! | `override_changes`, `instance_changes`, `service_changes`, `record_changes` | writes of operators |
 //! | `followed_values` | overrides that repeat what an operator has set at Nacos |
@@ -12,6 +12,7 @@
 //! | `shared_results`, `overview_scans`, `similar_names` | one scan for many callers; what a mistyped name may mean |
 //! | `lost_services`, `dismissal` | the services whose last instance went without a deregistration; the end of that problem |
 //! | `dubbo`, `pollers` | subscriptions that are no problem; subscribers that several members count |
+//! | `fallback_notes` | what the overview says about fallbacks in production |
 //! | `upkeep` | the task that ends overrides and takes samples |
 
 mod aspects;
@@ -21,11 +22,13 @@ pub mod clients;
 pub mod dismissal;
 pub(crate) mod dubbo;
 pub mod error;
+mod fallback_notes;
 pub(crate) mod filters;
 pub mod followed_values;
 pub mod graph;
 pub mod instance_changes;
 pub mod instances;
+pub mod lending;
 pub(crate) mod lost_services;
 mod member_pages;
 pub(crate) mod names;

@@ -29,7 +29,7 @@ use crate::naming::overrides::Overrides;
 use crate::naming::overview_scans::{LocalClients, SharedData};
 use crate::naming::rights::shows_all;
 use crate::naming::series::{self, MINUTES, Minute};
-use crate::naming::{dismissal, dubbo, names, pollers, rows};
+use crate::naming::{dismissal, dubbo, fallback_notes, names, pollers, rows};
 use crate::problems::ranking::fold;
 use crate::sender::Sender;
 
@@ -97,6 +97,7 @@ pub async fn get(app: &Application, sender: &Sender, query: &OverviewQuery) -> R
         since: Some(since),
         ..Problem::new(ProblemKind::RolloutPaused)
     }));
+    problems.extend(fallback_notes::links(app.executor(), &sender.scope, &within));
     let mut counted = pollers::Counted::default();
     for (_, part) in &parts.answers {
         counts.clients += part.clients.n_clients;
@@ -310,6 +311,7 @@ impl Question for OverviewHere {
             |key: &ConfigurationKey| self.within.has_namespace(key.namespace()) && scope.shows(key);
         let mut further_problems = app.refused_queries().problems(is_wanted, app.executor().now());
         further_problems.extend(app.users().expiring_tokens.notes(app.executor()));
+        further_problems.append(&mut clients.notes);
         OverviewPart {
             clients,
             further_problems,
@@ -385,6 +387,9 @@ fn of_clients(app: &Application, scope: &Scope, within: &ServiceFilter) -> Local
             .all(&ClientFilter::default())
             .len(),
         n_subscriptions: subscribed.iter().map(|(_, counts)| counts.total).sum(),
+        notes: fallback_notes::borrowers(app.executor(), scope, within)
+            .take(SENT_MAX)
+            .collect(),
         pollers: pollers::of(node, &problems, app.executor().now()),
         problems,
     }

@@ -30,4 +30,7 @@ pub(super) struct LocalClients {
     pub(super) problems: Vec<Problem>,
     #[serde(default)]
     pub(super) pollers: Pollers,
+    /// Sent among the further problems, since older members would take an unknown kind here for a problem.
+    #[serde(skip)]
+    pub(super) notes: Vec<Problem>,
 }

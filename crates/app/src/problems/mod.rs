@@ -5,6 +5,7 @@
 //! |---|---|
 //! | `self_checks` | what a node reads in its own metrics |
 //! | `refused_queries` | who has lately not got a configuration because of its secrets |
+//! | `proxies` | signs of a misconfigured proxy |
 //! | `store_report` | a problem of the store as members tell it to each other |
 //! | `diagnosis` | which node is at fault, when members complain of each other |
 //! | `ranking` | one sorted list from all reports |
@@ -12,6 +13,7 @@
 pub(crate) mod diagnosis;
 #[cfg(test)]
 mod diagnosis_tests;
+pub(crate) mod proxies;
 pub(crate) mod ranking;
 pub(crate) mod refused_queries;
 pub(crate) mod self_checks;

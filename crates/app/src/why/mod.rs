@@ -106,7 +106,14 @@ pub async fn explain(app: &Application, sender: &Sender, query: WhyQuery) -> Res
         let in_history: BTreeSet<_> = histories.keys().map(|(service, ..)| service).collect();
         let mut services = Vec::new();
         for (name, last) in of_services.into_iter().take(limit.get()) {
-            let mut found = service::explain(node, &scope, name, last.as_ref(), &waiting.items, now);
+            let mut found = service::explain(
+                application.executor(),
+                &scope,
+                name,
+                last.as_ref(),
+                &waiting.items,
+                now,
+            );
             found.unregistered &= !in_history.contains(&found.service);
             services.push(found);
         }

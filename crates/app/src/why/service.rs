@@ -10,21 +10,23 @@ use rollcall_api_types::{ColdSort, Name, Time};
 use rollcall_core::{Now, Selection};
 use rollcall_node::Node;
 use rollcall_node::rights::Scope;
+use rollcall_runtime::executor::Executor;
 
-use crate::naming::{borrowed, dubbo, names};
+use crate::naming::{borrowed, dubbo, lending, names};
 
 /// Largest number of clusters that are named.
 const MAX_CLUSTERS: usize = 20;
 
 /// `last` is the last event that says whether the service is empty.
 pub(super) fn explain(
-    node: &Node,
+    exec: &Executor,
     scope: &Scope,
     service: Name,
     last: Option<&Event>,
     waiting: &[SubscriberInfo],
     now: Now,
 ) -> ServiceExplanation {
+    let node = exec.node();
     let registry = node.registry();
     let key = names::known_key(&service);
     let found = registry.service(&key);
@@ -62,6 +64,7 @@ pub(super) fn explain(
             .held_until(&key)
             .map(|until| names::wall_time(until, now)),
         fallback: borrowed::fallback_of(node, &key),
+        lending: lending::of(exec, scope, &key),
     }
 }
 

@@ -58,6 +58,17 @@ pub(crate) fn finding(problem: &Problem) -> String {
         }
         Kind::MassExpiry => format!("many clients of {node} fell silent at once"),
         Kind::RefusesClients => format!("{node} keeps refusing clients for lack of CPU or memory"),
+        Kind::ProxyHeaderRefused => format!("{node} has refused a connection from {message}"),
+        Kind::ProxyProtocolFailing => format!("{node} keeps refusing connections from {message}"),
+        Kind::GrpcProxySuspected => format!("a proxy seems to balance single gRPC calls to {node}{aside}"),
+        Kind::GrpcProxyFailing => format!("a proxy balances single gRPC calls to {node}{aside}"),
+        Kind::ProductionBorrows => {
+            let namespace = problem.subject.as_ref().map_or("", |it| &it.namespace);
+            format!("{name} in the production namespace {namespace} borrows instances from {message}")
+        }
+        Kind::ProductionLinked => {
+            format!("the fallback rule {message} links production with an unmarked namespace")
+        }
         Kind::MemoryShort => format!("{node} is short of memory"),
         Kind::UnconfirmedLists => {
             format!("the cluster has not confirmed the lists of {node}, which lacks the data of most members")
@@ -138,6 +149,14 @@ fn advice(problem: &Problem) -> String {
             "It still lists their instances, which may be dead. Check the network to them".into()
         }
         Kind::RefusesClients => "Stop the caller that floods it, or give the nodes more".into(),
+        Kind::ProxyHeaderRefused | Kind::ProxyProtocolFailing => {
+            "Let exactly the trusted_proxies send PROXY headers. A balancer that keeps the addresses of clients must send none".into()
+        }
+        Kind::GrpcProxySuspected | Kind::GrpcProxyFailing => {
+            "Clients may lack their configurations and registrations. Let the proxy or mesh pass the gRPC port on as TCP, then restart them".into()
+        }
+        Kind::ProductionBorrows => format!("Its calls depend on that source. See `rollcall why {subject}`"),
+        Kind::ProductionLinked => "Mark both namespaces, or remove the rule. See `rollcall fallbacks list -A`".into(),
         Kind::MemoryShort => "New clients and registrations may be refused. See `rollcall members`".into(),
         Kind::UnconfirmedLists => {
             "They may have dead instances, and lack new ones. See `rollcall members`".into()

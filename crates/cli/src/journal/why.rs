@@ -15,8 +15,8 @@ use crate::cluster::unconfirmed;
 use crate::common_flags::{json, limit};
 use crate::error::CommandError;
 use crate::invocation::{Invocation, Outcome};
-use crate::naming::borrowed;
 use crate::naming::selection::{Selection, Subject, short_name, suggestion};
+use crate::naming::{borrowed, lending};
 use crate::output::colour::Tone;
 use crate::output::times::{age, exact};
 use crate::output::{Output, counted};
@@ -97,6 +97,7 @@ fn lines(found: &Explanation) -> Output {
         let fallback = service.fallback.iter().filter(|_| service.alias_of.is_none());
         let below = fallback
             .flat_map(|fallback| borrowed::explanation(fallback, service.usable))
+            .chain(service.lending.iter().flat_map(lending::explanation))
             .chain(who_waits(service))
             .chain(refusals.iter().map(|refusal| about_refusal(refusal)))
             .chain(remedy(service, refusals.first().copied()))
@@ -244,9 +245,16 @@ fn about_service(found: &ServiceExplanation, is_refused: bool, searched_since: T
     if found.n_borrowed() > 0 {
         let borrowed = counted(found.n_borrowed(), "borrowed instance");
         let own = (found.registered > 0).then(|| format!(", and {} of {registered}", found.usable));
+        let doubt = found.protect_threshold.map_or(
+            "",
+            |_| " None is healthy: the protection threshold of the source is the last resort.",
+        );
         return (
             Tone::Warning,
-            format!("{name}: clients can call {borrowed}{}.", own.unwrap_or_default()),
+            format!(
+                "{name}: clients can call {borrowed}{}.{doubt}",
+                own.unwrap_or_default()
+            ),
         );
     }
     if found.unregistered {

@@ -8,8 +8,8 @@ use rollcall_api_types::{ErrorCode, Span};
 use rollcall_platform::printable::Printable;
 use rollcall_settings::address::join;
 
-use super::borrowed;
 use super::selection::{Selection, short_name};
+use super::{borrowed, lending};
 use crate::common_flags::{Scope, json};
 use crate::error::CommandError;
 use crate::invocation::{Invocation, Outcome};
@@ -119,6 +119,7 @@ pub(crate) async fn run(call: &Invocation, change: Change) -> Result<Outcome, Co
     match call.connection.call::<ChangeInstances>(&selector, &change).await {
         Ok(touched) => {
             touched.fallbacks.iter().map(borrowed::warning).for_each(note);
+            touched.lending.iter().map(lending::warning).for_each(note);
             let verb = if change.dry_run { "would touch" } else { &verb };
             Ok(call.show(&touched, |touched| summary(verb, touched)).into())
         }

@@ -6,12 +6,13 @@ use rollcall_api_types::naming::{
     SubscriberInfo, SubscribersQuery,
 };
 
-use super::busiest;
 use super::selection::{Selection, Subject, short_name};
+use super::{busiest, lending};
 use crate::common_flags::{FirstOnes, json};
 use crate::error::CommandError;
 use crate::invocation::{Invocation, Outcome, api_name};
 use crate::output::colour::Tone;
+use crate::output::note;
 use crate::output::table::{Cell, Table, cell, maybe};
 use crate::output::times::age;
 
@@ -74,6 +75,9 @@ pub(crate) async fn subscribers(call: &Invocation, arguments: Subscribers) -> Re
     if page.items.is_empty() {
         selection.check_service(call).await?;
     }
+    // An older release has no fallbacks, and the list is right without these warnings.
+    let warnings = lending::warnings(call, &query.services).await;
+    warnings.into_iter().flatten().for_each(note);
     Ok(call.listed(
         &page,
         &format!("found no subscribers{selection}"),

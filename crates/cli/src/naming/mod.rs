@@ -7,6 +7,7 @@ pub(crate) mod clients;
 pub(crate) mod dns;
 pub(crate) mod fallbacks;
 pub(crate) mod instances;
+pub(crate) mod lending;
 pub(crate) mod overrides;
 pub(crate) mod selection;
 pub(crate) mod services;

@@ -16,6 +16,7 @@ use super::first_byte;
 use crate::bad_request;
 use crate::caller_address::TrustedProxies;
 use crate::log_pause::LogPause;
+use crate::proxy_faults::ProxyFaults;
 use crate::sockets::{Accepted, Dialed};
 
 /// Longest time for a header, from its first byte. Some load balancers send it only with the first data of the client.
@@ -24,6 +25,8 @@ const TIME_LIMIT: Duration = Duration::from_secs(5);
 const MAX_BYTES: usize = 4096;
 /// Room for a usual header, in bytes.
 const USUAL_BYTES: usize = 128;
+/// The signature of version 2 and the command `LOCAL`. The address family follows.
+const V2_LOCAL: &[u8] = b"\r\n\r\n\0\r\nQUIT\n\x20";
 
 /// Why a connection is refused.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
@@ -60,7 +63,7 @@ pub(super) async fn open(
     match read(first, &mut accepted, proxies).await {
         Ok(Opening { client, rest }) => Some((first_byte::rewind(rest, accepted.stream), client)),
         Err(reason) => {
-            refused.note(&accepted, reason, clock.now().mono);
+            refused.note(&accepted, proxies, reason, clock.now().mono);
             let _ = timeout(
                 TIME_LIMIT,
                 bad_request::refuse(accepted.stream, &reason.to_string()),
@@ -85,6 +88,12 @@ async fn read(
     bytes.push(first);
     let reading = async move {
         loop {
+            // The specification has the family of `LOCAL` ignored, but the parser would demand its addresses.
+            if bytes.starts_with(V2_LOCAL)
+                && let Some(family) = bytes.get_mut(V2_LOCAL.len())
+            {
+                *family = 0;
+            }
             match ProxyHeader::parse(&bytes, ParseConfig::default()) {
                 Ok(_) if !is_proxy => return Err(HeaderError::Untrusted),
                 Ok((header, length)) => {
@@ -119,12 +128,29 @@ async fn read(
 pub struct RefusedHeaders {
     count: Count,
     pause: LogPause,
+    faults: Arc<ProxyFaults>,
 }
 
 impl RefusedHeaders {
-    fn note(&self, accepted: &Accepted<Dialed>, reason: HeaderError, now: Millis) {
+    /// Also reports them to `faults`.
+    pub fn new(faults: Arc<ProxyFaults>) -> Self {
+        RefusedHeaders {
+            faults,
+            ..Self::default()
+        }
+    }
+
+    fn note(&self, accepted: &Accepted<Dialed>, proxies: &TrustedProxies, reason: HeaderError, now: Millis) {
         let Accepted { remote, local, .. } = accepted;
         self.count.add();
+        let from = remote.ip().to_canonical();
+        let is_trusted = proxies.has(from);
+        // The few bytes of a port scanner say nothing about a proxy.
+        if is_trusted || reason == HeaderError::Untrusted {
+            self.faults
+                .headers
+                .note(from, is_trusted, reason.to_string(), now);
+        }
         match self.pause.is_over(now) {
             true => warn!(%remote, port = local.port(), %reason, "connection refused"),
             false => debug!(%remote, port = local.port(), %reason, "connection refused"),
@@ -171,6 +197,18 @@ mod tests {
             proxy.write_all(&sent[1..])
         );
         Ok(opening?.client)
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn the_family_of_a_local_header_is_ignored() {
+        for rest in [
+            &b"\0\0\0"[..],
+            b"\x11\0\0",
+            b"\x21\0\x02ab",
+            &V2[V2_LOCAL.len()..],
+        ] {
+            assert_eq!(client_in(&[V2_LOCAL, rest].concat()).await, Ok(None));
+        }
     }
 
     #[tokio::test(start_paused = true)]

@@ -1,7 +1,7 @@
 //! `/rollcall/roles`, `/rollcall/rights` and `/rollcall/whoCan`: who may do what.
 
 use rollcall_app::auth::accounts::{self, ONE_RESOURCE};
-use rollcall_app::naming::borrowed;
+use rollcall_app::naming::lending;
 use rollcall_consensus::parts::users::Grant;
 use rollcall_domain::users::rules;
 use rollcall_node::rights::Access;
@@ -121,7 +121,6 @@ fn who_can(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     };
     let found = app.users().who_can(&[access], resource);
     let found = found.ok_or_else(|| HttpFailure::unfit("resource", resource, ONE_RESOURCE))?;
-    let lent =
-        borrowed::lending_rules(app.exec().node(), resource).filter(|_| matches!(access, Access::Read));
+    let lent = lending::lending_rules(app.exec().node(), resource).filter(|_| matches!(access, Access::Read));
     Ok(warned(Reply::bare(&found), lent.as_slice()))
 }
