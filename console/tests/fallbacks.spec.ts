@@ -18,6 +18,11 @@ test('a name without a service shows what it borrows, until it has an instance @
   const query = { namespace, service: name };
   await cluster.api('PUT', 'fallback', { query, body: { sources: [{ namespace: source }] } });
 
+  const pageOfSource = { path: `/service?${new URLSearchParams({ namespace: source, name })}` };
+  await user.open(pageOfSource);
+  await expect(page.getByText('Its instances are lent now')).toContainText(`${namespace}/*/`);
+  await expectOnlyText(page, 'name');
+
   await user.open({ path: `/service?${new URLSearchParams({ namespace, name })}` });
   await expect(rowsOf(page, 'Borrowed instances')).toHaveText([new RegExp(`^10.0.41.1:80.*${source}`)]);
   await expect(page.getByText(`sends calls to ${source} while`)).toBeVisible();
@@ -25,6 +30,8 @@ test('a name without a service shows what it borrows, until it has an instance @
   await user.checkAccessibility();
   await (await connect()).register(name, { ip: '10.0.41.2', port: 80 });
   await expect(page.getByText('Nothing is borrowed now')).toBeVisible();
+  await user.open(pageOfSource);
+  await expect(page.getByText('It stands by for')).toBeVisible();
 
   const question = new URLSearchParams({ namespace: source, name, tab: 'who-can', kind: 'naming', action: 'r' });
   await user.open({ path: `/administration?${question}` });

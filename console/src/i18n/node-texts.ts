@@ -77,6 +77,7 @@ const CHINESE: [RegExp, string][] = [
     /^this node has no encryption_keys_file, .*$/,
     '此节点未设置 encryption_keys_file，客户端收到的是引用本身，而不是值',
   ],
+  [/^(\S+) is escaped as in 0.4.0.*$/, '$1 按 0.4.0 的规则转义，Spring 可能只读到一部分：请去掉 CDATA，或设置新版本'],
   [/^(\S+) is not the newest version of that secret, which is (\S+)$/, '$1 不是该机密的最新版本，最新的是 $2'],
 
   [/^(\w+): (want .*|it .*)$/, '$1：$2'],
@@ -99,7 +100,7 @@ const CHINESE: [RegExp, string][] = [
   [/^the key (".*") is already in line (\d+)$/, '键 $1 已在第 $2 行出现'],
   [/^a quote is not closed$/, '引号未闭合'],
   [/^(.+) is not closed$/, '$1 未闭合'],
-  [/^JSON has no comments$/, 'JSON 不允许注释'],
+  [/^Spring Cloud Alibaba accepts comments in JSON.*$/, 'Spring Cloud Alibaba 接受 JSON 注释，但严格的解析器会拒绝'],
   [/^a comma must not come before (.+)$/, '$1 之前不能有逗号'],
   [/^the text ends too early: .*$/, '内容提前结束：有未闭合的引号、括号或元素'],
   [/^expected (.+), found (.+); check the indentation$/, '应为 $1，实际为 $2，请检查缩进'],

@@ -19,9 +19,13 @@ const MOST_RULES = 1_000;
 const labelOf = (rule: Schema['Fallback']): string => `${rule.namespace}/${rule.group ?? '*'}/${rule.service ?? '*'}`;
 
 /** Shares its request with the warnings of the service. */
-export function useFallbackRule({ service, instances }: ServiceProps): Schema['Fallback'] | undefined {
+function useExplanation({ service, instances }: ServiceProps): Schema['ServiceExplanation'] | undefined {
   const { data } = useApi(call('GET', 'why', { query: { ...service, limit: 1 } }), scanOptions(service, instances));
-  return data?.services[0]?.fallback?.rule;
+  return data?.services[0];
+}
+
+export function useFallbackRule(props: ServiceProps): Schema['Fallback'] | undefined {
+  return useExplanation(props)?.fallback?.rule;
 }
 
 export function FallbackRule(props: ServiceProps): ReactNode {
@@ -33,6 +37,24 @@ export function FallbackRule(props: ServiceProps): ReactNode {
   return (
     <Banner tone="neutral">
       <SafeText>{text}</SafeText>
+    </Banner>
+  );
+}
+
+/** The rules that have this service as a source. */
+export function Lending(props: ServiceProps): ReactNode {
+  const t = useMessages(fallbackMessages);
+  const lending = useExplanation(props)?.lending;
+  if (!lending) return null;
+  const { active, idle, unnamed } = lending;
+  const sentences = [
+    active.length > 0 && t.lendsNow(active.map(labelOf).join(', ')),
+    idle.length > 0 && t.standsBy(idle.map(labelOf).join(', ')),
+    unnamed > 0 && t.unnamed(unnamed),
+  ];
+  return (
+    <Banner tone={active.length > 0 ? 'warning' : 'neutral'}>
+      <SafeText>{sentences.filter(Boolean).join(' ')}</SafeText>
     </Banner>
   );
 }

@@ -3,7 +3,7 @@ import { useState } from 'react';
 import { call, type Schema } from '@/api/client';
 import { useApi } from '@/api/query';
 import { Delivery } from '@/features/clients/Delivery';
-import { FallbackRule } from '@/features/fallbacks/rules';
+import { FallbackRule, Lending } from '@/features/fallbacks/rules';
 import { useMessages } from '@/i18n/messages';
 import { hostAndPort } from '@/text/address';
 import { formatPairs, parsePairs } from '@/text/pairs';
@@ -92,6 +92,7 @@ export function ChangeDialog({ change, instances, onDone, onClose }: Props) {
         <>
           <Banner tone="warning">{t.leavesNone}</Banner>
           <FallbackRule service={nameOf(summary)} instances={summary.instances.total} />
+          <Lending service={nameOf(summary)} instances={summary.instances.total} />
         </>
       )}
       {fields}

@@ -31,6 +31,7 @@ function linkOf(problem: Problem): LinkOptions {
   if (kind === 'awaitsImport') return { to: '/configurations' };
   if (kind === 'bridgeFailing' || kind === 'bridgeIncomplete') return { to: '/bridge' };
   if (kind === 'tokenExpires') return { to: '/administration', search: { tab: 'tokens' } };
+  if (kind === 'productionLinked') return { to: '/administration', search: { tab: 'namespaces' } };
   if (!subject) return { to: '/cluster' };
   if (kind === 'listenersBehind' || kind === 'secretsDenied' || kind === 'secretsRefused')
     return { to: '/configuration', search: { ...subject, tab: 'listeners' } };

@@ -32,6 +32,15 @@ export const overviewMessages = defineMessages({
       secretsDenied: (count: number) =>
         `has secrets for which ${plural(count, 'listener')} ${count === 1 ? 'lacks' : 'lack'} the permission`,
       secretsRefused: () => 'was refused because of its secrets, so a client may run without it',
+      productionBorrows: () => 'is in production, and borrows instances. Its calls depend on the source',
+      productionLinked: () =>
+        'A fallback rule links production with an unmarked namespace. Mark both, or remove the rule',
+      proxyHeaderRefused: () => 'has refused a connection. Let exactly the trusted_proxies send PROXY headers',
+      proxyProtocolFailing: () => 'keeps refusing connections. Let exactly the trusted_proxies send PROXY headers',
+      grpcProxySuspected: () =>
+        'seems to be behind a proxy that balances single gRPC calls. Pass the port on as TCP, then restart the clients',
+      grpcProxyFailing: () =>
+        'is behind a proxy that balances single gRPC calls. Pass the port on as TCP, then restart the clients',
       tokenExpires: () => 'A machine token in use expires within 14 days. Replace it, then remove it',
       secretsUndecryptable: (count: number) => `lacks the encryption key for ${plural(count, 'version')} of secrets`,
       clockAhead: (count: number) =>
@@ -140,6 +149,12 @@ export const overviewMessages = defineMessages({
       rolloutPaused: () => '的分批发布正在等待人工处理',
       secretsDenied: (count) => `含有机密，${formatNumber(count)} 个监听者无权获取`,
       secretsRefused: () => '因含有机密而被拒绝下发，客户端可能在缺少该配置的情况下运行',
+      productionBorrows: () => '属于生产环境，正在借用实例，其调用依赖于来源',
+      productionLinked: () => '兜底规则连接了生产命名空间和未标记的命名空间。请同时标记两者，或删除该规则',
+      proxyHeaderRefused: () => '拒绝了一个连接。trusted_proxies 中的地址必须发送 PROXY 头，其他地址不得发送',
+      proxyProtocolFailing: () => '持续拒绝连接。trusted_proxies 中的地址必须发送 PROXY 头，其他地址不得发送',
+      grpcProxySuspected: () => '前的代理疑似按单个 gRPC 请求做负载均衡。请以 TCP 方式转发该端口，然后重启客户端',
+      grpcProxyFailing: () => '前的代理按单个 gRPC 请求做负载均衡。请以 TCP 方式转发该端口，然后重启客户端',
       tokenExpires: () => '使用中的机器令牌将在 14 天内过期。请更换后将其删除',
       secretsUndecryptable: (count) => `缺少 ${formatNumber(count)} 个机密版本的加密密钥`,
       clockAhead: (count) => `的时钟快了 ${formatNumber(count)} 秒，已被其他节点拒绝。请校准时钟`,

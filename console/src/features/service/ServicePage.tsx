@@ -7,7 +7,7 @@ import { useApi } from '@/api/query';
 import { keyIn, useSetParams } from '@/app/url-state';
 import { SubscriberTable, useSubscribers } from '@/features/clients/SubscriberTable';
 import { BorrowedInstances } from '@/features/fallbacks/BorrowedInstances';
-import { FallbackRule } from '@/features/fallbacks/rules';
+import { FallbackRule, Lending } from '@/features/fallbacks/rules';
 import { Callers } from '@/features/graph/Callers';
 import { AddInstanceDialog } from '@/features/instances/AddInstanceDialog';
 import { InstanceDrawer } from '@/features/instances/InstanceDrawer';
@@ -98,6 +98,7 @@ function Service({ service }: { service: Name }) {
               </Banner>
             )}
             <FallbackRule service={service} instances={summary?.instances.total ?? 0} />
+            <Lending service={service} instances={summary?.instances.total ?? 0} />
             <ServiceWarnings service={service} instances={summary?.instances.total ?? 0} />
             <Tabs label={list.title} tabs={tabs} value={tab} onChange={(tab) => setParams({ tab }, 'push')}>
               {tab === 'instances' && <Instances service={service} detail={summary && detail.data} />}
