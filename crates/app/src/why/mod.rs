@@ -73,12 +73,12 @@ pub async fn explain(app: &Application, sender: &Sender, query: WhyQuery) -> Res
         .or(found.begins)
         .unwrap_or_default();
     put_future_last(&mut found.events, convert::time(app.events().horizon()));
-    let (application, events) = (app.clone(), found.events);
+    let (exec, events) = (app.executor().clone(), found.events);
     let scope = sender.scope.clone();
     let asked = subject.clone();
     let explaining = app.scans().page(move |node, _| {
         let (histories, mut of_services) = sort_out(events);
-        let (registry, now) = (node.registry(), application.executor().now());
+        let (registry, now) = (node.registry(), exec.now());
         let evidence = Evidence {
             registry,
             histories: &histories,
@@ -106,14 +106,7 @@ pub async fn explain(app: &Application, sender: &Sender, query: WhyQuery) -> Res
         let in_history: BTreeSet<_> = histories.keys().map(|(service, ..)| service).collect();
         let mut services = Vec::new();
         for (name, last) in of_services.into_iter().take(limit.get()) {
-            let mut found = service::explain(
-                application.executor(),
-                &scope,
-                name,
-                last.as_ref(),
-                &waiting.items,
-                now,
-            );
+            let mut found = service::explain(&exec, &scope, name, last.as_ref(), &waiting.items, now);
             found.unregistered &= !in_history.contains(&found.service);
             services.push(found);
         }

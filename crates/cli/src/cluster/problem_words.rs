@@ -33,12 +33,13 @@ fn lack_of_instances(problem: &Problem, name: &str) -> String {
 pub(crate) fn finding(problem: &Problem) -> String {
     let node = problem.node.as_deref().unwrap_or("a member");
     let name = problem.subject.as_ref().map(short_name).unwrap_or_default();
+    let namespace = problem.subject.as_ref().map_or("", |it| &it.namespace);
     let message = problem.message.as_deref().unwrap_or_default();
     let aside = problem.message.as_ref().map(|text| format!(" ({text})"));
     let aside = aside.unwrap_or_default();
     let until = problem.until.map(exact).unwrap_or_default();
     let count = problem.count.unwrap_or_default();
-    let many = |noun| counted(count, noun);
+    let [items, versions, callers] = ["item", "version", "subscriber"].map(|noun| counted(count, noun));
     match problem.kind {
         Kind::Minority => format!("{node} is cut off from most members"),
         Kind::NoLeader => "the store has no leader, and takes no writes".into(),
@@ -63,11 +64,10 @@ pub(crate) fn finding(problem: &Problem) -> String {
         Kind::GrpcProxySuspected => format!("a proxy seems to balance single gRPC calls to {node}{aside}"),
         Kind::GrpcProxyFailing => format!("a proxy balances single gRPC calls to {node}{aside}"),
         Kind::ProductionBorrows => {
-            let namespace = problem.subject.as_ref().map_or("", |it| &it.namespace);
             format!("{name} in the production namespace {namespace} borrows instances from {message}")
         }
         Kind::ProductionLinked => {
-            format!("the fallback rule {message} links production with an unmarked namespace")
+            format!("the rule {message} links production with an unmarked namespace")
         }
         Kind::MemoryShort => format!("{node} is short of memory"),
         Kind::UnconfirmedLists => {
@@ -80,7 +80,7 @@ pub(crate) fn finding(problem: &Problem) -> String {
             "the bridge cannot reach Nacos or log in there, so the sides drift apart and publications fail"
                 .into()
         }
-        Kind::BridgeIncomplete => format!("the bridge holds back or refuses {}", many("item")),
+        Kind::BridgeIncomplete => format!("the bridge holds back or refuses {items}"),
         Kind::NoHealthyInstance => lack_of_instances(problem, &name),
         Kind::KeptList => format!("clients still get the last list of {name}"),
         Kind::PushesFailing => format!("pushes of {name} fail"),
@@ -91,10 +91,7 @@ pub(crate) fn finding(problem: &Problem) -> String {
         ),
         Kind::SecretsRefused => format!("{name} was refused to {message} because of its secrets"),
         Kind::TokenExpires => format!("the {message} is in use, and expires at {until}"),
-        Kind::SecretsUndecryptable => format!(
-            "{node} lacks the encryption key for {} of secrets",
-            many("version")
-        ),
+        Kind::SecretsUndecryptable => format!("{node} lacks the encryption key for {versions} of secrets"),
         Kind::CertificateExpires => format!("the certificate of {node} for {message} expires at {until}"),
         Kind::MemoryHigh => format!("{node} uses more than 70 % of memory_limit"),
         Kind::MemberListsDiffer => {
@@ -111,11 +108,20 @@ pub(crate) fn finding(problem: &Problem) -> String {
         Kind::AuditLogFailing => format!("{node} writes entries of the audit log to its process log"),
         Kind::OldSettingsKept => format!("{node} has returned with old operator settings"),
         Kind::WebhookFailing => format!("{node} fails to deliver events to a webhook"),
-        Kind::InterfaceUnregistered => format!(
-            "{name} has {}, but only its application registers",
-            many("subscriber")
-        ),
+        Kind::InterfaceUnregistered => format!("{name} has {callers}, but only its application registers"),
         Kind::Other => "one that only a newer release knows".into(),
+    }
+}
+
+fn advice_on_instances(problem: &Problem, subject: &str) -> String {
+    let why = format!("See `rollcall why {subject}`");
+    let or_dismiss = format!("{why}, or run `rollcall dismiss {subject}`");
+    match problem.detail {
+        _ if problem.kind == Kind::KeptList => why,
+        _ if problem.unregistered => or_dismiss,
+        Some(Lost) => format!("The last one went without a deregistration. {or_dismiss}"),
+        Some(Protected) => format!("Its protection threshold lets clients call the unhealthy ones. {why}"),
+        _ => why,
     }
 }
 
@@ -123,7 +129,6 @@ pub(crate) fn finding(problem: &Problem) -> String {
 fn advice(problem: &Problem) -> String {
     let node = problem.node.as_deref().unwrap_or_default();
     let subject = problem.subject.as_ref().map(arguments_for).unwrap_or_default();
-    let has = |detail| problem.detail == Some(detail);
     match problem.kind {
         Kind::Minority => "It sends its clients to the others. See `rollcall members`".into(),
         Kind::NoLeader => "See `rollcall store`".into(),
@@ -163,16 +168,7 @@ fn advice(problem: &Problem) -> String {
         }
         Kind::AwaitsImport => "See `rollcall config import` and `rollcall config complete`".into(),
         Kind::BridgeFailing | Kind::BridgeIncomplete => "See `rollcall bridge status`".into(),
-        Kind::NoHealthyInstance if problem.unregistered => {
-            format!("See `rollcall why {subject}`, or run `rollcall dismiss {subject}`")
-        }
-        Kind::NoHealthyInstance if has(Lost) => format!(
-            "The last one went without a deregistration. See `rollcall why {subject}`, or run `rollcall dismiss {subject}`"
-        ),
-        Kind::NoHealthyInstance if has(Protected) => format!(
-            "Its protection threshold lets clients call the unhealthy ones. See `rollcall why {subject}`"
-        ),
-        Kind::NoHealthyInstance | Kind::KeptList => format!("See `rollcall why {subject}`"),
+        Kind::NoHealthyInstance | Kind::KeptList => advice_on_instances(problem, &subject),
         Kind::PushesFailing => format!("See `rollcall subscribers {subject}`"),
         Kind::ListenersBehind | Kind::SecretsDenied => format!("See `rollcall config listeners {subject}`"),
         Kind::RolloutPaused => format!("See `rollcall config rollout status {subject}`"),
