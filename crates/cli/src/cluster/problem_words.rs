@@ -67,7 +67,7 @@ pub(crate) fn finding(problem: &Problem) -> String {
             format!("{name} in the production namespace {namespace} borrows instances from {message}")
         }
         Kind::ProductionLinked => {
-            format!("the fallback rule {message} has only one end in production")
+            format!("the fallback {message} has only one end in production")
         }
         Kind::MemoryShort => format!("{node} is short of memory"),
         Kind::UnconfirmedLists => {
