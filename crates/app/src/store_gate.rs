@@ -20,7 +20,7 @@ use crate::sender::Sender;
 /// Time between two questions for the keys of the other members.
 const KEY_POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// Shortest time between two attempts to give up the lead. Each delays writes.
-const STEP_ASIDE_INTERVAL: Duration = Duration::from_secs(60);
+const STEP_DOWN_INTERVAL: Duration = Duration::from_secs(60);
 
 /// Sets the gate until the node serves. A node that serves never stops because of the store.
 pub(crate) fn follow(app: Application) -> BoxFuture<'static, ()> {
@@ -76,7 +76,7 @@ async fn compare_keys(app: &Application) {
     let mut told = BTreeMap::new();
     let mut began = None;
     let mut logged = None;
-    let mut may_step_aside = Instant::now();
+    let mut may_step_down = Instant::now();
     while !matches!(*app.key_gate().0.lock(), KeyVerdict::Started) {
         if let Some(needs) = KeyNeeds::if_unmet(vault) {
             let waited = began.get_or_insert_with(Instant::now).elapsed();
@@ -97,10 +97,10 @@ async fn compare_keys(app: &Application) {
             // An unready leader runs neither rollouts nor webhooks.
             if better.is_some_and(|other| other.is_ready)
                 && app.store().led_term().is_some()
-                && Instant::now() >= may_step_aside
+                && Instant::now() >= may_step_down
             {
-                app.store().step_aside().await;
-                may_step_aside = Instant::now() + STEP_ASIDE_INTERVAL;
+                app.store().step_down().await;
+                may_step_down = Instant::now() + STEP_DOWN_INTERVAL;
             }
         }
         sleep(KEY_POLL_INTERVAL).await;

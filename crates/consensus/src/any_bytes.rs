@@ -1,6 +1,6 @@
 //! Gives any bytes to the decoders of the store, for fuzz tests. Pure.
 
-use crate::messages::{Answer, Envelope, decode};
+use crate::messages::{Envelope, RpcResponse, decode};
 use crate::tables::{MemoryRows, Tables};
 use crate::{Change, Command, frames, log};
 
@@ -22,7 +22,7 @@ pub fn read_any_bytes(bytes: &[u8]) -> bool {
         }
     };
     decode::<Envelope>(bytes).is_ok()
-        | decode::<Answer>(bytes).is_ok()
+        | decode::<RpcResponse>(bytes).is_ok()
         | frames::read(bytes, 0).is_some()
         | log::is_record(bytes)
         | postcard::from_bytes(bytes).map(apply).is_ok()

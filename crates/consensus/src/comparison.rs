@@ -12,9 +12,9 @@ use tokio::time::{Instant, sleep};
 use tracing::error;
 
 use crate::digests::Digests;
-use crate::group::Group;
-use crate::messages::{Answer, Question, Replica};
+use crate::messages::{Replica, RpcRequest, RpcResponse};
 use crate::problem::DIVERGED;
+use crate::raft_node::RaftNode;
 use crate::raft_types::{NodeId, Proposal};
 use crate::{log_conflict, writes};
 
@@ -28,14 +28,14 @@ const CHECKPOINT_INTERVAL: Duration = Duration::from_secs(120);
 const CHECKPOINT_BACKOFF: Duration = Duration::from_secs(10);
 
 /// Compares as long as the store runs, and writes the checkpoints while this node leads.
-pub(crate) async fn run(group: Arc<Group>) {
+pub(crate) async fn run(node: Arc<RaftNode>) {
     let (mut last_checkpoint, mut backoff) = (None::<Instant>, CHECKPOINT_BACKOFF);
     loop {
         sleep(POLL_INTERVAL).await;
-        let responses = poll(&group).await;
-        let own = group.state.checkpoints().digests();
+        let responses = poll(&node).await;
+        let own = node.state.checkpoints().digests();
         let index = own.as_ref().map_or(0, |own| own.index);
-        let is_unchanged = index + 1 == group.state.feed().applied();
+        let is_unchanged = index + 1 == node.state.feed().applied();
         let mut are_all_compared = true;
         for (id, other) in &responses {
             let both = own.as_ref().zip(other.as_ref());
@@ -43,8 +43,8 @@ pub(crate) async fn run(group: Arc<Group>) {
                 are_all_compared = false;
                 continue;
             };
-            if group.verdicts.note(*id, index, is_unchanged, differing)
-                && let Some(problem) = group.difference_from(*id)
+            if node.verdicts.note(*id, index, is_unchanged, differing)
+                && let Some(problem) = node.difference_from(*id)
             {
                 error!(%problem, "{DIVERGED}");
             }
@@ -56,8 +56,8 @@ pub(crate) async fn run(group: Arc<Group>) {
         } else {
             has_waited(backoff)
         };
-        if is_due && !responses.is_empty() && group.led_term().is_some() {
-            let _ = writes::propose(&group, Proposal::CHECKPOINT).await; // The next one follows anyway.
+        if is_due && !responses.is_empty() && node.led_term().is_some() {
+            let _ = writes::propose(&node, Proposal::CHECKPOINT).await; // The next one follows anyway.
             last_checkpoint = Some(Instant::now());
             backoff = CHECKPOINT_INTERVAL.min(backoff * 2);
         }
@@ -65,13 +65,14 @@ pub(crate) async fn run(group: Arc<Group>) {
 }
 
 /// The members that respond, each with its newest digests. Older releases refuse the request.
-async fn poll(group: &Group) -> Vec<(NodeId, Option<Digests>)> {
-    let mut others: Vec<NodeId> = group.membership().nodes().map(|(id, _)| *id).collect();
-    others.retain(|id| *id != group.id());
-    group.verdicts.retain(&others);
-    let (own_vote, committed) = group.log.vote_and_committed();
+async fn poll(node: &RaftNode) -> Vec<(NodeId, Option<Digests>)> {
+    let mut others: Vec<NodeId> = node.membership().nodes().map(|(id, _)| *id).collect();
+    others.retain(|id| *id != node.id());
+    node.verdicts.retain(&others);
+    let (own_vote, committed) = node.log.vote_and_committed();
     let requests = others.into_iter().map(|id| async move {
-        let Ok(Answer::Replica(replica)) = group.peers.ask(id, Question::Replica, POLL_TIMEOUT).await else {
+        let Ok(RpcResponse::Replica(replica)) = node.peers.ask(id, RpcRequest::Replica, POLL_TIMEOUT).await
+        else {
             return None;
         };
         // Restored members can elect a leader in a term that it has had before. Its entries then pass for duplicates here, and so
@@ -79,19 +80,19 @@ async fn poll(group: &Group) -> Vec<(NodeId, Option<Digests>)> {
         if replica.leads_with.is_some_and(|vote| vote >= own_vote)
             && replica.n_entries < committed.next_index()
         {
-            log_conflict::suspend(group).await;
+            log_conflict::suspend(node).await;
         }
         Some((id, replica.digests))
     });
     join_all(requests).await.into_iter().flatten().collect()
 }
 
-/// The response to [`Question::Replica`].
-pub(crate) fn answer(group: &Group) -> Answer {
-    let metrics = group.metrics();
-    Answer::Replica(Replica {
-        digests: group.state.checkpoints().digests(),
+/// The response to [`RpcRequest::Replica`].
+pub(crate) fn respond(node: &RaftNode) -> RpcResponse {
+    let metrics = node.metrics();
+    RpcResponse::Replica(Replica {
+        digests: node.state.checkpoints().digests(),
         leads_with: (metrics.state == ServerState::Leader).then_some(metrics.vote),
-        n_entries: group.log.last().next_index(),
+        n_entries: node.log.last().next_index(),
     })
 }

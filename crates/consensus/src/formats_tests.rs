@@ -11,7 +11,9 @@ use openraft::{BasicNode, CommittedLeaderId, EntryPayload};
 
 use crate::identity::GroupId;
 use crate::log::sample_records;
-use crate::messages::{Answer, Details, Envelope, Hello, Question, Replica, Standing, decode, encode};
+use crate::messages::{
+    Details, Envelope, Hello, IdentityState, Replica, RpcRequest, RpcResponse, decode, encode,
+};
 use crate::parts::instances::{Command as Instances, Key, Outcome as Done, Versioned};
 use crate::parts::{Command, Outcome, configurations, users, webhooks};
 use crate::raft_types::{
@@ -72,10 +74,10 @@ pub(crate) fn entries() -> Vec<Entry> {
     payloads.map(entry).into()
 }
 
-fn questions() -> Vec<Question> {
+fn requests() -> Vec<RpcRequest> {
     let group = GroupId {
         number: 1,
-        founder: 7,
+        initiator: 7,
     };
     let meta = SnapshotMeta {
         last_log_id: Some(position()),
@@ -93,27 +95,27 @@ fn questions() -> Vec<Question> {
         panic!("the third entry has a piece");
     };
     vec![
-        Question::Hello(hello()),
-        Question::Found(group),
-        Question::Canvass(Some(position())),
-        Question::Vote(VoteRequest::new(Vote::new(3, 7), Some(position()))),
-        Question::Append(AppendEntriesRequest {
+        RpcRequest::Hello(hello()),
+        RpcRequest::Bootstrap(group),
+        RpcRequest::PreVote(Some(position())),
+        RpcRequest::Vote(VoteRequest::new(Vote::new(3, 7), Some(position()))),
+        RpcRequest::Append(AppendEntriesRequest {
             vote: Vote::new_committed(3, 7),
             prev_log_id: None,
             entries: entries(),
             leader_commit: Some(position()),
         }),
-        Question::Snapshot(InstallSnapshotRequest {
+        RpcRequest::Snapshot(InstallSnapshotRequest {
             vote: Vote::new_committed(3, 7),
             meta,
             offset: 5,
             data: vec![1],
             done: true,
         }),
-        Question::Writes(writes),
-        Question::Piece(piece),
-        Question::Leaving,
-        Question::Remove(8),
+        RpcRequest::Writes(writes),
+        RpcRequest::Piece(piece),
+        RpcRequest::Leaving,
+        RpcRequest::Remove(8),
     ]
 }
 
@@ -123,7 +125,7 @@ fn hello() -> Hello {
         address: "a:1".into(),
         group: Some(GroupId {
             number: 1,
-            founder: 7,
+            initiator: 7,
         }),
         is_new: true,
         members: vec![7, 8],
@@ -133,24 +135,24 @@ fn hello() -> Hello {
     }
 }
 
-fn answers() -> Vec<Answer> {
+fn responses() -> Vec<RpcResponse> {
     vec![
-        Answer::Hello(hello()),
-        Answer::Yes,
-        Answer::No,
-        Answer::Vote(VoteResponse {
+        RpcResponse::Hello(hello()),
+        RpcResponse::Yes,
+        RpcResponse::No,
+        RpcResponse::Vote(VoteResponse {
             vote: Vote::new(3, 7),
             vote_granted: true,
             last_log_id: None,
         }),
-        Answer::Append(AppendEntriesResponse::Success),
-        Answer::Append(AppendEntriesResponse::PartialSuccess(Some(position()))),
-        Answer::Append(AppendEntriesResponse::Conflict),
-        Answer::Append(AppendEntriesResponse::HigherVote(Vote::new(4, 8))),
-        Answer::Snapshot(Vote::new(3, 7)),
-        Answer::Written(301, outcomes()),
-        Answer::NotLeader,
-        Answer::Refused("no".into()),
+        RpcResponse::Append(AppendEntriesResponse::Success),
+        RpcResponse::Append(AppendEntriesResponse::PartialSuccess(Some(position()))),
+        RpcResponse::Append(AppendEntriesResponse::Conflict),
+        RpcResponse::Append(AppendEntriesResponse::HigherVote(Vote::new(4, 8))),
+        RpcResponse::Snapshot(Vote::new(3, 7)),
+        RpcResponse::Written(301, outcomes()),
+        RpcResponse::NotLeader,
+        RpcResponse::Refused("no".into()),
     ]
 }
 
@@ -251,7 +253,7 @@ fn configuration_rows() -> Vec<(Vec<u8>, Vec<u8>)> {
     rows.into_iter().collect()
 }
 
-/// Commands about users with their outcomes, the rows that they leave, and the question for these rows.
+/// Commands about users with their outcomes, the rows that they leave, and the request for these rows.
 fn forms_of_users() -> Vec<(&'static str, Vec<u8>)> {
     use users::Command::{Add, Edit, FirstAdministrator, Remove, Restore, RotateKey};
     let secret = || users::Secret("h".into());
@@ -298,11 +300,11 @@ fn forms_of_users() -> Vec<(&'static str, Vec<u8>)> {
     let mut forms = applied_to_users(commands);
     forms.push((
         "question",
-        encode(&Question::Users { known: 1, skip: 2 }).unwrap().into(),
+        encode(&RpcRequest::Users { known: 1, skip: 2 }).unwrap().into(),
     ));
     forms.push((
         "answer",
-        encode(&Answer::Users(3, vec![users::Row::Version(3)]))
+        encode(&RpcResponse::Users(3, vec![users::Row::Version(3)]))
             .unwrap()
             .into(),
     ));
@@ -384,24 +386,24 @@ fn forms_of_level_2() -> Vec<(&'static str, Vec<u8>)> {
     }
     let history = rows.into_iter().filter(|(key, _)| key[0] == 5);
     forms.extend(history.map(|(key, value)| ("row", [key, value].concat())));
-    let hello = Answer::Hello(Hello { level: 2, ..hello() });
+    let hello = RpcResponse::Hello(Hello { level: 2, ..hello() });
     forms.push(("answer", encode(&hello).unwrap().into()));
     forms
 }
 
-/// Introductions with the name of the cluster, and each standing.
+/// Introductions with the name of the cluster, and each identity state.
 fn forms_with_details() -> [(&'static str, Vec<u8>); 5] {
-    let standings = [
-        Standing::Checking,
-        Standing::Original,
-        Standing::MovedFrom("b:1".into()),
-        Standing::CopyOf("b:1".into()),
-        Standing::RivalOf("b:1".into()),
+    let states = [
+        IdentityState::Checking,
+        IdentityState::Original,
+        IdentityState::MovedFrom("b:1".into()),
+        IdentityState::CloneOf("b:1".into()),
+        IdentityState::RivalOf("b:1".into()),
     ];
-    standings.map(|standing| {
+    states.map(|identity_state| {
         let details = Details {
             cluster: "c".into(),
-            standing,
+            identity_state,
             leader: Some(8),
             expects_at: Some("d:1".into()),
             knows_predecessor: true,
@@ -416,7 +418,7 @@ fn forms_with_details() -> [(&'static str, Vec<u8>); 5] {
             from: 7,
             to: None,
             group: None,
-            question: Question::Hello(hello),
+            request: RpcRequest::Hello(hello),
             cluster: Some("c".into()),
         };
         ("question", encode(&envelope).unwrap().into())
@@ -427,14 +429,14 @@ fn forms_with_details() -> [(&'static str, Vec<u8>); 5] {
 fn forms_of_comparison() -> [(&'static str, Vec<u8>); 2] {
     let mut digests = crate::digests::Digests::new(300);
     digests.add(b"\x01key", 7);
-    let answer = Answer::Replica(Replica {
+    let response = RpcResponse::Replica(Replica {
         digests: Some(digests),
         leads_with: Some(Vote::new_committed(3, 7)),
         n_entries: 301,
     });
     [
-        ("question", encode(&Question::Replica).unwrap().into()),
-        ("answer", encode(&answer).unwrap().into()),
+        ("question", encode(&RpcRequest::Replica).unwrap().into()),
+        ("answer", encode(&response).unwrap().into()),
     ]
 }
 
@@ -550,22 +552,22 @@ fn forms() -> String {
     for command in commands() {
         add("command", &postcard::to_stdvec(&command).unwrap());
     }
-    for question in questions() {
+    for request in requests() {
         let group = Some(GroupId {
             number: 1,
-            founder: 7,
+            initiator: 7,
         });
         let envelope = Envelope {
             from: 7,
             to: Some(8),
             group,
-            question,
+            request,
             cluster: None,
         };
         add("question", &encode(&envelope).unwrap());
     }
-    for answer in answers() {
-        add("answer", &encode(&answer).unwrap());
+    for response in responses() {
+        add("answer", &encode(&response).unwrap());
     }
     for command in configurations() {
         let command = Command::Configurations(command);
@@ -584,8 +586,8 @@ fn forms() -> String {
     for outcome in outcomes.map(Outcome::Configurations) {
         add("outcome", &postcard::to_stdvec(&outcome).unwrap());
     }
-    add("question", &encode(&Question::Committed).unwrap());
-    add("answer", &encode(&Answer::Committed(300)).unwrap());
+    add("question", &encode(&RpcRequest::Committed).unwrap());
+    add("answer", &encode(&RpcResponse::Committed(300)).unwrap());
     for (name, bytes) in forms_of_users()
         .into_iter()
         .chain(forms_of_level_2())
@@ -612,7 +614,7 @@ fn bytes_on_disks_and_between_members_stay_as_they_are() {
 #[test]
 fn an_introduction_without_a_level_has_the_first_one() {
     for level in [1, 2] {
-        let bytes = encode(&Answer::Hello(Hello { level, ..hello() })).unwrap();
-        assert!(matches!(decode(&bytes), Ok(Answer::Hello(read)) if read.level == level));
+        let bytes = encode(&RpcResponse::Hello(Hello { level, ..hello() })).unwrap();
+        assert!(matches!(decode(&bytes), Ok(RpcResponse::Hello(read)) if read.level == level));
     }
 }

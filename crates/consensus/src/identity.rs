@@ -14,13 +14,13 @@ use crate::damage::OpenError;
 use crate::frames;
 use crate::raft_types::NodeId;
 
-/// A group that is being founded, or was.
+/// Identifies a Raft group from the start of its bootstrap.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct GroupId {
     /// Random number of the group.
     pub(crate) number: u64,
-    /// The member that has begun to found the group.
-    pub(crate) founder: NodeId,
+    /// The member that has begun the bootstrap.
+    pub(crate) initiator: NodeId,
 }
 
 /// The contents of the file.

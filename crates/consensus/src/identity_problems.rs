@@ -1,28 +1,31 @@
 //! Says which nodes are not who they should be, and which member lists disagree.
 
-use crate::group::Group;
-use crate::messages::{Hello, Standing};
+use crate::messages::{Hello, IdentityState};
 use crate::problem::StoreProblem;
+use crate::raft_node::RaftNode;
 use crate::rules::admission::Rejection;
 
-/// Copies, and nodes of other clusters. Only an operator can end these.
-pub(crate) fn all(group: &Group) -> Vec<StoreProblem> {
-    let own = group
-        .why_suspended()
-        .filter(|_| matches!(group.peers.standing(), Standing::CopyOf(_) | Standing::RivalOf(_)));
-    let rejected = group.peers.rejected().into_values();
+/// Clones, and nodes of other clusters. Only an operator can end these.
+pub(crate) fn all(node: &RaftNode) -> Vec<StoreProblem> {
+    let own = node.why_suspended().filter(|_| {
+        matches!(
+            node.peers.identity_state(),
+            IdentityState::CloneOf(_) | IdentityState::RivalOf(_)
+        )
+    });
+    let rejected = node.peers.rejected().into_values();
     let present = rejected.filter(|(seen, _)| seen.is_present());
     let others = present.filter_map(|(seen, reason)| of_rejected(&seen.hello, &reason));
     own.map(StoreProblem::Local).into_iter().chain(others).collect()
 }
 
 fn of_rejected(hello: &Hello, reason: &Rejection) -> Option<StoreProblem> {
-    let remedy = match (reason, hello.standing()) {
+    let remedy = match (reason, hello.identity_state()) {
         (Rejection::Unlisted | Rejection::Unchecked, _) => return None,
         (Rejection::OtherCluster(_), _) => {
             "Take it off the member lists of this cluster, or correct its cluster_name"
         }
-        (Rejection::SameId(_), Some(Standing::CopyOf(_))) => {
+        (Rejection::SameId(_), Some(IdentityState::CloneOf(_))) => {
             "It runs on a copy of that node's data directory: stop it, move its folder of the store away, and start it"
         }
         (Rejection::SameId(_), _) => {
@@ -37,16 +40,16 @@ fn of_rejected(hello: &Hello, reason: &Rejection) -> Option<StoreProblem> {
 }
 
 /// Nodes that do not accept this one, and changes of the members that wait for a list. These pass during a planned change.
-pub(crate) fn of_lists(group: &Group) -> Vec<StoreProblem> {
-    let present = group.peers.present();
+pub(crate) fn of_lists(node: &RaftNode) -> Vec<StoreProblem> {
+    let present = node.peers.present();
     let mut problems: Vec<StoreProblem> = present
         .iter()
-        .filter_map(|other| of_unaccepted(group, other))
+        .filter_map(|other| of_unaccepted(node, other))
         .collect();
-    if !group.listed.borrow().is_binding {
+    if !node.listed.borrow().is_binding {
         return problems;
     }
-    let lists = group.voter_lists();
+    let lists = node.voter_lists();
     for (id, voter) in &lists.0 {
         let tally = lists.tally(*id);
         if tally.dropping.is_empty() {
@@ -62,8 +65,8 @@ pub(crate) fn of_lists(group: &Group) -> Vec<StoreProblem> {
 }
 
 /// Why another node does not accept this one at its address.
-fn of_unaccepted(group: &Group, other: &Hello) -> Option<StoreProblem> {
-    let (own, member) = (group.address.clone(), other.address.clone());
+fn of_unaccepted(node: &RaftNode, other: &Hello) -> Option<StoreProblem> {
+    let (own, member) = (node.address.clone(), other.address.clone());
     match other
         .details
         .as_ref()
@@ -73,9 +76,9 @@ fn of_unaccepted(group: &Group, other: &Hello) -> Option<StoreProblem> {
             member,
             own,
             expected: expected.clone(),
-            dir: group.state.dir().to_owned(),
+            dir: node.state.dir().to_owned(),
         }),
-        None if !other.lists(&own) && !other.members.contains(&group.id()) => {
+        None if !other.lists(&own) && !other.members.contains(&node.id()) => {
             Some(StoreProblem::NotListed { member, own })
         }
         None => None,

@@ -1,4 +1,4 @@
-//! Lets a leader step aside whose heartbeats arrive while writes do not. The others would never elect another one.
+//! Makes a leader step down if its heartbeats arrive, but writes do not reach it. The others would never elect another one.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -7,21 +7,21 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 use tracing::warn;
 
-use crate::elections::{HANDOVER, step_aside};
-use crate::group::{Group, is_quorum};
+use crate::elections::{HANDOVER_TIMEOUT, step_down};
 use crate::messages::Hello;
 use crate::peers::{AskError, Seen};
 use crate::problem::StoreProblem;
+use crate::raft_node::{RaftNode, is_quorum};
 use crate::raft_types::NodeId;
 
-/// Time between two looks of a leader at who reaches it.
-const PAUSE: Duration = Duration::from_millis(500);
+/// Time between two checks of which members reach the leader.
+const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 /// Longest time for which a leader goes on when nobody has taken the lead from it. The pause doubles up to this.
-const PAUSE_MAX: Duration = Duration::from_secs(60);
+const MAX_HANDOVER_BACKOFF: Duration = Duration::from_secs(60);
 /// Time between two probes of the way to the leader.
-const PROBE_PAUSE: Duration = Duration::from_secs(1);
-/// Longest time for the answer to a probe.
-const PROBE_LIMIT: Duration = Duration::from_secs(2);
+const PROBE_INTERVAL: Duration = Duration::from_secs(1);
+/// Longest time for the response to a probe.
+const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 /// Size of a probe, in bytes: more than a jumbo frame.
 const PROBE_SIZE: usize = 10 << 10;
 /// Number of large messages in a row that are lost before the way to the leader counts as broken.
@@ -29,34 +29,34 @@ const N_LOST: u8 = 3;
 
 /// Gives up the lead whenever the voters that this node cannot serve are enough to elect another leader, as long as the store
 /// runs.
-pub(crate) async fn watch(group: Arc<Group>) {
+pub(crate) async fn watch(node: Arc<RaftNode>) {
     let mut next_attempt = Instant::now();
-    let mut pause = HANDOVER;
+    let mut pause = HANDOVER_TIMEOUT;
     loop {
-        group.leading().await;
-        sleep(PAUSE).await;
-        let seen = group.peers.seen().into_values();
-        let unserved = seen.filter_map(|seen| Some((seen.hello.id, why_unserved(&group, &seen)?)));
+        node.leading().await;
+        sleep(CHECK_INTERVAL).await;
+        let seen = node.peers.seen().into_values();
+        let unserved = seen.filter_map(|seen| Some((seen.hello.id, why_unserved(&node, &seen)?)));
         let (ids, reasons): (Vec<NodeId>, Vec<&str>) = unserved.unzip();
-        if !group.is_leader() || !is_quorum(group.membership().membership(), &ids) {
+        if !node.is_leader() || !is_quorum(node.membership().membership(), &ids) {
             next_attempt = Instant::now();
-            pause = HANDOVER;
+            pause = HANDOVER_TIMEOUT;
         } else if let Some(reason) = reasons.first().filter(|_| Instant::now() >= next_attempt) {
             warn!("gives up the lead, because most members {reason}");
-            step_aside(&group).await;
+            step_down(&node).await;
             // The others may not reach each other either. Then this node is the only one that can take writes.
             next_attempt = Instant::now() + pause;
-            pause = PAUSE_MAX.min(pause * 2);
+            pause = MAX_HANDOVER_BACKOFF.min(pause * 2);
         }
     }
 }
 
-fn why_unserved(group: &Group, member: &Seen) -> Option<&'static str> {
+fn why_unserved(node: &RaftNode, member: &Seen) -> Option<&'static str> {
     if member.cannot_reach_this_node() {
         Some("cannot reach the peer port of this node")
-    } else if group.progress.stall(member.hello.id).is_some() {
+    } else if node.progress.stall(member.hello.id).is_some() {
         Some("take no entries from this node")
-    } else if member.is_present() && n_lost(&member.hello, group.id()) >= N_LOST {
+    } else if member.is_present() && n_lost(&member.hello, node.id()) >= N_LOST {
         Some("cannot send large messages to this node; check the MTU")
     } else {
         None
@@ -73,38 +73,33 @@ fn n_lost(member: &Hello, leader: NodeId) -> u8 {
 
 /// Sends large probes to the leader while any member loses messages to it, as long as the store runs. A write that never
 /// arrives leaves no trace at the leader, and one member alone cannot tell whose link is at fault.
-pub(crate) async fn probe(group: Arc<Group>) {
+pub(crate) async fn probe(node: Arc<RaftNode>) {
     let mut probed = None;
     loop {
-        sleep(PROBE_PAUSE).await;
-        let leader = group.leader().filter(|leader| *leader != group.id());
+        sleep(PROBE_INTERVAL).await;
+        let leader = node.leader().filter(|leader| *leader != node.id());
         let is_same = std::mem::replace(&mut probed, leader) == leader;
-        let n_before = group.n_lost_to_leader.load(Ordering::Relaxed);
+        let n_before = node.n_lost_to_leader.load(Ordering::Relaxed);
         let n_now = match leader.filter(|_| is_same) {
             Some(leader)
-                if n_before > 0
-                    || group
-                        .peers
-                        .present()
-                        .iter()
-                        .any(|other| n_lost(other, leader) > 0) =>
+                if n_before > 0 || node.peers.present().iter().any(|other| n_lost(other, leader) > 0) =>
             {
-                match group.peers.probe(leader, PROBE_SIZE, PROBE_LIMIT).await {
+                match node.peers.probe(leader, PROBE_SIZE, PROBE_TIMEOUT).await {
                     Err(AskError::Late) => n_before.saturating_add(1),
                     _ => 0,
                 }
             }
             _ => 0,
         };
-        group.n_lost_to_leader.store(n_now, Ordering::Relaxed);
+        node.n_lost_to_leader.store(n_now, Ordering::Relaxed);
     }
 }
 
 /// Says so when the writes of this node do not reach a leader that it hears.
-pub(crate) fn problem(group: &Group) -> Option<StoreProblem> {
-    let leader = group
+pub(crate) fn problem(node: &RaftNode) -> Option<StoreProblem> {
+    let leader = node
         .leader()
-        .filter(|_| group.n_lost_to_leader.load(Ordering::Relaxed) >= N_LOST)?;
-    let member = group.address_of(leader)?;
+        .filter(|_| node.n_lost_to_leader.load(Ordering::Relaxed) >= N_LOST)?;
+    let member = node.address_of(leader)?;
     Some(StoreProblem::LeaderUnreachable { member })
 }

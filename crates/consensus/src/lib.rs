@@ -2,25 +2,47 @@
 //!
 //! Every write is agreed upon by a majority of the members (Raft), and is on their disks before it is acknowledged. Every
 //! node holds all data and answers reads from its own copy.
+//! The Raft library is openraft, and no other crate names it. This crate gives it a log, a state machine and a network. It
+//! adds pre-vote, bootstrap, automatic changes of membership, and the detection of cloned and restored disks.
 //!
-//! | files | contents |
-//! |---|---|
-//! | [`store`](Store) | what the rest of the program calls: write, follow changes, see the status |
-//! | [`parts`] | the kinds of data: their commands, and what each command changes. Pure: no I/O, clock or randomness |
-//! | `rules` | who belongs to the group, whatever happens to disks, addresses and member lists. Pure too |
-//! | [`tables`] | the rows that commands read and change |
+//! | topic | modules | contents |
+//! |---|---|---|
+//! | interface | [`store`](Store), `settings`, `changes`, `error` | what the rest of the program calls: write, and follow changes |
+//! | | `writes` | batches writes, forwards them to the leader, and waits until this node has applied them |
+//! | | `catching_up` | linearizable reads: waits for the leader's commit index |
+//! | | `newer_users` | fetches users from another member while there is no leader |
+//! | data | [`parts`], [`tables`] | the kinds of data, their commands and their rows. Pure: no I/O, clock or randomness |
+//! | | `command_levels` | keeps a command out of the log until all members can apply it |
+//! | Raft | `raft_node`, `raft_types` | the openraft instance with its types, and the state that all tasks share |
+//! | | `elections`, `leader_reach` | pre-vote, heartbeats, and when a leader steps down |
+//! | | `replication`, `snapshots_in` | sends entries, votes and snapshots; receives snapshots |
+//! | | `tasks`, `supervision` | starts the background tasks, and stops the store when one ends |
+//! | RPC | `messages`, `appendix`, `as_bytes` | requests and responses, and their encoding |
+//! | | `peers`, `rpc_handler` | sends requests; handles those of other members |
+//! | members | `rules` | who belongs to the group, whatever happens to disks, addresses and member lists; readiness. Pure |
+//! | | `identity`, `configured_members`, `introductions` | this node's id and member list, and what nodes tell each other of them |
+//! | | `bootstrap`, `membership` | creates the group; adds, promotes and removes members |
+//! | disk | `log`, `frames`, `compaction` | the Raft log, and when a snapshot replaces its old part |
+//! | | `state` | the state machine in redb, its snapshots, and the feed of changes |
+//! | | `directory`, `restart`, `damage` | opens the files, prepares them for openraft, or says why they are unusable |
+//! | | `disk_space`, `lost_directory`, `log_conflict` | measures free space; notices deleted files, and a leader that lacks applied entries |
+//! | health | `status`, `problem`, `identity_problems`, `local_faults` | what operators see |
+//! | | `monitor`, `progress` | notices members that fall behind |
+//! | | `comparison`, `digests`, `verdicts` | compares the replicas, and reports differences |
+//! | other | `formats_tests`, `any_bytes`, `former_names` | the test of released bytes, the entry for fuzzing, and aliases of renamed items |
 //!
 //! `CONTRIBUTING.md` says how to add a kind of data.
 
-mod answers;
 mod any_bytes;
 mod appendix;
 mod as_bytes;
+mod bootstrap;
 mod catching_up;
 mod changes;
 mod command_levels;
 mod compaction;
 mod comparison;
+mod configured_members;
 mod damage;
 mod digests;
 mod directory;
@@ -29,14 +51,13 @@ mod elections;
 mod error;
 #[cfg(test)]
 mod formats_tests;
-mod founding;
+mod former_names;
 mod frames;
-mod group;
 mod identity;
 mod identity_problems;
 mod introductions;
 mod leader_reach;
-mod listed;
+mod local_faults;
 mod log;
 mod log_conflict;
 mod lost_directory;
@@ -48,9 +69,11 @@ pub mod parts;
 mod peers;
 mod problem;
 mod progress;
+mod raft_node;
 mod raft_types;
 mod replication;
 mod restart;
+mod rpc_handler;
 mod rules;
 mod settings;
 mod snapshots_in;
@@ -60,16 +83,17 @@ mod store;
 mod supervision;
 pub mod tables;
 mod tasks;
-mod trouble;
 mod verdicts;
 mod writes;
 
 pub use self::any_bytes::read_any_bytes;
 pub use self::changes::Changes;
+pub use self::configured_members::ConfiguredMembers;
 pub use self::damage::OpenError;
 pub use self::disk_space::DiskSpace;
 pub use self::error::{Failure, ReadError, StoreError};
-pub use self::listed::Listed;
+#[doc(hidden)]
+pub use self::former_names::*;
 pub use self::membership::MembershipError;
 pub use self::parts::{Change, Command, Outcome, PartCommand};
 pub use self::peers::{AskError, IsSender, SendError, Sending, Transport};

@@ -8,10 +8,10 @@ use std::path::Path;
 use rollcall_os::blocking_work::run_blocking;
 use tracing::error;
 
-use crate::group::Group;
 use crate::identity::write_framed;
-use crate::messages::Question;
+use crate::messages::RpcRequest;
 use crate::problem::DIVERGED;
+use crate::raft_node::RaftNode;
 use crate::raft_types::Position;
 
 /// The file that remembers a conflict. After a restart, the leader may have only a snapshot, which no longer shows it.
@@ -24,36 +24,35 @@ pub(crate) async fn is_recorded(dir: &Path) -> bool {
 }
 
 /// True when a message proves that its leader lacks an entry that is committed here. The Raft library does not check this.
-pub(crate) fn is_shown_by(group: &Group, question: &Question) -> bool {
-    match question {
-        Question::Append(request) => {
+pub(crate) fn is_shown_by(node: &RaftNode, request: &RpcRequest) -> bool {
+    match request {
+        RpcRequest::Append(request) => {
             let sent = request.entries.iter().map(|entry| entry.log_id);
             let mut all = sent.chain(request.prev_log_id).chain(request.leader_commit);
             all.any(|position: Position| {
                 let is_committed = Some(position) <= request.leader_commit;
-                group
-                    .log
+                node.log
                     .contradicts(position, (!is_committed).then_some(request.vote))
             })
         }
-        Question::Snapshot(piece) => piece
+        RpcRequest::Snapshot(piece) => piece
             .meta
             .last_log_id
-            .is_some_and(|last| group.log.contradicts(last, None)),
+            .is_some_and(|last| node.log.contradicts(last, None)),
         _ => false,
     }
 }
 
 /// Takes this node out of the store for as long as it has this folder.
-pub(crate) async fn suspend(group: &Group) {
-    if !group.peers.note_log_conflict() {
+pub(crate) async fn suspend(node: &RaftNode) {
+    if !node.peers.note_log_conflict() {
         return;
     }
-    group.is_behind.send_replace(true);
-    if let Some(problem) = group.log_conflict() {
+    node.is_behind.send_replace(true);
+    if let Some(problem) = node.log_conflict() {
         error!(%problem, "{DIVERGED}");
     }
-    let path = group.state.dir().join(FILE);
+    let path = node.state.dir().join(FILE);
     if let Ok(Err(error)) = run_blocking(move || write_framed(&path, &true)).await {
         error!(%error, "cannot record the conflict, so save a backup of this node before you restart it");
     }

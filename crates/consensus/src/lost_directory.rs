@@ -9,22 +9,22 @@ use rollcall_os::blocking_work::run_blocking;
 use tokio::time::sleep;
 use tracing::error;
 
-use crate::group::Group;
+use crate::raft_node::RaftNode;
 
-/// Pause between two looks.
-const PAUSE: Duration = Duration::from_secs(1);
-/// Subject of the trouble of this file.
+/// Time between two checks.
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+/// Subject under which this file reports its faults.
 const SUBJECT: &str = "directory";
 
 /// Treats the disk as stuck while a file is lost, as long as the store runs. The node goes on to serve reads,
 /// because it may have the last copy of the data.
-pub(crate) async fn watch(group: Arc<Group>) {
+pub(crate) async fn watch(node: Arc<RaftNode>) {
     loop {
-        sleep(PAUSE).await;
-        let checked = group.clone();
+        sleep(CHECK_INTERVAL).await;
+        let checked = node.clone();
         let Ok(Some(file)) = run_blocking(move || lost_file(&checked)).await else {
-            group.trouble.clear(SUBJECT);
-            group.trouble.end(SUBJECT);
+            node.faults.clear(SUBJECT);
+            node.faults.end(SUBJECT);
             continue;
         };
         let problem = format!(
@@ -33,18 +33,17 @@ pub(crate) async fn watch(group: Arc<Group>) {
              here before you restart any node",
             file.display()
         );
-        if group.trouble.set(SUBJECT, problem.clone()) {
+        if node.faults.set(SUBJECT, problem.clone()) {
             error!("{problem}");
-            group.trouble.begin(SUBJECT);
+            node.faults.begin(SUBJECT);
         }
     }
 }
 
 /// A file that the next start needs, and would not find. Blocks.
-fn lost_file(group: &Group) -> Option<PathBuf> {
-    group
-        .state
+fn lost_file(node: &RaftNode) -> Option<PathBuf> {
+    node.state
         .lost_file()
-        .or_else(|| group.log.lost_file())
-        .or_else(|| group.identity.lost_file())
+        .or_else(|| node.log.lost_file())
+        .or_else(|| node.identity.lost_file())
 }

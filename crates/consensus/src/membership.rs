@@ -13,19 +13,19 @@ use openraft::{BasicNode, ChangeMembers, LogIdOptionExt, ServerState};
 use tokio::time::{sleep, timeout};
 use tracing::{info, warn};
 
+use crate::configured_members::ConfiguredMembers;
 use crate::elections;
 use crate::error::StoreError;
-use crate::group::Group;
-use crate::listed::Listed;
 use crate::peers::AskError;
+use crate::raft_node::RaftNode;
 use crate::raft_types::{Membership, Metrics, NodeId};
 use crate::rules::dropped_voters::VoterLists;
 
-/// Pause between two looks at the members.
-const PAUSE: Duration = Duration::from_millis(500);
+/// Time between two checks of the members.
+const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 /// Longest time for a step. The next leader finishes what is left.
-const LIMIT: Duration = Duration::from_secs(10);
-/// Subject of the trouble of this file.
+const STEP_TIMEOUT: Duration = Duration::from_secs(10);
+/// Subject under which this file reports its faults.
 const SUBJECT: &str = "members";
 
 /// One change of the group.
@@ -56,7 +56,7 @@ pub(crate) struct Here {
 pub(crate) struct View {
     pub(crate) own: NodeId,
     pub(crate) membership: Membership,
-    pub(crate) listed: Listed,
+    pub(crate) listed: ConfiguredMembers,
     pub(crate) lists: VoterLists,
     /// Members that answer, by address.
     pub(crate) here: BTreeMap<String, Here>,
@@ -77,9 +77,9 @@ pub(crate) fn next_step(view: &View) -> Option<Step> {
             .find(|(_, here)| here.id == id)
             .map(|(address, _)| address)
     };
-    for (id, node) in view.membership.nodes() {
+    for (id, member) in view.membership.nodes() {
         if let Some(address) = address_now(*id)
-            && *address != node.addr
+            && *address != member.addr
         {
             return Some(Step::Move(*id, address.clone()));
         }
@@ -96,7 +96,7 @@ pub(crate) fn next_step(view: &View) -> Option<Step> {
     // Members that must go: another one has their place, or the lists have dropped them.
     let is_over = |id: NodeId| {
         id != view.own && address_now(id).is_none_or(|address| !listed(address)) && {
-            let place = view.membership.get_node(&id).map(|node| &node.addr);
+            let place = view.membership.get_node(&id).map(|member| &member.addr);
             let is_replaced = place.and_then(|place| view.here.get(place)).is_some_and(|here| {
                 here.id != id && view.up_to_date.contains(&here.id) && is_member(here.id)
             });
@@ -129,7 +129,7 @@ fn one_change(
     removed: Option<&NodeId>,
 ) -> BTreeSet<NodeId> {
     let mut next = voters.clone();
-    let address = |id: &NodeId| view.membership.get_node(id).map(|node| &node.addr);
+    let address = |id: &NodeId| view.membership.get_node(id).map(|member| &member.addr);
     match (added, removed) {
         (Some(added), Some(removed)) => {
             // A member that replaces another one at its address does so in one step.
@@ -158,42 +158,42 @@ fn is_complete(view: &View) -> bool {
 }
 
 /// Keeps the group in line with the list while this node leads.
-pub(crate) async fn run(group: Arc<Group>) {
+pub(crate) async fn run(node: Arc<RaftNode>) {
     loop {
-        let last = group.metrics().last_log_index;
-        sleep(PAUSE).await;
-        let metrics = group.metrics();
+        let last = node.metrics().last_log_index;
+        sleep(CHECK_INTERVAL).await;
+        let metrics = node.metrics();
         // Without a majority, a new member would wait for ever for the end of the change.
-        if !group.is_leader() || group.is_leaving() || !group.may_append() || !group.sees_majority() {
-            group.trouble.clear(SUBJECT);
-            group.leading().await;
+        if !node.is_leader() || node.is_leaving() || !node.may_append() || !node.sees_majority() {
+            node.faults.clear(SUBJECT);
+            node.leading().await;
             continue;
         }
-        let view = view(&group, &metrics, last);
+        let view = view(&node, &metrics, last);
         if view
             .lists
             .successors_of(view.own)
             .any(|id| view.up_to_date.contains(&id))
         {
             info!("gives up the lead, because most other voters have dropped this node from their lists");
-            elections::step_aside(&group).await;
+            elections::step_down(&node).await;
             continue;
         }
         let Some(step) = next_step(&view) else {
-            group.trouble.clear(SUBJECT);
+            node.faults.clear(SUBJECT);
             continue;
         };
-        match timeout(LIMIT, take(&group, step.clone())).await {
+        match timeout(STEP_TIMEOUT, take(&node, step.clone())).await {
             Ok(Ok(())) => info!(?step, "the members of the store change"),
             Ok(Err(reason)) => {
-                if group.trouble.set(
+                if node.faults.set(
                     SUBJECT,
                     format!("cannot change the members of the store: {reason}"),
                 ) {
                     warn!(?step, %reason, "cannot change the members of the store");
                 }
             }
-            Err(_) => drop(group.trouble.set(
+            Err(_) => drop(node.faults.set(
                 SUBJECT,
                 "a change of the members of the store waits for a majority".into(),
             )),
@@ -202,28 +202,28 @@ pub(crate) async fn run(group: Arc<Group>) {
 }
 
 /// `last` is the index of the entry that a member must hold to be up to date.
-fn view(group: &Group, metrics: &Metrics, last: Option<u64>) -> View {
-    let others = group.peers.present().into_iter().map(|other| {
+fn view(node: &RaftNode, metrics: &Metrics, last: Option<u64>) -> View {
+    let others = node.peers.present().into_iter().map(|other| {
         let here = Here {
             id: other.id,
-            fits: other.lists(&group.address) && !group.is_of_other_group(&other),
+            fits: other.lists(&node.address) && !node.is_of_other_group(&other),
         };
         (other.address, here)
     });
     let own = Here {
-        id: group.id(),
+        id: node.id(),
         fits: true,
     };
     let positions = metrics.replication.iter().flatten();
-    let up_to_date = positions.filter(|(id, at)| at.index() >= last && group.progress.is_accepting(**id));
-    let lists = group.voter_lists();
+    let up_to_date = positions.filter(|(id, at)| at.index() >= last && node.progress.is_accepting(**id));
+    let lists = node.voter_lists();
     View {
-        own: group.id(),
+        own: node.id(),
         membership: metrics.membership_config.membership().clone(),
-        listed: group.listed.borrow().clone(),
+        listed: node.listed.borrow().clone(),
         lists,
-        here: others.chain([(group.address.clone(), own)]).collect(),
-        up_to_date: up_to_date.map(|(id, _)| *id).chain([group.id()]).collect(),
+        here: others.chain([(node.address.clone(), own)]).collect(),
+        up_to_date: up_to_date.map(|(id, _)| *id).chain([node.id()]).collect(),
     }
 }
 
@@ -268,12 +268,12 @@ pub enum MembershipError {
 }
 
 /// Takes one step, and waits until the group has agreed.
-async fn take(group: &Group, step: Step) -> Result<(), MembershipError> {
-    let node = |id, address: &String| BTreeMap::from([(id, BasicNode::new(address))]);
+async fn take(node: &RaftNode, step: Step) -> Result<(), MembershipError> {
+    let entry = |id, address: &String| BTreeMap::from([(id, BasicNode::new(address))]);
     let change = match step {
         Step::Finish(voters) | Step::Vote(voters) => ChangeMembers::ReplaceAllVoters(voters),
-        Step::Move(id, address) => ChangeMembers::SetNodes(node(id, &address)),
-        Step::Add(id, address) => ChangeMembers::AddNodes(node(id, &address)),
+        Step::Move(id, address) => ChangeMembers::SetNodes(entry(id, &address)),
+        Step::Add(id, address) => ChangeMembers::AddNodes(entry(id, &address)),
         Step::Forget(id) => ChangeMembers::RemoveNodes(BTreeSet::from([id])),
     };
     // openraft 0.9 does not check that the leader has committed an entry of its own term. Until then, another change that a
@@ -284,10 +284,10 @@ async fn take(group: &Group, step: Step) -> Result<(), MembershipError> {
                 .last_applied
                 .is_some_and(|last| last.leader_id.term == metrics.current_term)
     };
-    let settled = group.raft.metrics().wait_for(is_settled).await.map(drop);
+    let settled = node.raft.metrics().wait_for(is_settled).await.map(drop);
     settled.map_err(|_| MembershipError::Stopped)?;
     // A member that loses its vote is kept without a vote first, and removed by the next step.
-    let done = group.raft.change_membership(change, true).await;
+    let done = node.raft.change_membership(change, true).await;
     done.map(drop).map_err(|error| reason_of(&error))
 }
 
@@ -305,26 +305,26 @@ fn reason_of(error: &RaftError<NodeId, ClientWriteError<NodeId, BasicNode>>) -> 
 }
 
 /// Removes a member by command, at the leader.
-pub(crate) async fn remove(group: &Group, id: NodeId) -> Result<(), MembershipError> {
-    let metrics = group.metrics();
+pub(crate) async fn remove(node: &RaftNode, id: NodeId) -> Result<(), MembershipError> {
+    let metrics = node.metrics();
     let membership = metrics.membership_config.membership();
-    let Some(node) = membership.get_node(&id) else {
+    let Some(member) = membership.get_node(&id) else {
         return Err(MembershipError::NoSuchMember(id));
     };
-    if id == group.id() {
+    if id == node.id() {
         return Err(MembershipError::IsLeader);
     }
-    let seen = group.peers.seen();
+    let seen = node.peers.seen();
     let is_present = seen.values().any(|seen| seen.hello.id == id && seen.is_present());
-    if is_present && group.listed.borrow().members.contains(&node.addr) {
-        return Err(MembershipError::StillListed(node.addr.clone()));
+    if is_present && node.listed.borrow().members.contains(&member.addr) {
+        return Err(MembershipError::StillListed(member.addr.clone()));
     }
     let voters: BTreeSet<NodeId> = membership.voter_ids().collect();
     if voters.contains(&id) {
         let others = voters.into_iter().filter(|voter| *voter != id).collect();
-        take(group, Step::Vote(others)).await?;
+        take(node, Step::Vote(others)).await?;
     }
-    take(group, Step::Forget(id)).await
+    take(node, Step::Forget(id)).await
 }
 
 #[cfg(test)]

@@ -8,12 +8,12 @@ fn ids(ids: &[NodeId]) -> BTreeSet<NodeId> {
 }
 
 /// A group in which member 1 leads, with members at the addresses `a`, `b` and so on.
-struct Group {
+struct TestGroup {
     view: View,
 }
 
-impl Group {
-    fn of(voters: &[NodeId], learners: &[NodeId]) -> Group {
+impl TestGroup {
+    fn of(voters: &[NodeId], learners: &[NodeId]) -> TestGroup {
         let address = |id: NodeId| char::from(b'a' + id as u8 - 1).to_string();
         let all = voters.iter().chain(learners).copied();
         let nodes: BTreeMap<NodeId, BasicNode> =
@@ -25,7 +25,7 @@ impl Group {
         let view = View {
             own: 1,
             membership: Membership::new(vec![ids(voters)], nodes),
-            listed: Listed {
+            listed: ConfiguredMembers {
                 members: all.clone().map(address).collect(),
                 is_binding: true,
                 without_self: None,
@@ -34,30 +34,30 @@ impl Group {
             here,
             up_to_date: all.collect(),
         };
-        Group { view }
+        TestGroup { view }
     }
 
-    fn here(mut self, address: &str, id: NodeId, fits: bool) -> Group {
+    fn here(mut self, address: &str, id: NodeId, fits: bool) -> TestGroup {
         self.view.here.insert(address.into(), Here { id, fits });
         self
     }
 
-    fn down(mut self, address: &str) -> Group {
+    fn down(mut self, address: &str) -> TestGroup {
         self.view.here.remove(address);
         self
     }
 
-    fn listed(mut self, members: &[&str]) -> Group {
+    fn listed(mut self, members: &[&str]) -> TestGroup {
         self.view.listed.members = members.iter().map(ToString::to_string).collect();
         self
     }
 
-    fn behind(mut self, id: NodeId) -> Group {
+    fn behind(mut self, id: NodeId) -> TestGroup {
         self.view.up_to_date.remove(&id);
         self
     }
 
-    fn told_by_a_name_server(mut self) -> Group {
+    fn told_by_a_name_server(mut self) -> TestGroup {
         self.view.listed.is_binding = false;
         self
     }
@@ -84,9 +84,9 @@ impl Group {
 
 #[test]
 fn a_group_that_fits_its_list_stays() {
-    assert_eq!(Group::of(&[1, 2, 3], &[]).next(), None);
+    assert_eq!(TestGroup::of(&[1, 2, 3], &[]).next(), None);
     assert_eq!(
-        Group::of(&[1, 2, 3], &[]).down("b").down("c").next(),
+        TestGroup::of(&[1, 2, 3], &[]).down("b").down("c").next(),
         None,
         "members that are down stay"
     );
@@ -95,29 +95,38 @@ fn a_group_that_fits_its_list_stays() {
 #[test]
 fn a_new_member_gets_all_data_before_it_votes() {
     let listed = ["a", "b", "c"];
-    let new = Group::of(&[1, 2], &[]).listed(&listed).here("c", 3, true);
+    let new = TestGroup::of(&[1, 2], &[]).listed(&listed).here("c", 3, true);
     assert_eq!(new.next(), Some(Step::Add(3, "c".into())));
-    assert_eq!(Group::of(&[1, 2], &[3]).behind(3).next(), None);
-    assert_eq!(Group::of(&[1, 2], &[3]).next(), Some(Step::Vote(ids(&[1, 2, 3]))));
-    let other_group = Group::of(&[1, 2], &[]).listed(&listed).here("c", 3, false);
+    assert_eq!(TestGroup::of(&[1, 2], &[3]).behind(3).next(), None);
+    assert_eq!(
+        TestGroup::of(&[1, 2], &[3]).next(),
+        Some(Step::Vote(ids(&[1, 2, 3])))
+    );
+    let other_group = TestGroup::of(&[1, 2], &[]).listed(&listed).here("c", 3, false);
     assert_eq!(other_group.next(), None);
-    let unlisted = Group::of(&[1, 2], &[]).here("c", 3, true);
+    let unlisted = TestGroup::of(&[1, 2], &[]).here("c", 3, true);
     assert_eq!(unlisted.next(), None);
 }
 
 #[test]
 fn one_member_changes_at_a_time() {
-    assert_eq!(Group::of(&[1], &[2, 3]).next(), Some(Step::Vote(ids(&[1, 2]))));
-    let fewer = Group::of(&[1, 2, 3], &[]).listed(&["a"]);
+    assert_eq!(
+        TestGroup::of(&[1], &[2, 3]).next(),
+        Some(Step::Vote(ids(&[1, 2])))
+    );
+    let fewer = TestGroup::of(&[1, 2, 3], &[]).listed(&["a"]);
     assert_eq!(fewer.next(), Some(Step::Vote(ids(&[1, 3]))));
-    assert_eq!(Group::of(&[1], &[2]).listed(&["a"]).next(), Some(Step::Forget(2)));
+    assert_eq!(
+        TestGroup::of(&[1], &[2]).listed(&["a"]).next(),
+        Some(Step::Forget(2))
+    );
 }
 
 #[test]
 fn a_wiped_disk_replaces_its_former_self_in_one_step() {
     // Member 4 answers where member 3 was.
     let wiped = || {
-        Group::of(&[1, 2, 3], &[4])
+        TestGroup::of(&[1, 2, 3], &[4])
             .down("d")
             .listed(&["a", "b", "c"])
             .here("c", 4, true)
@@ -142,7 +151,7 @@ fn a_wiped_disk_replaces_its_former_self_in_one_step() {
 
 #[test]
 fn a_member_is_removed_only_by_a_binding_list_of_members_that_are_all_here() {
-    let dropped = || Group::of(&[1, 2, 3], &[]).down("c").listed(&["a", "b"]);
+    let dropped = || TestGroup::of(&[1, 2, 3], &[]).down("c").listed(&["a", "b"]);
     assert_eq!(dropped().next(), Some(Step::Vote(ids(&[1, 2]))));
     assert_eq!(dropped().told_by_a_name_server().next(), None);
     // The member at the unknown address may be member 3 with a new address.
@@ -154,14 +163,14 @@ fn a_member_is_removed_only_by_a_binding_list_of_members_that_are_all_here() {
 #[test]
 fn the_list_of_the_leader_alone_removes_no_voter() {
     let all = ["a", "b", "c"].map(String::from).into();
-    let truncated = Group::of(&[1, 2, 3], &[]).listed(&["a"]);
+    let truncated = TestGroup::of(&[1, 2, 3], &[]).listed(&["a"]);
     assert_eq!(truncated.next_if_others_list(&all), None);
     assert_eq!(truncated.down("c").next_if_others_list(&all), None);
 }
 
 #[test]
 fn a_new_leader_finishes_a_change_that_has_begun() {
-    let mut group = Group::of(&[1, 2, 3], &[]);
+    let mut group = TestGroup::of(&[1, 2, 3], &[]);
     group.view.membership = Membership::new(vec![ids(&[1, 2]), ids(&[1, 2, 3])], BTreeMap::new());
     assert_eq!(group.next(), Some(Step::Finish(ids(&[1, 2, 3]))));
 }

@@ -16,31 +16,31 @@ use crate::raft_types::{NodeId, Piece, Position, Types, Vote, Write};
 /// Version of the messages. The first byte of each one.
 const VERSION: u8 = 1;
 
-/// A question with its sender.
+/// A request with its sender.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Envelope {
     pub(crate) from: NodeId,
     /// The member that must answer. `None`: whoever has the address.
     pub(crate) to: Option<NodeId>,
     pub(crate) group: Option<GroupId>,
-    pub(crate) question: Question,
+    pub(crate) request: RpcRequest,
     /// The name of the sender's cluster. Versions up to 0.3.0 name none.
     #[serde(with = "crate::appendix", skip_serializing_if = "Option::is_none")]
     pub(crate) cluster: Option<String>,
 }
 
-/// What a member asks another one.
+/// A request from one member to another.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) enum Question {
+pub(crate) enum RpcRequest {
     /// Who are you?
     Hello(Hello),
-    /// Do you join the group that I found?
-    Found(GroupId),
-    /// Would you vote for me? Has the position of the sender's last entry.
-    Canvass(Option<Position>),
+    /// Do you promise to join the group that I am bootstrapping?
+    Bootstrap(GroupId),
+    /// A pre-vote: would you vote for me? Has the position of the sender's last entry.
+    PreVote(Option<Position>),
     /// Do you vote for me?
     Vote(VoteRequest<NodeId>),
-    /// Entries of the leader, or its sign of life.
+    /// Entries of the leader, or its heartbeat.
     Append(AppendEntriesRequest<Types>),
     /// A piece of a snapshot.
     Snapshot(InstallSnapshotRequest<Types>),
@@ -60,9 +60,9 @@ pub(crate) enum Question {
     Replica,
 }
 
-/// The answer to a question.
+/// The response to a request.
 #[derive(Debug, Serialize, Deserialize)]
-pub(crate) enum Answer {
+pub(crate) enum RpcResponse {
     Hello(Hello),
     Yes,
     No,
@@ -72,9 +72,9 @@ pub(crate) enum Answer {
     Snapshot(Vote),
     /// The number of entries up to the writes, and their outcomes.
     Written(u64, Vec<Outcome>),
-    /// The question is for the leader, and this member is not the leader.
+    /// The request is for the leader, and this member is not the leader.
     NotLeader,
-    /// The question cannot be answered, in plain words.
+    /// The request is refused, with the reason in plain words.
     Refused(String),
     /// The number of committed entries.
     Committed(u64),
@@ -94,10 +94,10 @@ pub(crate) struct Replica {
     pub(crate) n_entries: u64,
 }
 
-impl Answer {
+impl RpcResponse {
     /// The refusal for this reason.
-    pub(crate) fn refused(reason: impl ToString) -> Answer {
-        Answer::Refused(reason.to_string())
+    pub(crate) fn refused(reason: impl ToString) -> RpcResponse {
+        RpcResponse::Refused(reason.to_string())
     }
 }
 
@@ -132,8 +132,8 @@ impl Hello {
         self.details.as_ref().map(|details| details.cluster.as_str())
     }
 
-    pub(crate) fn standing(&self) -> Option<&Standing> {
-        self.details.as_ref().map(|details| &details.standing)
+    pub(crate) fn identity_state(&self) -> Option<&IdentityState> {
+        self.details.as_ref().map(|details| &details.identity_state)
     }
 }
 
@@ -142,7 +142,7 @@ impl Hello {
 pub(crate) struct Details {
     /// The name of the sender's cluster.
     pub(crate) cluster: String,
-    pub(crate) standing: Standing,
+    pub(crate) identity_state: IdentityState,
     /// The leader that the sender hears.
     pub(crate) leader: Option<NodeId>,
     /// The address at which the sender accepts the receiver's id, if that is not the receiver's.
@@ -155,23 +155,23 @@ pub(crate) struct Details {
 
 /// Whether a process is the member that its data directory names. The texts are addresses.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Standing {
+pub(crate) enum IdentityState {
     /// It has a new address, and looks for an original at the old one.
     Checking,
     /// Its membership has no other address for it.
     Original,
     /// It has found no original at its old address.
     MovedFrom(String),
-    /// It has found its original.
-    CopyOf(String),
+    /// It runs on a copy of a data directory, and has found the original running.
+    CloneOf(String),
     /// It lists another process that claims its id, and that one lists it.
     RivalOf(String),
 }
 
-impl Standing {
+impl IdentityState {
     /// True when the process must neither vote, lead nor write.
     pub(crate) fn is_suspended(&self) -> bool {
-        !matches!(self, Standing::Original | Standing::MovedFrom(_))
+        !matches!(self, IdentityState::Original | IdentityState::MovedFrom(_))
     }
 }
 

@@ -1,4 +1,4 @@
-//! Questions to other members. Members are known by their numbers; this file knows at which address each one is accepted now.
+//! Requests to other members. Members are known by their numbers; this file knows at which address each one is accepted now.
 
 use std::collections::BTreeMap;
 use std::pin::Pin;
@@ -13,24 +13,24 @@ use tokio::time::{Instant, timeout};
 use tracing::warn;
 
 use crate::identity::Identity;
-use crate::messages::{Answer, Envelope, Hello, Question, Standing, decode, encode};
+use crate::messages::{Envelope, Hello, IdentityState, RpcRequest, RpcResponse, decode, encode};
 use crate::raft_types::NodeId;
 use crate::rules::admission::{Receiver, Rejection};
 
-/// Time for which a member counts as there after its last answer.
-pub(crate) const PRESENT: Duration = Duration::from_millis(2_500);
+/// Time for which a member counts as there after its last response.
+pub(crate) const PRESENCE_TIMEOUT: Duration = Duration::from_millis(2_500);
 /// Time after which a member that only answers cannot reach this node. Members introduce themselves at least every 1.8 s.
-const ONE_WAY: Duration = Duration::from_secs(4);
+const ONE_WAY_TIMEOUT: Duration = Duration::from_secs(4);
 /// Shortest time between two lines of the log about unlisted nodes.
-const WARNING_PAUSE: Duration = Duration::from_secs(60);
+const WARNING_INTERVAL: Duration = Duration::from_secs(60);
 
 /// Tells whether a message has come from the node with this advertised address.
 pub type IsSender<'a> = &'a (dyn Fn(&str) -> bool + Sync);
 
-/// The answer of another member, or why there is none.
+/// The response of another member, or why there is none.
 pub type Sending = Pin<Box<dyn Future<Output = Result<Bytes, SendError>> + Send>>;
 
-/// Reason why a [`Transport`] has no answer.
+/// Reason why a [`Transport`] has no response.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
 pub struct SendError(Box<dyn std::error::Error + Send + Sync>);
@@ -44,14 +44,14 @@ impl SendError {
 
 /// Carries messages between members. Both sides have proven to know the cluster secret.
 pub trait Transport: Send + Sync + 'static {
-    /// Sends `message` to the member at `address`, and gives back its answer: what [`Store::receive`] of that member has
+    /// Sends `message` to the member at `address`, and gives back its response: what [`Store::receive`] of that member has
     /// returned. The caller gives up after its own time limit by dropping the future.
     ///
     /// [`Store::receive`]: crate::Store::receive
     fn send(&self, address: &str, message: Bytes) -> Sending;
 }
 
-/// Reason why a question has no answer.
+/// Reason why a request has no response.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum AskError {
     /// The member has not introduced itself.
@@ -63,7 +63,7 @@ pub enum AskError {
     /// The time is over.
     #[error("no answer in time")]
     Late,
-    /// The member has refused the question, or its answer cannot be read.
+    /// The member has refused the request, or its response cannot be read.
     #[error("{0}")]
     Refused(String),
 }
@@ -80,13 +80,13 @@ pub(crate) struct Seen {
 impl Seen {
     /// True when the member has answered a moment ago.
     pub(crate) fn is_present(&self) -> bool {
-        self.at.elapsed() < PRESENT
+        self.at.elapsed() < PRESENCE_TIMEOUT
     }
 
-    /// True when the member runs and answers, but its own questions do not arrive here.
+    /// True when the member runs and answers, but its own requests do not arrive here.
     pub(crate) fn cannot_reach_this_node(&self) -> bool {
         let since = self.only_answers_since;
-        self.is_present() && since.is_some_and(|since| self.at - since >= ONE_WAY)
+        self.is_present() && since.is_some_and(|since| self.at - since >= ONE_WAY_TIMEOUT)
     }
 }
 
@@ -98,7 +98,7 @@ struct Shared {
     transport: Arc<dyn Transport>,
     identity: Arc<Identity>,
     cluster: String,
-    standing: RwLock<Standing>,
+    identity_state: RwLock<IdentityState>,
     has_log_conflict: AtomicBool,
     known: RwLock<Known>,
     introduced: Notify,
@@ -130,13 +130,13 @@ impl Peers {
         transport: Arc<dyn Transport>,
         identity: Arc<Identity>,
         cluster: String,
-        standing: Standing,
+        identity_state: IdentityState,
     ) -> Peers {
         Peers(Arc::new(Shared {
             transport,
             identity,
             cluster,
-            standing: RwLock::new(standing),
+            identity_state: RwLock::new(identity_state),
             has_log_conflict: AtomicBool::new(false),
             known: RwLock::default(),
             introduced: Notify::new(),
@@ -150,18 +150,18 @@ impl Peers {
         &self.0.cluster
     }
 
-    /// The standing of this process.
-    pub(crate) fn standing(&self) -> Standing {
-        self.0.standing.read().clone()
+    /// The identity state of this process.
+    pub(crate) fn identity_state(&self) -> IdentityState {
+        self.0.identity_state.read().clone()
     }
 
-    pub(crate) fn set_standing(&self, standing: Standing) {
-        *self.0.standing.write() = standing;
+    pub(crate) fn set_identity_state(&self, identity_state: IdentityState) {
+        *self.0.identity_state.write() = identity_state;
     }
 
     /// True when this process must neither vote, lead nor write.
     pub(crate) fn is_suspended(&self) -> bool {
-        self.0.standing.read().is_suspended() || self.has_log_conflict()
+        self.0.identity_state.read().is_suspended() || self.has_log_conflict()
     }
 
     /// True when this node has applied entries that a leader lacks.
@@ -174,13 +174,13 @@ impl Peers {
         !self.0.has_log_conflict.swap(true, Ordering::Relaxed)
     }
 
-    /// Notes a node that has introduced itself in a question.
-    pub(crate) fn note_question(&self, hello: Hello, receiver: Receiver<'_>) {
+    /// Notes a node that has introduced itself in a request.
+    pub(crate) fn note_request(&self, hello: Hello, receiver: Receiver<'_>) {
         self.note(hello, receiver, |_| None);
     }
 
     /// Notes a node that has answered an introduction.
-    pub(crate) fn note_answer(&self, hello: Hello, receiver: Receiver<'_>) {
+    pub(crate) fn note_response(&self, hello: Hello, receiver: Receiver<'_>) {
         self.note(hello, receiver, |since| since.or(Some(Instant::now())));
     }
 
@@ -213,7 +213,7 @@ impl Peers {
         }
         let mut next_warning = self.0.next_warning.lock();
         if now.at >= *next_warning {
-            *next_warning = now.at + WARNING_PAUSE;
+            *next_warning = now.at + WARNING_INTERVAL;
             warn!(
                 address,
                 "the store ignores a node that {reason}. List it, or give each cluster its own secret"
@@ -282,23 +282,28 @@ impl Peers {
         &self,
         address: &str,
         to: Option<NodeId>,
-        question: Question,
+        request: RpcRequest,
         limit: Duration,
-    ) -> Result<Answer, AskError> {
-        self.send(address, self.message(to, question)?, limit).await
+    ) -> Result<RpcResponse, AskError> {
+        self.send(address, self.message(to, request)?, limit).await
     }
 
     /// Sends a member a message of more than `size` bytes that changes nothing.
-    pub(crate) async fn probe(&self, id: NodeId, size: usize, limit: Duration) -> Result<Answer, AskError> {
+    pub(crate) async fn probe(
+        &self,
+        id: NodeId,
+        size: usize,
+        limit: Duration,
+    ) -> Result<RpcResponse, AskError> {
         let address = self.address_of(id).ok_or(AskError::Nowhere)?;
-        let mut message = Vec::from(self.message(Some(id), Question::Canvass(None))?);
+        let mut message = Vec::from(self.message(Some(id), RpcRequest::PreVote(None))?);
         message.resize(message.len() + size, 0); // No version reads what follows a message.
         self.send(&address, message.into(), limit).await
     }
 
-    fn message(&self, to: Option<NodeId>, question: Question) -> Result<Bytes, AskError> {
+    fn message(&self, to: Option<NodeId>, request: RpcRequest) -> Result<Bytes, AskError> {
         let from = self.0.identity.id();
-        let is_about_identity = matches!(question, Question::Hello(_)) || to == Some(from);
+        let is_about_identity = matches!(request, RpcRequest::Hello(_)) || to == Some(from);
         if self.is_suspended() && !is_about_identity {
             return Err(AskError::Unreachable(
                 "this node takes no part in the store".into(),
@@ -308,20 +313,22 @@ impl Peers {
             from,
             to,
             group: self.0.identity.group(),
-            question,
+            request,
             cluster: Some(self.0.cluster.clone()),
         };
         encode(&envelope).map_err(|error| AskError::Refused(error.to_string()))
     }
 
-    async fn send(&self, address: &str, message: Bytes, limit: Duration) -> Result<Answer, AskError> {
+    async fn send(&self, address: &str, message: Bytes, limit: Duration) -> Result<RpcResponse, AskError> {
         match timeout(limit, self.0.transport.send(address, message)).await {
             Err(_) => Err(AskError::Late),
             Ok(Err(error)) => Err(AskError::Unreachable(error.to_string())),
-            Ok(Ok(answer)) => match decode(&answer).map_err(|error| AskError::Refused(error.to_string()))? {
-                Answer::Refused(reason) => Err(AskError::Refused(reason)),
-                answer => Ok(answer),
-            },
+            Ok(Ok(response)) => {
+                match decode(&response).map_err(|error| AskError::Refused(error.to_string()))? {
+                    RpcResponse::Refused(reason) => Err(AskError::Refused(reason)),
+                    response => Ok(response),
+                }
+            }
         }
     }
 
@@ -329,10 +336,10 @@ impl Peers {
     pub(crate) async fn ask(
         &self,
         id: NodeId,
-        question: Question,
+        request: RpcRequest,
         limit: Duration,
-    ) -> Result<Answer, AskError> {
+    ) -> Result<RpcResponse, AskError> {
         let address = self.address_of(id).ok_or(AskError::Nowhere)?;
-        self.ask_at(&address, Some(id), question, limit).await
+        self.ask_at(&address, Some(id), request, limit).await
     }
 }

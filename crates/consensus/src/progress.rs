@@ -12,7 +12,7 @@ use crate::peers::AskError;
 use crate::raft_types::NodeId;
 
 /// Time without progress after which a member counts as stalled.
-const STALL: Duration = Duration::from_secs(10);
+const STALL_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The progress of all other members. Clones are cheap and share it.
 #[derive(Clone, Debug, Default)]
@@ -42,7 +42,7 @@ struct Member {
 impl Default for Member {
     fn default() -> Member {
         Member {
-            deadline: Instant::now() + STALL,
+            deadline: Instant::now() + STALL_TIMEOUT,
             n_entries: 0,
             snapshot_offset: None,
             is_accepting: false,
@@ -88,7 +88,7 @@ impl Progress {
         self.change(id, |member| {
             if offset > 0 && Some(offset) > member.snapshot_offset {
                 member.snapshot_offset = Some(offset);
-                member.deadline = Instant::now() + STALL + extra;
+                member.deadline = Instant::now() + STALL_TIMEOUT + extra;
             }
         });
     }
@@ -97,7 +97,7 @@ impl Progress {
     pub(crate) fn note_failed_piece(&self, id: NodeId, error: &AskError) {
         self.change(id, |member| {
             self.fail(member, error);
-            member.deadline = member.deadline.min(Instant::now() + STALL);
+            member.deadline = member.deadline.min(Instant::now() + STALL_TIMEOUT);
         });
     }
 
@@ -117,10 +117,11 @@ impl Progress {
             let now = Instant::now();
             if sample.n_entries > member.n_entries || (sample.has_all && member.is_accepting) {
                 member.n_entries = sample.n_entries;
-                (member.deadline, member.snapshot_offset, member.failure) = (now + STALL, None, None);
+                (member.deadline, member.snapshot_offset, member.failure) = (now + STALL_TIMEOUT, None, None);
             } else if !sample.is_present {
                 // That is another problem. When the member comes back, it needs a moment, and a snapshot from its beginning.
-                (member.deadline, member.snapshot_offset) = (member.deadline.max(now + STALL / 2), None);
+                (member.deadline, member.snapshot_offset) =
+                    (member.deadline.max(now + STALL_TIMEOUT / 2), None);
             }
             let is_stalled = now > member.deadline;
             (std::mem::replace(&mut member.is_stalled, is_stalled) != is_stalled).then_some(is_stalled)

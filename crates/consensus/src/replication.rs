@@ -1,7 +1,7 @@
 //! Carries the messages of the Raft library to one other member: entries, heartbeats, snapshots and votes.
 //!
 //! The library gives each message with entries the time of a heartbeat, which is too short for a slow link. So the entries
-//! travel in a task of their own, for as long as the link needs, and the library gets the answers to heartbeats meanwhile.
+//! travel in a task of their own, for as long as the link needs, and the library gets the responses to heartbeats meanwhile.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -22,21 +22,21 @@ use openraft::{BasicNode, OptionalSend, RaftNetwork, RaftNetworkFactory, Snapsho
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::messages::{Answer, Question};
+use crate::local_faults::LocalFaults;
+use crate::messages::{RpcRequest, RpcResponse};
 use crate::peers::{AskError, Peers};
 use crate::progress::Progress;
 use crate::raft_types::{NodeId, Position, Types, Vote, size_of};
 use crate::state::RaftState;
-use crate::trouble::Trouble;
 
 /// Longest time for a piece of a snapshot.
-const PIECE_LIMIT: Duration = Duration::from_secs(10);
+const PIECE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Pause before a member that cannot be reached is asked again.
-const PAUSE: Duration = Duration::from_millis(150);
+const UNREACHABLE_BACKOFF: Duration = Duration::from_millis(150);
 /// Longest pause after a member has refused a snapshot. The pause doubles up to this.
-const REFUSED_PAUSE: Duration = Duration::from_secs(8);
+const MAX_SNAPSHOT_BACKOFF: Duration = Duration::from_secs(8);
 /// Time between two heartbeats, also while entries are under way.
-pub(crate) const HEARTBEAT: Duration = Duration::from_millis(200);
+pub(crate) const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(200);
 /// Time that entries get for each KiB: at first (2 Mbit/s), and at most (128 kbit/s).
 const PER_KIB: (Duration, Duration) = (Duration::from_millis(4), Duration::from_millis(64));
 /// Size from which the time of a message says something about the bandwidth, in KiB.
@@ -51,7 +51,7 @@ type RpcError<E = openraft::error::Infallible> = RPCError<NodeId, BasicNode, Raf
 pub(crate) struct Replication {
     pub(crate) peers: Peers,
     pub(crate) state: RaftState,
-    pub(crate) trouble: Trouble,
+    pub(crate) faults: LocalFaults,
     pub(crate) progress: Progress,
     /// Number of reasons why this node must not lead now.
     pub(crate) leaving: Arc<AtomicU32>,
@@ -71,7 +71,7 @@ impl RaftNetworkFactory<Types> for Replication {
             per_kib: PER_KIB.0,
             has_failed: false,
             is_snapshot_refused: false,
-            refused_pause: PAUSE,
+            refused_pause: UNREACHABLE_BACKOFF,
         }
     }
 }
@@ -86,29 +86,29 @@ struct Link {
 }
 
 impl Link {
-    async fn ask(&self, question: Question, limit: Duration) -> Result<Answer, AskError> {
+    async fn ask(&self, request: RpcRequest, limit: Duration) -> Result<RpcResponse, AskError> {
         let peers = &self.shared.peers;
         let address = peers.address_of(self.id);
         let address = address.unwrap_or_else(|| self.last_address.clone());
-        peers.ask_at(&address, Some(self.id), question, limit).await
+        peers.ask_at(&address, Some(self.id), request, limit).await
     }
 
     /// Asks what only a leader asks. Each such message renews the lease of the leader, during which nobody else can be
     /// elected. So a node that must not lead sends none, for whatever reason the library wants to.
-    async fn ask_as_leader(&self, question: Question, limit: Duration) -> Result<Answer, AskError> {
-        if self.shared.leaving.load(Ordering::Relaxed) > 0 || self.shared.trouble.is_stuck() {
+    async fn ask_as_leader(&self, request: RpcRequest, limit: Duration) -> Result<RpcResponse, AskError> {
+        if self.shared.leaving.load(Ordering::Relaxed) > 0 || self.shared.faults.is_stuck() {
             return Err(AskError::Unreachable("this node gives up the lead".into()));
         }
-        self.ask(question, limit).await
+        self.ask(request, limit).await
     }
 
     async fn append(&self, request: Request, limit: Duration) -> Result<Response, AskError> {
         let own = request.vote;
-        let response = match self.ask_as_leader(Question::Append(request), limit).await {
-            Ok(Answer::Append(Response::HigherVote(vote))) => {
+        let response = match self.ask_as_leader(RpcRequest::Append(request), limit).await {
+            Ok(RpcResponse::Append(Response::HigherVote(vote))) => {
                 Ok(Response::HigherVote(without_own_lead(vote, own)))
             }
-            Ok(Answer::Append(response)) => Ok(response),
+            Ok(RpcResponse::Append(response)) => Ok(response),
             other => Err(unexpected(other)),
         };
         self.shared.progress.note_append(self.id, response.as_ref().err());
@@ -181,7 +181,7 @@ impl Peer {
         let transfer = earlier.unwrap_or_else(|| self.begin(request, last, limit));
         let (transfer, link) = (self.transfer.insert(transfer), &self.link);
         let meanwhile = async {
-            sleep(HEARTBEAT).await;
+            sleep(HEARTBEAT_INTERVAL).await;
             link.append(heartbeat.clone(), limit).await
         };
         let ended = tokio::select! {
@@ -221,14 +221,14 @@ impl Peer {
     async fn prepare_snapshot(&mut self) -> AskError {
         let Link { shared, id, .. } = &self.link.clone();
         if !shared.peers.present().iter().any(|hello| hello.id == *id) {
-            sleep(PAUSE).await;
+            sleep(UNREACHABLE_BACKOFF).await;
             return AskError::Nowhere;
         }
         let mut writing = pin!(shared.state.repair_snapshot());
         let is_new = loop {
-            match timeout(HEARTBEAT, &mut writing).await {
+            match timeout(HEARTBEAT_INTERVAL, &mut writing).await {
                 Ok(is_new) => break is_new,
-                Err(_) => shared.progress.excuse(*id, HEARTBEAT),
+                Err(_) => shared.progress.excuse(*id, HEARTBEAT_INTERVAL),
             }
         };
         shared.progress.note_new_snapshot(*id);
@@ -240,7 +240,7 @@ impl Peer {
 
     async fn pause_after_refusal(&mut self) {
         sleep(self.refused_pause).await;
-        self.refused_pause = REFUSED_PAUSE.min(self.refused_pause * 2);
+        self.refused_pause = MAX_SNAPSHOT_BACKOFF.min(self.refused_pause * 2);
     }
 
     /// Gives the next entries more time after a timeout, and less when the link is fast again.
@@ -255,10 +255,10 @@ impl Peer {
     }
 }
 
-/// The error for anything but the answer that fits the question.
-fn unexpected(answer: Result<Answer, AskError>) -> AskError {
-    match answer {
-        Ok(answer) => AskError::Refused(format!("the answer does not fit the question: {answer:?}")),
+/// The error for anything but the response that fits the request.
+fn unexpected(response: Result<RpcResponse, AskError>) -> AskError {
+    match response {
+        Ok(response) => AskError::Refused(format!("the answer does not fit the question: {response:?}")),
         Err(error) => error,
     }
 }
@@ -287,12 +287,12 @@ impl RaftNetwork<Types> for Peer {
         // With the last piece the receiver takes in the whole snapshot, and gets a second for each MiB. If the piece is lost,
         // the receiver hears nothing of the leader for this time.
         let n_mib = if rpc.done { rpc.offset >> 20 } else { 0 };
-        let limit = option.hard_ttl().min(PIECE_LIMIT + Duration::from_secs(n_mib));
+        let limit = option.hard_ttl().min(PIECE_TIMEOUT + Duration::from_secs(n_mib));
         let own = rpc.vote;
         let is_costly = rpc.done || rpc.offset > 0;
-        progress.note_piece(id, rpc.offset, limit.saturating_sub(PIECE_LIMIT));
-        let error = match self.link.ask_as_leader(Question::Snapshot(rpc), limit).await {
-            Ok(Answer::Snapshot(vote)) => {
+        progress.note_piece(id, rpc.offset, limit.saturating_sub(PIECE_TIMEOUT));
+        let error = match self.link.ask_as_leader(RpcRequest::Snapshot(rpc), limit).await {
+            Ok(RpcResponse::Snapshot(vote)) => {
                 self.is_snapshot_refused = false;
                 return Ok(InstallSnapshotResponse {
                     vote: without_own_lead(vote, own),
@@ -326,7 +326,7 @@ impl RaftNetwork<Types> for Peer {
             Err(StreamingError::StorageError(error)) => Unreachable::new(&error).into(),
             Err(error) if self.is_snapshot_refused => error,
             other => {
-                self.refused_pause = PAUSE;
+                self.refused_pause = UNREACHABLE_BACKOFF;
                 return other;
             }
         };
@@ -342,13 +342,13 @@ impl RaftNetwork<Types> for Peer {
         rpc: VoteRequest<NodeId>,
         option: RPCOption,
     ) -> Result<VoteResponse<NodeId>, RpcError> {
-        match self.link.ask(Question::Vote(rpc), option.hard_ttl()).await {
-            Ok(Answer::Vote(response)) => Ok(response),
+        match self.link.ask(RpcRequest::Vote(rpc), option.hard_ttl()).await {
+            Ok(RpcResponse::Vote(response)) => Ok(response),
             other => Err(for_library(unexpected(other))),
         }
     }
 
     fn backoff(&self) -> Backoff {
-        Backoff::new(std::iter::repeat(PAUSE))
+        Backoff::new(std::iter::repeat(UNREACHABLE_BACKOFF))
     }
 }

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use crate::listed::Listed;
+use crate::configured_members::ConfiguredMembers;
 
 /// Default of [`Settings::log_growth`].
 pub const LOG_GROWTH: u64 = 64 << 20;
@@ -17,8 +17,8 @@ pub struct Settings {
     /// The name of the cluster. It is not stored, so all members may come back with another one.
     pub cluster: String,
     /// The members that the settings name.
-    pub listed: Listed,
-    /// The number of members of which a majority must be here to found the store, if the list is shorter.
+    pub listed: ConfiguredMembers,
+    /// The number of members of which a majority must be here to bootstrap the store, if the list is shorter.
     pub expected_members: Option<usize>,
     /// Growth of the log after which a snapshot marker is written and old entries go, in bytes. Default [`LOG_GROWTH`].
     /// Texts move to a file of their own when they have an eighth of this size.

@@ -69,7 +69,7 @@ impl SnapshotsIn {
         let Some(current) = arriving.as_mut() else {
             return Err(SnapshotError::MissingPiece);
         };
-        // A piece may come twice, when its answer was lost.
+        // A piece may come twice, when its response was lost.
         let write = async {
             current.file.seek(SeekFrom::Start(piece.offset)).await?;
             current.file.write_all(&piece.data).await?;

@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use openraft::ServerState;
 use serde::Serialize;
 
-use crate::group::{Group, is_quorum};
-use crate::messages::Standing;
+use crate::messages::IdentityState;
 use crate::peers::Seen;
 use crate::problem::StoreProblem;
+use crate::raft_node::{RaftNode, is_quorum};
 use crate::raft_types::{Membership, NodeId};
 use crate::rules::readiness::Starting;
-use crate::{founding, identity_problems, leader_reach};
+use crate::{bootstrap, identity_problems, leader_reach};
 
 /// The state of the store, as this node sees it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -33,7 +33,7 @@ pub struct Status {
     pub behind: bool,
     /// Entries, heartbeats and pieces of snapshots that this node has sent as the leader and a member has not taken.
     pub failed_messages: u64,
-    /// Messages whose sender this node has not accepted: an unlisted node, one of another cluster, or a copy.
+    /// Messages whose sender this node has not accepted: an unlisted node, one of another cluster, or a clone.
     pub rejected_messages: u64,
     /// All members of the group.
     pub members: Vec<MemberStatus>,
@@ -56,7 +56,7 @@ pub struct Figures {
     pub waiting: u64,
     /// Writes that were acknowledged.
     pub done: u64,
-    /// Writes that were refused, or had no answer in time.
+    /// Writes that were refused, or had no response in time.
     pub failed: u64,
 }
 
@@ -85,7 +85,7 @@ pub enum Role {
     /// This node has no store.
     #[default]
     Off,
-    /// Belongs to no group yet, or is a copy of a member.
+    /// Belongs to no group yet, or is a clone of a member.
     Waiting,
     /// Receives all data, but has no vote yet.
     Learner,
@@ -118,12 +118,12 @@ pub struct MemberStatus {
 }
 
 /// The state of the store at this node.
-pub(crate) fn of(group: &Group, writes: Figures) -> Status {
-    let metrics = group.metrics();
+pub(crate) fn of(node: &RaftNode, writes: Figures) -> Status {
+    let metrics = node.metrics();
     let membership = metrics.membership_config.membership();
     let voters: Vec<NodeId> = membership.voter_ids().collect();
-    let seen = group.peers.seen();
-    let members = membership.nodes().map(|(id, node)| {
+    let seen = node.peers.seen();
+    let members = membership.nodes().map(|(id, member)| {
         let found = seen.values().find(|seen| seen.hello.id == *id);
         let position = metrics
             .replication
@@ -131,55 +131,55 @@ pub(crate) fn of(group: &Group, writes: Figures) -> Status {
             .and_then(|all| all.get(id).copied().flatten());
         MemberStatus {
             id: as_text(*id),
-            address: found.map_or(&node.addr, |seen| &seen.hello.address).clone(),
+            address: found.map_or(&member.addr, |seen| &seen.hello.address).clone(),
             votes: voters.contains(id),
             position: position.map(|position| position.index),
-            answers: *id == group.id() || found.is_some_and(Seen::is_present),
-            stalled: group.progress.stall(*id).is_some(),
-            equal: group.verdicts.is_equal(*id),
+            answers: *id == node.id() || found.is_some_and(Seen::is_present),
+            stalled: node.progress.stall(*id).is_some(),
+            equal: node.verdicts.is_equal(*id),
         }
     });
     let members: Vec<MemberStatus> = members.collect();
-    let leader = group.leader().map(as_text);
+    let leader = node.leader().map(as_text);
     let leader = members.iter().find(|member| Some(&member.id) == leader.as_ref());
     let leader = leader.map(|leader| leader.address.clone());
-    let role = role(group, metrics.state, &voters);
-    let mut problems = identity_problems::all(group);
-    problems.extend(problems_of_replica(group, membership));
-    if !group.peers.is_suspended() {
-        problems.extend(problems_of_members(group, membership, &members, &seen));
-        problems.extend(identity_problems::of_lists(group));
+    let role = role(node, metrics.state, &voters);
+    let mut problems = identity_problems::all(node);
+    problems.extend(problems_of_replica(node, membership));
+    if !node.peers.is_suspended() {
+        problems.extend(problems_of_members(node, membership, &members, &seen));
+        problems.extend(identity_problems::of_lists(node));
     }
-    problems.extend(leader_reach::problem(group));
+    problems.extend(leader_reach::problem(node));
     problems.extend(membership.nodes().filter_map(|(id, _)| {
-        let (member, reason) = (group.address_of(*id)?, group.progress.stall(*id)?);
+        let (member, reason) = (node.address_of(*id)?, node.progress.stall(*id)?);
         Some(StoreProblem::Stalled { member, reason })
     }));
-    let is_behind = *group.is_behind.borrow();
-    if is_behind && !group.peers.has_log_conflict() {
+    let is_behind = *node.is_behind.borrow();
+    if is_behind && !node.peers.has_log_conflict() {
         problems.push(StoreProblem::Behind);
     }
-    let is_known = membership.get_node(&group.id()).is_some();
-    if !group.log.is_pristine() && !is_known && metrics.last_applied.is_some() {
+    let is_known = membership.get_node(&node.id()).is_some();
+    if !node.log.is_pristine() && !is_known && metrics.last_applied.is_some() {
         problems.push(StoreProblem::Removed);
     }
-    if leader.is_none() && !group.log.is_pristine() {
+    if leader.is_none() && !node.log.is_pristine() {
         problems.push(StoreProblem::NoLeader);
-    } else if leader.is_some() && !group.sees_majority() {
+    } else if leader.is_some() && !node.sees_majority() {
         problems.push(StoreProblem::NoQuorum);
     }
     Status {
-        id: as_text(group.id()),
+        id: as_text(node.id()),
         role,
         leader,
         term: metrics.current_term,
         last: metrics.last_log_index.unwrap_or(0),
         applied: metrics.last_applied.map_or(0, |last| last.index),
-        behind: is_behind || group.trouble.stopped().is_some(),
-        failed_messages: group.progress.n_failed(),
-        rejected_messages: group.peers.n_rejected(),
+        behind: is_behind || node.faults.stopped().is_some(),
+        failed_messages: node.progress.n_failed(),
+        rejected_messages: node.peers.n_rejected(),
         members,
-        log_bytes: group.log.size(),
+        log_bytes: node.log.size(),
         writes,
         problems: problems.iter().map(StoreProblem::to_string).collect(),
         typed_problems: problems,
@@ -187,34 +187,30 @@ pub(crate) fn of(group: &Group, writes: Figures) -> Status {
 }
 
 /// Applies a rule of readiness to what this node knows.
-pub(crate) fn judge_start<T>(group: &Group, rule: fn(Starting<'_>) -> T) -> T {
-    let mut present = group.peers.present();
-    present.retain(|other| !group.is_of_other_group(other));
+pub(crate) fn judge_start<T>(node: &RaftNode, rule: fn(Starting<'_>) -> T) -> T {
+    let mut present = node.peers.present();
+    present.retain(|other| !node.is_of_other_group(other));
     rule(Starting {
-        id: group.id(),
-        address: &group.address,
-        standing: &group.peers.standing(),
-        membership: group.membership().membership(),
-        hears_leader: group.leader().is_some(),
-        awaits_list: founding::awaits_list(group),
-        has_unread_store: founding::has_only_unread_store(group),
+        id: node.id(),
+        address: &node.address,
+        identity_state: &node.peers.identity_state(),
+        membership: node.membership().membership(),
+        hears_leader: node.leader().is_some(),
+        awaits_list: bootstrap::awaits_list(node),
+        has_unread_store: bootstrap::has_only_unread_store(node),
         present: &present,
     })
 }
 
 /// What is wrong with the data and the disk of this node.
-fn problems_of_replica(group: &Group, membership: &Membership) -> Vec<StoreProblem> {
-    let mut problems = Vec::from_iter(group.log_conflict());
-    problems.extend(group.trouble.all().into_iter().map(StoreProblem::Local));
-    problems.extend(
-        membership
-            .nodes()
-            .filter_map(|(id, _)| group.difference_from(*id)),
-    );
+fn problems_of_replica(node: &RaftNode, membership: &Membership) -> Vec<StoreProblem> {
+    let mut problems = Vec::from_iter(node.log_conflict());
+    problems.extend(node.faults.all().into_iter().map(StoreProblem::Local));
+    problems.extend(membership.nodes().filter_map(|(id, _)| node.difference_from(*id)));
     // A single voter needs no vote in time.
-    if group.log.is_slow() && membership.voter_ids().count() > 1 {
+    if node.log.is_slow() && membership.voter_ids().count() > 1 {
         problems.push(StoreProblem::SlowDisk {
-            own: group.address.clone(),
+            own: node.address.clone(),
         });
     }
     problems
@@ -222,7 +218,7 @@ fn problems_of_replica(group: &Group, membership: &Membership) -> Vec<StoreProbl
 
 /// What is wrong with the other members.
 fn problems_of_members(
-    group: &Group,
+    node: &RaftNode,
     membership: &Membership,
     members: &[MemberStatus],
     seen: &BTreeMap<String, Seen>,
@@ -230,10 +226,10 @@ fn problems_of_members(
     let mut problems = Vec::new();
     // Another node without a vote is at the address. A voter there has only got a new address.
     let is_wiped = |member: &MemberStatus| {
-        let here = match member.address == group.address {
-            true => Some(group.id()),
+        let here = match member.address == node.address {
+            true => Some(node.id()),
             false => { seen.get(&member.address) }
-                .filter(|seen| seen.is_present() && !group.has_reused_address(&seen.hello))
+                .filter(|seen| seen.is_present() && !node.has_reused_address(&seen.hello))
                 .map(|seen| seen.hello.id),
         };
         !member.answers && here.is_some_and(|here| membership.voter_ids().all(|id| id != here))
@@ -249,7 +245,7 @@ fn problems_of_members(
         if seen.cannot_reach_this_node() && membership.get_node(&seen.hello.id).is_some() {
             problems.push(StoreProblem::OneWayLink {
                 member: address.clone(),
-                own: group.address.clone(),
+                own: node.address.clone(),
             });
         }
     }
@@ -259,15 +255,15 @@ fn problems_of_members(
     };
     let left: Vec<NodeId> = membership.voter_ids().filter(is_left).collect();
     if !is_quorum(membership, &left) {
-        let dir = group.state.dir().to_owned();
-        problems.push(match left.contains(&group.id()) {
+        let dir = node.state.dir().to_owned();
+        problems.push(match left.contains(&node.id()) {
             true => StoreProblem::QuorumLostAtVoter { dir },
             false => StoreProblem::QuorumLostAtLearner { dir },
         });
     }
-    for other in group.members_of_other_groups() {
+    for other in node.members_of_other_groups() {
         let member = other.address.clone();
-        problems.push(match group.has_reused_address(&other) {
+        problems.push(match node.has_reused_address(&other) {
             true => StoreProblem::ReusedAddress { member },
             false => StoreProblem::OtherGroup { member },
         });
@@ -275,14 +271,14 @@ fn problems_of_members(
     problems
 }
 
-fn role(group: &Group, state: ServerState, voters: &[NodeId]) -> Role {
+fn role(node: &RaftNode, state: ServerState, voters: &[NodeId]) -> Role {
     match state {
-        _ if group.log.is_pristine() || matches!(group.peers.standing(), Standing::CopyOf(_)) => {
+        _ if node.log.is_pristine() || matches!(node.peers.identity_state(), IdentityState::CloneOf(_)) => {
             Role::Waiting
         }
-        ServerState::Leader if group.leader().is_some() => Role::Leader,
+        ServerState::Leader if node.leader().is_some() => Role::Leader,
         ServerState::Leader | ServerState::Candidate => Role::Candidate,
-        _ if voters.contains(&group.id()) => Role::Follower,
+        _ if voters.contains(&node.id()) => Role::Follower,
         _ => Role::Learner,
     }
 }

@@ -17,31 +17,31 @@ use tokio::time::timeout;
 use tracing::info;
 
 use crate::catching_up::CatchingUp;
+use crate::configured_members::ConfiguredMembers;
 use crate::damage::OpenError;
 use crate::disk_space::{self, DiskSpace};
 use crate::error::{Failure, ReadError, StoreError};
-use crate::group::{Group, raft_config};
-use crate::listed::Listed;
+use crate::local_faults::LocalFaults;
 use crate::membership::MembershipError;
-use crate::messages::{Answer, Question, Standing, decode, encode};
+use crate::messages::{IdentityState, RpcRequest, RpcResponse, decode, encode};
 use crate::parts::{Command, Outcome, PartCommand, bridge, secrets, users};
 use crate::peers::{IsSender, Peers, Transport};
 use crate::progress::Progress;
+use crate::raft_node::{RaftNode, raft_config};
 use crate::raft_types::{NodeId, Raft, address_in};
 use crate::replication::Replication;
 use crate::settings::Settings;
 use crate::state::{Contents, Reader};
 use crate::status::{self, Status};
 use crate::tables::{ReadRows, RowsError};
-use crate::trouble::Trouble;
 use crate::writes::Writes;
-use crate::{answers, directory, elections, log_conflict, membership, newer_users, restart, tasks};
+use crate::{directory, elections, log_conflict, membership, newer_users, restart, rpc_handler, tasks};
 
 /// Longest time for the leader to remove a member.
-const REMOVE_LIMIT: Duration = Duration::from_secs(20);
+const REMOVE_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Longest time for which a write waits until the files are open.
-const OPENING: Duration = Duration::from_millis(100);
+const OPEN_TIMEOUT: Duration = Duration::from_millis(100);
 
 /// The replicated store of this node. Clones are cheap.
 #[derive(Clone)]
@@ -52,13 +52,13 @@ struct Shared {
     running: SetOnce<Option<Running>>,
     /// See [`Store::set_unread_store`].
     unread_store: Mutex<Option<PathBuf>>,
-    listed: Arc<watch::Sender<Listed>>,
+    listed: Arc<watch::Sender<ConfiguredMembers>>,
     /// Why the last attempt to open the files has failed.
     open_error: Mutex<Option<String>>,
 }
 
 struct Running {
-    group: Arc<Group>,
+    node: Arc<RaftNode>,
     catching_up: CatchingUp,
     writes: Writes,
     tasks: Mutex<JoinSet<()>>,
@@ -66,7 +66,7 @@ struct Running {
 
 impl std::fmt::Debug for Store {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let id = self.running().map(|running| running.group.id());
+        let id = self.running().map(|running| running.node.id());
         f.debug_tuple("Store").field(&id).finish()
     }
 }
@@ -83,7 +83,7 @@ impl Store {
     }
 
     fn new(running: SetOnce<Option<Running>>) -> Store {
-        let listed = Arc::new(watch::Sender::new(Listed::default()));
+        let listed = Arc::new(watch::Sender::new(ConfiguredMembers::default()));
         Store(Arc::new(Shared {
             running,
             unread_store: Mutex::default(),
@@ -110,21 +110,26 @@ impl Store {
         Box::pin(async move {
             let mut random = fastrand::Rng::with_seed(settings.seed);
             let new_id = random.u64(1..);
-            let trouble = Trouble::default();
-            let opened = directory::open(&settings, new_id, &trouble).await;
+            let faults = LocalFaults::default();
+            let opened = directory::open(&settings, new_id, &faults).await;
             *self.0.open_error.lock() = opened.as_ref().err().map(OpenError::to_string);
             let (identity, mut log, mut state, levels) = opened?;
             let membership = restart::prepare(&settings, identity.id(), &mut log, &mut state).await;
             let membership = membership.map_err(|error| OpenError::Raft(error.to_string()))?;
-            let standing = match address_in(membership.membership(), identity.id()) {
-                Some(former) if former != settings.address => Standing::Checking,
-                _ => Standing::Original,
+            let identity_state = match address_in(membership.membership(), identity.id()) {
+                Some(former) if former != settings.address => IdentityState::Checking,
+                _ => IdentityState::Original,
             };
             let identity = Arc::new(identity);
             let replication = Replication {
-                peers: Peers::new(transport, identity.clone(), settings.cluster.clone(), standing),
+                peers: Peers::new(
+                    transport,
+                    identity.clone(),
+                    settings.cluster.clone(),
+                    identity_state,
+                ),
                 state: state.clone(),
-                trouble,
+                faults,
                 progress: Progress::default(),
                 leaving: Arc::default(),
             };
@@ -134,7 +139,7 @@ impl Store {
             replication.state.note_started();
             info!(id = format!("{:016x}", identity.id()), dir = %settings.dir.display(), "store");
             self.set_first_listed(settings.listed.clone());
-            let group = Arc::new(Group::new(
+            let node = Arc::new(RaftNode::new(
                 (
                     &settings,
                     self.0.listed.clone(),
@@ -146,12 +151,12 @@ impl Store {
                 membership,
             ));
             if log_conflict::is_recorded(&settings.dir).await {
-                log_conflict::suspend(&group).await;
+                log_conflict::suspend(&node).await;
             }
-            let (writes, writing) = Writes::start(group.clone(), random.u64(..));
-            let tasks = Mutex::new(tasks::spawn(&group, writing.boxed(), settings.log_growth, random));
+            let (writes, writing) = Writes::start(node.clone(), random.u64(..));
+            let tasks = Mutex::new(tasks::spawn(&node, writing.boxed(), settings.log_growth, random));
             let set = self.0.running.set(Some(Running {
-                group,
+                node,
                 catching_up: CatchingUp::default(),
                 writes,
                 tasks,
@@ -161,7 +166,7 @@ impl Store {
     }
 
     /// Takes the list of the settings, unless a newer one has come while the files were opened.
-    fn set_first_listed(&self, first: Listed) {
+    fn set_first_listed(&self, first: ConfiguredMembers) {
         self.0.listed.send_if_modified(|listed| {
             let is_unset = listed.members.is_empty();
             if is_unset {
@@ -177,7 +182,7 @@ impl Store {
     pub fn failed(&self) -> BoxFuture<'_, Failure> {
         Box::pin(async move {
             match self.0.running.wait().await {
-                Some(running) => running.group.trouble.failed().await.clone(),
+                Some(running) => running.node.faults.failed().await.clone(),
                 None => std::future::pending().await,
             }
         })
@@ -190,14 +195,14 @@ impl Store {
             let Some(running) = self.0.running.wait().await else {
                 return std::future::pending().await;
             };
-            let mut state = running.group.is_behind.subscribe();
+            let mut state = running.node.is_behind.subscribe();
             let _ = state.wait_for(|state| *state == is_behind).await; // The sender lives as long as the store.
         })
     }
 
     /// The term in which this node leads, while a majority follows it.
     pub fn led_term(&self) -> Option<u64> {
-        self.running()?.group.led_term()
+        self.running()?.node.led_term()
     }
 
     /// Completes when this node has won an election, and has heard of no later one. [`Store::led_term`] says whether a
@@ -206,7 +211,7 @@ impl Store {
     pub fn wait_until_elected(&self) -> BoxFuture<'_, ()> {
         Box::pin(async move {
             match self.0.running.wait().await {
-                Some(running) => running.group.leading().await,
+                Some(running) => running.node.leading().await,
                 None => std::future::pending().await,
             }
         })
@@ -236,7 +241,7 @@ impl Store {
     #[inline(never)]
     fn write_borrowed<'a>(&'a self, command: &'a Command) -> BoxFuture<'a, Result<Outcome, StoreError>> {
         Box::pin(async move {
-            match timeout(OPENING, self.0.running.wait()).await {
+            match timeout(OPEN_TIMEOUT, self.0.running.wait()).await {
                 Ok(Some(running)) => match running.writes.write(command).await? {
                     Outcome::Bridge(bridge::Outcome::Running) => Err(StoreError::Bridged),
                     Outcome::Secrets(secrets::Outcome::BrokenReference) => Err(StoreError::BrokenReference),
@@ -257,8 +262,8 @@ impl Store {
     #[inline(never)]
     pub fn catch_up(&self) -> BoxFuture<'_, Result<(), StoreError>> {
         Box::pin(async move {
-            match timeout(OPENING, self.0.running.wait()).await {
-                Ok(Some(running)) => running.catching_up.run(&running.group).await,
+            match timeout(OPEN_TIMEOUT, self.0.running.wait()).await {
+                Ok(Some(running)) => running.catching_up.run(&running.node).await,
                 Ok(None) => Err(StoreError::Off),
                 Err(_) => Err(StoreError::NoLeader(self.why_unopened())),
             }
@@ -278,7 +283,7 @@ impl Store {
     ) -> Result<T, StoreError> {
         match self.0.running.get() {
             Some(Some(running)) => running
-                .group
+                .node
                 .state
                 .read(read)
                 .await
@@ -307,7 +312,7 @@ impl Store {
     pub fn contents(&self) -> BoxFuture<'_, Result<Contents, ReadError>> {
         Box::pin(async move {
             match self.0.running.get() {
-                Some(Some(running)) => running.group.state.contents().await.map_err(ReadError::Rows),
+                Some(Some(running)) => running.node.state.contents().await.map_err(ReadError::Rows),
                 Some(None) => Ok(Contents::empty()),
                 None => Err(ReadError::Opening),
             }
@@ -316,19 +321,19 @@ impl Store {
 
     /// The random number that all members of this store share; `None` while this node is in no group.
     pub fn group_number(&self) -> Option<u64> {
-        Some(self.running()?.group.identity.group()?.number)
+        Some(self.running()?.node.identity.group()?.number)
     }
 
     /// All rows about users of another member, if one has a newer version than `known`. Needs no leader.
     #[inline(never)]
     pub fn newer_users(&self, known: u64) -> BoxFuture<'_, Option<Vec<users::Row>>> {
-        Box::pin(async move { newer_users::fetch(&self.running()?.group, known).await })
+        Box::pin(async move { newer_users::fetch(&self.running()?.node, known).await })
     }
 
     /// The levels of commands that the other members have said last, as far as they are on the disk, sorted.
     pub fn saved_levels(&self) -> Vec<u8> {
         let running = self.0.running.get().and_then(Option::as_ref);
-        let levels = running.map(|running| running.group.saved_levels.get());
+        let levels = running.map(|running| running.node.saved_levels.get());
         let mut levels: Vec<_> = levels.unwrap_or_default().into_values().collect();
         levels.sort_unstable();
         levels
@@ -336,7 +341,7 @@ impl Store {
 
     /// The lowest level of commands that another member has said last; `None` when none has said one.
     pub fn lowest_level(&self) -> Option<u8> {
-        self.0.running.get()?.as_ref()?.group.levels().into_values().min()
+        self.0.running.get()?.as_ref()?.node.levels().into_values().min()
     }
 
     /// Checks that all members know a level, for a value that a command carries as text.
@@ -346,7 +351,7 @@ impl Store {
     pub fn check_level(&self, level: u8) -> Result<(), StoreError> {
         match self.0.running.get() {
             _ if level <= crate::command_levels::FIRST => Ok(()),
-            Some(Some(running)) => running.group.check_level(level),
+            Some(Some(running)) => running.node.check_level(level),
             Some(None) => Err(StoreError::Off),
             None => Err(StoreError::NoLeader(self.why_unopened())),
         }
@@ -355,25 +360,25 @@ impl Store {
     /// True when all members can apply this command.
     pub fn all_know(&self, command: &Command) -> bool {
         let running = self.0.running.get().and_then(Option::as_ref);
-        running.is_some_and(|running| running.group.check_level(command.level()).is_ok())
+        running.is_some_and(|running| running.node.check_level(command.level()).is_ok())
     }
 
     /// The space on the disk. `None` without open files, or if the system does not say. Blocks.
     pub fn disk_space(&self) -> Option<DiskSpace> {
-        disk_space::measure(self.running()?.group.state.dir())
+        disk_space::measure(self.running()?.node.state.dir())
     }
 
     /// The state of the store, for operators.
     pub fn status(&self) -> Status {
         match self.0.running.get() {
-            Some(Some(running)) => status::of(&running.group, running.writes.figures()),
+            Some(Some(running)) => status::of(&running.node, running.writes.figures()),
             Some(None) => Status::default(),
             None => Status::unopened(self.why_unopened()),
         }
     }
 
     /// Sets the members that the settings name now.
-    pub fn set_listed(&self, listed: Listed) {
+    pub fn set_listed(&self, listed: ConfiguredMembers) {
         self.0.listed.send_replace(listed);
     }
 
@@ -381,14 +386,14 @@ impl Store {
     #[inline(never)]
     pub fn receive<'a>(&'a self, message: &'a [u8], is_sender: IsSender<'a>) -> BoxFuture<'a, Bytes> {
         Box::pin(async move {
-            let answer = match (self.running(), decode(message)) {
+            let response = match (self.running(), decode(message)) {
                 (Some(running), Ok(envelope)) => {
-                    answers::answer(&running.group, &running.writes, envelope, is_sender).await
+                    rpc_handler::handle(&running.node, &running.writes, envelope, is_sender).await
                 }
-                (None, _) => Answer::Refused("this member has no store, or is still opening it".into()),
-                (_, Err(reason)) => Answer::refused(reason),
+                (None, _) => RpcResponse::Refused("this member has no store, or is still opening it".into()),
+                (_, Err(reason)) => RpcResponse::refused(reason),
             };
-            encode(&answer).unwrap_or_default()
+            encode(&response).unwrap_or_default()
         })
     }
 
@@ -399,13 +404,16 @@ impl Store {
     #[inline(never)]
     pub fn remove(&self, id: NodeId) -> BoxFuture<'_, Result<(), MembershipError>> {
         Box::pin(async move {
-            let group = &self.running().ok_or(MembershipError::Off)?.group;
-            let leader = group.leader().ok_or(MembershipError::NoLeader)?;
-            if leader == group.id() {
-                return membership::remove(group, id).await;
+            let node = &self.running().ok_or(MembershipError::Off)?.node;
+            let leader = node.leader().ok_or(MembershipError::NoLeader)?;
+            if leader == node.id() {
+                return membership::remove(node, id).await;
             }
-            match group.ask_leader(leader, Question::Remove(id), REMOVE_LIMIT).await {
-                Ok(Answer::Yes) => Ok(()),
+            match node
+                .ask_leader(leader, RpcRequest::Remove(id), REMOVE_TIMEOUT)
+                .await
+            {
+                Ok(RpcResponse::Yes) => Ok(()),
                 Ok(_) => Err(MembershipError::LeaderChanged),
                 Err(error) => Err(MembershipError::Unanswered(error)),
             }
@@ -417,17 +425,17 @@ impl Store {
     pub fn hand_over(&self) -> BoxFuture<'_, ()> {
         Box::pin(async move {
             if let Some(running) = self.running() {
-                elections::hand_over(&running.group).await;
+                elections::hand_over(&running.node).await;
             }
         })
     }
 
     /// Lets another member lead, if one can. Unlike after [`Store::hand_over`], this node may be elected again.
     #[inline(never)]
-    pub fn step_aside(&self) -> BoxFuture<'_, ()> {
+    pub fn step_down(&self) -> BoxFuture<'_, ()> {
         Box::pin(async move {
             if let Some(running) = self.running() {
-                elections::step_aside(&running.group).await;
+                elections::step_down(&running.node).await;
             }
         })
     }
@@ -441,8 +449,8 @@ impl Store {
             };
             let mut tasks = std::mem::take(&mut *running.tasks.lock());
             tasks.shutdown().await;
-            let _ = running.group.raft.shutdown().await; // Fails only when a task has panicked, which is in the log.
-            running.group.state.close().await;
+            let _ = running.node.raft.shutdown().await; // Fails only when a task has panicked, which is in the log.
+            running.node.state.close().await;
         })
     }
 
@@ -453,13 +461,13 @@ impl Store {
     /// Stops the store for good, because its rows cannot be read.
     pub(crate) fn fail(&self, error: &dyn std::error::Error) {
         if let Some(running) = self.running() {
-            running.group.state.fail(error);
+            running.node.state.fail(error);
         }
     }
 
     /// A reader of all data, when the files are open. `None`: there are none.
     pub(crate) async fn reader(&self) -> Option<Reader> {
         let running = self.0.running.wait().await.as_ref()?;
-        Some(running.group.state.reader())
+        Some(running.node.state.reader())
     }
 }

@@ -5,26 +5,26 @@ use std::panic::AssertUnwindSafe;
 use futures_util::FutureExt;
 
 use crate::error::Failure;
+use crate::local_faults::LocalFaults;
 use crate::raft_types::Raft;
-use crate::trouble::Trouble;
 
 /// Runs a task until the store fails. The store fails when the task ends or panics.
-pub(crate) async fn supervise(name: &'static str, task: impl Future<Output = ()>, trouble: Trouble) {
+pub(crate) async fn supervise(name: &'static str, task: impl Future<Output = ()>, faults: LocalFaults) {
     // Nobody uses what a panic leaves behind, because the store has failed then.
     let ended = tokio::select! {
         biased;
-        _ = trouble.failed() => return,
+        _ = faults.failed() => return,
         ended = AssertUnwindSafe(task).catch_unwind() => ended,
     };
     let cause = match ended {
         Ok(()) => "it has returned".into(),
         Err(panic) => format!("it has panicked: {}", panic_text(&*panic)),
     };
-    trouble.fail(Failure::Task { name, cause });
+    faults.fail(Failure::Task { name, cause });
 }
 
 /// Lets the store fail when the core of the Raft library ends, and ends the core when the store fails.
-pub(crate) async fn watch_raft(raft: Raft, trouble: Trouble) {
+pub(crate) async fn watch_raft(raft: Raft, faults: LocalFaults) {
     let mut metrics = raft.metrics();
     let ended = async {
         let ended = metrics.wait_for(|metrics| metrics.running_state.is_err()).await;
@@ -34,8 +34,8 @@ pub(crate) async fn watch_raft(raft: Raft, trouble: Trouble) {
     };
     tokio::select! {
         biased;
-        _ = trouble.failed() => {}
-        cause = ended => trouble.fail(Failure::Task { name: "Raft", cause }),
+        _ = faults.failed() => {}
+        cause = ended => faults.fail(Failure::Task { name: "Raft", cause }),
     }
     let _ = raft.shutdown().await; // The cause is known already.
 }
@@ -54,13 +54,13 @@ mod tests {
     #[tokio::test]
     async fn a_task_that_returns_or_panics_fails_the_store_and_ends_the_other_tasks() {
         for (panics, cause) in [(false, "it has returned"), (true, "it has panicked: broken")] {
-            let trouble = Trouble::default();
+            let faults = LocalFaults::default();
             tokio::join!(
-                supervise("other", std::future::pending(), trouble.clone()),
-                supervise("elections", async { assert!(!panics, "broken") }, trouble.clone())
+                supervise("other", std::future::pending(), faults.clone()),
+                supervise("elections", async { assert!(!panics, "broken") }, faults.clone())
             );
             let text = format!("its task for elections has ended: {cause}");
-            assert_eq!(trouble.failed().await.to_string(), text);
+            assert_eq!(faults.failed().await.to_string(), text);
         }
     }
 }

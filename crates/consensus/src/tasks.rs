@@ -6,54 +6,53 @@ use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
 use tokio::task::JoinSet;
 
-use crate::group::Group;
+use crate::raft_node::RaftNode;
 use crate::supervision::{supervise, watch_raft};
-use crate::{compaction, comparison, elections, founding, leader_reach, lost_directory, membership, monitor};
+use crate::{
+    bootstrap, compaction, comparison, elections, leader_reach, lost_directory, membership, monitor,
+};
 
 /// Spawns `writing` and all other tasks on the current runtime. The store fails when one of them ends.
 pub(crate) fn spawn(
-    group: &Arc<Group>,
+    node: &Arc<RaftNode>,
     writing: BoxFuture<'static, ()>,
     log_growth: u64,
     mut random: fastrand::Rng,
 ) -> JoinSet<()> {
     let mut tasks = JoinSet::new();
-    let check_texts = group.state.clone().check_texts();
+    let check_texts = node.state.clone().check_texts();
     for (name, task) in [
         ("writes", writing),
-        ("elections", elections::run(group.clone(), random.fork()).boxed()),
+        ("elections", elections::run(node.clone(), random.fork()).boxed()),
         (
             "the reach of the leader",
-            leader_reach::watch(group.clone()).boxed(),
+            leader_reach::watch(node.clone()).boxed(),
         ),
-        (
-            "the way to the leader",
-            leader_reach::probe(group.clone()).boxed(),
-        ),
+        ("the way to the leader", leader_reach::probe(node.clone()).boxed()),
         (
             "introductions",
-            founding::run(group.clone(), random.fork()).boxed(),
+            bootstrap::run(node.clone(), random.fork()).boxed(),
         ),
-        ("command levels", founding::save_levels(group.clone()).boxed()),
-        ("its directory", lost_directory::watch(group.clone()).boxed()),
-        ("membership", membership::run(group.clone()).boxed()),
-        ("compaction", compaction::run(group.clone(), log_growth).boxed()),
-        ("comparing replicas", comparison::run(group.clone()).boxed()),
-        ("digests", group.state.checkpoints().clone().run().boxed()),
-        ("its own progress", monitor::watch_self(group.clone()).boxed()),
+        ("command levels", bootstrap::save_levels(node.clone()).boxed()),
+        ("its directory", lost_directory::watch(node.clone()).boxed()),
+        ("membership", membership::run(node.clone()).boxed()),
+        ("compaction", compaction::run(node.clone(), log_growth).boxed()),
+        ("comparing replicas", comparison::run(node.clone()).boxed()),
+        ("digests", node.state.checkpoints().clone().run().boxed()),
+        ("its own progress", monitor::watch_self(node.clone()).boxed()),
         (
             "the progress of members",
-            monitor::watch_members(group.clone()).boxed(),
+            monitor::watch_members(node.clone()).boxed(),
         ),
-        ("syncing the state", group.state.clone().sync_backlog().boxed()),
-        ("moving texts", group.state.clone().move_texts().boxed()),
+        ("syncing the state", node.state.clone().sync_backlog().boxed()),
+        ("moving texts", node.state.clone().move_texts().boxed()),
         (
             "checking texts",
             check_texts.then(|()| std::future::pending()).boxed(),
         ),
     ] {
-        tasks.spawn(supervise(name, task, group.trouble.clone()));
+        tasks.spawn(supervise(name, task, node.faults.clone()));
     }
-    tasks.spawn(watch_raft(group.raft.clone(), group.trouble.clone()));
+    tasks.spawn(watch_raft(node.raft.clone(), node.faults.clone()));
     tasks
 }

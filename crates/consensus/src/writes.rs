@@ -17,10 +17,10 @@ use tokio::sync::{Semaphore, mpsc, oneshot};
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 use crate::error::StoreError;
-use crate::group::{Group, LeaderError};
-use crate::messages::{Answer, Question};
+use crate::messages::{RpcRequest, RpcResponse};
 use crate::parts::{Command, Outcome};
 use crate::peers::AskError;
+use crate::raft_node::{LeaderError, RaftNode};
 use crate::raft_types::{Piece, Proposal, Write, WriteId};
 use crate::status::Figures;
 
@@ -31,11 +31,11 @@ pub(crate) const ENTRY_MAX: usize = 256 << 10;
 /// Room for numbers and lengths in an entry, in bytes.
 const ROOM: usize = 1 << 10;
 /// Longest time for a write. Clients give up after 3 s.
-const LIMIT: Duration = Duration::from_millis(2_400);
+const WRITE_TIMEOUT: Duration = Duration::from_millis(2_400);
 /// Longest time for one attempt.
-const ATTEMPT: Duration = Duration::from_millis(1_200);
+const ATTEMPT_TIMEOUT: Duration = Duration::from_millis(1_200);
 /// Pause between two attempts.
-const PAUSE: Duration = Duration::from_millis(25);
+const RETRY_BACKOFF: Duration = Duration::from_millis(25);
 /// Largest number of writes that wait.
 const QUEUE: usize = 10_000;
 /// Number of entries that are under way at a time. Writes that come meanwhile share the next one.
@@ -60,7 +60,7 @@ struct Waiting {
 pub(crate) struct Writes(Arc<Shared>);
 
 struct Shared {
-    group: Arc<Group>,
+    node: Arc<RaftNode>,
     queue: mpsc::Sender<Waiting>,
     /// Random number of this process, and the number of its last write.
     process: u64,
@@ -73,10 +73,10 @@ struct Shared {
 
 impl Writes {
     /// Begins to take writes.
-    pub(crate) fn start(group: Arc<Group>, process: u64) -> (Writes, impl Future<Output = ()>) {
+    pub(crate) fn start(node: Arc<RaftNode>, process: u64) -> (Writes, impl Future<Output = ()>) {
         let (queue, waiting) = mpsc::channel(QUEUE);
         let writes = Writes(Arc::new(Shared {
-            group: group.clone(),
+            node: node.clone(),
             queue,
             process,
             last: AtomicU64::new(0),
@@ -85,7 +85,7 @@ impl Writes {
             n_done: AtomicU64::new(0),
             n_failed: AtomicU64::new(0),
         }));
-        (writes, run(group, waiting))
+        (writes, run(node, waiting))
     }
 
     fn new_id(&self) -> WriteId {
@@ -120,9 +120,9 @@ impl Writes {
     }
 
     async fn write_now(&self, command: &Command) -> Result<Outcome, StoreError> {
-        self.0.group.check_level(command.level())?;
+        self.0.node.check_level(command.level())?;
         let_caller_cancel().await;
-        let mut deadline = Instant::now() + LIMIT;
+        let mut deadline = Instant::now() + WRITE_TIMEOUT;
         let command =
             postcard::to_stdvec(command).map_err(|error| StoreError::NoLeader(error.to_string()))?;
         let command = Bytes::from(command);
@@ -140,17 +140,17 @@ impl Writes {
             size if size > ENTRY_MAX - ROOM => {
                 let done = self.write_large(write, deadline).await?;
                 // The pieces may have used all the time, and this node must still apply the write.
-                deadline = Instant::now() + LIMIT;
+                deadline = Instant::now() + WRITE_TIMEOUT;
                 done
             }
             // An attempt may last beyond the deadline.
             _ => match timeout_at(deadline, self.enqueue(write, deadline)?).await {
                 Ok(Ok(done)) => done,
-                _ => return Err(self.0.group.no_leader()),
+                _ => return Err(self.0.node.no_leader()),
             },
         };
-        let taken = timeout_at(deadline, self.0.group.state.feed().taken(n_entries)).await;
-        taken.map_err(|_| self.0.group.no_leader())?;
+        let taken = timeout_at(deadline, self.0.node.state.feed().taken(n_entries)).await;
+        taken.map_err(|_| self.0.node.no_leader())?;
         Ok(outcome)
     }
 
@@ -164,7 +164,7 @@ impl Writes {
         match self.0.queue.try_send(waiting) {
             Ok(()) => Ok(receiver),
             Err(TrySendError::Full(_)) => Err(StoreError::Busy),
-            Err(TrySendError::Closed(_)) => Err(self.0.group.no_leader()),
+            Err(TrySendError::Closed(_)) => Err(self.0.node.no_leader()),
         }
     }
 
@@ -182,13 +182,13 @@ impl Writes {
             for (some, n_stored) in pieces.chunks(PIECES).zip(0..) {
                 let kept = some
                     .iter()
-                    .map(|piece| propose(&self.0.group, Proposal::Piece(piece.clone())));
+                    .map(|piece| propose(&self.0.node, Proposal::Piece(piece.clone())));
                 // A write that makes progress gets more time. Otherwise a slow disk would never take a large one.
-                let kept = timeout_at(deadline + ATTEMPT * n_stored, join_all(kept)).await;
-                let kept = kept.map_err(|_| self.0.group.no_leader())?;
+                let kept = timeout_at(deadline + ATTEMPT_TIMEOUT * n_stored, join_all(kept)).await;
+                let kept = kept.map_err(|_| self.0.node.no_leader())?;
                 let kept: Result<Vec<_>, _> = kept.into_iter().collect();
                 let Ok(kept) = kept else {
-                    sleep(PAUSE).await;
+                    sleep(RETRY_BACKOFF).await;
                     break;
                 };
                 if let Some((n_entries, outcome)) = kept
@@ -199,35 +199,35 @@ impl Writes {
                 }
             }
         }
-        Err(self.0.group.no_leader())
+        Err(self.0.node.no_leader())
     }
 
     /// Does writes of another member, at the leader.
-    pub(crate) async fn write_for_other(&self, writes: Vec<Write>) -> Answer {
-        let deadline = Instant::now() + ATTEMPT;
+    pub(crate) async fn write_for_other(&self, writes: Vec<Write>) -> RpcResponse {
+        let deadline = Instant::now() + ATTEMPT_TIMEOUT;
         let waiting: Result<Vec<_>, _> = writes
             .into_iter()
             .map(|write| self.enqueue(write, deadline))
             .collect();
         let Ok(waiting) = waiting else {
-            return Answer::Refused("too many writes wait".into());
+            return RpcResponse::Refused("too many writes wait".into());
         };
         let (mut n_entries, mut outcomes) = (0, Vec::with_capacity(waiting.len()));
         for done in waiting {
             let Ok((n, outcome)) = done.await else {
-                return Answer::NotLeader;
+                return RpcResponse::NotLeader;
             };
             n_entries = n_entries.max(n);
             outcomes.push(outcome);
         }
-        Answer::Written(n_entries, outcomes)
+        RpcResponse::Written(n_entries, outcomes)
     }
 
     /// Keeps a piece of a large write of another member, at the leader.
-    pub(crate) async fn keep_piece(&self, piece: Piece) -> Answer {
-        match propose(&self.0.group, Proposal::Piece(piece)).await {
-            Ok((n_entries, outcomes)) => Answer::Written(n_entries, outcomes),
-            Err(reason) => Answer::refused(reason),
+    pub(crate) async fn keep_piece(&self, piece: Piece) -> RpcResponse {
+        match propose(&self.0.node, Proposal::Piece(piece)).await {
+            Ok((n_entries, outcomes)) => RpcResponse::Written(n_entries, outcomes),
+            Err(reason) => RpcResponse::refused(reason),
         }
     }
 }
@@ -284,7 +284,7 @@ fn pieces(write: &Write, parcel: WriteId) -> Vec<Piece> {
 }
 
 /// Puts writes together into entries, as long as the store runs.
-async fn run(group: Arc<Group>, mut queue: mpsc::Receiver<Waiting>) {
+async fn run(node: Arc<RaftNode>, mut queue: mpsc::Receiver<Waiting>) {
     // Tasks of their own would begin in any order, and so would the writes of one import.
     let (mut under_way, mut left_over) = (FuturesUnordered::new(), None);
     loop {
@@ -292,7 +292,7 @@ async fn run(group: Arc<Group>, mut queue: mpsc::Receiver<Waiting>) {
             biased;
             Some(()) = under_way.next() => {}
             batch = next_batch(&mut queue, &mut left_over), if under_way.len() < UNDER_WAY => match batch {
-                Some(batch) => under_way.push(send(&group, batch)),
+                Some(batch) => under_way.push(send(&node, batch)),
                 None => return,
             },
         }
@@ -330,7 +330,7 @@ fn size_of(waiting: &Waiting) -> usize {
 }
 
 /// Sends writes to the leader until it has done them, or nobody waits for them any more.
-async fn send(group: &Group, mut batch: Vec<Waiting>) {
+async fn send(node: &RaftNode, mut batch: Vec<Waiting>) {
     loop {
         let now = Instant::now();
         batch.retain(|waiting| waiting.deadline > now && !waiting.done.is_closed());
@@ -338,44 +338,44 @@ async fn send(group: &Group, mut batch: Vec<Waiting>) {
             return;
         }
         let writes = batch.iter().map(|waiting| waiting.write.clone()).collect();
-        match propose(group, Proposal::Writes(writes)).await {
+        match propose(node, Proposal::Writes(writes)).await {
             Ok((n_entries, outcomes)) if outcomes.len() == batch.len() => {
                 for (waiting, outcome) in batch.into_iter().zip(outcomes) {
                     let _ = waiting.done.send((n_entries, outcome)); // The client may have gone.
                 }
                 return;
             }
-            _ => sleep(PAUSE).await,
+            _ => sleep(RETRY_BACKOFF).await,
         }
     }
 }
 
 /// Asks the leader once to do what `proposal` says. Gives back the number of entries up to it, and the outcomes.
-pub(crate) async fn propose(group: &Group, proposal: Proposal) -> Result<(u64, Vec<Outcome>), LeaderError> {
-    let leader = group.leader().ok_or(LeaderError::Unknown)?;
-    if leader != group.id() {
-        let question = match proposal {
-            Proposal::Writes(writes) => Question::Writes(writes),
-            Proposal::Piece(piece) => Question::Piece(piece),
+pub(crate) async fn propose(node: &RaftNode, proposal: Proposal) -> Result<(u64, Vec<Outcome>), LeaderError> {
+    let leader = node.leader().ok_or(LeaderError::Unknown)?;
+    if leader != node.id() {
+        let request = match proposal {
+            Proposal::Writes(writes) => RpcRequest::Writes(writes),
+            Proposal::Piece(piece) => RpcRequest::Piece(piece),
         };
-        return match group.ask_leader(leader, question, ATTEMPT).await {
-            Ok(Answer::Written(n_entries, outcomes)) => Ok((n_entries, outcomes)),
+        return match node.ask_leader(leader, request, ATTEMPT_TIMEOUT).await {
+            Ok(RpcResponse::Written(n_entries, outcomes)) => Ok((n_entries, outcomes)),
             Ok(_) => Err(LeaderError::Changed),
             Err(error) => {
                 if matches!(error, AskError::Late) {
-                    group.n_lost_to_leader.fetch_max(1, Ordering::Relaxed);
+                    node.n_lost_to_leader.fetch_max(1, Ordering::Relaxed);
                 }
                 Err(LeaderError::Unanswered(error))
             }
         };
     }
-    if !group.may_append() {
+    if !node.may_append() {
         return Err(LeaderError::Unknown);
     }
-    if group.is_leaving() {
+    if node.is_leaving() {
         return Err(LeaderError::Leaving);
     }
-    match timeout(ATTEMPT, group.raft.client_write(proposal)).await {
+    match timeout(ATTEMPT_TIMEOUT, node.raft.client_write(proposal)).await {
         Ok(Ok(response)) => Ok((response.log_id.index + 1, response.data.0)),
         Ok(Err(RaftError::APIError(ClientWriteError::ForwardToLeader(_)))) => Err(LeaderError::Changed),
         Ok(Err(error)) => Err(LeaderError::Raft(error.into())),

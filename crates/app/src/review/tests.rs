@@ -10,7 +10,7 @@ use rollcall_api_types::{Name, U64};
 use rollcall_consensus::parts::configurations::rules::Rule;
 use rollcall_consensus::parts::configurations::{Author, Command};
 use rollcall_consensus::parts::proposals::Proposal;
-use rollcall_consensus::{LOG_GROWTH, Listed, Sending, Settings, Store, Transport};
+use rollcall_consensus::{ConfiguredMembers, LOG_GROWTH, Sending, Settings, Store, Transport};
 use rollcall_domain::configs::draft::store_key;
 use rollcall_node::rights::{Identity, Scope};
 use rollcall_node::{Node, NodeConfig};
@@ -44,7 +44,7 @@ async fn application(dir: &TempDir) -> Application {
     let settings = Settings {
         dir: dir.path().join("store"),
         address: ADDRESS.into(),
-        listed: Listed {
+        listed: ConfiguredMembers {
             members: [ADDRESS.into()].into(),
             is_binding: true,
             without_self: None,

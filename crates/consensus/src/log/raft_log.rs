@@ -28,14 +28,14 @@ use super::slow_writes::SlowWrites;
 use super::{open, write};
 use crate::damage::OpenError;
 use crate::error::Failure;
+use crate::local_faults::LocalFaults;
 use crate::raft_types::{Entry, NodeId, Position, StorageError, Types, Vote, fatal, size_of};
-use crate::trouble::Trouble;
 
 /// Pause after a failed write.
-const RETRY: Duration = Duration::from_millis(500);
+const WRITE_BACKOFF: Duration = Duration::from_millis(500);
 /// Largest size of the entries that another member gets at a time, in bytes. One entry may be larger.
 const MESSAGE: usize = 512 << 10;
-/// Subject of the [`Trouble`] of this file.
+/// Subject under which this file reports its faults.
 const SUBJECT: &str = "log";
 
 /// The log of this node. Clones are cheap.
@@ -51,7 +51,7 @@ pub(crate) struct RaftLog {
     applied: watch::Receiver<u64>,
     /// The directory of the whole store.
     store_dir: Arc<Path>,
-    trouble: Trouble,
+    faults: LocalFaults,
 }
 
 impl RaftLog {
@@ -59,7 +59,7 @@ impl RaftLog {
     pub(crate) fn open(
         dir: &Path,
         applied: watch::Receiver<u64>,
-        trouble: Trouble,
+        faults: LocalFaults,
     ) -> Result<RaftLog, OpenError> {
         let (files, mut index) = open(dir)?;
         let committed = Committed::open(dir).map_err(|error| OpenError::io(dir, error))?;
@@ -88,7 +88,7 @@ impl RaftLog {
             index: Arc::new(RwLock::new(index)),
             applied,
             store_dir: dir.parent().unwrap_or(dir).into(),
-            trouble,
+            faults,
         })
     }
 
@@ -171,7 +171,7 @@ impl RaftLog {
     async fn write(&self, record: &Record) -> Result<(Place, usize), StorageError> {
         let body = Arc::new(record.encode().map_err(|error| fatal(&error))?);
         let size = body.len();
-        self.trouble.begin(SUBJECT);
+        self.faults.begin(SUBJECT);
         loop {
             let (files, index, body) = (self.files.clone(), self.index.clone(), body.clone());
             let size_now = self.size.clone();
@@ -191,18 +191,18 @@ impl RaftLog {
             match written.unwrap_or_else(|panic| Err(io::Error::other(panic))) {
                 Ok(place) => {
                     self.slow_writes.lock().note(began.elapsed());
-                    self.trouble.clear(SUBJECT);
-                    self.trouble.end(SUBJECT);
+                    self.faults.clear(SUBJECT);
+                    self.faults.end(SUBJECT);
                     return Ok((place, size));
                 }
                 Err(error) => {
                     if self
-                        .trouble
+                        .faults
                         .set(SUBJECT, format!("cannot write the log of the store: {error}"))
                     {
                         error!(%error, "cannot write the log of the store; persistent data cannot change until this works");
                     }
-                    tokio::time::sleep(RETRY).await;
+                    tokio::time::sleep(WRITE_BACKOFF).await;
                 }
             }
         }
@@ -216,7 +216,7 @@ impl RaftLog {
                 let read = run_blocking(move || reading.read(limit)).await;
                 let read = read.unwrap_or_else(|panic| Err(io::Error::other(panic)));
                 read.map_err(|error| {
-                    self.trouble.fail(Failure::Storage {
+                    self.faults.fail(Failure::Storage {
                         dir: self.store_dir.to_path_buf(),
                         cause: error.to_string(),
                     });
@@ -322,7 +322,7 @@ impl RaftLogStorage<Types> for RaftLog {
         tokio::select! {
             biased;
             _ = self.applied.wait_for(|applied| *applied > log_id.index) => {}
-            failure = self.trouble.failed() => return Err(fatal(failure)),
+            failure = self.faults.failed() => return Err(fatal(failure)),
         }
         self.write(&Record::Purge(log_id)).await?;
         let (files, index, size) = (self.files.clone(), self.index.clone(), self.size.clone());

@@ -5,7 +5,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 /// A voter must fsync its vote and respond within 500 ms, and the network needs some of that time.
-const SLOW: Duration = Duration::from_millis(450);
+const SLOW_WRITE_THRESHOLD: Duration = Duration::from_millis(450);
 /// Number of slow writes in a row after which the disk counts as slow.
 const N_SLOW: u8 = 3;
 /// Time after which a slow write says nothing about the disk any more.
@@ -22,7 +22,7 @@ impl SlowWrites {
     /// Notes a write that has just ended.
     pub(super) fn note(&mut self, took: Duration) {
         self.count = self.n_recent().saturating_add(1);
-        self.last = (took >= SLOW).then(Instant::now);
+        self.last = (took >= SLOW_WRITE_THRESHOLD).then(Instant::now);
     }
 
     pub(super) fn is_slow(&self) -> bool {

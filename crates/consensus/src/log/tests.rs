@@ -7,8 +7,8 @@ use openraft::{CommittedLeaderId, EntryPayload, RaftLogReader};
 use proptest::prelude::*;
 
 use super::RaftLog;
+use crate::local_faults::LocalFaults;
 use crate::raft_types::{Entry, Piece, Position, Proposal, Vote, WriteId};
-use crate::trouble::Trouble;
 
 /// What happens to the log.
 #[derive(Clone, Debug)]
@@ -53,7 +53,12 @@ fn entry(index: u64, size: usize) -> Entry {
 }
 
 fn open(dir: &Path) -> RaftLog {
-    RaftLog::open(dir, tokio::sync::watch::channel(u64::MAX).1, Trouble::default()).unwrap()
+    RaftLog::open(
+        dir,
+        tokio::sync::watch::channel(u64::MAX).1,
+        LocalFaults::default(),
+    )
+    .unwrap()
 }
 
 async fn run(steps: Vec<Step>) {

@@ -38,7 +38,7 @@ pub enum Part {
 
 /// What the readers of [`Changes`](crate::Changes) learn of a table.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Told {
+enum FeedMode {
     /// All rows when they begin, and then each change.
     All,
     /// Only the changes.
@@ -48,13 +48,13 @@ enum Told {
 }
 
 macro_rules! tables {
-    ($($name:ident = $number:literal, $part:expr, $told:expr;)*) => {
+    ($($name:ident = $number:literal, $part:expr, $mode:expr;)*) => {
         $(pub(crate) const $name: Table = Table($number);)*
 
         #[deny(unreachable_patterns)] // A number is used twice.
-        fn declaration(table: Table) -> Option<(Part, Told)> {
+        fn declaration(table: Table) -> Option<(Part, FeedMode)> {
             match table {
-                $($name => Some(($part, $told)),)*
+                $($name => Some(($part, $mode)),)*
                 _ => None,
             }
         }
@@ -62,24 +62,24 @@ macro_rules! tables {
 }
 
 tables! {
-    INSTANCES = 1, Part::Instances, Told::All;
-    CONFIGURATIONS = 2, Part::Configurations, Told::All;
-    CONFIGURATION_STATE = 3, Part::Configurations, Told::All;
-    CONFIGURATION_TEXTS = 4, Part::Configurations, Told::Nothing;
-    CONFIGURATION_HISTORY = 5, Part::History, Told::Changes;
-    CONFIGURATION_HISTORY_OF = 6, Part::History, Told::Nothing;
-    USERS = 7, Part::Users, Told::All;
-    WEBHOOKS = 8, Part::Webhooks, Told::Nothing;
-    BRIDGE = 9, Part::Bridge, Told::All;
-    PROPOSALS = 10, Part::Proposals, Told::All;
-    PROPOSAL_TEXTS = 11, Part::Proposals, Told::Nothing;
-    ROLLOUTS = 12, Part::Rollouts, Told::All;
-    NOTICES = 14, Part::Notices, Told::Changes;
-    CLOSED_PROPOSALS = 15, Part::ClosedProposals, Told::All;
-    BRIDGE_MARKS = 18, Part::Bridge, Told::Nothing;
-    BASELINES = 20, Part::Baselines, Told::Nothing;
-    SECRETS = 21, Part::Secrets, Told::All;
-    FALLBACKS = 22, Part::Fallbacks, Told::All;
+    INSTANCES = 1, Part::Instances, FeedMode::All;
+    CONFIGURATIONS = 2, Part::Configurations, FeedMode::All;
+    CONFIGURATION_STATE = 3, Part::Configurations, FeedMode::All;
+    CONFIGURATION_TEXTS = 4, Part::Configurations, FeedMode::Nothing;
+    CONFIGURATION_HISTORY = 5, Part::History, FeedMode::Changes;
+    CONFIGURATION_HISTORY_OF = 6, Part::History, FeedMode::Nothing;
+    USERS = 7, Part::Users, FeedMode::All;
+    WEBHOOKS = 8, Part::Webhooks, FeedMode::Nothing;
+    BRIDGE = 9, Part::Bridge, FeedMode::All;
+    PROPOSALS = 10, Part::Proposals, FeedMode::All;
+    PROPOSAL_TEXTS = 11, Part::Proposals, FeedMode::Nothing;
+    ROLLOUTS = 12, Part::Rollouts, FeedMode::All;
+    NOTICES = 14, Part::Notices, FeedMode::Changes;
+    CLOSED_PROPOSALS = 15, Part::ClosedProposals, FeedMode::All;
+    BRIDGE_MARKS = 18, Part::Bridge, FeedMode::Nothing;
+    BASELINES = 20, Part::Baselines, FeedMode::Nothing;
+    SECRETS = 21, Part::Secrets, FeedMode::All;
+    FALLBACKS = 22, Part::Fallbacks, FeedMode::All;
 }
 
 impl Part {
@@ -114,14 +114,14 @@ impl Part {
 
     /// The part of a table, if readers learn its changes.
     pub(crate) fn followed_in(table: Table) -> Option<Part> {
-        let (part, told) = declaration(table)?;
-        (told != Told::Nothing).then_some(part)
+        let (part, mode) = declaration(table)?;
+        (mode != FeedMode::Nothing).then_some(part)
     }
 }
 
 /// The tables whose rows readers learn when they begin, in order.
-pub(crate) fn told_tables() -> impl Iterator<Item = Table> {
+pub(crate) fn feed_tables() -> impl Iterator<Item = Table> {
     (0..=u8::MAX)
         .map(Table)
-        .filter(|table| matches!(declaration(*table), Some((_, Told::All))))
+        .filter(|table| matches!(declaration(*table), Some((_, FeedMode::All))))
 }

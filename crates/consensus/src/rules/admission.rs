@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::messages::{Hello, Standing};
+use crate::messages::{Hello, IdentityState};
 use crate::raft_types::{Membership, NodeId, address_in};
 
 /// What the node knows that gets an introduction.
@@ -50,9 +50,9 @@ impl Receiver<'_> {
             return Err(Rejection::Unlisted);
         }
         check_cluster(self.cluster, hello.cluster())?;
-        match hello.standing() {
-            Some(Standing::Checking) => return Err(Rejection::Unchecked),
-            Some(Standing::CopyOf(other) | Standing::RivalOf(other)) => {
+        match hello.identity_state() {
+            Some(IdentityState::Checking) => return Err(Rejection::Unchecked),
+            Some(IdentityState::CloneOf(other) | IdentityState::RivalOf(other)) => {
                 return Err(Rejection::SameId(other.clone()));
             }
             _ if hello.id == self.id => return Err(Rejection::SameId(self.address.into())),

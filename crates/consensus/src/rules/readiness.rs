@@ -1,6 +1,6 @@
 //! A wiped member is ready when it votes again: what the store means for the readiness of a starting node.
 
-use crate::messages::{Hello, Standing};
+use crate::messages::{Hello, IdentityState};
 use crate::raft_types::{Membership, NodeId};
 
 /// What the store says about a node that is not ready yet.
@@ -32,7 +32,7 @@ pub enum Objection {
 pub(crate) struct Starting<'a> {
     pub(crate) id: NodeId,
     pub(crate) address: &'a str,
-    pub(crate) standing: &'a Standing,
+    pub(crate) identity_state: &'a IdentityState,
     pub(crate) membership: &'a Membership,
     pub(crate) hears_leader: bool,
     /// True when it is empty, and waits for a longer member list.
@@ -66,7 +66,7 @@ pub(crate) fn objection(node: Starting<'_>) -> Option<Objection> {
             (leads && other.lists(node.address)) || (details.leader.is_some() && details.knows_predecessor)
         })
     };
-    if matches!(node.standing, Standing::CopyOf(_)) {
+    if matches!(node.identity_state, IdentityState::CloneOf(_)) {
         Some(Objection::ClonedDirectory)
     } else if node.has_unread_store {
         Some(Objection::UnreadStore)

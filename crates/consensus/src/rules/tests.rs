@@ -6,12 +6,12 @@ use std::time::Duration;
 use openraft::BasicNode;
 
 use super::admission::{Receiver, Rejection};
-use super::copies::{Findings, standing};
+use super::bootstrap_quorum::{awaits_list, n_members};
+use super::clones::{Findings, identity_state};
 use super::dropped_voters::{Voter, VoterLists};
-use super::founding_quorum::{awaits_list, n_members};
 use super::readiness::{Objection, Readiness, Starting, objection, readiness};
-use crate::listed::Listed;
-use crate::messages::{Details, Hello, Standing};
+use crate::configured_members::ConfiguredMembers;
+use crate::messages::{Details, Hello, IdentityState};
 use crate::raft_types::{Membership, NodeId};
 
 /// Each letter is an address.
@@ -32,7 +32,7 @@ fn membership(voters: &[&[NodeId]]) -> Membership {
 fn hello(id: NodeId, address: &str, change: impl FnOnce(&mut Details)) -> Hello {
     let mut details = Details {
         cluster: "production".into(),
-        standing: Standing::Original,
+        identity_state: IdentityState::Original,
         leader: None,
         expects_at: None,
         knows_predecessor: false,
@@ -93,21 +93,29 @@ fn a_node_is_accepted_where_the_membership_has_it_or_moves_to_a_listed_address()
 
 #[test]
 fn an_original_stops_only_for_a_process_that_claims_its_id_and_lists_it() {
-    let rival = Standing::RivalOf("d".into());
+    let rival = IdentityState::RivalOf("d".into());
     for (address, other, expected) in [
-        ("a", Standing::Original, &rival),
-        ("a", Standing::MovedFrom("x".into()), &rival),
-        ("a", Standing::MovedFrom("a".into()), &Standing::Original),
-        ("a", Standing::CopyOf("a".into()), &Standing::Original),
-        ("unlisted", Standing::Original, &Standing::Original),
+        ("a", IdentityState::Original, &rival),
+        ("a", IdentityState::MovedFrom("x".into()), &rival),
+        (
+            "a",
+            IdentityState::MovedFrom("a".into()),
+            &IdentityState::Original,
+        ),
+        ("a", IdentityState::CloneOf("a".into()), &IdentityState::Original),
+        ("unlisted", IdentityState::Original, &IdentityState::Original),
     ] {
         let found = Findings {
             address,
             former: None,
             original_answers: false,
-            namesakes: &[hello(1, "d", |details| details.standing = other)],
+            namesakes: &[hello(1, "d", |details| details.identity_state = other)],
         };
-        assert_eq!(standing(&Standing::Original, found), *expected, "{found:?}");
+        assert_eq!(
+            identity_state(&IdentityState::Original, found),
+            *expected,
+            "{found:?}"
+        );
     }
 }
 
@@ -154,7 +162,7 @@ fn a_list_that_may_be_incomplete_counts_as_longer() {
         ("ab", false, Some(5), 30, (5, false)),
         ("abcde", false, Some(3), 0, (5, false)),
     ] {
-        let listed = Listed {
+        let listed = ConfiguredMembers {
             members: addresses(members),
             is_binding,
             without_self: None,
@@ -178,7 +186,7 @@ fn a_wiped_member_waits_for_its_vote_only_while_there_is_a_leader() {
         let node = Starting {
             id: 4,
             address: "c",
-            standing: &Standing::Original,
+            identity_state: &IdentityState::Original,
             membership: &membership(voters),
             hears_leader: false,
             awaits_list: false,

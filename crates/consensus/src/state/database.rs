@@ -14,6 +14,7 @@ use redb::{ReadTransaction, ReadableDatabase, ReadableTable, TableDefinition, Ta
 use tokio::time::Instant;
 
 use crate::damage::OpenError;
+use crate::local_faults::LocalFaults;
 use crate::parts::Change;
 use crate::raft_types::{Applied, Entry, StoredMembership, size_of};
 use crate::state::deferred_texts::{self, DeferredTexts, NextRow};
@@ -23,7 +24,6 @@ use crate::state::texts::{self, TextFile};
 use crate::state::write_buffer::{BufferedRows, WriteBuffer};
 use crate::state::{ROWS, machine};
 use crate::tables::{ReadRows, Rows, RowsError};
-use crate::trouble::Trouble;
 
 /// What the Raft library wants back after a start.
 const RAFT: TableDefinition<'_, &str, &[u8]> = TableDefinition::new("raft");
@@ -38,7 +38,7 @@ const UNSYNCED: usize = 8 << 20;
 /// Size from which they are synced in the background, so that further entries need not wait.
 const BACKLOG: usize = 2 << 20;
 /// Time after which the next change is synced.
-const SYNC_AFTER: Duration = Duration::from_secs(1);
+const SYNC_INTERVAL: Duration = Duration::from_secs(1);
 
 /// What applied entries have given.
 pub(super) struct Done {
@@ -65,7 +65,7 @@ impl Unsynced {
 
     /// True when the next change must be synced.
     fn is_due(&self, size: usize) -> bool {
-        let is_old = self.since.is_some_and(|since| since.elapsed() > SYNC_AFTER);
+        let is_old = self.since.is_some_and(|since| since.elapsed() > SYNC_INTERVAL);
         self.size + size > UNSYNCED || (is_old && self.size < BACKLOG)
     }
 }
@@ -95,7 +95,7 @@ pub(super) struct Database {
 
 impl Database {
     /// Opens the file, or makes it. Checks all of it. Texts move to a file beside it when they have `batch` bytes.
-    pub(super) fn open(path: &Path, batch: u64, trouble: Trouble) -> Result<Database, OpenError> {
+    pub(super) fn open(path: &Path, batch: u64, faults: LocalFaults) -> Result<Database, OpenError> {
         let file = RedbFile::open(path, CACHE, true)?;
         let has_moved = |open: &redb::Database| match texts::sums(&open.begin_read()?)? {
             Some(sums) => Ok(sums.first()?.is_some()),
@@ -103,7 +103,7 @@ impl Database {
         };
         let has_moved = file.work(|_| Ok(()), has_moved);
         let has_moved = has_moved.map_err(|error| OpenError::damaged(path, error))?;
-        let texts = TextFile::open(&path.with_file_name("texts.redb"), has_moved, batch, trouble)?;
+        let texts = TextFile::open(&path.with_file_name("texts.redb"), has_moved, batch, faults)?;
         Ok(Database {
             file,
             unsynced: Mutex::default(),

@@ -10,7 +10,7 @@ use super::texts::{self, SUMS, TextFile, Texts, is_text};
 use super::write_buffer::{BufferedRows, WriteBuffer};
 use super::{COUNTS, ROWS, RowTable, sorted_runs};
 use crate::parts::Change;
-use crate::parts::table_numbers::told_tables;
+use crate::parts::table_numbers::feed_tables;
 use crate::raft_types::{Position, StoredMembership};
 use crate::tables::{ReadRows, RowChange, Rows, RowsError, Visit};
 
@@ -97,13 +97,13 @@ pub(super) fn moved_texts_after(view: &Moment, after: &[u8], visit: Visit<'_>) -
 }
 
 /// The same with the rows that readers learn. All other rows are skipped without reading them.
-pub(super) fn told_rows_after(
+pub(super) fn feed_rows_after(
     view: &Moment,
     after: Option<&[u8]>,
     visit: Visit<'_>,
 ) -> Result<(), RowsError> {
-    for told in told_tables() {
-        let (first, end) = ([told.0], [told.0 + 1]);
+    for table in feed_tables() {
+        let (first, end) = ([table.0], [table.0 + 1]);
         let start = match after {
             Some(after) if after >= end.as_slice() => continue,
             Some(after) if after >= first.as_slice() => Bound::Excluded(after),

@@ -25,7 +25,7 @@ const KEPT: usize = 20_000;
 /// Number of rows that a reader gets at a time.
 const CHUNK: usize = 1_000;
 /// Pause after the rows could not be read.
-const RETRY: Duration = Duration::from_secs(1);
+const READ_BACKOFF: Duration = Duration::from_secs(1);
 
 /// What a reader learns next.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -216,7 +216,7 @@ impl Reader {
             }
             // A view does not outlast an error of its file.
             self.step = Step::Begin;
-            tokio::time::sleep(RETRY).await;
+            tokio::time::sleep(READ_BACKOFF).await;
         }
     }
 
@@ -313,7 +313,7 @@ pub(super) fn chunk(
     after: Option<Vec<u8>>,
 ) -> Result<(Vec<Change>, Option<Vec<u8>>), WriteError> {
     let (mut changes, mut last) = (Vec::new(), None);
-    let read = disk_rows::told_rows_after(&view.rows, after.as_deref(), &mut |key, value| {
+    let read = disk_rows::feed_rows_after(&view.rows, after.as_deref(), &mut |key, value| {
         changes.extend(disk_rows::as_change(key, value));
         last = Some(key.to_vec());
         if changes.len() < CHUNK {

@@ -25,22 +25,22 @@ use super::snapshot_file;
 use super::snapshots::Snapshots;
 use crate::damage::OpenError;
 use crate::error::Failure;
+use crate::local_faults::LocalFaults;
 use crate::raft_types::{
     Applied, Entry, Position, SnapshotMeta, StorageError, StoredMembership, Types, fatal, is_checkpoint,
 };
 use crate::tables::{ReadRows, RowsError};
-use crate::trouble::Trouble;
 
 /// Pause after a failed write.
-const RETRY: Duration = Duration::from_millis(500);
+const WRITE_BACKOFF: Duration = Duration::from_millis(500);
 /// Pause after a snapshot that could not be written.
-const RETRY_SNAPSHOT: Duration = Duration::from_secs(10);
-/// Subjects of the [`Trouble`] of this file.
+const SNAPSHOT_BACKOFF: Duration = Duration::from_secs(10);
+/// Subjects under which this file reports its faults.
 const STATE: &str = "state";
 const SNAPSHOT: &str = "snapshot";
 const TEXTS: &str = "texts";
-/// Pause between two looks for texts that can move.
-const LOOK: Duration = Duration::from_millis(500);
+/// Time between two checks for texts that can move.
+const TEXT_MOVE_INTERVAL: Duration = Duration::from_millis(500);
 /// Size of the texts that are checked at a time, in bytes, and the pause after them.
 const CHECK: (usize, Duration) = (1 << 20, Duration::from_millis(10));
 
@@ -55,16 +55,16 @@ struct Shared {
     feed: Feed,
     checkpoints: Arc<Checkpoints>,
     snapshots: Snapshots,
-    trouble: Trouble,
+    faults: LocalFaults,
     /// True while the Raft library starts, and applies again what a crash has taken from the state.
     is_starting: AtomicBool,
 }
 
 impl RaftState {
     /// Opens the state in `dir`, or begins one. Texts move to their own file when they have `batch` bytes.
-    pub(crate) fn open(dir: &Path, batch: u64, trouble: Trouble) -> Result<RaftState, OpenError> {
+    pub(crate) fn open(dir: &Path, batch: u64, faults: LocalFaults) -> Result<RaftState, OpenError> {
         let path = dir.join("state.redb");
-        let database = Arc::new(Database::open(&path, batch, trouble.clone())?);
+        let database = Arc::new(Database::open(&path, batch, faults.clone())?);
         let reached = database
             .reached()
             .map_err(|error| OpenError::damaged(&path, error))?;
@@ -74,7 +74,7 @@ impl RaftState {
             database,
             checkpoints: Arc::default(),
             feed: Feed::new(n_entries(reached.0)),
-            trouble,
+            faults,
             is_starting: AtomicBool::new(true),
         })))
     }
@@ -97,7 +97,7 @@ impl RaftState {
 
     /// Stops the store for good, because of an error of the state that never goes away.
     pub(crate) fn fail(&self, error: &dyn std::error::Error) {
-        self.0.trouble.fail(Failure::Storage {
+        self.0.faults.fail(Failure::Storage {
             dir: self.0.dir.clone(),
             cause: format!("its state cannot be read or changed: {error}"),
         });
@@ -165,21 +165,21 @@ impl RaftState {
         loop {
             while !has_work {
                 let _ = applied.changed().await; // The sender lives as long as the state.
-                tokio::time::sleep(LOOK).await;
+                tokio::time::sleep(TEXT_MOVE_INTERVAL).await;
                 has_work = self.0.database.take_growth();
             }
             let moved = self.blocking(|shared| shared.database.move_texts()).await;
             match moved.unwrap_or_else(|panic| Err(panic.into())) {
                 Ok(has_more) => {
-                    self.0.trouble.clear(TEXTS);
+                    self.0.faults.clear(TEXTS);
                     has_work = has_more;
                 }
                 Err(error) => {
                     let what = "cannot write texts.redb, so the next start may take longer";
-                    if self.0.trouble.set(TEXTS, format!("{what}: {error}")) {
+                    if self.0.faults.set(TEXTS, format!("{what}: {error}")) {
                         warn!(%error, "{what}");
                     }
-                    tokio::time::sleep(RETRY_SNAPSHOT).await;
+                    tokio::time::sleep(SNAPSHOT_BACKOFF).await;
                 }
             }
         }
@@ -233,7 +233,7 @@ impl RaftState {
         let repaired = self.blocking(|shared| shared.snapshots.repair()).await;
         match repaired.unwrap_or_else(|panic| Err(panic.into())) {
             Ok(is_new) => {
-                self.0.trouble.clear(SNAPSHOT);
+                self.0.faults.clear(SNAPSHOT);
                 is_new
             }
             Err(error) => {
@@ -246,7 +246,7 @@ impl RaftState {
     fn note_unwritten_snapshot(&self, error: &RowsError) {
         let what =
             "cannot write a snapshot, so the log grows, and members that are far behind cannot catch up";
-        if self.0.trouble.set(SNAPSHOT, format!("{what}: {error}")) {
+        if self.0.faults.set(SNAPSHOT, format!("{what}: {error}")) {
             error!(%error, "{what}");
         }
     }
@@ -278,25 +278,25 @@ impl RaftState {
         work: impl Fn(&Shared) -> Result<T, WriteError> + Send + Sync + 'static,
     ) -> Result<(T, bool), StorageError> {
         let (work, mut has_failed) = (Arc::new(work), false);
-        self.0.trouble.begin(STATE);
+        self.0.faults.begin(STATE);
         loop {
             let work = work.clone();
             match self.blocking(move |shared| work(shared)).await? {
                 Ok(done) => {
-                    self.0.trouble.clear(STATE);
-                    self.0.trouble.end(STATE);
+                    self.0.faults.clear(STATE);
+                    self.0.faults.end(STATE);
                     return Ok((done, has_failed));
                 }
                 Err(WriteError::Disk(error)) => {
                     has_failed = true;
                     if self
                         .0
-                        .trouble
+                        .faults
                         .set(STATE, format!("cannot write the state of the store: {error}"))
                     {
                         error!(%error, "cannot write the state of the store; persistent data cannot change until this works");
                     }
-                    tokio::time::sleep(RETRY).await;
+                    tokio::time::sleep(WRITE_BACKOFF).await;
                 }
                 Err(error @ WriteError::Final(_)) => {
                     self.fail(&error);
@@ -406,9 +406,9 @@ impl RaftStateMachine<Types> for RaftState {
             Err(error) => warn!(%error, "cannot read the snapshot of the store; a new one is written"),
         }
         // No entry is applied meanwhile. If this takes long, another member must lead.
-        self.0.trouble.begin(STATE);
+        self.0.faults.begin(STATE);
         let built = self.build_snapshot().await;
-        self.0.trouble.end(STATE);
+        self.0.faults.end(STATE);
         built.map(Some)
     }
 }
@@ -418,7 +418,7 @@ impl RaftStateMachine<Types> for RaftState {
 impl Drop for RaftState {
     fn drop(&mut self) {
         if std::thread::panicking() {
-            self.0.trouble.fail(Failure::Task {
+            self.0.faults.fail(Failure::Task {
                 name: "Raft",
                 cause: "it has panicked".into(),
             });
@@ -431,12 +431,12 @@ impl RaftSnapshotBuilder<Types> for RaftState {
         loop {
             match self.blocking(|shared| shared.snapshots.build()).await? {
                 Ok(built) => {
-                    self.0.trouble.clear(SNAPSHOT);
+                    self.0.faults.clear(SNAPSHOT);
                     return Ok(as_snapshot(built));
                 }
                 Err(error) => {
                     self.note_unwritten_snapshot(&error);
-                    tokio::time::sleep(RETRY_SNAPSHOT).await;
+                    tokio::time::sleep(SNAPSHOT_BACKOFF).await;
                 }
             }
         }

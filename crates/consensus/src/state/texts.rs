@@ -24,9 +24,9 @@ use xxhash_rust::xxh3::xxh3_64;
 use super::redb_file::{RedbFile, Reopened, WriteError, begin, without_panic};
 use super::{ROWS, RowTable, sorted_runs};
 use crate::damage::OpenError;
+use crate::local_faults::LocalFaults;
 use crate::parts::table_numbers::CONFIGURATION_TEXTS;
 use crate::tables::RowsError;
-use crate::trouble::Trouble;
 
 /// In the state: the checksums of the texts that have moved.
 pub(super) const SUMS: TableDefinition<'_, &[u8], u64> = TableDefinition::new("sums of texts");
@@ -38,7 +38,7 @@ pub(super) const AT_A_TIME: usize = 4_096;
 const CHECKED: u64 = 16;
 /// Memory for pages of the file, in bytes. Readers of texts have a cache of their own.
 const CACHE: usize = 4 << 20;
-/// Subject of the [`Trouble`] of this file.
+/// Subject under which this file reports its faults.
 const SUBJECT: &str = "damaged text";
 
 /// Texts with their keys, in the order of these.
@@ -66,12 +66,17 @@ pub(super) struct TextFile {
     file: OnceLock<RedbFile>,
     /// True while texts of a snapshot are still to come.
     pub(super) is_incomplete: AtomicBool,
-    trouble: Trouble,
+    faults: LocalFaults,
 }
 
 impl TextFile {
     /// Opens the file if the state refers to it. Checks all of a small file. `batch` bytes move at a time.
-    pub(super) fn open(path: &Path, is_used: bool, batch: u64, trouble: Trouble) -> Result<Self, OpenError> {
+    pub(super) fn open(
+        path: &Path,
+        is_used: bool,
+        batch: u64,
+        faults: LocalFaults,
+    ) -> Result<Self, OpenError> {
         let file = match path.metadata() {
             _ if !is_used => OnceLock::new(),
             Ok(found) => RedbFile::open(path, CACHE, found.len() / CHECKED <= batch)?.into(),
@@ -85,7 +90,7 @@ impl TextFile {
             path,
             file,
             is_incomplete: AtomicBool::new(false),
-            trouble,
+            faults,
         })
     }
 
@@ -152,7 +157,7 @@ impl TextFile {
     /// Tells operators of damage. Returns the error for the reader.
     fn damaged(&self, what: impl ToString) -> RowsError {
         let error = OpenError::damaged(&self.path, what);
-        if self.trouble.set(SUBJECT, error.to_string()) {
+        if self.faults.set(SUBJECT, error.to_string()) {
             error!(%error, "cannot read the text of a configuration");
         }
         error.into()

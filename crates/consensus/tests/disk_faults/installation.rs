@@ -8,7 +8,7 @@ use std::time::Duration;
 use fastrand::Rng;
 use parking_lot::Mutex;
 use rollcall_consensus::parts::configurations as part;
-use rollcall_consensus::{Command, Listed, SendError, Sending, Settings, Store, Transport};
+use rollcall_consensus::{Command, ConfiguredMembers, SendError, Sending, Settings, Store, Transport};
 use tokio::time::{sleep, timeout};
 
 use crate::disk::Disk;
@@ -45,7 +45,7 @@ impl Net {
         let settings = Settings {
             dir: dir.to_owned(),
             address: address.into(),
-            listed: Listed {
+            listed: ConfiguredMembers {
                 members: members.iter().map(ToString::to_string).collect(),
                 is_binding: true,
                 without_self: None,

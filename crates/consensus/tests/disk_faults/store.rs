@@ -10,7 +10,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use rollcall_consensus::parts::instances::{Command as Instances, Key};
 use rollcall_consensus::{
-    Change, Command, Listed, OpenError, SendError, Sending, Settings, Store, Transport, Update,
+    Change, Command, ConfiguredMembers, OpenError, SendError, Sending, Settings, Store, Transport, Update,
 };
 
 use crate::publication::{publication, texts};
@@ -51,7 +51,7 @@ async fn open(dir: &Path) -> Result<Store, OpenError> {
     let address = String::from("node:1");
     let settings = Settings {
         dir: dir.to_owned(),
-        listed: Listed {
+        listed: ConfiguredMembers {
             members: BTreeSet::from([address.clone()]),
             is_binding: true,
             without_self: None,

@@ -41,7 +41,7 @@ async fn copies_of_a_prepared_node_refuse_writes_until_one_is_left() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn copies_of_an_empty_node_found_one_store() {
+async fn copies_of_an_empty_node_bootstrap_one_store() {
     let mut cluster = Cluster::stopped_in_memory(3, 1);
     cluster.run(0).await;
     cluster.kill(0).await;
@@ -147,7 +147,7 @@ async fn five_nodes_shrink_to_any_one_when_most_have_read_its_list() {
 
 /// GF-1
 #[tokio::test(start_paused = true)]
-async fn a_node_that_finds_only_itself_by_dns_founds_late_or_as_expected() {
+async fn a_node_that_finds_only_itself_by_dns_bootstraps_late_or_as_expected() {
     for (expected, unready, role) in [
         (None, 30, Role::Leader),
         (Some(1), 0, Role::Leader),

@@ -6,9 +6,9 @@ use rollcall_consensus::StoreProblem;
 use rollcall_consensus::parts::Part;
 use tokio::time::{Instant, sleep};
 
-use crate::net::{Cluster, Head, put, put_once, question, read, refusal};
+use crate::net::{Cluster, Head, put, put_once, read, refusal, request_kind};
 
-/// Numbers of questions.
+/// Numbers of requests.
 const APPEND: u8 = 4;
 const REPLICA: u8 = 12;
 
@@ -96,9 +96,9 @@ async fn a_difference_is_found_under_steady_writes_and_ends_with_the_replica() {
         .set(u64::from_str_radix(&cluster.status(2).id, 16).unwrap())
         .unwrap();
     *cluster.net.forger.lock() = Some(|message| {
-        let (_, _, to, _, question) = postcard::from_bytes::<Head>(message).unwrap();
+        let (_, _, to, _, request_kind) = postcard::from_bytes::<Head>(message).unwrap();
         let at = message.windows(5).position(|bytes| bytes == b"right")?;
-        if question == APPEND && to.as_ref() == VICTIM.get() {
+        if request_kind == APPEND && to.as_ref() == VICTIM.get() {
             *message = [&message[..at], b"wrong", &message[at + 5..]].concat().into();
         }
         None
@@ -140,7 +140,8 @@ async fn a_difference_is_found_under_steady_writes_and_ends_with_the_replica() {
 #[tokio::test(start_paused = true)]
 async fn members_that_do_not_know_the_request_count_as_not_compared() {
     let cluster = three_nodes(1).await;
-    *cluster.net.forger.lock() = Some(|message| (question(message) == REPLICA).then(|| refusal("unknown")));
+    *cluster.net.forger.lock() =
+        Some(|message| (request_kind(message) == REPLICA).then(|| refusal("unknown")));
     sleep(Duration::from_secs(20)).await;
     let status = cluster.status(0);
     assert!(

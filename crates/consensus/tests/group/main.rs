@@ -4,11 +4,11 @@
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 mod accidents;
+mod bootstrap_and_growth;
 mod command_levels;
 mod compaction;
 mod damaged_files;
 mod divergence;
-mod founding_and_growth;
 mod linearizable;
 mod net;
 #[path = "../one_row/mod.rs"]

@@ -9,8 +9,8 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 use rollcall_consensus::parts::instances::{Command as Instances, Key, Versioned};
 use rollcall_consensus::{
-    Change, Command, Listed, Outcome, Role, SendError, Sending, Settings, Status, Store, StoreError,
-    StoreProblemKind, Transport, Update,
+    Change, Command, ConfiguredMembers, Outcome, Role, SendError, Sending, Settings, Status, Store,
+    StoreError, StoreProblemKind, Transport, Update,
 };
 use serde::de::DeserializeOwned;
 use tempfile::TempDir;
@@ -19,17 +19,17 @@ use tokio::time::{Instant, sleep};
 /// Longest time for anything that should happen.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// The number of an introduction, as a question and as an answer.
+/// The number of an introduction, as a request and as a response.
 pub(crate) const HELLO: u8 = 0;
 
 /// Changes a message on its way, or answers it in place of its receiver.
 pub(crate) type Forger = fn(&mut Bytes) -> Option<Bytes>;
 
-/// Version, sender, receiver, group, and the number of the question.
+/// Version, sender, receiver, group, and the number of the request.
 pub(crate) type Head = (u8, u64, Option<u64>, Option<(u64, u64)>, u8);
 
-/// The number of the question in a message.
-pub(crate) fn question(message: &[u8]) -> u8 {
+/// The number of the request in a message.
+pub(crate) fn request_kind(message: &[u8]) -> u8 {
     postcard::from_bytes::<Head>(message).unwrap().4
 }
 
@@ -40,7 +40,7 @@ fn as_first_version<H: DeserializeOwned>(message: &mut Bytes) {
     message.truncate(message.len() - rest.len());
 }
 
-/// The answer that refuses a question.
+/// The response that refuses a request.
 pub(crate) fn refusal(reason: &str) -> Bytes {
     postcard::to_stdvec(&(1_u8, 8_u8, reason)).unwrap().into()
 }
@@ -51,7 +51,7 @@ pub(crate) struct Net {
     nodes: Mutex<BTreeMap<String, Store>>,
     /// Senders and receivers between which all messages are lost.
     cut: Mutex<BTreeSet<(String, String)>>,
-    /// Senders and receivers between which questions are lost, as behind a firewall. Answers in this direction arrive.
+    /// Senders and receivers between which requests are lost, as behind a firewall. Responses in this direction arrive.
     blocked: Mutex<BTreeSet<(String, String)>>,
     /// Decides the fate of each message. `None`: all arrive at once.
     pub(crate) random: Mutex<Option<fastrand::Rng>>,
@@ -59,7 +59,7 @@ pub(crate) struct Net {
     pub(crate) unlucky: Mutex<u8>,
     /// Time that each message needs for each kibibyte.
     pub(crate) slowness: Mutex<Duration>,
-    /// The node that loses questions above 1,400 bytes in both directions, as with a wrong MTU.
+    /// The node that loses requests above 1,400 bytes in both directions, as with a wrong MTU.
     pub(crate) wrong_mtu: Mutex<Option<String>>,
     pub(crate) forger: Mutex<Option<Forger>>,
     /// Nodes that introduce themselves as the first versions do, without a level of commands.
@@ -82,7 +82,7 @@ impl Transport for Wire {
         if self.net.is_unlucky() {
             tokio::spawn(ask());
         }
-        // A question goes on when the one who asks has given up.
+        // A request goes on when the one who asks has given up.
         let asked = tokio::spawn(ask());
         Box::pin(async move {
             match asked.await.map_err(SendError::new)? {
@@ -99,14 +99,14 @@ impl Net {
         self.nodes.lock().values().cloned().collect()
     }
 
-    /// Carries a question and its answer. `None`: one of them is lost.
+    /// Carries a request and its response. `None`: one of them is lost.
     async fn ask(
         self: Arc<Self>,
         from: String,
         to: String,
         mut message: Bytes,
     ) -> Option<Result<Bytes, SendError>> {
-        if self.older.lock().contains(&from) && question(&message) == HELLO {
+        if self.older.lock().contains(&from) && request_kind(&message) == HELLO {
             as_first_version::<Head>(&mut message);
         }
         let forged = self.forger.lock().and_then(|forge| forge(&mut message));
@@ -172,7 +172,7 @@ pub(crate) struct Cluster {
     name: &'static str,
     listed: Vec<String>,
     /// Nodes with another list than the others.
-    own_lists: BTreeMap<usize, Listed>,
+    own_lists: BTreeMap<usize, ConfiguredMembers>,
     /// See [`Settings::expected_members`].
     pub(crate) expected_members: Option<usize>,
     running: Mutex<BTreeMap<usize, Store>>,
@@ -241,8 +241,8 @@ impl Cluster {
         self.dir.path().join(node.to_string())
     }
 
-    pub(crate) fn listed(&self) -> Listed {
-        Listed {
+    pub(crate) fn listed(&self) -> ConfiguredMembers {
+        ConfiguredMembers {
             members: self.listed.iter().cloned().collect(),
             is_binding: true,
             without_self: None,
@@ -250,7 +250,7 @@ impl Cluster {
     }
 
     /// The list of one node. If the common one lacks the node, it keeps itself.
-    fn listed_at(&self, node: usize) -> Listed {
+    fn listed_at(&self, node: usize) -> ConfiguredMembers {
         let mut listed = self
             .own_lists
             .get(&node)
@@ -340,12 +340,12 @@ impl Cluster {
     pub(crate) fn list_at(&mut self, node: usize, nodes: &[usize], is_binding: bool) {
         let members = nodes.iter().map(|node| self.addresses[*node].clone()).collect();
         let listed = match nodes.contains(&node) {
-            true => Listed {
+            true => ConfiguredMembers {
                 members,
                 is_binding,
                 without_self: None,
             },
-            false => Listed {
+            false => ConfiguredMembers {
                 without_self: Some(members),
                 ..self.listed_at(node)
             },
@@ -377,7 +377,7 @@ impl Cluster {
         };
     }
 
-    /// Keeps one node from dialling another. It still answers the questions of that one.
+    /// Keeps one node from dialling another. It still answers the requests of that one.
     pub(crate) fn block(&self, from: usize, to: usize) {
         let pair = (self.addresses[from].clone(), self.addresses[to].clone());
         self.net.blocked.lock().insert(pair);

@@ -7,10 +7,10 @@ use rollcall_consensus::{Failure, Role, Store};
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::damaged_files::flip;
-use crate::net::{Cluster, put, put_once, question, read, refusal};
+use crate::net::{Cluster, put, put_once, read, refusal, request_kind};
 use crate::snapshots::with_snapshot;
 
-/// Numbers of questions. `src/formats.txt` has the bytes of the messages.
+/// Numbers of requests. `src/formats.txt` has the bytes of the messages.
 const APPEND: u8 = 4;
 const SNAPSHOT: u8 = 5;
 
@@ -108,7 +108,8 @@ async fn a_damaged_snapshot_of_the_leader_is_written_anew() {
 #[tokio::test(start_paused = true)]
 async fn the_leader_says_why_a_member_does_not_take_the_snapshot() {
     let mut cluster = with_snapshot().await;
-    *cluster.net.forger.lock() = Some(|message| (question(message) == SNAPSHOT).then(|| refusal("no room")));
+    *cluster.net.forger.lock() =
+        Some(|message| (request_kind(message) == SNAPSHOT).then(|| refusal("no room")));
     cluster.list(&[0, 1]);
     cluster.run(1).await;
     let problem = "node1:1 answers, but makes no progress: no room";
@@ -131,7 +132,8 @@ async fn a_member_that_takes_the_log_and_then_refuses_gets_no_vote() {
     let mut cluster = Cluster::start(1).await;
     put(&cluster.store(0), "a", b"1").await;
     *cluster.net.forger.lock() = Some(|message| {
-        (question(message) == APPEND && HAS_ENTRIES.load(Ordering::Relaxed)).then(|| refusal("it is dead"))
+        (request_kind(message) == APPEND && HAS_ENTRIES.load(Ordering::Relaxed))
+            .then(|| refusal("it is dead"))
     });
     cluster.list(&[0, 1]);
     cluster.run(1).await;

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use rollcall_consensus::{
-    Change, LOG_GROWTH, Listed, SendError, Sending, Settings, Store, Transport, Update,
+    Change, ConfiguredMembers, LOG_GROWTH, SendError, Sending, Settings, Store, Transport, Update,
 };
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{UnixListener, UnixStream};
@@ -56,7 +56,7 @@ pub(crate) async fn run(dir: &Path) {
     let settings = Settings {
         dir: dir.join("store"),
         address: dir.file_name().unwrap().to_str().unwrap().into(),
-        listed: Listed {
+        listed: ConfiguredMembers {
             members,
             is_binding: true,
             without_self: None,

@@ -186,7 +186,7 @@ impl World {
         for node in self.nodes() {
             self.stop(node).await;
         }
-        // Nothing else keeps two empty nodes from founding a store.
+        // Nothing else keeps two empty nodes from bootstrapping a store.
         self.cluster.expected_members = (empty.len() > 1 || self.random.bool()).then(|| self.nodes().len());
         for &node in empty {
             self.wipe(node).await;

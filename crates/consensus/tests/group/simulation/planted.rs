@@ -7,9 +7,9 @@ use rollcall_consensus::parts::instances::Command as Instances;
 
 use super::invariants::Broken;
 use super::world::World;
-use crate::net::{Forger, Head, copy, question};
+use crate::net::{Forger, Head, copy, request_kind};
 
-/// Numbers of questions.
+/// Numbers of requests.
 const WRITES: u8 = 6;
 const COMMITTED: u8 = 10;
 
@@ -62,7 +62,7 @@ async fn a_leader_that_ignores_conditions_is_noticed() {
 async fn a_node_that_does_not_catch_up_is_noticed() {
     is_noticed(Broken::OldRead, |message| {
         let nothing_is_committed = Bytes::from_static(&[1, 9, 0]);
-        (question(message) == COMMITTED).then_some(nothing_is_committed)
+        (request_kind(message) == COMMITTED).then_some(nothing_is_committed)
     })
     .await;
 }

@@ -1,4 +1,4 @@
-//! This node as a member of the group: what all tasks of the store share.
+//! This node as a member of the Raft group: what all tasks of the store share.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -11,11 +11,12 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 
 use crate::command_levels::{self, Levels, SavedLevels};
+use crate::configured_members::ConfiguredMembers;
 use crate::error::StoreError;
 use crate::identity::Identity;
-use crate::listed::Listed;
+use crate::local_faults::LocalFaults;
 use crate::log::RaftLog;
-use crate::messages::{Answer, Hello, Question, Standing};
+use crate::messages::{Hello, IdentityState, RpcRequest, RpcResponse};
 use crate::peers::{AskError, Peers};
 use crate::problem::StoreProblem;
 use crate::progress::Progress;
@@ -26,17 +27,16 @@ use crate::rules::dropped_voters::{Voter, VoterLists};
 use crate::settings::Settings;
 use crate::snapshots_in::SnapshotsIn;
 use crate::state::RaftState;
-use crate::trouble::Trouble;
 use crate::verdicts::Verdicts;
 
 /// Time without the leader after which a member may vote for another one. The library refuses votes for this time.
-pub(crate) const LEASE: Duration = Duration::from_millis(500);
+pub(crate) const LEADER_LEASE: Duration = Duration::from_millis(500);
 /// Silence of the leader after which there is none. Members elect another one in less time.
-const LOST: Duration = Duration::from_secs(2);
+const LEADER_TIMEOUT: Duration = Duration::from_secs(2);
 /// Longest time for a heartbeat, in milliseconds. Entries get more, by their size (`replication.rs`).
-const MESSAGE_LIMIT: u64 = 600;
+const HEARTBEAT_TIMEOUT_MS: u64 = 600;
 /// Longest time to take in the last piece of a snapshot, in milliseconds.
-const INSTALL_LIMIT: u64 = 120_000;
+const INSTALL_TIMEOUT_MS: u64 = 120_000;
 /// Size of the pieces of a snapshot, in bytes.
 const SNAPSHOT_PIECE: u64 = 256 << 10;
 /// Entries that stay in the log although a snapshot has them, for members that are a little behind.
@@ -59,8 +59,8 @@ pub(crate) enum LeaderError {
     Raft(Box<dyn std::error::Error + Send + Sync>),
 }
 
-/// What all tasks of the store share.
-pub(crate) struct Group {
+/// The openraft instance of this node, and the state that all tasks of the store share.
+pub(crate) struct RaftNode {
     pub(crate) address: String,
     pub(crate) identity: Arc<Identity>,
     pub(crate) raft: Raft,
@@ -78,9 +78,9 @@ pub(crate) struct Group {
     pub(crate) state: RaftState,
     pub(crate) peers: Peers,
     pub(crate) saved_levels: SavedLevels,
-    pub(crate) listed: Arc<watch::Sender<Listed>>,
+    pub(crate) listed: Arc<watch::Sender<ConfiguredMembers>>,
     pub(crate) snapshots_in: SnapshotsIn,
-    pub(crate) trouble: Trouble,
+    pub(crate) faults: LocalFaults,
     /// True when the Raft library has begun to work for the group of this node, which then never changes. Held while the node
     /// decides to which group it belongs.
     pub(crate) has_joined: tokio::sync::Mutex<bool>,
@@ -92,8 +92,8 @@ pub(crate) struct Group {
     pub(crate) leaving: Arc<AtomicU32>,
     /// True when the leader has told this node that it leaves, and was not heard since.
     pub(crate) is_successor: AtomicBool,
-    /// When this node has last stepped aside as the leader.
-    pub(crate) stepped_aside: Mutex<Option<Instant>>,
+    /// When this node has last stepped down as the leader.
+    pub(crate) stepped_down: Mutex<Option<Instant>>,
     /// Number of writes and probes in a row that the leader has not answered.
     pub(crate) n_lost_to_leader: AtomicU8,
     /// The progress of the other members, while this node leads.
@@ -108,13 +108,13 @@ pub(crate) struct Group {
 /// The settings of the Raft library. The store elects leaders itself (`elections.rs`), and writes snapshots when the log has
 /// grown (`compaction.rs`).
 pub(crate) fn raft_config() -> Config {
-    let lease = LEASE.as_millis() as u64;
+    let lease = LEADER_LEASE.as_millis() as u64;
     Config {
         cluster_name: "rollcall".into(),
         election_timeout_min: lease - 1,
         election_timeout_max: lease,
-        heartbeat_interval: MESSAGE_LIMIT,
-        install_snapshot_timeout: INSTALL_LIMIT,
+        heartbeat_interval: HEARTBEAT_TIMEOUT_MS,
+        install_snapshot_timeout: INSTALL_TIMEOUT_MS,
         snapshot_max_chunk_size: SNAPSHOT_PIECE,
         snapshot_policy: SnapshotPolicy::Never,
         max_in_snapshot_log_to_keep: KEPT_ENTRIES,
@@ -124,15 +124,15 @@ pub(crate) fn raft_config() -> Config {
     }
 }
 
-impl Group {
+impl RaftNode {
     pub(crate) fn new(
-        (settings, listed, unread_store): (&Settings, Arc<watch::Sender<Listed>>, Option<PathBuf>),
+        (settings, listed, unread_store): (&Settings, Arc<watch::Sender<ConfiguredMembers>>, Option<PathBuf>),
         (identity, raft, log): (Arc<Identity>, Raft, RaftLog),
         replication: Replication,
         saved_levels: SavedLevels,
         membership_at_start: StoredMembership,
-    ) -> Group {
-        Group {
+    ) -> RaftNode {
+        RaftNode {
             address: settings.address.clone(),
             identity,
             raft,
@@ -147,13 +147,13 @@ impl Group {
             saved_levels,
             listed,
             snapshots_in: SnapshotsIn::default(),
-            trouble: replication.trouble,
+            faults: replication.faults,
             has_joined: tokio::sync::Mutex::new(false),
             heard: Mutex::new(Instant::now()),
             has_asked: AtomicBool::new(false),
             leaving: replication.leaving,
             is_successor: AtomicBool::new(false),
-            stepped_aside: Mutex::new(None),
+            stepped_down: Mutex::new(None),
             n_lost_to_leader: AtomicU8::new(0),
             progress: replication.progress,
             n_committed: watch::Sender::new(0),
@@ -215,17 +215,19 @@ impl Group {
     pub(crate) fn why_suspended(&self) -> Option<String> {
         let own = &self.address;
         let dir = self.state.dir().display();
-        match self.peers.standing() {
-            Standing::Original | Standing::MovedFrom(_) => {
+        match self.peers.identity_state() {
+            IdentityState::Original | IdentityState::MovedFrom(_) => {
                 self.log_conflict().map(|problem| problem.to_string())
             }
-            Standing::Checking => Some(format!("{own} has a new address, and checks that it is no copy")),
-            Standing::CopyOf(original) => Some(format!(
+            IdentityState::Checking => {
+                Some(format!("{own} has a new address, and checks that it is no copy"))
+            }
+            IdentityState::CloneOf(original) => Some(format!(
                 "{own} runs on a copy of the data directory of {original}, so it neither votes nor takes writes. Stop it, move \
                  its folder {dir} away, and start it. If it is to replace {original}, stop that node for good and restart \
                  {own} instead"
             )),
-            Standing::RivalOf(rival) => Some(format!(
+            IdentityState::RivalOf(rival) => Some(format!(
                 "{own} and {rival} run on copies of one data directory, so both refuse writes. Decide whose data stay. If \
                  those of {rival}: run `rollcall backup --with-hashes FILE` at {own}, stop it, move its folder {dir} away, and \
                  start it. Otherwise do the same at {rival}"
@@ -282,7 +284,7 @@ impl Group {
     pub(crate) fn leader(&self) -> Option<NodeId> {
         let leader = self.raft.metrics().borrow().current_leader;
         leader.filter(|_| {
-            self.silence() < LOST && self.trouble.stopped().is_none() && !self.peers.is_suspended()
+            self.silence() < LEADER_TIMEOUT && self.faults.stopped().is_none() && !self.peers.is_suspended()
         })
     }
 
@@ -290,14 +292,14 @@ impl Group {
     pub(crate) async fn ask_leader(
         &self,
         leader: NodeId,
-        question: Question,
+        request: RpcRequest,
         limit: Duration,
-    ) -> Result<Answer, AskError> {
+    ) -> Result<RpcResponse, AskError> {
         let mut state = self.raft.server_metrics();
         tokio::select! {
             biased;
-            answer = self.peers.ask(leader, question, limit) => answer,
-            _ = state.wait_for(|state| state.current_leader.is_some_and(|now| now != leader)) => Ok(Answer::NotLeader),
+            response = self.peers.ask(leader, request, limit) => response,
+            _ = state.wait_for(|state| state.current_leader.is_some_and(|now| now != leader)) => Ok(RpcResponse::NotLeader),
         }
     }
 
@@ -326,7 +328,7 @@ impl Group {
             && self
                 .membership()
                 .nodes()
-                .any(|(_, node)| node.addr == other.address)
+                .any(|(_, member)| member.addr == other.address)
     }
 
     /// True when this node hears no leader and no majority of the members. Then waiting does not help.
@@ -338,7 +340,7 @@ impl Group {
     pub(crate) fn no_leader(&self) -> StoreError {
         let reason = self
             .why_suspended()
-            .or_else(|| self.trouble.all().into_iter().next());
+            .or_else(|| self.faults.all().into_iter().next());
         let reason = reason.unwrap_or_else(|| match self.sees_majority() {
             true => "the members have not elected one, or it is too slow".into(),
             false => "a majority of the members does not answer".into(),
@@ -379,14 +381,17 @@ impl Group {
             return Ok(());
         }
         let (members, levels) = (self.metrics().membership_config, self.levels());
-        let is_copy = matches!(self.peers.standing(), Standing::CopyOf(_) | Standing::RivalOf(_));
-        if is_copy || members.membership().get_node(&self.id()).is_none() {
+        let is_clone = matches!(
+            self.peers.identity_state(),
+            IdentityState::CloneOf(_) | IdentityState::RivalOf(_)
+        );
+        if is_clone || members.membership().get_node(&self.id()).is_none() {
             return Err(self.no_leader());
         }
         let older: Vec<_> = members
             .nodes()
             .filter(|(id, _)| **id != self.id() && levels.get(id).is_none_or(|known| *known < level))
-            .map(|(_, node)| node.addr.clone())
+            .map(|(_, member)| member.addr.clone())
             .collect();
         match older.is_empty() {
             true => Ok(()),

@@ -6,10 +6,10 @@ use std::time::Duration;
 use rollcall_consensus::Role;
 use tokio::time::sleep;
 
-use crate::net::{Cluster, HELLO, put, question, read, refusal};
+use crate::net::{Cluster, HELLO, put, read, refusal, request_kind};
 
-/// The number of the question for a promise.
-const FOUND: u8 = 1;
+/// The number of the request for a promise.
+const BOOTSTRAP: u8 = 1;
 
 #[tokio::test(start_paused = true)]
 async fn one_node_grows_to_three_and_back_and_loses_nothing() {
@@ -37,7 +37,7 @@ async fn one_node_grows_to_three_and_back_and_loses_nothing() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn five_nodes_found_one_group() {
+async fn five_nodes_bootstrap_one_group() {
     let cluster = Cluster::start(5).await;
     cluster.settled(&[0, 1, 2, 3, 4]).await;
     put(&cluster.store(4), "a", b"1").await;
@@ -47,7 +47,7 @@ async fn five_nodes_found_one_group() {
 }
 
 /// Starts three or five new nodes under the faults of `disturb`, and ends these after some time. All must be in one group then.
-async fn found_under_faults(seed: u64, disturb: impl Fn(&Cluster, &mut fastrand::Rng, usize)) {
+async fn bootstrap_under_faults(seed: u64, disturb: impl Fn(&Cluster, &mut fastrand::Rng, usize)) {
     let (mut random, n_nodes) = (fastrand::Rng::with_seed(seed), [5, 3][seed as usize % 2]);
     let mut cluster = Cluster::stopped_in_memory(n_nodes, seed);
     *cluster.net.random.lock() = Some(random.fork());
@@ -66,9 +66,9 @@ async fn found_under_faults(seed: u64, disturb: impl Fn(&Cluster, &mut fastrand:
 }
 
 #[tokio::test(start_paused = true)]
-async fn two_nodes_that_cannot_reach_each_other_found_one_group() {
+async fn two_nodes_that_cannot_reach_each_other_bootstrap_one_group() {
     for seed in 0..8 {
-        found_under_faults(seed, |cluster, _, _| {
+        bootstrap_under_faults(seed, |cluster, _, _| {
             cluster.cut_one_way(0, 1, true);
             cluster.cut_one_way(1, 0, true);
         })
@@ -77,13 +77,13 @@ async fn two_nodes_that_cannot_reach_each_other_found_one_group() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_promise_outlasts_a_restart_while_its_founder_is_down() {
+async fn a_promise_outlasts_a_restart_while_its_initiator_is_down() {
     static N_REQUESTS: AtomicUsize = AtomicUsize::new(0);
     let mut cluster = Cluster::stopped_in_memory(3, 1);
     // Without an election the log of node 2 stays empty, so only its promise binds it.
-    *cluster.net.forger.lock() = Some(|message| match question(message) {
+    *cluster.net.forger.lock() = Some(|message| match request_kind(message) {
         HELLO => None,
-        FOUND => {
+        BOOTSTRAP => {
             N_REQUESTS.fetch_add(1, Ordering::Relaxed);
             None
         }
@@ -98,18 +98,18 @@ async fn a_promise_outlasts_a_restart_while_its_founder_is_down() {
     N_REQUESTS.store(0, Ordering::Relaxed);
     cluster.run(1).await;
     cluster.run(2).await;
-    let has_founded = || !cluster.status(1).members.is_empty();
+    let has_bootstrapped = || !cluster.status(1).members.is_empty();
     let has_asked_again = || N_REQUESTS.load(Ordering::Relaxed) > 1;
-    cluster.until(|| has_founded() || has_asked_again()).await;
-    assert!(!has_founded(), "a second group: {:#?}", cluster.status(1));
+    cluster.until(|| has_bootstrapped() || has_asked_again()).await;
+    assert!(!has_bootstrapped(), "a second group: {:#?}", cluster.status(1));
 
     *cluster.net.forger.lock() = None;
     cluster.run(0).await;
     cluster.settled(&[0, 1, 2]).await;
 }
 
-async fn found_in_a_bad_network(seed: u64) {
-    found_under_faults(seed, |cluster, random, n_nodes| {
+async fn bootstrap_in_a_bad_network(seed: u64) {
+    bootstrap_under_faults(seed, |cluster, random, n_nodes| {
         *cluster.net.unlucky.lock() = random.u8(..15);
         for pair in (0..n_nodes * n_nodes).filter(|_| random.bool()) {
             cluster.block(pair / n_nodes, pair % n_nodes);
@@ -119,23 +119,23 @@ async fn found_in_a_bad_network(seed: u64) {
 }
 
 #[tokio::test(start_paused = true)]
-async fn one_group_is_founded_in_a_bad_network() {
-    // In these networks two founders ask the same node for its promise. Most others have one founder.
+async fn one_group_is_bootstrapped_in_a_bad_network() {
+    // In these networks two initiators ask the same node for its promise. Most others have one initiator.
     for seed in [17, 47, 53, 94, 95, 101, 128, 184] {
-        found_in_a_bad_network(seed).await;
+        bootstrap_in_a_bad_network(seed).await;
     }
 }
 
 #[tokio::test(start_paused = true)]
 #[ignore = "run by scripts/test.sh sim"]
-async fn one_group_is_founded_in_a_thousand_bad_networks() {
+async fn one_group_is_bootstrapped_in_a_thousand_bad_networks() {
     for seed in 0..1_000 {
-        found_in_a_bad_network(seed).await;
+        bootstrap_in_a_bad_network(seed).await;
     }
 }
 
 #[tokio::test(start_paused = true)]
-async fn nothing_is_founded_without_a_majority() {
+async fn nothing_is_bootstrapped_without_a_majority() {
     let mut cluster = Cluster::start(3).await;
     cluster.kill(1).await;
     cluster.kill(2).await;

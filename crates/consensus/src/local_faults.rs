@@ -1,4 +1,4 @@
-//! What is wrong at the moment, in plain words, for the status and the log.
+//! The current faults of this node, in plain words, for the status and the log.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -11,12 +11,14 @@ use tracing::error;
 
 use crate::error::Failure;
 
+/// Log filters of operators name this target, so it does not follow the name of the module.
+const LOG_TARGET: &str = "rollcall_consensus::trouble";
 /// Time after which work on the disk counts as stuck.
-const STUCK: Duration = Duration::from_secs(2);
+const STUCK_DISK_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The current problems. Clones are cheap and share the problems.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Trouble(Arc<Shared>);
+pub(crate) struct LocalFaults(Arc<Shared>);
 
 #[derive(Debug, Default)]
 struct Shared {
@@ -28,7 +30,7 @@ struct Shared {
     failure: SetOnce<Failure>,
 }
 
-impl Trouble {
+impl LocalFaults {
     /// Notes a problem. True when it is new, and worth a line in the log.
     pub(crate) fn set(&self, subject: &'static str, what: String) -> bool {
         let before = self.0.problems.lock().insert(subject, what.clone());
@@ -47,7 +49,9 @@ impl Trouble {
         }
         let mut all: Vec<String> = self.0.problems.lock().values().cloned().collect();
         if all.is_empty() && self.is_stuck() {
-            all.push(format!("a write to the disk takes more than {STUCK:?}"));
+            all.push(format!(
+                "a write to the disk takes more than {STUCK_DISK_TIMEOUT:?}"
+            ));
         }
         all
     }
@@ -55,7 +59,7 @@ impl Trouble {
     /// Stops the store for good. Only the first cause counts, because the others follow from it.
     pub(crate) fn fail(&self, failure: Failure) {
         if self.0.failure.set(failure.clone()).is_ok() {
-            error!(cause = %failure, "the store stops on this node");
+            error!(target: LOG_TARGET, cause = %failure, "the store stops on this node");
         }
     }
 
@@ -82,6 +86,10 @@ impl Trouble {
 
     /// True while the disk is full or hangs. Then this node must take no entries, because they would pile up in memory.
     pub(crate) fn is_stuck(&self) -> bool {
-        self.0.work.lock().values().any(|begin| begin.elapsed() > STUCK)
+        self.0
+            .work
+            .lock()
+            .values()
+            .any(|begin| begin.elapsed() > STUCK_DISK_TIMEOUT)
     }
 }

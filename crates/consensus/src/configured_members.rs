@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 /// The members that the settings name.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Listed {
+pub struct ConfiguredMembers {
     /// Advertised addresses, with the one of this node.
     pub members: BTreeSet<String>,
     /// True when a file or a setting has this list. Only such lists remove a member from the group: a name server may forget
@@ -14,7 +14,7 @@ pub struct Listed {
     pub without_self: Option<BTreeSet<String>>,
 }
 
-impl Listed {
+impl ConfiguredMembers {
     /// The list by which this node counts when voters are dropped.
     pub(crate) fn newest(&self) -> &BTreeSet<String> {
         let without_self = self.without_self.as_ref().filter(|_| self.is_binding);

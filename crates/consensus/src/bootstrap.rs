@@ -1,0 +1,291 @@
+//! Bootstrap: introduces this node to the others, and creates the Raft group when there is none.
+//!
+//! Empty nodes bootstrap a group only while a majority of the listed members responds, and none of them was ever in a group.
+//! The present member with the lowest address is the *initiator*. It asks all present members for a promise to join no other
+//! group, and goes on only when all have promised. Two initiators can never both have the promises of a majority.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use openraft::BasicNode;
+use rollcall_os::blocking_work::run_blocking;
+use tokio::time::sleep;
+use tracing::{error, info, warn};
+
+use crate::identity::GroupId;
+use crate::introductions::{HELLO_TIMEOUT, Introductions, greet};
+use crate::messages::{Hello, RpcRequest, RpcResponse};
+use crate::peers::Seen;
+use crate::raft_node::RaftNode;
+use crate::raft_types::NodeId;
+use crate::rules::admission::Rejection;
+use crate::rules::bootstrap_quorum::{self, DISCOVERY_TIMEOUT};
+
+/// Log filters of operators name this target, so it does not follow the name of the module.
+const LOG_TARGET: &str = "rollcall_consensus::founding";
+/// Time between two introductions.
+const HELLO_INTERVAL: Duration = Duration::from_millis(1_000);
+/// The same while this node belongs to no group, or a member is about to move.
+const FAST_HELLO_INTERVAL: Duration = Duration::from_millis(200);
+/// Number of introductions in a row with the same result before a bootstrap. Members that start at the same time
+/// thus begin with the same group.
+const STABLE_ROUNDS: u32 = 3;
+/// Subject under which this file reports its faults.
+const SUBJECT: &str = "group";
+
+/// Introduces this node again and again, as long as the store runs.
+pub(crate) async fn run(node: Arc<RaftNode>, mut random: fastrand::Rng) {
+    let (mut before, mut n_stable) = (BTreeMap::new(), 0);
+    let mut reported = Vec::new();
+    give_up(&node).await; // An earlier process may have ended during a bootstrap.
+    let mut introductions = Introductions::begin(&node).await;
+    loop {
+        introductions.round(&node).await;
+        if !node.log.is_pristine() {
+            node.faults.clear(SUBJECT);
+            let others = node.members_of_other_groups().into_iter();
+            let others: Vec<String> = others.map(|other| other.address).collect();
+            for member in others.iter().filter(|member| !reported.contains(*member)) {
+                error!(
+                    target: LOG_TARGET,
+                    member,
+                    "a member has another store, with other persistent data; `rollcall store` says what to do"
+                );
+            }
+            reported = others;
+            let mut rejected = node.peers.rejected().into_values();
+            let is_moving =
+                rejected.any(|(seen, reason)| seen.is_present() && reason == Rejection::Unchecked);
+            sleep(if is_moving {
+                FAST_HELLO_INTERVAL
+            } else {
+                HELLO_INTERVAL
+            })
+            .await;
+            continue;
+        }
+        let present = present(&node);
+        n_stable = if present == before { n_stable + 1 } else { 0 };
+        before = present;
+        match may_bootstrap(&node, &before) {
+            Ok(true) if n_stable >= STABLE_ROUNDS || before.is_empty() => {
+                bootstrap(&node, &before, &mut random).await
+            }
+            Ok(_) => {}
+            Err(reason) => {
+                if node.faults.set(SUBJECT, reason.to_string()) {
+                    info!(target: LOG_TARGET, %reason, "this node has no store yet");
+                }
+            }
+        }
+        sleep(FAST_HELLO_INTERVAL).await;
+    }
+}
+
+/// Saves the levels of commands that the members have said, whenever they change, as long as the store runs.
+pub(crate) async fn save_levels(node: Arc<RaftNode>) {
+    let mut server = node.raft.server_metrics();
+    loop {
+        tokio::select! {
+            biased;
+            () = node.peers.introduced() => {}
+            Ok(()) = server.changed() => {}
+        }
+        let levels = node.levels();
+        // Right after the start the Raft library may not have told the members yet.
+        if !levels.is_empty() && levels != node.saved_levels.get() {
+            let saving = node.clone();
+            let saved = run_blocking(move || saving.saved_levels.save(levels)).await;
+            // The log and the state report a disk that takes nothing.
+            if !matches!(saved, Ok(Ok(()))) {
+                sleep(HELLO_INTERVAL).await;
+            }
+        }
+    }
+}
+
+/// Aborts a bootstrap that this node has begun. The promises of the others end when they hear of this.
+async fn give_up(node: &RaftNode) {
+    let is_own = node
+        .identity
+        .group()
+        .is_some_and(|begun| begun.initiator == node.id());
+    if is_own && node.log.is_pristine() {
+        let _ = node.identity.set_group(None).await; // Tried again by the next attempt.
+    }
+}
+
+/// The other listed members that answer, and that list this node. The others would refuse its request for a promise.
+fn present(node: &RaftNode) -> BTreeMap<String, Hello> {
+    let listed = node.listed.borrow().members.clone();
+    let present = node.peers.present().into_iter();
+    let present = present.filter(|other| listed.contains(&other.address) && other.lists(&node.address));
+    present.map(|other| (other.address.clone(), other)).collect()
+}
+
+/// True while this node is empty, and counts on more members than its list has.
+pub(crate) fn awaits_list(node: &RaftNode) -> bool {
+    node.log.is_pristine()
+        && bootstrap_quorum::awaits_list(&node.listed.borrow(), node.expected_members, node.began.elapsed())
+}
+
+/// True while this node is empty, and knows of no store but one in its data directory that no member reads.
+pub(crate) fn has_only_unread_store(node: &RaftNode) -> bool {
+    node.unread_store.is_some() && node.log.is_pristine() && node.peers.with_store().next().is_none()
+}
+
+/// What a node waits for before it bootstraps the group.
+#[derive(Debug, thiserror::Error)]
+enum BootstrapWait {
+    #[error(
+        "waits for the group of {0} to take in this node. `rollcall store` there must show a leader, and the member \
+         lists of that leader and of this node must name each other"
+    )]
+    GroupExists(String),
+    #[error(
+        "creates no store, because {unread} has one that no member reads. If the port of this node has changed, list each \
+         member with its present port at all nodes; or stop this node, move {own} away, and give that name to {unread}. If its \
+         data are not needed, move it out of data_dir, and restart this node"
+    )]
+    UnreadStore { unread: String, own: String },
+    #[error("waits for a majority of the listed members: {n_present} of {n_listed} are here")]
+    NoQuorum { n_present: usize, n_listed: usize },
+    #[error(
+        "waits for a majority of the expected_members: {n_present} of {n_expected} are here. List and start the others, or correct \
+         that setting"
+    )]
+    FewerThanExpected { n_present: usize, n_expected: usize },
+    #[error(
+        "finds only itself in a member list that may be incomplete, and waits {} s for other members before it creates a \
+         store. Set expected_members to the size of the cluster",
+        DISCOVERY_TIMEOUT.as_secs()
+    )]
+    Alone,
+    #[error("the store of the cluster is about to begin")]
+    OtherInitiator,
+}
+
+/// True when it is up to this node to bootstrap the group now.
+fn may_bootstrap(node: &RaftNode, present: &BTreeMap<String, Hello>) -> Result<bool, BootstrapWait> {
+    if let Some(member) = node.peers.with_store().find(Seen::is_present) {
+        return Err(BootstrapWait::GroupExists(member.hello.address));
+    }
+    if let Some(unread) = &node.unread_store {
+        return Err(BootstrapWait::UnreadStore {
+            unread: unread.display().to_string(),
+            own: node.state.dir().display().to_string(),
+        });
+    }
+    let listed = node.listed.borrow().clone();
+    let n_listed = listed.members.len();
+    let n_members = bootstrap_quorum::n_members(&listed, node.expected_members, node.began.elapsed());
+    let n_present = present.len() + 1;
+    if n_present * 2 <= n_members {
+        return Err(match node.expected_members {
+            _ if n_members == n_listed => BootstrapWait::NoQuorum { n_present, n_listed },
+            Some(n_expected) => BootstrapWait::FewerThanExpected {
+                n_present,
+                n_expected,
+            },
+            None => BootstrapWait::Alone,
+        });
+    }
+    let is_first = present.keys().all(|address| *address > node.address);
+    match is_first {
+        true => Ok(true),
+        false => Err(BootstrapWait::OtherInitiator),
+    }
+}
+
+async fn bootstrap(node: &RaftNode, present: &BTreeMap<String, Hello>, random: &mut fastrand::Rng) {
+    let new = GroupId {
+        number: random.u64(..),
+        initiator: node.id(),
+    };
+    if !matches!(promise(node, new).await, Ok(true)) {
+        let what = "waits for the member that has begun to found the store: start it, or take it off the member list";
+        node.faults.set(SUBJECT, what.into());
+        return;
+    }
+    let asked = present.iter().map(|(address, member)| async move {
+        let response = node
+            .peers
+            .ask_at(
+                address,
+                Some(member.id),
+                RpcRequest::Bootstrap(new),
+                HELLO_TIMEOUT,
+            )
+            .await;
+        matches!(response, Ok(RpcResponse::Yes))
+    });
+    if !join_all(asked).await.into_iter().all(|promised| promised) {
+        give_up(node).await;
+        return;
+    }
+    let others = present
+        .iter()
+        .map(|(address, member)| (member.id, BasicNode::new(address)));
+    let own = (node.id(), BasicNode::new(&node.address));
+    let members: BTreeMap<NodeId, BasicNode> = others.chain([own]).collect();
+    let mut has_joined = node.has_joined.lock().await;
+    if *has_joined || node.identity.group() != Some(new) {
+        return;
+    }
+    *has_joined = true;
+    match node.raft.initialize(members).await {
+        Ok(()) => info!(target: LOG_TARGET, n_members = present.len() + 1, "founded the group of the store"),
+        Err(error) => warn!(target: LOG_TARGET, %error, "cannot found the group of the store"),
+    }
+}
+
+/// Reason why this node can promise nothing to an initiator.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum PromiseError {
+    #[error("this member belongs to a group already")]
+    HasGroup,
+    #[error("the data directory of this member has a store that no member reads")]
+    UnreadStore,
+    #[error("cannot keep the promise to join a group: {0}")]
+    NotStored(std::io::Error),
+}
+
+/// Promises to join no other group than the new one. False when this node has promised this to another initiator.
+pub(crate) async fn promise(node: &RaftNode, new: GroupId) -> Result<bool, PromiseError> {
+    let has_joined = node.has_joined.lock().await;
+    if *has_joined || !node.log.is_pristine() {
+        return Err(PromiseError::HasGroup);
+    }
+    if node.unread_store.is_some() {
+        return Err(PromiseError::UnreadStore);
+    }
+    let earlier = node.identity.group().filter(|earlier| *earlier != new);
+    if let Some(earlier) = earlier
+        && is_open(node, earlier, new).await
+    {
+        return Ok(false);
+    }
+    let kept = node.identity.set_group(Some(new)).await;
+    kept.map(|()| true).map_err(PromiseError::NotStored)
+}
+
+/// True when the initiator of the `earlier` group may still count on the promise of this node.
+async fn is_open(node: &RaftNode, earlier: GroupId, new: GroupId) -> bool {
+    if earlier.initiator == node.id() {
+        return true;
+    }
+    let Some(address) = node.peers.address_of(earlier.initiator) else {
+        // If all members are here, the disk of the initiator was wiped, or it is off the list.
+        return present(node).len() + 1 < node.listed.borrow().members.len();
+    };
+    // Its last introduction may be older than the promise, so only a new one can tell that it has given up.
+    match greet(node, &address, HELLO_TIMEOUT / 2).await {
+        Some(initiator) if initiator.id == earlier.initiator => initiator
+            .group
+            .is_some_and(|begun| begun.initiator == initiator.id && begun != new),
+        // An initiator begins one group at a time.
+        _ => earlier.initiator != new.initiator,
+    }
+}

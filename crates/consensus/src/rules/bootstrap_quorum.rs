@@ -1,0 +1,24 @@
+//! Empty nodes wait for a quorum before they bootstrap a new store. Its size allows for an incomplete member list.
+
+use std::time::Duration;
+
+use crate::configured_members::ConfiguredMembers;
+
+/// Time after its start for which an empty node counts on more members than its list has. Name servers commonly keep an
+/// answer for 30 s.
+pub(crate) const DISCOVERY_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// The number of members of which a majority must be here to bootstrap a store. `age` is the time since the start of the node.
+pub(crate) fn n_members(listed: &ConfiguredMembers, expected: Option<usize>, age: Duration) -> usize {
+    let assumed = if !listed.is_binding && age < DISCOVERY_TIMEOUT {
+        2
+    } else {
+        1
+    };
+    listed.members.len().max(expected.unwrap_or(assumed))
+}
+
+/// True while the list is too short for that majority, and may still grow in time.
+pub(crate) fn awaits_list(listed: &ConfiguredMembers, expected: Option<usize>, age: Duration) -> bool {
+    age < DISCOVERY_TIMEOUT && listed.members.len() * 2 <= n_members(listed, expected, age)
+}
