@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use rollcall_core::events::Provenance;
-use rollcall_core::registry::{Digests, Journal, RowOp};
+use rollcall_core::registry::{Digests, ReplicationLog, RowOp};
 use rollcall_core::sync::Mutex;
 use rollcall_core::{Count, MemberId, Metrics};
 
@@ -124,7 +124,7 @@ impl Log {
     }
 }
 
-impl Journal for Log {
+impl ReplicationLog for Log {
     fn record(&self, op: RowOp, provenance: Provenance, digests: &Digests, bucket: usize, delta: u64) {
         let mut ring = self.ring.lock();
         digests.add(self.me, bucket, delta);

@@ -2,7 +2,7 @@
 
 use std::ops::{Deref, DerefMut};
 
-use rollcall_core::registry::Journal;
+use rollcall_core::registry::ReplicationLog;
 use rollcall_core::{MemberId, Millis, Now};
 
 use crate::life::Basis;
@@ -84,10 +84,10 @@ pub struct Turn<'a> {
 }
 
 impl<'a> Turn<'a> {
-    /// A turn that begins now, with writes taken down in `journal`.
-    pub fn new(now: Now, journal: &'a dyn Journal) -> Self {
+    /// A turn that begins now, and appends its writes to `log`.
+    pub fn new(now: Now, log: &'a dyn ReplicationLog) -> Self {
         Turn {
-            registry: rollcall_core::Turn::new(now, journal),
+            registry: rollcall_core::Turn::new(now, log),
             effects: Vec::new(),
             progress: Vec::new(),
             deadline: None,

@@ -13,7 +13,7 @@ use crate::sync::Mutex;
 /// Largest number of announcements that wait. A further one replaces the oldest.
 const CAPACITY: usize = 1024;
 /// Time after which an announced write counts as failed.
-const LIFE: Millis = Millis::secs(10);
+const WRITE_TIMEOUT: Millis = Millis::secs(10);
 
 /// Announced writes that the store has not applied here yet, the newest last.
 #[derive(Debug, Default)]
@@ -23,7 +23,11 @@ impl Announcements {
     /// Notes a write of the row with this hash.
     pub fn add(&self, row_hash: u64, provenance: Provenance, now: Millis) {
         let mut waiting = self.0.lock();
-        while waiting.len() >= CAPACITY || waiting.front().is_some_and(|(_, at, _)| now.since(*at) > LIFE) {
+        while waiting.len() >= CAPACITY
+            || waiting
+                .front()
+                .is_some_and(|(_, at, _)| now.since(*at) > WRITE_TIMEOUT)
+        {
             waiting.pop_front();
         }
         waiting.push_back((row_hash, now, provenance));
@@ -36,7 +40,7 @@ impl Announcements {
         self.0.lock().retain(|(hash, at, provenance)| {
             let is_meant =
                 *hash == row_hash && (provenance.cause == Cause::Registered) == (cause == Cause::Registered);
-            if is_meant && now.since(*at) <= LIFE {
+            if is_meant && now.since(*at) <= WRITE_TIMEOUT {
                 found = Some(provenance.clone());
             }
             !is_meant

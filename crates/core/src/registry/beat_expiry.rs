@@ -23,9 +23,9 @@ use crate::registry::turn::Turn;
 pub const KEY_NOT_JUDGED: &str = "enableClientBeat";
 
 /// Time between two checks of a row that another member owns.
-const FOREIGN_LOOK: Millis = Millis(5_000);
+const FOREIGN_CHECK_INTERVAL: Millis = Millis(5_000);
 /// Time between two checks of a row that stays healthy because too many others fell silent at the same moment.
-const HELD_LOOK: Millis = Millis(1_000);
+const HELD_CHECK_INTERVAL: Millis = Millis(1_000);
 
 /// Longest delay of a beat that another member passes on. When this member checks whether the owner was wrong, such a
 /// beat counts as older by this time.
@@ -179,7 +179,7 @@ impl Registry {
         } = *beats;
         let key = instance.row_key();
         let Judge::Since(since) = role else {
-            return Some(Seen::apart(now + FOREIGN_LOOK, Millis(0)));
+            return Some(Seen::apart(now + FOREIGN_CHECK_INTERVAL, Millis(0)));
         };
         let visible = edit.rows.overlaid(hash, &key)?;
         let BeatTimes { timeout, delete, .. } = visible.beat_times();
@@ -199,7 +199,7 @@ impl Registry {
         };
         let may_be_held = is_judged && is_regular && instance.healthy;
         if may_be_held && is_suspect && silence > limit && silence <= limit + limit {
-            let next = (now + HELD_LOOK).min(base + limit + limit + Millis(1));
+            let next = (now + HELD_CHECK_INTERVAL).min(base + limit + limit + Millis(1));
             return Some(Look::Again(Seen {
                 next,
                 standing: Standing::Held,

@@ -18,7 +18,7 @@ use crate::registry::record::{HiddenRows, Quarantine, ServiceSettings};
 use crate::registry::row::{MirroredRow, Publication, Publisher};
 use crate::registry::service::{Rows, Service};
 use crate::registry::state::Registry;
-use crate::registry::turn::{Changes, Journal, Turn};
+use crate::registry::turn::{Changes, ReplicationLog, Turn};
 use crate::sync::MutexGuard;
 
 /// Largest number of touched rows that are searched one by one.
@@ -38,7 +38,7 @@ pub(crate) struct Edit<'a> {
     /// Time when the call began.
     pub(crate) now: Now,
     /// Log of the writes of this member.
-    pub(crate) journal: &'a dyn Journal,
+    pub(crate) journal: &'a dyn ReplicationLog,
     pub(crate) service: &'a Arc<Service>,
     pub(crate) rows: MutexGuard<'a, Rows>,
     touched: Vec<Touched>,

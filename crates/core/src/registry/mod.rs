@@ -36,6 +36,7 @@ mod edit;
 mod empty_list_guard;
 mod event_recording;
 mod flagged_queue;
+mod former_names;
 mod held_lists;
 mod host_texts;
 mod inspection;
@@ -84,6 +85,8 @@ pub use client_id::ClientId;
 pub use connection_rows::connection_rows;
 pub use deregistration::RowHolder;
 pub use digest::{Digests, root_of};
+#[doc(hidden)]
+pub use former_names::*;
 pub use held_lists::GUARD_MAX;
 pub use host_texts::HostTexts;
 pub use inspection::{RowDetails, RowOverride, ServiceStatus};
@@ -108,7 +111,7 @@ pub use service::Service;
 pub use state::{DeregisteredHolder, Registry};
 pub use tombstone_expiry::{OPERATOR_TOMBSTONE_LIFE, TombstoneExpiry};
 pub use tombstone_index::IndexedTombstone;
-pub use turn::{Changes, Journal, Turn};
+pub use turn::{Changes, ReplicationLog, Turn};
 pub use view::{AnswerBudget, EncodedHosts, HostEncoder, ServiceView};
 pub use write_rules::{Refusal, WriteRules};
 

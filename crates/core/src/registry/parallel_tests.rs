@@ -17,10 +17,10 @@ use crate::model::instance::Instance;
 use crate::model::metadata::Metadata;
 use crate::model::service_key::ServiceKey;
 
-/// A journal that keeps nothing.
+/// A replication log that keeps nothing.
 struct Nothing(MemberId);
 
-impl Journal for Nothing {
+impl ReplicationLog for Nothing {
     fn record(&self, _: RowOp, _: Provenance, digests: &Digests, bucket: usize, delta: u64) {
         digests.add(self.0, bucket, delta);
     }
@@ -29,7 +29,7 @@ impl Journal for Nothing {
 const ME: MemberId = MemberId(1);
 const NOW: Now = Now::at(Millis(1_000), Millis(1_700_000_000_000));
 /// Longest time for all threads. They need far less than a second.
-const PATIENCE: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// What a thread does again and again. `round` says with which data.
 type Work = fn(&Registry, round: u64, &mut Turn<'_>);
@@ -96,7 +96,7 @@ fn threads_never_wait_for_each_other_for_ever() {
     }
     for _ in WORK {
         all_done
-            .recv_timeout(PATIENCE)
+            .recv_timeout(TIMEOUT)
             .expect("threads wait for each other");
     }
 }

@@ -1,8 +1,8 @@
 //! The registry of one member: all services with their rows, all clients with their publications, and the digests.
 //!
 //! The lock of a service puts the writes of that service in order. Reads use the current view and do not need the
-//! lock. The order of locks is: clients by their ids, shard, service, records, journal or events. Code with one of these locks must not call
-//! back.
+//! lock. The order of locks is: clients by their ids, shard, service, records, replication log or events. Code with one
+//! of these locks must not call back.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};

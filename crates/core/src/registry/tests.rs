@@ -18,21 +18,21 @@ use crate::model::limits::MAX_METADATA;
 use crate::model::metadata::Metadata;
 use crate::model::service_key::ServiceKey;
 
-/// A journal that keeps all operations.
+/// A replication log that keeps all operations.
 #[derive(Default)]
 struct Taken {
     me: MemberId,
     ops: Mutex<Vec<RowOp>>,
 }
 
-impl Journal for Taken {
+impl ReplicationLog for Taken {
     fn record(&self, op: RowOp, _: Provenance, digests: &Digests, bucket: usize, delta: u64) {
         digests.add(self.me, bucket, delta);
         self.ops.lock().push(op);
     }
 }
 
-/// A registry with its journal and a clock.
+/// A registry with its replication log and a clock.
 struct Fixture {
     registry: Registry,
     journal: Taken,

@@ -11,7 +11,7 @@ const START: Millis = Millis(1_700_000_000_000);
 
 struct NoLog;
 
-impl Journal for NoLog {
+impl ReplicationLog for NoLog {
     fn record(&self, _: RowOp, _: Provenance, _: &Digests, _: usize, _: u64) {}
 }
 

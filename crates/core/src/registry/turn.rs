@@ -12,7 +12,7 @@ use crate::registry::operation::RowOp;
 ///
 /// The caller has the lock of the service, so that the log has the same order as the changes. An implementation may
 /// use one lock of its own but no other, and must not call the registry.
-pub trait Journal: Sync {
+pub trait ReplicationLog: Sync {
     /// Adds one operation to the log, and `delta` to the digest of this member in `bucket`. Both become visible
     /// together, so that a digest read at a position of the log covers exactly the operations up to there.
     fn record(&self, op: RowOp, provenance: Provenance, digests: &Digests, bucket: usize, delta: u64);
@@ -25,8 +25,8 @@ pub type Changes = Vec<ServiceKey>;
 pub struct Turn<'a> {
     /// Time when the call began.
     pub now: Now,
-    /// Log of the writes of this member.
-    pub journal: &'a dyn Journal,
+    /// The replication log of this member, not the event journal.
+    pub journal: &'a dyn ReplicationLog,
     /// Services whose lists have changed for readers so far.
     pub changes: Changes,
     /// The author of the request that this call serves.
@@ -39,7 +39,7 @@ pub struct Turn<'a> {
 
 impl<'a> Turn<'a> {
     /// Creates a turn that begins now.
-    pub fn new(now: Now, journal: &'a dyn Journal) -> Self {
+    pub fn new(now: Now, journal: &'a dyn ReplicationLog) -> Self {
         Turn {
             now,
             journal,

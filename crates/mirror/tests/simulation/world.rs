@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use parking_lot::Mutex;
 use rollcall_core::events::Provenance;
-use rollcall_core::registry::{Digests, Journal, Override, RowOp, Source};
+use rollcall_core::registry::{Digests, Override, ReplicationLog, RowOp, Source};
 use rollcall_core::{Instance, MemberId, Millis, Now, Registry, RowKey, ServiceKey, Turn};
 use rollcall_mirror::{
     Action, Field, LinkEvent, LinkId, Machine, Member, NacosList, Request, Role, ServiceReport, Side, TICK,
@@ -26,7 +26,7 @@ pub(crate) enum Planted {
 
 struct Log(MemberId, Mutex<Vec<RowOp>>);
 
-impl Journal for Log {
+impl ReplicationLog for Log {
     fn record(&self, op: RowOp, _: Provenance, digests: &Digests, bucket: usize, delta: u64) {
         digests.add(self.0, bucket, delta);
         self.1.lock().push(op);
