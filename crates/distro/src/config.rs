@@ -49,7 +49,7 @@ pub struct DistroConfig {
     pub orphan_unreachable: Millis,
     /// How much longer orphans stay whose client returns slowly.
     pub orphan_slow_extra: Millis,
-    /// Period of the copy of all rows on disk; 0 for none.
+    /// Time between two disk snapshots; 0 for none.
     pub copy_period: Millis,
     /// Planted faults; for tests.
     pub faults: Faults,

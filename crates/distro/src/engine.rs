@@ -4,14 +4,14 @@
 //! holds the parts below, each with a state of its own, and a turn goes through them from the bottom up:
 //!
 //! ```text
-//! engine   what happens when members come, go, die or answer again
-//! hold_down  whether this member leaves its services to others
-//! hearing  whether the lists are confirmed
-//! links    what flows between two members
-//! start    when this member may serve
-//! orphans  rows of members that do not live
-//! members  who is there, who lives, who owns what
-//! life, identity, log   this member
+//! engine           what happens when members come, go, die or answer again
+//! hold_down        whether this member leaves its services to others
+//! quorum_monitor   whether the lists are confirmed
+//! links            what flows between two members
+//! start            when this member may serve
+//! orphans          rows of members that do not live
+//! members          who is there, who lives, who owns what
+//! lifecycle, identity, log   this member
 //! ```
 //! Lock order: one link, then the start or the member table, then the orphans, then the registry's locks, then the
 //! log's.
@@ -29,10 +29,9 @@ use smol_str::SmolStr;
 
 use crate::codec::OLDEST_FORMAT;
 use crate::config::DistroConfig;
-use crate::disk_format::CopyPart;
-use crate::hearing::Hearing;
+use crate::disk_format::DiskSnapshotPart;
 use crate::hold_down::HoldDown;
-use crate::life::{Basis, Stage};
+use crate::lifecycle::{ServingSource, Stage};
 use crate::links::inbound::LinkId;
 use crate::links::peers::Peers;
 use crate::links::repair_reports::Repair;
@@ -42,10 +41,11 @@ use crate::members::member::{Impairment, Member};
 use crate::members::service_owner::OwnershipView;
 use crate::message::{Frame, LinkHello, LinkRefusal, Probe, Reply, Welcome};
 use crate::orphans::Orphans;
+use crate::quorum_monitor::QuorumMonitor;
 use crate::replication_log::Log;
 use crate::start::Start;
-use crate::start::copies::Copies;
-use crate::start::copy_writer::{CopyBegun, CopyTime, CopyWriter};
+use crate::start::disk_snapshot_loader::DiskSnapshotLoader;
+use crate::start::disk_snapshot_writer::{DiskSnapshotPlan, DiskSnapshotTime, DiskSnapshotWriter};
 use crate::start::gate::{GateWait, StoreGate};
 use crate::start::unheard::Unheard;
 use crate::this_member::ThisMember;
@@ -57,10 +57,10 @@ pub struct Engine {
     members: Arc<Members>,
     peers: Arc<Peers>,
     orphans: Arc<Orphans>,
-    copies: Arc<Copies>,
-    copy_writer: CopyWriter,
+    disk_snapshot: Arc<DiskSnapshotLoader>,
+    disk_snapshot_writer: DiskSnapshotWriter,
     unheard: Arc<Unheard>,
-    hearing: Hearing,
+    quorum_monitor: QuorumMonitor,
     hold_down: HoldDown,
     start: Arc<Start>,
     links: Links,
@@ -74,7 +74,7 @@ impl Engine {
         let members = Arc::new(Members::new(&this, now.mono));
         let peers = Arc::new(Peers::new(members.others().iter().map(|m| m.id)));
         let orphans = Arc::new(Orphans::new(&this, peers.clone()));
-        let copies = Arc::new(Copies::new(&this, peers.clone(), orphans.clone()));
+        let disk_snapshot = Arc::new(DiskSnapshotLoader::new(&this, peers.clone(), orphans.clone()));
         let unheard = Arc::new(Unheard::new(
             &this,
             members.clone(),
@@ -85,7 +85,7 @@ impl Engine {
             &this,
             members.clone(),
             peers.clone(),
-            copies.clone(),
+            disk_snapshot.clone(),
             unheard.clone(),
             now.mono,
         );
@@ -98,14 +98,14 @@ impl Engine {
                 orphans.clone(),
                 start.clone(),
             ),
-            hearing: Hearing::new(&this, members.clone(), peers.clone(), orphans.clone()),
+            quorum_monitor: QuorumMonitor::new(&this, members.clone(), peers.clone(), orphans.clone()),
             hold_down: HoldDown::new(&this, members.clone()),
-            copy_writer: CopyWriter::new(&this, members.clone(), unheard.clone()),
+            disk_snapshot_writer: DiskSnapshotWriter::new(&this, members.clone(), unheard.clone()),
             this,
             members,
             peers,
             orphans,
-            copies,
+            disk_snapshot,
             unheard,
             start,
         }
@@ -121,16 +121,16 @@ impl Engine {
         self.notice_stall(turn);
         self.members.tick(turn.now.mono);
         self.carry_out(false, turn);
-        self.copies.tick(turn.now.mono);
+        self.disk_snapshot.tick(turn.now.mono);
         self.unheard.tick(turn);
-        let hearing_due = self.hearing.tick(turn);
+        let quorum_due = self.quorum_monitor.tick(turn);
         self.hold_down.tick(turn);
         let mut next = self.members.table().next_due();
-        for due in [self.links.tick(turn), hearing_due].into_iter().flatten() {
+        for due in [self.links.tick(turn), quorum_due].into_iter().flatten() {
             next = next.min(due);
         }
         self.start.step(turn);
-        self.copy_writer.tick(turn);
+        self.disk_snapshot_writer.tick(turn);
         next
     }
 
@@ -142,7 +142,7 @@ impl Engine {
 
     /// Adds all that the engine counts.
     pub fn metrics(&self, out: &mut Metrics, now: Now) {
-        self.this.life.metrics(out);
+        self.this.lifecycle.metrics(out);
         self.members.metrics(out, now.mono);
         self.orphans.metrics(out);
         self.start.metrics(out);
@@ -168,17 +168,17 @@ impl Engine {
 
     /// How far this member is in its life.
     pub fn stage(&self, now: Now) -> Stage {
-        self.this.life.stage(now.mono)
+        self.this.lifecycle.stage(now.mono)
     }
 
     /// True when this member serves, as far as it knows: it may have stood still since its last tick.
     pub fn is_ready(&self) -> bool {
-        self.this.life.is_serving()
+        self.this.lifecycle.is_serving()
     }
 
     /// True when this member holds what the others hold, as far as it knows.
     pub fn is_complete(&self) -> bool {
-        self.this.life.is_complete()
+        self.this.lifecycle.is_complete()
     }
 
     /// What this member waits for; `None` when it is complete.
@@ -188,28 +188,28 @@ impl Engine {
 
     /// True for one grace after a cold start without a disk snapshot: instances that live may not have registered again.
     pub fn awaits_providers(&self, now: Now) -> bool {
-        self.this.life.awaits_providers(now.mono)
+        self.this.lifecycle.awaits_providers(now.mono)
     }
 
     /// What the lists of this member rest on.
-    pub fn basis(&self) -> Basis {
-        self.this.life.basis()
+    pub fn serving_source(&self) -> ServingSource {
+        self.this.lifecycle.serving_source()
     }
 
     /// True while the data of a majority confirm the lists of this member.
     pub fn is_confirmed(&self) -> bool {
-        self.this.life.is_confirmed()
+        self.this.lifecycle.is_confirmed()
     }
 
     /// For how long the lists have been unconfirmed.
     pub fn unconfirmed_for(&self, now: Now) -> Option<Millis> {
-        let since = self.this.life.unconfirmed_since().unwrap_or(now.mono);
+        let since = self.this.lifecycle.unconfirmed_since().unwrap_or(now.mono);
         (!self.is_confirmed()).then(|| now.mono.since(since))
     }
 
     /// True when data of a member have arrived lately, over its own link or through a relay.
     pub fn hears(&self, member: &Member, now: Now) -> bool {
-        self.hearing.hears(member, now.mono)
+        self.quorum_monitor.hears(member, now.mono)
     }
 
     /// True while this member may take the silence of a client for its death.
@@ -219,7 +219,7 @@ impl Engine {
 
     /// True when a member that may have clients was cut off from this one within this time.
     pub fn was_cut(&self, within: Millis, now: Now) -> bool {
-        self.hearing.was_cut(within, now.mono)
+        self.quorum_monitor.was_cut(within, now.mono)
     }
 
     /// The members whose orphans have some of their grace left.
@@ -241,28 +241,28 @@ impl Engine {
 
     /// True while the members that answer do not list this one.
     pub fn is_unlisted(&self) -> bool {
-        self.this.life.is_unlisted()
+        self.this.lifecycle.is_unlisted()
     }
 
     /// True once this member has begun to leave.
     pub fn is_leaving(&self) -> bool {
-        self.this.life.is_leaving()
+        self.this.lifecycle.is_leaving()
     }
 
     /// Monotonic time of the last tick.
     pub fn last_tick(&self) -> Millis {
-        self.this.life.last_tick()
+        self.this.lifecycle.last_tick()
     }
 
     /// True when this process stood still for so long that clients may have given it up, and went on less than `within`
     /// ago or has not noticed yet.
     pub fn has_stood_still(&self, now: Now, within: Millis) -> bool {
-        self.this.life.has_stood_still(now.mono, within)
+        self.this.lifecycle.has_stood_still(now.mono, within)
     }
 
     /// Begins to leave: this member owns nothing from now on, and says so to all others at once.
     pub fn start_leaving(&self, turn: &mut Turn<'_>) {
-        self.this.life.leave();
+        self.this.lifecycle.leave();
         self.members.renew_view(turn.now.mono);
         self.members.probe_all(turn);
     }
@@ -433,34 +433,34 @@ impl Engine {
         self.links.repairs()
     }
 
-    // === the copy of all rows on disk ===
+    // === the disk snapshot ===
 
-    /// Begins a copy. `None` while this member does not hold everything.
-    pub fn begin_copy(&self, now: Now) -> Option<CopyBegun> {
-        self.copy_writer.begin(now)
+    /// Begins a disk snapshot. `None` while this member does not hold everything.
+    pub fn begin_disk_snapshot(&self, now: Now) -> Option<DiskSnapshotPlan> {
+        self.disk_snapshot_writer.begin(now)
     }
 
-    /// The contents of a whole copy.
-    pub fn copy_all(&self) -> impl Iterator<Item = CopyPart> {
-        self.copy_writer.all_parts()
+    /// The contents of a whole disk snapshot.
+    pub fn disk_snapshot_parts(&self) -> impl Iterator<Item = DiskSnapshotPart> {
+        self.disk_snapshot_writer.all_parts()
     }
 
-    /// What the copy holds of these services.
-    pub fn copy_services(&self, services: &[ServiceKey]) -> impl Iterator<Item = CopyPart> {
-        self.copy_writer.parts_of(services)
+    /// What the disk snapshot holds of these services.
+    pub fn disk_snapshot_parts_of(&self, services: &[ServiceKey]) -> impl Iterator<Item = DiskSnapshotPart> {
+        self.disk_snapshot_writer.parts_of(services)
     }
 
-    /// Notes that the copy is written, or could not be written.
-    pub fn end_copy(&self, is_written: bool) {
-        self.copy_writer.end_writing(is_written);
+    /// Notes that the disk snapshot is written, or could not be written.
+    pub fn end_disk_snapshot(&self, is_written: bool) {
+        self.disk_snapshot_writer.end_writing(is_written);
     }
 
     /// Notes that the server begins to read data of this member from its disk. Until [`Engine::disk_read`] this member
     /// does not begin to serve, but waits for `gate_limit` at most.
     pub fn reading_disk(&self) {
         self.start.note_reading(true);
-        // A member that is alone and has no copy is complete from its first moment.
-        self.this.life.catch_up();
+        // A member that is alone and has no disk snapshot is complete from its first moment.
+        self.this.lifecycle.catch_up();
     }
 
     /// Notes that the server has read the data of this member.
@@ -475,20 +475,20 @@ impl Engine {
         self.start.step(turn);
     }
 
-    /// Begins with the copy that was asked for. Returns false when it is too old to be used.
-    pub fn open_copy(&self, begun: CopyTime, now: Now) -> bool {
-        self.copies.open(begun, now)
+    /// Begins to load the disk snapshot that was asked for. Returns false when it is too old to be used.
+    pub fn open_disk_snapshot(&self, begun: DiskSnapshotTime, now: Now) -> bool {
+        self.disk_snapshot.open(begun, now)
     }
 
-    /// Takes a part of the copy that was asked for.
-    pub fn take_copy(&self, part: CopyPart, turn: &mut Turn<'_>) {
-        self.copies.take(part, turn);
+    /// Takes a part of the disk snapshot that was asked for.
+    pub fn load_disk_snapshot_part(&self, part: DiskSnapshotPart, turn: &mut Turn<'_>) {
+        self.disk_snapshot.take(part, turn);
     }
 
-    /// Notes that all of the copy was handed in, or that there is none that can be used. `is_new`: this member has never
+    /// Notes that the whole disk snapshot is loaded, or that there is none that can be used. `is_new`: this member has never
     /// run before.
-    pub fn copy_taken(&self, is_new: bool, turn: &mut Turn<'_>) {
-        self.copies.end(is_new, turn);
+    pub fn disk_snapshot_loaded(&self, is_new: bool, turn: &mut Turn<'_>) {
+        self.disk_snapshot.end(is_new, turn);
         self.start.step(turn);
     }
 }

@@ -29,23 +29,23 @@ pub enum Fault {
     NoTakeoverGrace = 1 << 10,
     /// Rows of a member that leaves the list are dropped at once.
     NoLeaveGrace = 1 << 11,
-    /// Rows of connections from a copy on disk live.
+    /// Rows of connections from a disk snapshot live.
     CopyLives = 1 << 20,
-    /// A copy on disk is used however old it is.
+    /// A disk snapshot is used however old it is.
     OldCopy = 1 << 21,
     /// A member that was out of reach stays dead when it answers again.
     NoReturn = 1 << 22,
-    /// A member without a copy on disk does not wait for others that have one.
+    /// A member without a disk snapshot does not wait for others that have one.
     NoCopyOrder = 1 << 23,
-    /// A copy on disk is used beside members that serve.
+    /// A disk snapshot is used beside members that serve.
     CopyBesideLive = 1 << 24,
     /// A deregistration over a connection removes only the rows of this connection.
     OwnRowsOnly = 1 << 25,
     /// Rows of a connection that ends alone stay as long as those of a client that moves.
     LateDeparture = 1 << 26,
-    /// A member that reaches nobody does not use its copy on disk.
+    /// A member that reaches nobody does not use its disk snapshot.
     NoCopyAlone = 1 << 27,
-    /// The rows of a copy on disk expire while their member reaches nobody.
+    /// The rows of a disk snapshot expire while their member reaches nobody.
     CopyExpiresAlone = 1 << 28,
     /// A member that serves does not load from those that its cold start went without.
     NoLateLoad = 1 << 29,

@@ -9,7 +9,7 @@ use rollcall_core::Millis;
 use rollcall_core::sync::Mutex;
 
 use crate::config::DistroConfig;
-use crate::life::{Basis, Life};
+use crate::lifecycle::{Lifecycle, ServingSource};
 use crate::members::Members;
 use crate::members::member::Member;
 use crate::members::sides::Sides;
@@ -22,7 +22,7 @@ const HOLD_DOWN: Millis = Millis::secs(30);
 /// Decides whether this member is held down.
 pub(crate) struct HoldDown {
     config: Arc<DistroConfig>,
-    life: Arc<Life>,
+    lifecycle: Arc<Lifecycle>,
     members: Arc<Members>,
     until: Mutex<Millis>,
 }
@@ -31,7 +31,7 @@ impl HoldDown {
     pub(crate) fn new(this: &ThisMember, members: Arc<Members>) -> Self {
         HoldDown {
             config: this.config.clone(),
-            life: this.life.clone(),
+            lifecycle: this.lifecycle.clone(),
             members,
 
             until: Mutex::default(),
@@ -52,7 +52,7 @@ impl HoldDown {
         if self.members.is_store_behind() || self.is_cut_off() {
             *until = now + HOLD_DOWN;
         } else if now < *until
-            && self.life.is_confirmed()
+            && self.lifecycle.is_confirmed()
             && !self.members.others().iter().any(Member::is_well)
         {
             // No other member would be a better owner.
@@ -63,8 +63,8 @@ impl HoldDown {
 
     /// False for a member that has merely started before the others.
     fn is_cut_off(&self) -> bool {
-        !self.life.is_confirmed()
-            && self.life.basis() == Basis::Cluster
+        !self.lifecycle.is_confirmed()
+            && self.lifecycle.serving_source() == ServingSource::Cluster
             && Sides::of(&self.config.address, &self.members.others()).is_minority_here()
     }
 }

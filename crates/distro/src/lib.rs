@@ -7,12 +7,12 @@
 //! |---|---|
 //! | `message/`, `codec`, `disk_format`, `batches` | what members say to each other and keep on disk, and its bytes |
 //! | `faults`, `config`, `turn` | settings, and what a call carries and asks for |
-//! | `life`, `epoch`, `replication_log`, `this_member` | this member: may it serve, which process is it, what has it written |
+//! | `lifecycle`, `epoch`, `replication_log`, `this_member` | this member: may it serve, which process is it, what has it written |
 //! | `members` | the other members: the list, who lives, who owns what |
-//! | `links/` | what flows between two members, and the state of it |
+//! | `links/` | what flows between two members: the log, snapshots and anti-entropy |
 //! | `orphans` | rows of members that do not live |
-//! | `start` | when a member that starts may serve |
-//! | `hearing` | whose data arrive, and whether the lists of this member are confirmed |
+//! | `start` | the readiness gate of a starting member, and the disk snapshot |
+//! | `quorum_monitor` | whose data arrive, and whether the lists of this member are confirmed |
 //! | `hold_down` | when a member that was impaired owns services again |
 //! | `engine` | all of this together |
 //!
@@ -25,13 +25,14 @@ pub mod disk_format;
 mod engine;
 mod epoch;
 mod faults;
-mod hearing;
+mod former_names;
 mod hold_down;
-mod life;
+mod lifecycle;
 mod links;
 mod members;
 pub mod message;
 mod orphans;
+mod quorum_monitor;
 mod replication_log;
 mod start;
 mod this_member;
@@ -41,7 +42,9 @@ pub use config::{DistroConfig, LOG_BYTES, ROWS_AT_A_TIME};
 pub use engine::Engine;
 pub use engine::changes::LacksSelf;
 pub use faults::{Fault, Faults};
-pub use life::{Basis, Stage};
+#[doc(hidden)]
+pub use former_names::*;
+pub use lifecycle::{ServingSource, Stage};
 pub use links::LinkError;
 pub use links::inbound::LinkId;
 pub use links::repair_reports::Repair;
@@ -51,7 +54,7 @@ pub use members::sides::Sides;
 pub use members::table::MAX_MEMBERS;
 pub use members::watch::Death;
 pub use replication_log::Log;
-pub use start::copies::COPY_LIFE;
-pub use start::copy_writer::{CopyBegun, CopyTime};
+pub use start::disk_snapshot_loader::DISK_SNAPSHOT_MAX_AGE;
+pub use start::disk_snapshot_writer::{DiskSnapshotPlan, DiskSnapshotTime};
 pub use start::gate::{GateWait, StoreGate, UNHEARD_LIMIT};
 pub use turn::{Effect, Progress, Report, Turn};

@@ -20,12 +20,12 @@
 //! | `snapshot` | all rows, for a member that has none |
 //! | `send` | what goes out on a link to another member, and the answers to its questions |
 //! | `relay` | members that live, and whose own link brings nothing |
-//! | `compare` | digests are compared, and what differs is asked for |
+//! | `anti_entropy` | compares digests, and asks for the rows that differ |
 //! | `receive` | what comes in on a link from another member |
 
+mod anti_entropy;
 pub(crate) mod arrivals;
 pub(crate) mod beat_queue;
-mod compare;
 mod deregistrations;
 pub(crate) mod inbound;
 pub(crate) mod outbound;
@@ -47,7 +47,7 @@ use rollcall_core::sync::Mutex;
 use rollcall_core::{MemberId, Metrics, Millis, Registry};
 
 use crate::config::DistroConfig;
-use crate::life::Life;
+use crate::lifecycle::Lifecycle;
 use crate::links::inbound::LinkId;
 use crate::links::peers::Peers;
 use crate::links::repair_reports::{Repair, Repairs};
@@ -74,7 +74,7 @@ pub(crate) struct Links {
     config: Arc<DistroConfig>,
     registry: Arc<Registry>,
     log: Arc<Log>,
-    life: Arc<Life>,
+    lifecycle: Arc<Lifecycle>,
     members: Arc<Members>,
     peers: Arc<Peers>,
     orphans: Arc<Orphans>,
@@ -97,7 +97,7 @@ impl Links {
             config: this.config.clone(),
             registry: this.registry.clone(),
             log: this.log.clone(),
-            life: this.life.clone(),
+            lifecycle: this.lifecycle.clone(),
             members,
             peers,
             orphans,

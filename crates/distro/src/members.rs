@@ -32,7 +32,7 @@ use crate::codec::OLDEST_FORMAT;
 use crate::config::DistroConfig;
 use crate::epoch::{Identity, Process};
 use crate::faults::Fault;
-use crate::life::Life;
+use crate::lifecycle::Lifecycle;
 use crate::members::member::{Impairment, Member, ProbeResult};
 use crate::members::service_owner::{OwnershipView, Participant};
 use crate::members::table::{MAX_MEMBERS, MemberTable, PeerChanges};
@@ -42,14 +42,14 @@ use crate::this_member::ThisMember;
 use crate::turn::{Effect, Turn};
 
 /// A node that is no member counts as present for this long after it asked.
-const STRANGER_FOR: Millis = Millis::secs(10);
+const STRANGER_TTL: Millis = Millis::secs(10);
 
 /// All members, and the view of ownership that follows from them.
 pub(crate) struct Members {
     config: Arc<DistroConfig>,
     registry: Arc<Registry>,
     identity: Arc<Identity>,
-    life: Arc<Life>,
+    lifecycle: Arc<Lifecycle>,
     table: Mutex<MemberTable>,
     view: RwLock<Arc<OwnershipView>>,
     /// Some member lives and only others reach it.
@@ -73,7 +73,7 @@ pub(crate) struct Members {
 
 impl Members {
     pub(crate) fn new(this: &ThisMember, now: Millis) -> Self {
-        let (config, life) = (&this.config, &this.life);
+        let (config, lifecycle) = (&this.config, &this.lifecycle);
         let pace = Pace {
             interval: config.probe_interval,
             misses: config.probe_misses,
@@ -82,7 +82,7 @@ impl Members {
         let table = MemberTable::new(&config.address, pace.seed, &config.members, pace);
         let me = Participant {
             id: this.registry.me(),
-            serves: life.is_serving(),
+            serves: lifecycle.is_serving(),
             is_impaired: false,
             is_confirmed: true,
         };
@@ -91,7 +91,7 @@ impl Members {
             config: config.clone(),
             registry: this.registry.clone(),
             identity: this.identity.clone(),
-            life: life.clone(),
+            lifecycle: lifecycle.clone(),
             table: Mutex::new(table),
             view: RwLock::new(Arc::new(view)),
             is_any_cut: AtomicBool::new(false),
@@ -176,7 +176,7 @@ impl Members {
     /// The nodes that have asked a short time ago although no member lists them. Forgets older ones.
     fn strangers(&self, now: Millis) -> MutexGuard<'_, BTreeMap<MemberId, Millis>> {
         let mut strangers = self.strangers.lock();
-        strangers.retain(|_, asked| now.since(*asked) < STRANGER_FOR);
+        strangers.retain(|_, asked| now.since(*asked) < STRANGER_TTL);
         strangers
     }
 
@@ -199,9 +199,9 @@ impl Members {
         };
         let me = Participant {
             id: self.registry.me(),
-            serves: self.life.is_serving(),
+            serves: self.lifecycle.is_serving(),
             is_impaired: self.shall_own_nothing(),
-            is_confirmed: self.life.is_confirmed(),
+            is_confirmed: self.lifecycle.is_confirmed(),
         };
         let view = OwnershipView::new(me, &table, self.config.mapper.clone(), Some(&former), since);
         *self.view.write() = Arc::new(view);
@@ -278,7 +278,7 @@ impl Members {
     pub(crate) fn impairment(&self) -> Option<Impairment> {
         if self.is_impaired() {
             Some(Impairment::SlowDisk)
-        } else if !self.life.is_confirmed() {
+        } else if !self.lifecycle.is_confirmed() {
             Some(Impairment::Unconfirmed)
         } else if self.is_store_behind() {
             Some(Impairment::StoreBehind)
@@ -293,7 +293,7 @@ impl Members {
 
     /// A member with unconfirmed lists expires no instance, so others must judge the beats of its services.
     fn shall_own_nothing(&self) -> bool {
-        self.is_impaired() || self.is_held_down() || !self.life.is_confirmed()
+        self.is_impaired() || self.is_held_down() || !self.lifecycle.is_confirmed()
     }
 
     fn state(&self, table: &MemberTable) -> State {
@@ -301,8 +301,8 @@ impl Members {
             epoch: self.identity.epoch(),
             boot: self.identity.boot(),
             incarnation: table.incarnation(),
-            ready: self.life.is_serving(),
-            leaving: self.life.is_leaving(),
+            ready: self.lifecycle.is_serving(),
+            leaving: self.lifecycle.is_leaving(),
             impaired: self.shall_own_nothing(),
             rows: self.registry.n_rows() as u64,
             connections: self.n_connections.load(Ordering::Relaxed),
@@ -439,8 +439,8 @@ impl Members {
         let changes = table.renew_peers();
         let exchanged = exchange(&changes);
         // That the others have stopped does not make a dropped member the cluster.
-        let is_unlisted = table.is_unlisted() || (self.life.is_unlisted() && table.awaits_listing());
-        let change = match (self.life.set_unlisted(is_unlisted), is_unlisted) {
+        let is_unlisted = table.is_unlisted() || (self.lifecycle.is_unlisted() && table.awaits_listing());
+        let change = match (self.lifecycle.set_unlisted(is_unlisted), is_unlisted) {
             (false, true) => ListedChange::Unlisted,
             (true, false) => ListedChange::Listed,
             _ => ListedChange::None,

@@ -14,7 +14,7 @@ use rollcall_core::{Count, MemberId, Metrics, Millis, Registry, RowKey, ServiceK
 use crate::config::DistroConfig;
 use crate::epoch::Process;
 use crate::faults::Fault;
-use crate::life::Life;
+use crate::lifecycle::Lifecycle;
 use crate::links::inbound::Inbound;
 use crate::links::peers::{Peer, Peers};
 use crate::members::watch::Death;
@@ -28,12 +28,12 @@ use crate::turn::Turn;
 pub(crate) struct Orphans {
     config: Arc<DistroConfig>,
     registry: Arc<Registry>,
-    life: Arc<Life>,
+    lifecycle: Arc<Lifecycle>,
     peers: Arc<Peers>,
     graces: Graces,
-    /// Orphans from the copy on disk that no other member has shown, each with the hash of its row. Empty once this
+    /// Orphans from the disk snapshot that no other member has shown, each with the hash of its row. Empty once this
     /// member awaits no data any more.
-    only_in_copy: Mutex<BTreeMap<(ClientId, ServiceKey, u64), Stamp>>,
+    only_on_disk: Mutex<BTreeMap<(ClientId, ServiceKey, u64), Stamp>>,
     dropped: Count,
 }
 
@@ -42,8 +42,8 @@ pub(crate) struct Orphans {
 pub(crate) enum ShownBy {
     /// Another member.
     Member,
-    /// The copy on the disk of this member.
-    Copy,
+    /// The disk snapshot of this member.
+    DiskSnapshot,
 }
 
 impl Orphans {
@@ -51,10 +51,10 @@ impl Orphans {
         Orphans {
             config: this.config.clone(),
             registry: this.registry.clone(),
-            life: this.life.clone(),
+            lifecycle: this.lifecycle.clone(),
             peers,
             graces: Graces::new(this.config.orphan_slow_extra),
-            only_in_copy: Mutex::default(),
+            only_on_disk: Mutex::default(),
             dropped: Count::default(),
         }
     }
@@ -144,10 +144,12 @@ impl Orphans {
     /// Only a member whose lists a majority confirms takes silence for death.
     pub(crate) fn may_expire(&self) -> bool {
         let faults = self.config.faults;
-        self.life.is_confirmed() || faults.has(Fault::MinorityExpires) || faults.has(Fault::CopyExpiresAlone)
+        self.lifecycle.is_confirmed()
+            || faults.has(Fault::MinorityExpires)
+            || faults.has(Fault::CopyExpiresAlone)
     }
 
-    /// Takes orphans that another member shows, or a copy on disk holds. `rest` is how much longer they stay there.
+    /// Takes orphans that another member shows, or a disk snapshot holds. `rest` is how much longer they stay there.
     pub(crate) fn take(
         &self,
         by: ShownBy,
@@ -156,7 +158,7 @@ impl Orphans {
         rows: Vec<Op>,
         turn: &mut Turn<'_>,
     ) {
-        if rest == Millis(0) && self.life.is_complete() && self.may_expire() {
+        if rest == Millis(0) && self.lifecycle.is_complete() && self.may_expire() {
             return; // The other member keeps them only because it has no majority.
         }
         let rest = rest.min(self.config.longest_grace());
@@ -188,39 +190,43 @@ impl Orphans {
 
     fn note_shown(&self, by: ShownBy, client: ClientId, service: &ServiceKey, row: &RowKey, stamp: Stamp) {
         let key = (client, service.clone(), row.stable_hash(service));
-        let mut only_in_copy = self.only_in_copy.lock();
+        let mut only_on_disk = self.only_on_disk.lock();
         if by == ShownBy::Member {
-            only_in_copy.remove(&key);
+            only_on_disk.remove(&key);
         } else if self
             .registry
             .holders(service, row)
             .iter()
             .all(|holder| holder.client != client)
         {
-            only_in_copy.insert(key, stamp);
+            only_on_disk.insert(key, stamp);
         }
     }
 
-    /// Of the orphans that only the copy on disk has, drops those that were removed after it was written. `was_removed` gets
+    /// Of the orphans that only the disk snapshot has, drops those that were removed after it was written. `was_removed` gets
     /// the member of the connection, and the hybrid time of the registration.
-    pub(crate) fn compare_copy(&self, was_removed: impl Fn(MemberId, Millis) -> bool, turn: &mut Turn<'_>) {
+    pub(crate) fn compare_disk_snapshot(
+        &self,
+        was_removed: impl Fn(MemberId, Millis) -> bool,
+        turn: &mut Turn<'_>,
+    ) {
         let is_removed = |(client, ..): &(ClientId, _, _), stamp: &mut Stamp| {
             was_removed(client.origin, Millis(stamp.time >> 16))
         };
-        let removed: Vec<_> = self.only_in_copy.lock().extract_if(.., is_removed).collect();
+        let removed: Vec<_> = self.only_on_disk.lock().extract_if(.., is_removed).collect();
         for ((client, service, hash), _) in removed {
             self.registry.drop_orphan(client, &service, hash, turn);
         }
     }
 
-    /// No further member will be compared with the copy on disk.
-    pub(crate) fn end_copy(&self) {
-        self.only_in_copy.lock().clear();
+    /// No further member will be compared with the disk snapshot.
+    pub(crate) fn end_disk_snapshot(&self) {
+        self.only_on_disk.lock().clear();
     }
 
     /// True when this process holds or held the connection, and not an earlier process of the same member.
     fn has_opened(&self, client: ClientId) -> bool {
-        client.origin == self.registry.me() && self.life.has_written_at(client.number)
+        client.origin == self.registry.me() && self.lifecycle.has_written_at(client.number)
     }
 
     // === some at a time ===
@@ -251,7 +257,7 @@ impl Orphans {
     }
 
     fn end_graces(&self, turn: &mut Turn<'_>) -> Option<Millis> {
-        if self.life.is_unlisted() || self.config.faults.has(Fault::OrphansForEver) {
+        if self.lifecycle.is_unlisted() || self.config.faults.has(Fault::OrphansForEver) {
             return None;
         }
         for Over { member, with_slow } in self.graces.take_over(turn.now.mono) {

@@ -3,12 +3,12 @@
 //! | file | subject |
 //! |---|---|
 //! | `gate` | whether what is here is enough to serve |
-//! | `copies` | the copy of all rows on disk, for a cluster that has lost power at once |
-//! | `copy_writer` | when that copy is written, and what is in it |
+//! | `disk_snapshot_loader` | loads the snapshot of all rows from disk, after the whole cluster has lost power |
+//! | `disk_snapshot_writer` | when that snapshot is written, and what is in it |
 //! | `unheard` | the members whose data a cold start went without |
 
-pub(crate) mod copies;
-pub(crate) mod copy_writer;
+pub(crate) mod disk_snapshot_loader;
+pub(crate) mod disk_snapshot_writer;
 pub(crate) mod gate;
 pub(crate) mod unheard;
 
@@ -20,14 +20,14 @@ use rollcall_core::sync::Mutex;
 use rollcall_core::{MemberId, Metrics, Millis, Now, Registry};
 
 use crate::config::DistroConfig;
-use crate::life::Life;
+use crate::lifecycle::Lifecycle;
 use crate::links::inbound::{Inbound, LinkId};
 use crate::links::peers::{Peer, Peers};
 use crate::members::Members;
 use crate::members::member::Member;
 use crate::members::watch::Death;
 use crate::message::{ColdStart, Followed};
-use crate::start::copies::Copies;
+use crate::start::disk_snapshot_loader::DiskSnapshotLoader;
 use crate::start::gate::{Contact, GateWait, PeerProgress, StoreGate, Verdict};
 use crate::start::unheard::Unheard;
 use crate::this_member::ThisMember;
@@ -37,10 +37,10 @@ use crate::turn::{Effect, Report, Turn};
 pub(crate) struct Start {
     config: Arc<DistroConfig>,
     registry: Arc<Registry>,
-    life: Arc<Life>,
+    lifecycle: Arc<Lifecycle>,
     members: Arc<Members>,
     peers: Arc<Peers>,
-    copies: Arc<Copies>,
+    disk_snapshot: Arc<DiskSnapshotLoader>,
     unheard: Arc<Unheard>,
     loading: Mutex<Loading>,
     is_limit_reached: AtomicBool,
@@ -116,17 +116,17 @@ impl Start {
         this: &ThisMember,
         members: Arc<Members>,
         peers: Arc<Peers>,
-        copies: Arc<Copies>,
+        disk_snapshot: Arc<DiskSnapshotLoader>,
         unheard: Arc<Unheard>,
         began: Millis,
     ) -> Self {
         Start {
             config: this.config.clone(),
             registry: this.registry.clone(),
-            life: this.life.clone(),
+            lifecycle: this.lifecycle.clone(),
             members,
             peers,
-            copies,
+            disk_snapshot,
             unheard,
             loading: Mutex::new(Loading {
                 began,
@@ -177,7 +177,7 @@ impl Start {
     /// found out too, and send its rows as orphans.
     pub(crate) fn note_lost(&self, id: MemberId, death: Death, now: Millis) {
         let is_here = |peer: Arc<Peer>| peer.inbound.lock().is_current();
-        if self.life.is_complete() || self.peers.get(id).is_none_or(is_here) {
+        if self.lifecycle.is_complete() || self.peers.get(id).is_none_or(is_here) {
             return;
         }
         let periods = match death {
@@ -196,7 +196,7 @@ impl Start {
             let loading = self.loading.lock();
             now.since(loading.began) < self.config.gate_limit && loading.must_follow.iter().any(is_other)
         };
-        if is_behind && here.boot != 0 && !self.life.is_complete() {
+        if is_behind && here.boot != 0 && !self.lifecycle.is_complete() {
             self.load_again_after(1, now);
         }
     }
@@ -208,7 +208,7 @@ impl Start {
 
     /// Ends the load over a link. `followed`: how far its source had followed the logs of all members.
     pub(crate) fn end_load(&self, over: &Inbound, followed: Vec<Followed>, turn: &mut Turn<'_>) {
-        if let Some(link) = over.link().filter(|_| self.life.is_complete()) {
+        if let Some(link) = over.link().filter(|_| self.lifecycle.is_complete()) {
             self.unheard.note_loaded(link, over.cold(), followed);
             return turn.wake();
         }
@@ -261,27 +261,27 @@ impl Start {
 
     /// What this member tells another one of its start, on a new link.
     pub(crate) fn told_to(&self, id: MemberId) -> Option<ColdStart> {
-        if self.life.is_complete() {
+        if self.lifecycle.is_complete() {
             return self.unheard.told_to(id);
         }
-        // The others of a cold cluster must begin to serve together with this member. They wait until it has read its copy,
-        // so without copies nothing would ever take this word back.
-        if self.reads_disk.load(Ordering::Acquire) && self.copies.has_copies() {
+        // The others of a cold cluster must begin to serve together with this member. They wait until it has read its
+        // disk snapshot, so without snapshots nothing would ever take this word back.
+        if self.reads_disk.load(Ordering::Acquire) && self.disk_snapshot.is_enabled() {
             return Some(ColdStart::Reading);
         }
-        self.unheard.told_to(id).or(Some(self.copies.cold_start()))
+        self.unheard.told_to(id).or(Some(self.disk_snapshot.cold_start()))
     }
 
     // === the gate ===
 
     /// What this member waits for; `None` when the gate is open.
     pub(crate) fn wait(&self) -> Option<GateWait> {
-        (!self.life.is_complete()).then(|| self.loading.lock().wait)
+        (!self.lifecycle.is_complete()).then(|| self.loading.lock().wait)
     }
 
     /// Serves nothing until the log of every member that lives has been followed to its end again.
     pub(crate) fn catch_up(&self, now: Millis) {
-        self.life.catch_up();
+        self.lifecycle.catch_up();
         for peer in self.peers.all().values() {
             peer.inbound.lock().distrust();
         }
@@ -295,7 +295,7 @@ impl Start {
     /// Looks whether this member can serve now.
     pub(crate) fn step(&self, turn: &mut Turn<'_>) {
         let now = turn.now.mono;
-        if !self.life.is_collecting(now) {
+        if !self.lifecycle.is_collecting(now) {
             return;
         }
         self.loading.lock().restart_if_due(now);
@@ -330,7 +330,7 @@ impl Start {
             Verdict::Open if may_lack_rows && waited < limit => GateWait::Contact,
             Verdict::Open if self.reads_disk.load(Ordering::Acquire) && waited < limit => GateWait::Store,
             Verdict::Open | Verdict::OpenByLimit => {
-                if !self.copies.are_settled(&progress, source, waited, turn) {
+                if !self.disk_snapshot.is_settled(&progress, source, waited, turn) {
                     GateWait::DiskSnapshot
                 } else if self.is_held.load(Ordering::Acquire) {
                     self.has_reached_hold.store(true, Ordering::Release);
@@ -369,14 +369,14 @@ impl Start {
             id: member.id,
             contact,
             is_loaded: has_agreed && is_current && !is_behind(),
-            has_sent_lately: last_part.is_some_and(|at| now.since(at) < gate::SNAPSHOT_SILENCE),
+            has_sent_lately: last_part.is_some_and(|at| now.since(at) < gate::SNAPSHOT_IDLE_TIMEOUT),
             cold,
         })
     }
 
     /// Notes that rows with a later time are written by this process, and not by an earlier one of the same member.
     pub(crate) fn note_first_write(&self, now: Now) {
-        self.life.note_first_write(self.registry.clock().tick(now));
+        self.lifecycle.note_first_write(self.registry.clock().tick(now));
     }
 
     /// This member serves from now on. `complete` is false when only the limit lets it. `source`: the member from which
@@ -396,18 +396,18 @@ impl Start {
         let is_any_unwitnessed = self.members.others().iter().any(Member::is_death_unwitnessed);
         let lacks_rows =
             lacks_rows || (is_any_unwitnessed && source.is_some_and(PeerProgress::has_started_cold));
-        let copy_rank = self.copies.begin_serving(lacks_rows, source, turn);
+        let snapshot_rank = self.disk_snapshot.begin_serving(lacks_rows, source, turn);
         if source.is_some_and(|source| !source.has_started_cold()) {
             self.unheard.end(turn);
-        } else if self.life.is_new() {
-            self.unheard.begin(peers, source, copy_rank, turn);
+        } else if self.lifecycle.is_new() {
+            self.unheard.begin(peers, source, snapshot_rank, turn);
         }
         // What was deferred before this member began to collect is no longer part of any backlog.
         self.registry.show_deferred(usize::MAX, turn);
         self.note_first_write(turn.now);
         let time = self.registry.clock().event_time(turn.now);
         self.registry.events().set_serving(true, time);
-        self.life.complete();
+        self.lifecycle.complete();
         if !complete {
             self.is_limit_reached.store(true, Ordering::Relaxed);
         }

@@ -7,7 +7,7 @@ use rollcall_core::{Millis, Now, Registry};
 use crate::config::DistroConfig;
 use crate::epoch::{Identity, Process};
 use crate::faults::Fault;
-use crate::life::Life;
+use crate::lifecycle::Lifecycle;
 use crate::replication_log::Log;
 
 /// This member. Each part of the engine takes from it what it uses.
@@ -16,7 +16,7 @@ pub(crate) struct ThisMember {
     pub(crate) registry: Arc<Registry>,
     pub(crate) log: Arc<Log>,
     pub(crate) identity: Arc<Identity>,
-    pub(crate) life: Arc<Life>,
+    pub(crate) lifecycle: Arc<Lifecycle>,
 }
 
 impl ThisMember {
@@ -38,7 +38,7 @@ impl ThisMember {
         ThisMember {
             log: Arc::new(Log::new(registry.me(), log_capacity, config.log_bytes)),
             identity: Arc::new(Identity::new(Process { epoch, boot })),
-            life: Arc::new(Life::new(is_alone, is_complete, now.mono)),
+            lifecycle: Arc::new(Lifecycle::new(is_alone, is_complete, now.mono)),
             config: Arc::new(config),
             registry,
         }

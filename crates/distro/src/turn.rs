@@ -5,7 +5,7 @@ use std::ops::{Deref, DerefMut};
 use rollcall_core::registry::ReplicationLog;
 use rollcall_core::{MemberId, Millis, Now};
 
-use crate::life::Basis;
+use crate::lifecycle::ServingSource;
 use crate::members::watch::Death;
 use crate::message::Probe;
 
@@ -24,9 +24,9 @@ pub enum Effect {
     Left(MemberId),
     /// Ask a member for its state.
     Probe(MemberId, Box<Probe>),
-    /// Write a copy of all rows to disk.
+    /// Write the disk snapshot.
     WriteCopy,
-    /// Hand in the copy on disk, if there is one.
+    /// Load the disk snapshot, if there is one.
     ReadCopy,
     /// Tell operators in the log what has happened.
     Report(Report),
@@ -53,7 +53,7 @@ pub enum Report {
     /// members that answer do not take it for one of theirs.
     Barred,
     /// The lists of this member rest on something else from now on.
-    Basis(Basis),
+    Basis(ServingSource),
     /// This member has the data of a majority again (true), or lacks them from now on.
     Confirmed(bool),
     /// The process of this member stood still for long. It catches up before it serves again.

@@ -17,7 +17,7 @@ use rollcall_core::registry::{
 };
 use rollcall_core::{MemberId, Metadata, Millis, RowKey, ServiceKey, Stamp};
 use rollcall_distro::codec::{self, Message};
-use rollcall_distro::disk_format::{self, CopyPart};
+use rollcall_distro::disk_format::{self, DiskSnapshotPart};
 use rollcall_distro::message::{
     AuthoredForward, Challenge, ColdStart, Followed, Forward, ForwardReply, Found, Frame, LinkHello,
     LinkRefusal, News, Op, Probe, Proof, Reply, Resume, Seal, Sealed, State, Verdict, Welcome, WireAuthor,
@@ -596,8 +596,8 @@ fn kept_op(name: &'static str, op: RowOp) -> Sample {
     }
 }
 
-/// A part of the copy of all rows, as it is kept on a disk.
-fn kept_part(name: &'static str, part: CopyPart) -> Sample {
+/// A part of the snapshot, as it is kept on a disk.
+fn kept_part(name: &'static str, part: DiskSnapshotPart) -> Sample {
     Sample {
         name,
         bytes: disk_format::encode_part(&part).expect("a small part"),
@@ -698,18 +698,18 @@ fn operator_data() -> Vec<Sample> {
     ]
 }
 
-fn copy_parts() -> Vec<Sample> {
+fn disk_snapshot_parts() -> Vec<Sample> {
     vec![
         kept_part(
             "copy_connections",
-            CopyPart::Connections {
+            DiskSnapshotPart::Connections {
                 origin: u64::MAX,
                 rows: vec![publish(3)],
             },
         ),
         kept_part(
             "copy_beats",
-            CopyPart::Beats {
+            DiskSnapshotPart::Beats {
                 rows: vec![
                     versioned(WireValue::Beat(instance())),
                     versioned(WireValue::NoBeat { expired: true }),
@@ -822,13 +822,13 @@ fn mirrored_rows_of_format_6_are_read_and_written_as_recorded() {
     let samples = vec![
         sample_of(6, "mirrored_rows", frame),
         sample_of(6, "mirrored_offer", offer),
-        kept_part("mirrored_copy", CopyPart::Beats { rows }),
+        kept_part("mirrored_copy", DiskSnapshotPart::Beats { rows }),
     ];
     check(vec![samples], include_str!("formats/messages_v6.txt"));
 }
 
 #[test]
 fn what_is_kept_in_version_1_is_read_and_written_as_recorded() {
-    let samples = vec![operator_data(), copy_parts()];
+    let samples = vec![operator_data(), disk_snapshot_parts()];
     check(samples, include_str!("formats/kept_v1.txt"));
 }

@@ -9,7 +9,7 @@ use hickory_proto::rr::{DNSClass, RecordType};
 use rollcall_core::registry::Service;
 use rollcall_core::{Limit, Metrics, Now, ServiceKey, ServiceView};
 use rollcall_node::rights::Identity;
-use rollcall_node::{Basis, Call, Node, NodeError, Subject, Verb, Who};
+use rollcall_node::{Call, Node, NodeError, ServingSource, Subject, Verb, Who};
 use rollcall_platform::ip_network::Network;
 use rollcall_settings::address;
 use rollcall_settings::dns::{DnsSettings, MIN_UDP_SIZE};
@@ -326,7 +326,7 @@ impl Responder {
         if !self.node.is_complete() {
             return Err(NodeError::NotReady);
         }
-        let may_lack_names = self.node.basis() == Basis::Nothing || self.node.lists.awaits_store();
+        let may_lack_names = self.node.basis() == ServingSource::Nothing || self.node.lists.awaits_store();
         let (service, otherwise) = match name {
             AskedName::Service { labels, .. } => (self.find(labels), Subject::Services(None)),
             _ => (None, Subject::Public),

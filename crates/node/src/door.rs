@@ -8,7 +8,7 @@
 use std::sync::Arc;
 
 use rollcall_core::{Now, Registry};
-use rollcall_distro::{Basis, Stage};
+use rollcall_distro::{ServingSource, Stage};
 
 use crate::base::Base;
 use crate::call::{Call, Subject, Surface, Verb, Who};
@@ -59,7 +59,9 @@ impl Door {
             false => self.base.engine.stage(now),
         };
         check_stage(call, stage)?;
-        if self.base.engine.basis() == Basis::Nothing && reads_nothing(call, &self.base.registry) {
+        if self.base.engine.serving_source() == ServingSource::Nothing
+            && reads_nothing(call, &self.base.registry)
+        {
             return Err(NodeError::Uninformed);
         }
         // Operators must see such a node to repair it. A subscription begins, and `Lists::serve` refuses only its list.

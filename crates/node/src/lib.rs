@@ -63,8 +63,8 @@ pub use request::{ConnectionId, ConnectionInfo, HttpWrite, RowTarget, ServiceNam
 pub use rollcall_core::Metrics;
 pub use rollcall_core::metrics::{Family, Sample, Value};
 pub use rollcall_distro::{
-    Basis, Death, Effect, Fault, Faults, Impairment, LinkError, LinkId, MemberState, ProbeResult, Report,
-    StoreGate,
+    Death, Effect, Fault, Faults, Impairment, LinkError, LinkId, MemberState, ProbeResult, Report,
+    ServingSource, StoreGate,
 };
 pub use turn::Turn;
 pub use unready_reason::UnreadyReason;

@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use rollcall_core::events::{Author, Cause};
 use rollcall_core::{ConfigurationKey, Limits, Metrics, Millis, Now, Registry, ServiceKey};
-use rollcall_distro::{Basis, Effect, Report, Stage};
+use rollcall_distro::{Effect, Report, ServingSource, Stage};
 
 use crate::action::{Action, Actions};
 use crate::base::Base;
@@ -440,8 +440,8 @@ impl Node {
     }
 
     /// What the lists of this node rest on.
-    pub fn basis(&self) -> Basis {
-        self.base.engine.basis()
+    pub fn basis(&self) -> ServingSource {
+        self.base.engine.serving_source()
     }
 
     /// True while the data of a majority confirm the lists of this node.

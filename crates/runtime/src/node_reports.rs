@@ -3,7 +3,7 @@
 use rollcall_core::MemberId;
 use rollcall_core::expiry::silence::Silence;
 use rollcall_node::action::Silenced;
-use rollcall_node::{Basis, Death, MovingReport, Report};
+use rollcall_node::{Death, MovingReport, Report, ServingSource};
 use smol_str::SmolStr;
 use tracing::{info, warn};
 
@@ -19,15 +19,15 @@ pub(crate) fn log(report: Report, address: impl Fn(MemberId) -> Option<SmolStr>)
              /rollcall/state, and check that they list this node, that they reach the peer port of its advertised \
              address, and that the settings agree"
         ),
-        Report::Basis(Basis::Copy) => warn!(
+        Report::Basis(ServingSource::Copy) => warn!(
             "most members do not answer: this node serves its disk snapshot, and no instance of it expires until they do, \
              for five minutes at most"
         ),
-        Report::Basis(Basis::Nothing) => warn!(
+        Report::Basis(ServingSource::Nothing) => warn!(
             "most members do not answer, and there is no disk snapshot: this node takes registrations, but refuses to say \
              that a list is empty until they do, for five minutes at most"
         ),
-        Report::Basis(Basis::Cluster) => info!("no longer waiting for the data of other members"),
+        Report::Basis(ServingSource::Cluster) => info!("no longer waiting for the data of other members"),
         Report::Confirmed(false) => warn!(
             "the data of most members do not arrive: this node keeps its lists, which may be old, and expires no instance; \
              after unconfirmed_limit it hides silent ones"

@@ -13,7 +13,7 @@ use crate::message::{
 
 /// Version and kind of one row or record of operator data.
 pub(super) const OP: [u8; 2] = [2, 12];
-/// Version and kind of one part of the copy of all rows.
+/// Version and kind of one part of the disk snapshot.
 pub(super) const FRAME: [u8; 2] = [4, 5];
 
 /// Guards against empty lists were switches: this prefix, then `namespace` or `namespace##group@@name`.

@@ -1,4 +1,4 @@
-//! Bytes of what a member keeps on its disk: operator data, and the parts of the copy of all rows.
+//! Bytes of what a member keeps on its disk: operator data, and the parts of the disk snapshot.
 //!
 //! They have a version of their own, apart from the messages between members: **every later build reads all earlier
 //! versions**. When an [`Op`] changes, the struct that is written today moves into this file under the name of its
@@ -18,6 +18,10 @@ use crate::codec::{self, CodecError};
 use crate::message::Op;
 use crate::message::convert::row_op;
 
+/// The name in release 0.4.0.
+#[doc(hidden)]
+pub use self::DiskSnapshotPart as CopyPart;
+
 /// The version that is written.
 pub const KEPT_VERSION: u8 = 1;
 /// All versions that are read.
@@ -25,12 +29,12 @@ const READ: std::ops::RangeInclusive<u8> = 1..=KEPT_VERSION;
 
 /// Kind of one row or record of operator data.
 const OPERATOR_DATA: u8 = 1;
-/// Kind of one part of the copy of all rows.
-const COPY_PART: u8 = 2;
+/// Kind of one part of the disk snapshot.
+const DISK_SNAPSHOT_PART: u8 = 2;
 
-/// One part of the copy of all rows.
+/// One part of the disk snapshot.
 #[derive(Clone, Debug, PartialEq, Encode, Decode)]
-pub enum CopyPart {
+pub enum DiskSnapshotPart {
     /// Rows of connections.
     Connections {
         /// The member that held the connections.
@@ -45,10 +49,10 @@ pub enum CopyPart {
     },
 }
 
-impl CopyPart {
+impl DiskSnapshotPart {
     /// Keeps the rows of the services for which `is_kept` holds. Returns false when that has left no row.
     pub fn retain(&mut self, is_kept: impl Fn(&ServiceKey) -> bool) -> bool {
-        let (CopyPart::Connections { rows, .. } | CopyPart::Beats { rows }) = self;
+        let (DiskSnapshotPart::Connections { rows, .. } | DiskSnapshotPart::Beats { rows }) = self;
         rows.retain(|row| match row {
             Op::Publish { service, .. } | Op::Withdraw { service, .. } | Op::Versioned { service, .. } => {
                 is_kept(&service.into())
@@ -85,24 +89,24 @@ pub fn is_outdated(bytes: &[u8]) -> bool {
     bytes.starts_with(&first_release::OP)
 }
 
-/// The bytes of one part of the copy of all rows.
+/// The bytes of one part of the disk snapshot.
 ///
 /// # Errors
 /// [`CodecError::Body`] when it is larger than [`codec::MAX_BODY`].
-pub fn encode_part(part: &CopyPart) -> Result<Vec<u8>, CodecError> {
-    codec::write([KEPT_VERSION, COPY_PART], part, codec::DEFLATE_FROM)
+pub fn encode_part(part: &DiskSnapshotPart) -> Result<Vec<u8>, CodecError> {
+    codec::write([KEPT_VERSION, DISK_SNAPSHOT_PART], part, codec::DEFLATE_FROM)
 }
 
-/// Reads one part of the copy of all rows, of any version.
+/// Reads one part of the disk snapshot, of any version.
 ///
 /// # Errors
 /// [`CodecError`]; never panics.
-pub fn decode_part(bytes: &[u8]) -> Result<CopyPart, CodecError> {
+pub fn decode_part(bytes: &[u8]) -> Result<DiskSnapshotPart, CodecError> {
     match bytes.starts_with(&first_release::FRAME) {
         true => Ok(match first_release::decode_part(bytes)? {
-            (Some(origin), rows) => CopyPart::Connections { origin, rows },
-            (None, rows) => CopyPart::Beats { rows },
+            (Some(origin), rows) => DiskSnapshotPart::Connections { origin, rows },
+            (None, rows) => DiskSnapshotPart::Beats { rows },
         }),
-        false => codec::version_of(bytes, READ).and_then(|_| codec::read(COPY_PART, bytes)),
+        false => codec::version_of(bytes, READ).and_then(|_| codec::read(DISK_SNAPSHOT_PART, bytes)),
     }
 }

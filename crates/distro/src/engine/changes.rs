@@ -13,7 +13,7 @@ use smol_str::SmolStr;
 
 use crate::engine::Engine;
 use crate::faults::Fault;
-use crate::life::Stall;
+use crate::lifecycle::Stall;
 use crate::links::inbound::LinkId;
 use crate::links::peers::Peer;
 use crate::members::ListedChange;
@@ -92,7 +92,7 @@ impl Engine {
         if is_alone {
             self.this.log.set_capacity(0);
         }
-        self.this.life.set_alone(is_alone);
+        self.this.lifecycle.set_alone(is_alone);
         retired
     }
 
@@ -100,7 +100,7 @@ impl Engine {
     /// members.
     fn retire(&self, member: &Member, peer: &Peer, turn: &mut Turn<'_>) {
         self.peers.retire(peer);
-        if !self.this.life.is_complete() {
+        if !self.this.lifecycle.is_complete() {
             // Its rows are orphans now, and may not all have come.
             self.start.load_again();
         }
@@ -118,7 +118,7 @@ impl Engine {
     /// nobody else has.
     fn begin_anew(&self, turn: &mut Turn<'_>) {
         self.start.catch_up(turn.now.mono);
-        self.this.life.begin_anew();
+        self.this.lifecycle.begin_anew();
         let time = self.this.registry.clock().event_time(turn.now);
         self.this.registry.events().set_serving(false, time);
         // In one go, as nobody is served here until it is done.
@@ -163,7 +163,7 @@ impl Engine {
     /// Has this member catch up if its process stood still for long: the others have gone on without it.
     pub(super) fn notice_stall(&self, turn: &mut Turn<'_>) {
         self.this
-            .life
+            .lifecycle
             .tick(turn.now.mono, |stall| self.react_to_stall(stall, turn));
     }
 
@@ -171,13 +171,13 @@ impl Engine {
         let now = turn.now.mono;
         if stall > Stall::None {
             self.members.forget_beats(now);
-            self.hearing.forget_silence(now);
+            self.quorum_monitor.forget_silence(now);
         }
-        if stall == Stall::Long && self.this.life.takes_part() {
-            let was_serving = self.this.life.is_serving();
+        if stall == Stall::Long && self.this.lifecycle.takes_part() {
+            let was_serving = self.this.lifecycle.is_serving();
             self.start.catch_up(now);
             if was_serving {
-                self.this.life.count_stall();
+                self.this.lifecycle.count_stall();
                 self.members.renew_view(now);
                 turn.push(Effect::Report(Report::CatchingUp));
             }
@@ -212,7 +212,7 @@ impl Engine {
             return;
         }
         self.renew_peers(turn);
-        if !self.this.life.is_unlisted() {
+        if !self.this.lifecycle.is_unlisted() {
             // Others still list this member. So the one that does not is out of reach.
             self.orphans.begin(by, Death::Unreachable, turn);
         }
@@ -250,7 +250,7 @@ impl Engine {
         };
         if let ProbeResult::Answer(said) = &result {
             self.members.heed(said, turn.now);
-            self.copies.note_cold(said);
+            self.disk_snapshot.note_cold(said);
         }
         self.members.note(to, &result, turn.now.mono);
         self.carry_out(true, turn);
@@ -275,7 +275,7 @@ impl Engine {
         }
         self.members.check_sender(probe, turn.now.mono)?;
         self.members.heed(probe, turn.now);
-        self.copies.note_cold(probe);
+        self.disk_snapshot.note_cold(probe);
         self.members.table().note_said(probe, turn.now.mono);
         self.carry_out(false, turn);
         Ok(self.members.answer(probe, turn.now))

@@ -11,7 +11,7 @@ impl Engine {
     pub fn members_in_sync(&self, now: Now) -> Vec<SmolStr> {
         let others = self.members.others().into_iter();
         let in_sync =
-            others.filter(|member| member.is_serving() && self.hearing.agrees_with(member, now.mono));
+            others.filter(|member| member.is_serving() && self.quorum_monitor.agrees_with(member, now.mono));
         in_sync.map(|member| member.address).collect()
     }
 

@@ -3,10 +3,10 @@
 use rollcall_core::{MemberId, Millis};
 
 /// Time without a frame after which a member has a backlog: what it has written meanwhile. A digest comes each second.
-const AWAY: Millis = Millis::secs(3);
+const ABSENCE_TIMEOUT: Millis = Millis::secs(3);
 
 /// Time in which the frames arrive that a link has held during a cut. Old digests are among them.
-const RESENT: Millis = Millis(300);
+const RESEND_WINDOW: Millis = Millis(300);
 
 /// The last arrivals of one member's data.
 #[derive(Clone, Copy, Debug, Default)]
@@ -39,10 +39,10 @@ struct Relayed {
 impl Arrivals {
     /// Notes a frame of the member's own link. What relays say from now on may be older.
     pub(super) fn note_frame(&mut self, is_new_link: bool, now: Millis) {
-        if !self.has_link_spoken(now, AWAY) {
+        if !self.has_link_spoken(now, ABSENCE_TIMEOUT) {
             self.is_returning = true;
             self.before_backlog = self.direct;
-            self.resent_until = if is_new_link { now } else { now + RESENT };
+            self.resent_until = if is_new_link { now } else { now + RESEND_WINDOW };
         }
         self.direct = Some(now);
         self.relayed = None;
@@ -55,17 +55,17 @@ impl Arrivals {
 
     /// True while the member is away, or sends what it has written meanwhile.
     pub(crate) fn has_backlog(&self, now: Millis) -> bool {
-        self.sends_backlog(now) || !self.has_link_spoken(now, AWAY)
+        self.sends_backlog(now) || !self.has_link_spoken(now, ABSENCE_TIMEOUT)
     }
 
     /// True while the backlog of the member may tell something new: no relay has lately brought all that it has.
     pub(crate) fn is_backlog_awaited(&self, now: Millis) -> bool {
-        self.has_backlog(now) && !self.has_relay_agreed(now, AWAY)
+        self.has_backlog(now) && !self.has_relay_agreed(now, ABSENCE_TIMEOUT)
     }
 
     /// True while the member sends what it has written while it was away.
     pub(crate) fn sends_backlog(&self, now: Millis) -> bool {
-        (self.is_returning && self.has_link_spoken(now, AWAY)) || now < self.resent_until
+        (self.is_returning && self.has_link_spoken(now, ABSENCE_TIMEOUT)) || now < self.resent_until
     }
 
     /// True when the member went away only after this time.

@@ -16,9 +16,9 @@ const MAX_BEATS: usize = 100_000;
 /// Bytes of rows that may wait.
 const MAX_BYTES: usize = 16 << 20;
 /// How long beats are collected before they are told.
-pub(super) const BATCH: Millis = Millis(100);
+pub(super) const BATCH_INTERVAL: Millis = Millis(100);
 /// Time during which beats that were told may still be lost with the link.
-const IN_DOUBT: Millis = Millis::secs(2);
+const IN_FLIGHT_WINDOW: Millis = Millis::secs(2);
 
 /// The service of a row, and its owner if that is another member than the peer.
 type Target = (Option<MemberId>, ServiceKey);
@@ -47,7 +47,7 @@ impl BeatQueue {
 
     /// When the next beats are due.
     pub(crate) fn due(&self) -> Option<Millis> {
-        self.since.map(|since| since + BATCH)
+        self.since.map(|since| since + BATCH_INTERVAL)
     }
 
     /// Adds the beat of a row. False when too many wait.
@@ -122,7 +122,7 @@ impl BeatQueue {
         for (told, target, keys) in std::mem::take(&mut self.told) {
             for (row, first_told) in keys {
                 let first_told = first_told.unwrap_or(told);
-                if now.since(first_told) <= IN_DOUBT {
+                if now.since(first_told) <= IN_FLIGHT_WINDOW {
                     self.enqueue(target.clone(), row, Some(first_told), now);
                 }
             }
@@ -132,7 +132,7 @@ impl BeatQueue {
     /// Forgets beats that have arrived by now, and the oldest when there are too many.
     fn forget_told(&mut self, now: Millis) {
         let is_over =
-            |told: &(Millis, Target, Beats), n: usize| now.since(told.0) > IN_DOUBT || n > MAX_BEATS;
+            |told: &(Millis, Target, Beats), n: usize| now.since(told.0) > IN_FLIGHT_WINDOW || n > MAX_BEATS;
         while self.told.front().is_some_and(|told| is_over(told, self.n_told))
             && let Some((.., keys)) = self.told.pop_front()
         {

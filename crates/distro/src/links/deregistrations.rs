@@ -7,7 +7,7 @@ use rollcall_core::registry::{N_BUCKETS, RowOp};
 use rollcall_core::{MemberId, Millis, Registry};
 
 /// What a link has taken within this time before it broke may not have arrived. A link that stalls is given up sooner.
-const IN_FLIGHT: Millis = Millis::secs(15);
+const IN_FLIGHT_WINDOW: Millis = Millis::secs(15);
 
 /// The deregistrations that are passed on over one link.
 #[derive(Debug, Default)]
@@ -39,7 +39,10 @@ impl PassedOn {
 
     /// What the next link must pass on. Nothing acknowledges these frames, so all rounds begin again if one may be lost.
     pub(super) fn for_next_link(&self, now: Millis) -> Self {
-        let may_be_lost = self.has_work() || self.last_sent.is_some_and(|sent| now.since(sent) <= IN_FLIGHT);
+        let may_be_lost = self.has_work()
+            || self
+                .last_sent
+                .is_some_and(|sent| now.since(sent) <= IN_FLIGHT_WINDOW);
         let writers = self.rounds.keys().filter(|_| may_be_lost);
         PassedOn {
             rounds: writers.map(|writer| (*writer, Round::default())).collect(),

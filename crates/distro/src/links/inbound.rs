@@ -15,9 +15,9 @@ const MAX_REPLIES: usize = 4096;
 const MAX_OFFERS: usize = 65_536;
 
 /// Time without a frame after which the link, or this process, has stood still. A digest comes each second.
-const STANDSTILL: Millis = Millis::secs(2);
+const STALL_TIMEOUT: Millis = Millis::secs(2);
 /// Time in which the frames arrive that have waited for a new link, or during a standstill.
-const BACKLOG: Millis = Millis::secs(2);
+const BACKLOG_WINDOW: Millis = Millis::secs(2);
 
 /// Identity of one link; a link that comes later has a greater one.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -110,15 +110,15 @@ impl Inbound {
         self.is_unused = true;
         self.cold = ColdStart::Reading;
         self.heard = now;
-        self.backlog_until = now + BACKLOG;
+        self.backlog_until = now + BACKLOG_WINDOW;
         self.forget_replies();
         self.is_ack_due = false;
     }
 
     /// Notes that a frame has come. Returns true for the first one of the link.
     pub(super) fn note_frame(&mut self, now: Millis) -> bool {
-        if now.since(self.heard) > STANDSTILL {
-            self.backlog_until = now + BACKLOG;
+        if now.since(self.heard) > STALL_TIMEOUT {
+            self.backlog_until = now + BACKLOG_WINDOW;
         }
         self.heard = now;
         std::mem::take(&mut self.is_unused)
@@ -218,7 +218,7 @@ impl Inbound {
         self.is_loaded && !self.is_stale
     }
 
-    /// What the member says of the copy on its disk.
+    /// What the member says of its disk snapshot.
     pub(crate) fn cold(&self) -> ColdStart {
         self.cold
     }

@@ -187,7 +187,7 @@ impl Peers {
         if !beats.add((owner, service.clone()), row, turn.now.mono) {
             self.beats_dropped.add();
         }
-        let due = turn.now.mono + beat_queue::BATCH;
+        let due = turn.now.mono + beat_queue::BATCH_INTERVAL;
         turn.wake_at(due);
     }
 

@@ -218,7 +218,7 @@ impl Links {
             } => self.take_orphans(MemberId(origin), Millis(remaining), rows, turn),
             Frame::SnapshotEnd => inbound.end_snapshot(),
             Frame::AllEnd { followed } => self.start.end_load(inbound, followed, turn),
-            Frame::Jump { .. } if !self.life.is_complete() => {
+            Frame::Jump { .. } if !self.lifecycle.is_complete() => {
                 // Digests would find what is missing, but a member that starts does not wait for them.
                 inbound.start_over();
                 return Err(LinkError::Closed);
@@ -285,7 +285,8 @@ impl Links {
         peer.registration_times.lock().note(&ops);
         // What a backlog from beyond the cut ends has ended long ago, beside members that would have heard of the client.
         let is_of_this_side = |since| peer.arrivals.lock().has_left_after(since);
-        let are_ends_certain = turn.defers && !self.life.unconfirmed_since().is_some_and(is_of_this_side);
+        let are_ends_certain =
+            turn.defers && !self.lifecycle.unconfirmed_since().is_some_and(is_of_this_side);
         let mut provenances = provenances.into_iter();
         for op in ops {
             let op = row_op(op, peer.id);

@@ -15,7 +15,7 @@ use crate::turn::{Effect, Turn};
 /// The origin of a [`Reply::Relay`] that is a report.
 pub(super) const NO_MEMBER: u64 = 0;
 /// Time for which a report counts.
-const REPORT_LIFE: Millis = Millis(3_000);
+const REPORT_TTL: Millis = Millis(3_000);
 
 impl Links {
     /// Notes the counts of this member, to be told to others. Returns the sum of them and of all recent reports.
@@ -35,7 +35,7 @@ impl Links {
         let own = *self.silence.lock();
         let theirs = peer.recent_silence(now).unwrap_or_default();
         let is_needed = own.n_silent > 0 || theirs.n_silent > 0;
-        (is_needed && self.life.is_serving()).then_some(Reply::Relay {
+        (is_needed && self.lifecycle.is_serving()).then_some(Reply::Relay {
             origin: NO_MEMBER,
             boot: own.n_known as u64,
             root: own.n_silent as u64,
@@ -64,6 +64,6 @@ impl Links {
 impl Peer {
     fn recent_silence(&self, now: Millis) -> Option<Silence> {
         let (at, report) = (*self.silence.lock())?;
-        (now.since(at) <= REPORT_LIFE).then_some(report)
+        (now.since(at) <= REPORT_TTL).then_some(report)
     }
 }

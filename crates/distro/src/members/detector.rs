@@ -15,7 +15,7 @@
 
 use rollcall_core::{MemberId, Millis};
 
-use crate::life::STALL;
+use crate::lifecycle::STALL_THRESHOLD;
 use crate::members::member::Member;
 use crate::members::table::MemberTable;
 use crate::members::watch::{Asked, Death};
@@ -28,7 +28,7 @@ const HELPERS: usize = 3;
 /// Members that one message asks for, or answers for.
 pub(super) const MAX_ASKED: usize = 32;
 /// Shortest time between two messages to all members about what was found out.
-const TELL_GAP: Millis = Millis(100);
+const MIN_BROADCAST_INTERVAL: Millis = Millis(100);
 
 /// Spreads the bits of a number, as the last step of SplitMix64 does.
 fn mix(n: u64) -> u64 {
@@ -53,7 +53,7 @@ impl MemberTable {
     /// Takes the time, before anything else. When this process stood still, forgets who seemed silent meanwhile.
     pub(crate) fn note_time(&mut self, now: Millis) {
         let last = std::mem::replace(&mut self.detector.last_time, now);
-        if now.since(last) <= STALL {
+        if now.since(last) <= STALL_THRESHOLD {
             return;
         }
         for member in &mut self.peers {
@@ -145,7 +145,10 @@ impl MemberTable {
                 self.detector.probe(member.id);
             }
         }
-        let is_tell_far = self.detector.last_told.is_none_or(|last| now >= last + TELL_GAP);
+        let is_tell_far = self
+            .detector
+            .last_told
+            .is_none_or(|last| now >= last + MIN_BROADCAST_INTERVAL);
         if self.detector.is_tell_due && is_tell_far {
             self.detector.is_tell_due = false;
             self.detector.last_told = Some(now);
@@ -159,7 +162,11 @@ impl MemberTable {
         let pace = self.detector.pace;
         let mut next = self.detector.next_period;
         if self.detector.is_tell_due {
-            next = next.min(self.detector.last_told.map_or(Millis(0), |last| last + TELL_GAP));
+            next = next.min(
+                self.detector
+                    .last_told
+                    .map_or(Millis(0), |last| last + MIN_BROADCAST_INTERVAL),
+            );
         }
         for member in &self.peers {
             let watch = &member.watch;

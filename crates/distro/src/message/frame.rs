@@ -41,17 +41,17 @@ impl Followed {
     }
 }
 
-/// What a starting member says of the copy of all rows on its disk. A member that serves says [`ColdStart::Read`] to those
+/// What a starting member says of its disk snapshot. A member that serves says [`ColdStart::Read`] to those
 /// whose data its cold start went without.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Encode, Decode)]
 pub enum ColdStart {
-    /// It loads from members that serve, keeps no copies, or runs for the first time.
+    /// It loads from members that serve, keeps no disk snapshots, or runs for the first time.
     #[default]
     No,
     /// It does not know yet what is on its disk.
     Reading,
-    /// It holds the rows of a copy that was begun at this time of the hybrid clock, in milliseconds. `None`: it has
-    /// found no copy that can be used.
+    /// It holds the rows of a disk snapshot that was begun at this time of the hybrid clock, in milliseconds. `None`: it has
+    /// found no snapshot that can be used.
     Read(Option<u64>),
 }
 
@@ -61,8 +61,8 @@ impl ColdStart {
         matches!(self, ColdStart::Read(_))
     }
 
-    /// The time of the copy that was read.
-    pub(crate) fn copy_rank(self) -> Option<Millis> {
+    /// The time of the disk snapshot that was read.
+    pub(crate) fn snapshot_rank(self) -> Option<Millis> {
         match self {
             ColdStart::Read(begun) => begun.map(Millis),
             ColdStart::No | ColdStart::Reading => None,

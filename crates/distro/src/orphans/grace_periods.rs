@@ -44,8 +44,8 @@ struct Grace {
     slow_until: Millis,
     /// Only the orphans of slow clients are left.
     is_second_part: bool,
-    /// Some of the orphans belong to an earlier process of the member, or were told by another member or a copy on
-    /// disk. They do not live again when the member returns.
+    /// Some of the orphans belong to an earlier process of the member, or were told by another member or a disk
+    /// snapshot. They do not live again when the member returns.
     has_former: bool,
 }
 
@@ -292,7 +292,7 @@ impl Graces {
         }
     }
 
-    /// Lets the orphans of a member stay for `rest`, that of slow clients included, as another member or a copy tells.
+    /// Lets the orphans of a member stay for `rest`, that of slow clients included, as another member or a disk snapshot tells.
     pub(crate) fn grant_rest(&self, id: MemberId, rest: Millis, now: Millis) {
         self.change(id, |Orphaned { grace, dropping, .. }| {
             let until = now + (rest - self.slow_extra);

@@ -15,7 +15,7 @@ use crate::message::ColdStart;
 pub const UNHEARD_LIMIT: Millis = Millis::secs(300);
 
 /// Time without a further part of a snapshot after which it no longer counts as arriving.
-pub(super) const SNAPSHOT_SILENCE: Millis = Millis::secs(10);
+pub(super) const SNAPSHOT_IDLE_TIMEOUT: Millis = Millis::secs(10);
 
 /// What a starting member knows of one peer.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -26,9 +26,9 @@ pub(crate) struct PeerProgress {
     pub(super) contact: Contact,
     /// Its own rows are complete here, and it has taken this member's link.
     pub(super) is_loaded: bool,
-    /// A part of its snapshot came within [`SNAPSHOT_SILENCE`].
+    /// A part of its snapshot came within [`SNAPSHOT_IDLE_TIMEOUT`].
     pub(super) has_sent_lately: bool,
-    /// What it says of its copy on disk.
+    /// What it says of its disk snapshot.
     pub(super) cold: ColdStart,
 }
 
@@ -42,9 +42,9 @@ impl PeerProgress {
         self.cold.is_read()
     }
 
-    /// The rank of the copy that it has read.
-    pub(super) fn copy_rank(&self) -> Option<Millis> {
-        self.cold.copy_rank()
+    /// The rank of the disk snapshot that it has read.
+    pub(super) fn snapshot_rank(&self) -> Option<Millis> {
+        self.cold.snapshot_rank()
     }
 }
 
@@ -190,7 +190,7 @@ fn judge_progress(peers: &[PeerProgress], all_loaded: bool) -> Verdict {
 mod tests {
     use super::*;
 
-    const LIMIT: Millis = Millis(20_000);
+    const GATE_TIMEOUT: Millis = Millis(20_000);
 
     fn peer(id: u64, contact: Contact, is_loaded: bool) -> PeerProgress {
         PeerProgress {
@@ -203,7 +203,7 @@ mod tests {
     }
 
     fn at(peers: &[PeerProgress], all_loaded: bool, waited: u64) -> Verdict {
-        judge(peers, all_loaded, Millis(waited), LIMIT)
+        judge(peers, all_loaded, Millis(waited), GATE_TIMEOUT)
     }
 
     #[test]

@@ -2,9 +2,10 @@
 //!
 //! A member that starts cold may not reach the others: their names lead to old addresses, or packets are lost. It cannot
 //! tell that from being the lone survivor, so it serves after the limit of the gate. Until it has heard a majority, its
-//! [`Basis`] is its copy, of which nothing expires, or nothing. It loads from each of the others as soon as that one serves.
+//! [`ServingSource`] is its disk snapshot, if it has one, and none of those rows expires. It loads from each of the
+//! others as soon as that one serves.
 //!
-//! A member that starts meanwhile may have a newer copy. It is told that this member has started cold, and so uses it.
+//! A member that starts meanwhile may have a newer snapshot. It is told that this member has started cold, and so uses it.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -14,7 +15,7 @@ use rollcall_core::{MemberId, Millis};
 
 use crate::config::DistroConfig;
 use crate::faults::Fault;
-use crate::life::{Basis, Life};
+use crate::lifecycle::{Lifecycle, ServingSource};
 use crate::links::inbound::LinkId;
 use crate::links::peers::Peers;
 use crate::members::Members;
@@ -28,12 +29,12 @@ use crate::turn::{Effect, Report, Turn};
 
 /// Longest wait for the rows of all members that serve, before one is asked for its orphans. Their tombstones keep
 /// deregistered orphans out.
-const TOMBSTONES_WAIT: Millis = Millis(1_500);
+const TOMBSTONES_TIMEOUT: Millis = Millis(1_500);
 
 /// What a cold start has left open.
 pub(crate) struct Unheard {
     config: Arc<DistroConfig>,
-    life: Arc<Life>,
+    lifecycle: Arc<Lifecycle>,
     members: Arc<Members>,
     peers: Arc<Peers>,
     orphans: Arc<Orphans>,
@@ -46,25 +47,25 @@ struct Awaited {
     members: BTreeMap<MemberId, AwaitedMember>,
     /// The random numbers of the processes that were starting when this member began to serve.
     starting: Vec<u64>,
-    /// The rank of the newest copy whose rows are here.
-    copy_rank: Option<Millis>,
+    /// The rank of the newest disk snapshot whose rows are here.
+    snapshot_rank: Option<Millis>,
     /// Members that have served all along and have sent all that they hold. What they lack of their own connections is gone.
     compared: Vec<MemberId>,
     /// How far these had followed the logs of all members. What they lack may have moved to another member until there.
     must_follow: Vec<Followed>,
     /// When this member began to serve.
     since: Millis,
-    /// By then all clients that live have registered again, so that the copies of others add only dead instances.
+    /// By then all clients that live have registered again, so that the disk snapshots of others add only dead instances.
     until: Millis,
 }
 
 /// A member that may hold orphans which are not here.
 #[derive(Clone, Copy, Debug)]
 struct AwaitedMember {
-    /// Its own rows were here at the start, and it has no better copy. So it counts for the majority.
+    /// Its own rows were here at the start, and it has no better disk snapshot. So it counts for the majority.
     is_heard: bool,
-    /// It has told of a better copy than those whose rows were here at the start.
-    has_better_copy: bool,
+    /// It has told of a better disk snapshot than those whose rows were here at the start.
+    has_better_snapshot: bool,
     /// When it was first seen serving.
     serves_since: Option<Millis>,
     /// The link over which its data was asked for.
@@ -80,7 +81,7 @@ impl Unheard {
     ) -> Self {
         Unheard {
             config: this.config.clone(),
-            life: this.life.clone(),
+            lifecycle: this.lifecycle.clone(),
             members,
             peers,
             orphans,
@@ -89,7 +90,7 @@ impl Unheard {
     }
 
     /// Notes that this member is about to serve after a cold start. `source`: the member from which it has loaded.
-    /// `own_rank`: that of its own copy.
+    /// `own_rank`: that of its own disk snapshot.
     pub(super) fn begin(
         &self,
         peers: &[PeerProgress],
@@ -97,13 +98,13 @@ impl Unheard {
         own_rank: Option<Millis>,
         turn: &mut Turn<'_>,
     ) {
-        let copy_rank = own_rank.max(source.and_then(PeerProgress::copy_rank));
+        let snapshot_rank = own_rank.max(source.and_then(PeerProgress::snapshot_rank));
         let await_member = |peer: &PeerProgress| {
-            let has_better_copy = peer.copy_rank() > copy_rank;
+            let has_better_snapshot = peer.snapshot_rank() > snapshot_rank;
             let is_heard = matches!(peer.contact, Contact::Loading | Contact::Ready)
                 && peer.is_loaded
                 && peer.cold != ColdStart::Reading
-                && !has_better_copy;
+                && !has_better_snapshot;
             let has_no_more = match peer.contact {
                 Contact::Loading => is_heard,
                 _ => source.is_some_and(|source| source.id == peer.id),
@@ -112,7 +113,7 @@ impl Unheard {
                 peer.id,
                 AwaitedMember {
                     is_heard,
-                    has_better_copy,
+                    has_better_snapshot,
                     serves_since: None,
                     asked: None,
                 },
@@ -124,22 +125,22 @@ impl Unheard {
             starting: others.iter().filter_map(starting_process).collect(),
             compared: Vec::new(),
             must_follow: Vec::new(),
-            copy_rank,
+            snapshot_rank,
             since: turn.now.mono,
             until: turn.now.mono + self.config.longest_grace(),
         };
-        if copy_rank.is_none() {
-            self.life.await_providers(awaited.until);
+        if snapshot_rank.is_none() {
+            self.lifecycle.await_providers(awaited.until);
         }
-        self.set_basis(basis_of(&awaited, &others, turn.now.mono), turn);
+        self.set_serving_source(serving_source_of(&awaited, &others, turn.now.mono), turn);
         *self.awaited.lock() = awaited;
-        self.peers.tell_start(told_rank(copy_rank), turn);
+        self.peers.tell_start(told_rank(snapshot_rank), turn);
     }
 
     /// Awaits nobody any more.
     pub(super) fn end(&self, turn: &mut Turn<'_>) {
         self.awaited.lock().members.clear();
-        self.set_basis(Basis::Cluster, turn);
+        self.set_serving_source(ServingSource::Cluster, turn);
     }
 
     /// True while a member may still bring rows.
@@ -147,26 +148,26 @@ impl Unheard {
         !self.awaited.lock().members.is_empty()
     }
 
-    /// True while the rows of a better copy are still to come.
-    pub(super) fn awaits_better_copy(&self) -> bool {
+    /// True while the rows of a better disk snapshot are still to come.
+    pub(super) fn awaits_better_snapshot(&self) -> bool {
         let awaited = self.awaited.lock();
-        awaited.members.values().any(|member| member.has_better_copy)
+        awaited.members.values().any(|member| member.has_better_snapshot)
     }
 
-    /// The rank of the newest copy whose rows are here.
-    pub(super) fn copy_rank(&self) -> Option<Millis> {
-        self.awaited.lock().copy_rank
+    /// The rank of the newest disk snapshot whose rows are here.
+    pub(super) fn snapshot_rank(&self) -> Option<Millis> {
+        self.awaited.lock().snapshot_rank
     }
 
-    /// What this member tells another one of its cold start, while that one may have a better copy, lacks the same, or
+    /// What this member tells another one of its cold start, while that one may have a better disk snapshot, lacks the same, or
     /// still takes part in that start.
     pub(super) fn told_to(&self, id: MemberId) -> Option<ColdStart> {
         let process = self.members.table().peer(id).and_then(starting_process);
         let awaited = self.awaited.lock();
         let is_open = awaited.members.contains_key(&id)
             || process.is_some_and(|boot| awaited.starting.contains(&boot))
-            || self.life.basis() != Basis::Cluster;
-        is_open.then(|| told_rank(awaited.copy_rank))
+            || self.lifecycle.serving_source() != ServingSource::Cluster;
+        is_open.then(|| told_rank(awaited.snapshot_rank))
     }
 
     /// Notes that a member has sent all that it holds over this link. `told`: what it has said of its own start.
@@ -182,36 +183,38 @@ impl Unheard {
                 awaited.compared.push(link.member);
                 awaited.must_follow.extend(followed);
             }
-            awaited.copy_rank = awaited.copy_rank.max(told.copy_rank());
+            awaited.snapshot_rank = awaited.snapshot_rank.max(told.snapshot_rank());
         }
     }
 
-    /// Asks the members that serve by now for their data, and keeps the rows of the copy from expiring.
+    /// Asks the members that serve by now for their data, and keeps the rows of the disk snapshot from expiring.
     pub(crate) fn tick(&self, turn: &mut Turn<'_>) {
-        self.compare_copy(turn);
-        if self.life.basis() == Basis::Cluster && !self.awaits_any() {
+        self.compare_disk_snapshot(turn);
+        if self.lifecycle.serving_source() == ServingSource::Cluster && !self.awaits_any() {
             return;
         }
         let (now, awaited) = (turn.now.mono, self.awaited.lock().clone());
         let others = self.members.others();
-        if self.life.basis() != Basis::Cluster {
-            if self.life.basis() == Basis::Copy && !self.config.faults.has(Fault::CopyExpiresAlone) {
+        if self.lifecycle.serving_source() != ServingSource::Cluster {
+            if self.lifecycle.serving_source() == ServingSource::Copy
+                && !self.config.faults.has(Fault::CopyExpiresAlone)
+            {
                 self.orphans
                     .graces()
                     .hold_all(now + self.config.orphan_unreachable);
             }
             self.awaited.lock().until = now + self.config.longest_grace();
-            self.set_basis(basis_of(&awaited, &others, now), turn);
+            self.set_serving_source(serving_source_of(&awaited, &others, now), turn);
         } else if now >= awaited.until {
             return self.end(turn);
         }
-        if self.life.is_serving() && !self.config.faults.has(Fault::NoLateLoad) {
+        if self.lifecycle.is_serving() && !self.config.faults.has(Fault::NoLateLoad) {
             let serving = || others.iter().filter(|member| member.is_serving());
             let mut peers = serving().filter_map(|member| self.peers.get(member.id));
             let has_tombstones = peers.all(|peer| peer.inbound.lock().is_current());
             for member in serving() {
                 if let Some(awaited) = self.note_serving(member.id, now)
-                    && (has_tombstones || awaited.serves_since <= Some(now - TOMBSTONES_WAIT))
+                    && (has_tombstones || awaited.serves_since <= Some(now - TOMBSTONES_TIMEOUT))
                 {
                     self.ask(member.id, awaited.asked, turn);
                 }
@@ -219,10 +222,11 @@ impl Unheard {
         }
     }
 
-    /// Drops the orphans of the copy that their own members no longer know. That waits until the lists are confirmed and the
-    /// logs are followed as far as there, as a client may have moved to a member whose rows are not here yet.
-    fn compare_copy(&self, turn: &mut Turn<'_>) {
-        if !self.life.is_complete() || !self.life.is_confirmed() {
+    /// Drops the orphans of the disk snapshot that their own members no longer know. That waits until the lists are
+    /// confirmed and the logs are followed as far as there, as a client may have moved to a member whose rows are not
+    /// here yet.
+    fn compare_disk_snapshot(&self, turn: &mut Turn<'_>) {
+        if !self.lifecycle.is_complete() || !self.lifecycle.is_confirmed() {
             return;
         }
         let Some(mut compared) = self.take_compared() else {
@@ -231,14 +235,14 @@ impl Unheard {
         compared.retain(|id| self.members.has_alive(*id));
         if !compared.is_empty() {
             self.orphans
-                .compare_copy(|origin, _| compared.contains(&origin), turn);
+                .compare_disk_snapshot(|origin, _| compared.contains(&origin), turn);
         }
         if !self.awaits_any() {
-            self.orphans.end_copy();
+            self.orphans.end_disk_snapshot();
         }
     }
 
-    /// The members with which the copy can be compared. `None` while the log of a living member is behind here.
+    /// The members with which the disk snapshot can be compared. `None` while the log of a living member is behind here.
     fn take_compared(&self) -> Option<Vec<MemberId>> {
         let must_follow = {
             let awaited = self.awaited.lock();
@@ -286,9 +290,9 @@ impl Unheard {
         }
     }
 
-    fn set_basis(&self, basis: Basis, turn: &mut Turn<'_>) {
-        if self.life.set_basis(basis) != basis {
-            turn.push(Effect::Report(Report::Basis(basis)));
+    fn set_serving_source(&self, serving_source: ServingSource, turn: &mut Turn<'_>) {
+        if self.lifecycle.set_serving_source(serving_source) != serving_source {
+            turn.push(Effect::Report(Report::Basis(serving_source)));
         }
     }
 }
@@ -301,20 +305,20 @@ fn starting_process(member: &Member) -> Option<u64> {
         .map(|said| said.boot)
 }
 
-fn told_rank(copy_rank: Option<Millis>) -> ColdStart {
-    ColdStart::Read(copy_rank.map(|rank| rank.0))
+fn told_rank(snapshot_rank: Option<Millis>) -> ColdStart {
+    ColdStart::Read(snapshot_rank.map(|rank| rank.0))
 }
 
 /// What the lists rest on. A member whose address refuses connections has no clients, so nothing is hidden there.
-fn basis_of(awaited: &Awaited, others: &[Member], now: Millis) -> Basis {
+fn serving_source_of(awaited: &Awaited, others: &[Member], now: Millis) -> ServingSource {
     let listed = || others.iter().filter(|member| member.is_listed);
     let is_unheard = |member: &&Member| awaited.members.get(&member.id).is_some_and(|m| !m.is_heard);
     let unheard = || listed().filter(is_unheard);
     let has_majority = 2 * unheard().count() < listed().count() + 1;
     let may_run = unheard().any(|member| member.death != Some(Death::Gone));
-    match awaited.copy_rank {
-        _ if has_majority || !may_run || now.since(awaited.since) >= UNHEARD_LIMIT => Basis::Cluster,
-        Some(_) => Basis::Copy,
-        None => Basis::Nothing,
+    match awaited.snapshot_rank {
+        _ if has_majority || !may_run || now.since(awaited.since) >= UNHEARD_LIMIT => ServingSource::Cluster,
+        Some(_) => ServingSource::Copy,
+        None => ServingSource::Nothing,
     }
 }

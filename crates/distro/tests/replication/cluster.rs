@@ -11,7 +11,7 @@ use rollcall_core::{Instance, Limits, MemberId, Metadata, Millis, Now, Registry,
 use rollcall_distro::codec::{decode, encode_as, format_of};
 use rollcall_distro::disk_format::{decode_part, encode_part};
 use rollcall_distro::message::{Frame, LinkRefusal, Probe, Reply};
-use rollcall_distro::{CopyTime, DistroConfig, Effect, Engine, LinkId, ProbeResult, Turn};
+use rollcall_distro::{DiskSnapshotTime, DistroConfig, Effect, Engine, LinkId, ProbeResult, Turn};
 use smol_str::SmolStr;
 use xxhash_rust::xxh3::Xxh3;
 
@@ -105,7 +105,7 @@ struct Slot {
     paused_until: u64,
     tick_at: u64,
     clients: Vec<ClientId>,
-    copy: Option<(CopyTime, Vec<Vec<u8>>)>,
+    disk_snapshot: Option<(DiskSnapshotTime, Vec<Vec<u8>>)>,
 }
 
 pub(crate) struct Cluster {
@@ -139,7 +139,7 @@ impl Cluster {
             paused_until: 0,
             tick_at: 0,
             clients: Vec::new(),
-            copy: None,
+            disk_snapshot: None,
         };
         Cluster {
             addresses: (1..=n)
@@ -283,10 +283,15 @@ impl Cluster {
                 }
                 Effect::WriteCopy => {
                     let (engine, now) = (self.engine(n).expect("a process"), self.clock());
-                    let parts = engine.copy_all().map(|part| encode_part(&part).expect("a part"));
-                    let copy = engine.begin_copy(now).map(|begun| (begun.time, parts.collect()));
-                    engine.end_copy(true);
-                    self.slots[n].copy = copy.or_else(|| self.slots[n].copy.take());
+                    let parts = engine
+                        .disk_snapshot_parts()
+                        .map(|part| encode_part(&part).expect("a part"));
+                    let disk_snapshot = engine
+                        .begin_disk_snapshot(now)
+                        .map(|begun| (begun.time, parts.collect()));
+                    engine.end_disk_snapshot(true);
+                    self.slots[n].disk_snapshot =
+                        disk_snapshot.or_else(|| self.slots[n].disk_snapshot.take());
                 }
                 Effect::ReadCopy => self.push(self.now + 20, Event::ReadCopy(n, life)),
                 Effect::Report(_) => {}
@@ -476,24 +481,26 @@ impl Cluster {
             }
             Event::ReadCopy(n, life) => {
                 if self.slots[n].life == life && self.engine(n).is_some() {
-                    self.read_copy(n);
+                    self.read_disk_snapshot(n);
                 }
             }
             Event::Step(step) => self.step(step),
         }
     }
 
-    fn read_copy(&mut self, n: usize) {
-        let copy = self.slots[n].copy.clone();
-        if let Some((begun, parts)) = copy
-            && self.call(n, |engine, turn| engine.open_copy(begun, turn.now)).0
+    fn read_disk_snapshot(&mut self, n: usize) {
+        let disk_snapshot = self.slots[n].disk_snapshot.clone();
+        if let Some((begun, parts)) = disk_snapshot
+            && self
+                .call(n, |engine, turn| engine.open_disk_snapshot(begun, turn.now))
+                .0
         {
             for part in parts {
                 let part = decode_part(&part).expect("a part");
-                self.with(n, |engine, turn| engine.take_copy(part, turn));
+                self.with(n, |engine, turn| engine.load_disk_snapshot_part(part, turn));
             }
         }
-        self.with(n, |engine, turn| engine.copy_taken(false, turn));
+        self.with(n, |engine, turn| engine.disk_snapshot_loaded(false, turn));
     }
 
     fn dial(&mut self, from: usize, to: usize, life: u64) {

@@ -47,9 +47,9 @@ proptest! {
     #[test]
     fn writes_of_the_largest_size_end_in_equal_members_after_a_restart_of_each(
         writes in prop::collection::vec((0..3usize, large()), 1..12),
-        has_copies in any::<bool>(),
+        has_disk_snapshots in any::<bool>(),
     ) {
-        check(&writes, Millis(if has_copies { 5_000 } else { 0 }));
+        check(&writes, Millis(if has_disk_snapshots { 5_000 } else { 0 }));
     }
 }
 

@@ -20,7 +20,7 @@ use rollcall_core::events::Cause;
 use rollcall_core::registry::ClientId;
 use rollcall_core::sync::Mutex;
 use rollcall_core::{Metrics, Millis, Now, ServiceKey};
-use rollcall_distro::{Basis, Fault};
+use rollcall_distro::{Fault, ServingSource};
 
 use crate::base::Base;
 use crate::clients::close_reason::Ending;
@@ -199,7 +199,7 @@ impl Departures {
         let n_rows = self.base.registry.n_published(client);
         let moves = connection.is_moving(now.mono)
             // A client may leave a node that refuses its reads.
-            || self.base.engine.basis() == Basis::Nothing
+            || self.base.engine.serving_source() == ServingSource::Nothing
             || self.base.config.faults.has(Fault::LateDeparture)
             || self.base.engine.has_stood_still(now, LEAVES_WITHIN);
         let burst = (ending.cause == Cause::ConnectionClosed).then(|| {

@@ -3,8 +3,8 @@
 #![allow(clippy::unwrap_used)]
 
 use rollcall_core::{Instance, Millis, Now, ServiceKey};
-use rollcall_distro::CopyTime;
-use rollcall_distro::disk_format::CopyPart;
+use rollcall_distro::DiskSnapshotTime;
+use rollcall_distro::disk_format::DiskSnapshotPart;
 use rollcall_distro::message::Op;
 use rollcall_node::{
     Action, Actions, ConnectionInfo, Effect, HttpWrite, Node, NodeConfig, Ticket, UnreadyReason,
@@ -223,7 +223,7 @@ fn a_copy_is_whole_after_a_service_was_dropped_whose_last_change_it_lacks() {
 fn a_copy_that_is_too_old_is_not_used() {
     let node = node(10_000);
     let is_used = |wall: u64| {
-        let begun = CopyTime {
+        let begun = DiskSnapshotTime {
             wall: Millis(wall),
             hybrid: Millis(wall),
         };
@@ -270,8 +270,8 @@ fn a_copy_that_is_read_slowly_is_read_to_its_end() {
 /// Hybrid time of the last write of the row that beats.
 fn stamp(node: &Node) -> u64 {
     let rows = node.copies.all_parts().flat_map(|part| match part {
-        CopyPart::Beats { rows } => rows,
-        CopyPart::Connections { .. } => Vec::new(),
+        DiskSnapshotPart::Beats { rows } => rows,
+        DiskSnapshotPart::Connections { .. } => Vec::new(),
     });
     let stamps = rows.map(|row| match row {
         Op::Versioned { time, .. } => time,

@@ -4,19 +4,19 @@
 
 use rollcall_core::{Instance, MemberId, Millis, Now, ServiceKey};
 use rollcall_distro::codec::FORMAT;
-use rollcall_distro::disk_format::CopyPart;
+use rollcall_distro::disk_format::DiskSnapshotPart;
 use rollcall_distro::message::LinkRefusal;
-use rollcall_distro::{CopyTime, UNHEARD_LIMIT};
+use rollcall_distro::{DiskSnapshotTime, UNHEARD_LIMIT};
 use rollcall_node::{
-    Action, Actions, Basis, Call, Effect, HttpWrite, Node, NodeConfig, NodeError, ProbeResult, RowTarget,
-    Subject, Ticket, UnreadyReason, Verb, Who,
+    Action, Actions, Call, Effect, HttpWrite, Node, NodeConfig, NodeError, ProbeResult, RowTarget,
+    ServingSource, Subject, Ticket, UnreadyReason, Verb, Who,
 };
 
 use crate::trio::{ADDRESSES, Trio};
 
 const GATE_LIMIT: u64 = 20_000;
 
-type Snapshot = (CopyTime, Vec<CopyPart>);
+type Snapshot = (DiskSnapshotTime, Vec<DiskSnapshotPart>);
 
 fn at(mono: u64) -> Now {
     Now::at(Millis(mono), Millis(1_700_000_000_000 + mono))
@@ -107,9 +107,15 @@ impl Survivor {
 fn its_snapshot_stays_after_five_minutes_too_if_no_other_instance_would_remain() {
     let mut survivor = Survivor::start(Some(snapshot()), ProbeResult::Missed);
     survivor.run(UNHEARD_LIMIT.0 - 2_000);
-    assert_eq!((survivor.node.basis(), survivor.read()), (Basis::Copy, Ok(1)));
+    assert_eq!(
+        (survivor.node.basis(), survivor.read()),
+        (ServingSource::Copy, Ok(1))
+    );
     survivor.run(35_000);
-    assert_eq!((survivor.node.basis(), survivor.read()), (Basis::Cluster, Ok(1)));
+    assert_eq!(
+        (survivor.node.basis(), survivor.read()),
+        (ServingSource::Cluster, Ok(1))
+    );
     survivor.probed = ProbeResult::Refused;
     survivor.run(35_000);
     assert_eq!(survivor.read(), Ok(0), "members that do not run have no clients");
@@ -185,7 +191,7 @@ fn without_snapshots_a_member_that_reads_its_store_hides_nothing() {
     trio.run(3_000);
     trio.with(0, |node, turn| node.persistent.caught_up(turn));
     let first = &trio.nodes[0];
-    assert_eq!((first.is_ready(), first.basis()), (true, Basis::Cluster));
+    assert_eq!((first.is_ready(), first.basis()), (true, ServingSource::Cluster));
 }
 
 /// Otherwise the newest snapshot at the next start would be that of the node which knew least.
@@ -210,7 +216,7 @@ fn the_rank_of_its_snapshots_stands_still_in_a_minority() {
     for (probed, growth) in [(ProbeResult::Missed, 0), (ProbeResult::Refused, 10_000)] {
         let mut survivor = Survivor::start(Some(snapshot()), probed);
         survivor.run(UNHEARD_LIMIT.0);
-        assert_eq!(survivor.node.basis(), Basis::Cluster);
+        assert_eq!(survivor.node.basis(), ServingSource::Cluster);
         let rank = |survivor: &Survivor| snapshot_of(&survivor.node, survivor.now).0.hybrid;
         let before = rank(&survivor);
         survivor.run(10_000);

@@ -1,6 +1,6 @@
 //! Loss of power of all nodes at once, and the copies on their disks.
 
-use rollcall_distro::COPY_LIFE;
+use rollcall_distro::DISK_SNAPSHOT_MAX_AGE;
 
 use super::invariants::BEATEN_AGAIN;
 use super::network::SETTLED;
@@ -122,7 +122,7 @@ impl World {
         self.report.blackouts += 1;
         let is_long = self.plan.has_long_blackout;
         let down = match is_long {
-            true => COPY_LIFE.0 + CLOCKS_WRONG,
+            true => DISK_SNAPSHOT_MAX_AGE.0 + CLOCKS_WRONG,
             false => self.rng.u64(500..15_000),
         };
         let has_copies = self.plan.copy_period > 0 && !is_long;

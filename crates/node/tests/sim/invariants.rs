@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use rollcall_core::registry::{Publication, Publisher};
 use rollcall_core::{MemberId, RowKey, ServiceKey, ServiceView};
-use rollcall_node::{Basis, Node};
+use rollcall_node::{Node, ServingSource};
 
 use super::Broken;
 use super::applications::Hosts;
@@ -75,7 +75,7 @@ impl World {
         }
         let ready = self.ready();
         let ready_now: Vec<usize> = ready.iter().map(|(n, _)| *n).collect();
-        if ready.iter().any(|(_, node)| node.basis() == Basis::Copy) {
+        if ready.iter().any(|(_, node)| node.basis() == ServingSource::Copy) {
             self.held_at = now;
         }
         for n in &ready_now {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use rollcall_core::{RowKey, ServiceKey};
-use rollcall_distro::COPY_LIFE;
+use rollcall_distro::DISK_SNAPSHOT_MAX_AGE;
 use rollcall_node::Node;
 
 use super::Broken;
@@ -110,7 +110,7 @@ impl World {
         let Some(floor) = self.slots[n].floor.as_mut().filter(|_| runs) else {
             return;
         };
-        if floor.serves_since.is_none() && wall >= floor.written + COPY_LIFE.0 {
+        if floor.serves_since.is_none() && wall >= floor.written + DISK_SNAPSHOT_MAX_AGE.0 {
             floor.rows.clear();
         }
         floor.serves_since = floor.serves_since.or(serves.then_some(now));

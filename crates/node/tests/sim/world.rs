@@ -6,9 +6,9 @@ use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
 use rollcall_core::registry::RowOp;
 use rollcall_core::steady_clock::SteadyClock;
 use rollcall_core::{MemberId, Millis, Now, ServiceKey};
-use rollcall_distro::CopyTime;
+use rollcall_distro::DiskSnapshotTime;
 use rollcall_distro::codec::FORMAT;
-use rollcall_distro::disk_format::CopyPart;
+use rollcall_distro::disk_format::DiskSnapshotPart;
 use rollcall_distro::message::{Forward, ForwardReply, Frame, LinkHello, LinkRefusal, Probe, Reply, Welcome};
 use rollcall_node::writes::Writes;
 use rollcall_node::{
@@ -134,14 +134,14 @@ enum Waiting {
 #[derive(Clone, Debug)]
 pub(super) struct DiskCopy {
     /// When it was begun, as the node tells it.
-    pub(super) begun: CopyTime,
+    pub(super) begun: DiskSnapshotTime,
     /// The same in virtual time.
     pub(super) begun_at: u64,
     /// The rows in it that lived then.
     pub(super) live_rows: LiveRows,
     /// The services that it has; `None` for all.
     pub(super) changed: Option<Vec<ServiceKey>>,
-    pub(super) parts: Vec<CopyPart>,
+    pub(super) parts: Vec<DiskSnapshotPart>,
 }
 
 pub(super) struct Slot {

@@ -16,8 +16,8 @@ use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
 
 use rollcall_core::ServiceKey;
-use rollcall_distro::disk_format::CopyPart;
-use rollcall_distro::{CopyBegun, CopyTime};
+use rollcall_distro::disk_format::DiskSnapshotPart;
+use rollcall_distro::{DiskSnapshotPlan, DiskSnapshotTime};
 use rollcall_os::files::{private_options, sync_directory_of};
 
 use crate::disk::copy_format::{
@@ -40,7 +40,7 @@ pub(super) struct CopyFiles {
 #[derive(Clone, Copy, Debug)]
 struct Written {
     /// The time in the head of the copy.
-    time: CopyTime,
+    time: DiskSnapshotTime,
     copy_size: u64,
     changes_size: u64,
 }
@@ -64,10 +64,10 @@ impl CopyFiles {
 
     /// Brings the files up to date with the contents of `all` services, or with those `of` the changed ones. Returns the
     /// size of all files.
-    pub(super) fn write<'a, P: Iterator<Item = CopyPart>>(
+    pub(super) fn write<'a, P: Iterator<Item = DiskSnapshotPart>>(
         &mut self,
-        begun: &'a CopyBegun,
-        all: impl Iterator<Item = CopyPart>,
+        begun: &'a DiskSnapshotPlan,
+        all: impl Iterator<Item = DiskSnapshotPart>,
         of: impl FnOnce(&'a [ServiceKey]) -> P,
     ) -> Result<u64, CopyError> {
         // Forget the files until they are complete, so that nothing follows an incomplete block.
@@ -98,8 +98,8 @@ impl CopyFiles {
     fn add(
         &self,
         mut written: Written,
-        replaced: (CopyTime, &[ServiceKey]),
-        parts: impl Iterator<Item = CopyPart>,
+        replaced: (DiskSnapshotTime, &[ServiceKey]),
+        parts: impl Iterator<Item = DiskSnapshotPart>,
     ) -> Result<Written, CopyError> {
         let path = self.changes();
         let is_new = written.changes_size == 0;
@@ -124,7 +124,10 @@ impl CopyFiles {
 
     /// Reads and checks the files, part by part. Of each service, takes only the newest contents. Returns the time of
     /// the last complete write, and the number of parts.
-    pub(super) fn read(&self, mut take: impl FnMut(CopyPart)) -> Result<(CopyTime, u64), CopyError> {
+    pub(super) fn read(
+        &self,
+        mut take: impl FnMut(DiskSnapshotPart),
+    ) -> Result<(DiskSnapshotTime, u64), CopyError> {
         let (mut copy, copy_time) = open(&self.copy, &[COPY, FIRST_COPY])?;
         // The number of the newest block of each unit that has one. The copy has the number 0.
         let (mut newest, mut n_blocks, mut time) = (HashMap::new(), 0, copy_time);
@@ -136,7 +139,7 @@ impl CopyFiles {
             newest.extend(replaced.into_iter().map(|number| (number, n_blocks)));
         }
         let (unit, mut n_parts) = (changes.map(|(_, unit)| unit), 0);
-        let mut take_from = |block: u64, mut part: CopyPart| {
+        let mut take_from = |block: u64, mut part: DiskSnapshotPart| {
             let is_newest =
                 |unit: Unit, service: &ServiceKey| *newest.get(&unit.of(service)).unwrap_or(&0) == block;
             if unit.is_none_or(|unit| part.retain(|service| is_newest(unit, service))) {
@@ -155,7 +158,7 @@ impl CopyFiles {
     }
 
     /// The blocks of the changes, if there are any for the copy with this time.
-    fn open_changes(&self, copy: CopyTime) -> Option<(Reader, Unit)> {
+    fn open_changes(&self, copy: DiskSnapshotTime) -> Option<(Reader, Unit)> {
         [Unit::Service, Unit::Bucket].into_iter().find_map(|unit| {
             let (changes, time) = open(&self.changes(), &[unit.magic()]).ok()?;
             (time == copy).then_some((changes, unit))
@@ -166,8 +169,8 @@ impl CopyFiles {
 /// Writes a copy with all services, and returns its size.
 pub(super) fn write_file(
     path: &Path,
-    begun: CopyTime,
-    parts: impl Iterator<Item = CopyPart>,
+    begun: DiskSnapshotTime,
+    parts: impl Iterator<Item = DiskSnapshotPart>,
 ) -> Result<u64, CopyError> {
     let unfinished = path.with_extension("new");
     let mut out = BufWriter::with_capacity(BUFFER, create(&unfinished)?);
@@ -208,7 +211,7 @@ mod tests {
     }
 
     /// A part with one instance of a service.
-    fn part(n: usize, port: u16) -> CopyPart {
+    fn part(n: usize, port: u16) -> DiskSnapshotPart {
         let instance = Arc::new(Instance::at("10.0.0.7", port));
         let row = RowOp::Versioned {
             service: service(n),
@@ -219,28 +222,28 @@ mod tests {
             },
             value: VersionedValue::Beat(instance),
         };
-        CopyPart::Beats {
+        DiskSnapshotPart::Beats {
             rows: vec![Op::from(&row)],
         }
     }
 
-    fn begun(wall: u64, changed: &[usize]) -> CopyBegun {
-        let time = CopyTime {
+    fn begun(wall: u64, changed: &[usize]) -> DiskSnapshotPlan {
+        let time = DiskSnapshotTime {
             wall: Millis(wall),
             hybrid: Millis(wall + 1),
         };
         let changed = Some(changed.iter().copied().map(service).collect());
-        CopyBegun { time, changed }
+        DiskSnapshotPlan { time, changed }
     }
 
-    fn all(wall: u64) -> CopyBegun {
-        CopyBegun {
+    fn all(wall: u64) -> DiskSnapshotPlan {
+        DiskSnapshotPlan {
             changed: None,
             ..begun(wall, &[])
         }
     }
 
-    fn read(files: &CopyFiles) -> Result<(u64, Vec<CopyPart>), CopyError> {
+    fn read(files: &CopyFiles) -> Result<(u64, Vec<DiskSnapshotPart>), CopyError> {
         let mut parts = Vec::new();
         let (time, n_parts) = files.read(|part| parts.push(part))?;
         assert_eq!(n_parts, parts.len() as u64);
@@ -282,9 +285,9 @@ mod tests {
         assert_ne!(service(1).bucket(), service(2).bucket());
         let joined = |services: &[usize]| {
             let rows = services.iter().flat_map(|n| match part(*n, 80) {
-                CopyPart::Beats { rows } | CopyPart::Connections { rows, .. } => rows,
+                DiskSnapshotPart::Beats { rows } | DiskSnapshotPart::Connections { rows, .. } => rows,
             });
-            CopyPart::Beats { rows: rows.collect() }
+            DiskSnapshotPart::Beats { rows: rows.collect() }
         };
         let dir = tempfile::tempdir().unwrap();
         let files = CopyFiles::new(dir.path().join("a.copy"));

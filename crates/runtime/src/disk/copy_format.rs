@@ -10,9 +10,9 @@ use std::path::Path;
 
 use rollcall_core::registry::N_BUCKETS;
 use rollcall_core::{Millis, ServiceKey};
-use rollcall_distro::CopyTime;
+use rollcall_distro::DiskSnapshotTime;
 use rollcall_distro::codec::{self, CodecError};
-use rollcall_distro::disk_format::{CopyPart, decode_part, encode_part};
+use rollcall_distro::disk_format::{DiskSnapshotPart, decode_part, encode_part};
 use xxhash_rust::xxh3::xxh3_64;
 
 /// First bytes of a copy. The last byte is the version of the format.
@@ -25,7 +25,7 @@ const MAX_FILE: u64 = 4 << 30;
 const MAX_RECORD: usize = codec::MAX_BODY + 64;
 /// Largest number of services that one block replaces.
 pub(super) const MAX_REPLACED: usize = (MAX_RECORD - TIME) / 8;
-/// Size of a [`CopyTime`], in bytes.
+/// Size of a [`DiskSnapshotTime`], in bytes.
 const TIME: usize = 16;
 pub(super) const BUFFER: usize = 256 << 10;
 
@@ -82,7 +82,7 @@ impl Unit {
 pub(super) const HEAD: usize = 32;
 
 /// The head of a file: the first bytes, the time when the copy was begun, and a checksum of both.
-pub(super) fn head(magic: [u8; 8], begun: CopyTime) -> [u8; HEAD] {
+pub(super) fn head(magic: [u8; 8], begun: DiskSnapshotTime) -> [u8; HEAD] {
     let mut head = [0; HEAD];
     head[..8].copy_from_slice(&magic);
     head[8..24].copy_from_slice(time_bytes(begun).as_flattened());
@@ -91,23 +91,23 @@ pub(super) fn head(magic: [u8; 8], begun: CopyTime) -> [u8; HEAD] {
     head
 }
 
-fn time_bytes(time: CopyTime) -> [[u8; 8]; 2] {
+fn time_bytes(time: DiskSnapshotTime) -> [[u8; 8]; 2] {
     [time.wall, time.hybrid].map(|time| time.0.to_le_bytes())
 }
 
-fn time(bytes: &[u8]) -> CopyTime {
+fn time(bytes: &[u8]) -> DiskSnapshotTime {
     let word = |at: usize| {
         let word = bytes.get(at..).and_then(|bytes| bytes.first_chunk());
         Millis(word.map_or(0, |word| u64::from_le_bytes(*word)))
     };
-    CopyTime {
+    DiskSnapshotTime {
         wall: word(0),
         hybrid: word(8),
     }
 }
 
 /// Opens a file and reads its head, which must begin in one of these ways.
-pub(super) fn open(path: &Path, magics: &[[u8; 8]]) -> Result<(Reader, CopyTime), CopyError> {
+pub(super) fn open(path: &Path, magics: &[[u8; 8]]) -> Result<(Reader, DiskSnapshotTime), CopyError> {
     let mut file = BufReader::with_capacity(BUFFER, File::open(path)?).take(MAX_FILE);
     let found: [u8; HEAD] = bytes(&mut file)?;
     let begun = time(&found[8..]);
@@ -120,8 +120,8 @@ pub(super) fn open(path: &Path, magics: &[[u8; 8]]) -> Result<(Reader, CopyTime)
 /// Writes a block that replaces these services, and returns its size.
 pub(super) fn write_block(
     out: &mut impl Write,
-    (time, services): (CopyTime, &[ServiceKey]),
-    parts: impl Iterator<Item = CopyPart>,
+    (time, services): (DiskSnapshotTime, &[ServiceKey]),
+    parts: impl Iterator<Item = DiskSnapshotPart>,
 ) -> Result<u64, CopyError> {
     let hashes = services
         .iter()
@@ -134,8 +134,8 @@ pub(super) fn write_block(
 pub(super) fn read_block(
     file: &mut Reader,
     unit: Unit,
-    take: impl FnMut(CopyPart),
-) -> Result<(CopyTime, Vec<u64>), CopyError> {
+    take: impl FnMut(DiskSnapshotPart),
+) -> Result<(DiskSnapshotTime, Vec<u64>), CopyError> {
     let begin = match unit {
         Unit::Bucket => read_buckets(file)?,
         Unit::Service => {
@@ -152,7 +152,7 @@ pub(super) fn read_block(
 }
 
 /// Reads the begin of a block of version 1: its time, one bit for each bucket, and a checksum of both.
-fn read_buckets(file: &mut Reader) -> Result<(CopyTime, Vec<u64>), CopyError> {
+fn read_buckets(file: &mut Reader) -> Result<(DiskSnapshotTime, Vec<u64>), CopyError> {
     let found: [u8; TIME + N_BUCKETS / 8] = bytes(file)?;
     if u64::from_le_bytes(bytes(file)?) != xxh3_64(&found) {
         return Err(CopyError::Head);
@@ -164,7 +164,7 @@ fn read_buckets(file: &mut Reader) -> Result<(CopyTime, Vec<u64>), CopyError> {
 /// Writes parts and their end. Returns their size.
 pub(super) fn write_parts(
     out: &mut impl Write,
-    parts: impl Iterator<Item = CopyPart>,
+    parts: impl Iterator<Item = DiskSnapshotPart>,
 ) -> Result<u64, CopyError> {
     let (mut size, mut n_parts) = (0, 0u64);
     for part in parts {
@@ -181,7 +181,7 @@ pub(super) fn write_parts(
 }
 
 /// Reads parts up to their end.
-pub(super) fn read_parts(file: &mut Reader, mut take: impl FnMut(CopyPart)) -> Result<(), CopyError> {
+pub(super) fn read_parts(file: &mut Reader, mut take: impl FnMut(DiskSnapshotPart)) -> Result<(), CopyError> {
     let mut n_parts = 0;
     while let Some(record) = read_record(file, n_parts)? {
         take(decode_part(&record).map_err(|_| CopyError::Record(n_parts))?);

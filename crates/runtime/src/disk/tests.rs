@@ -14,8 +14,8 @@ use rollcall_core::registry::{
     ServiceSettings, VersionedValue,
 };
 use rollcall_core::{Instance, MemberId, Metadata, Millis, ServiceKey, Stamp};
-use rollcall_distro::CopyTime;
-use rollcall_distro::disk_format::{CopyPart, KEPT_VERSION};
+use rollcall_distro::DiskSnapshotTime;
+use rollcall_distro::disk_format::{DiskSnapshotPart, KEPT_VERSION};
 use rollcall_distro::message::Op;
 
 use super::copy_files::{CopyFiles, write_file};
@@ -146,7 +146,7 @@ fn operator_data_of_all_versions_is_read() {
 
 #[test]
 fn copies_of_ephemeral_instances_of_all_versions_are_read() {
-    let begun = CopyTime {
+    let begun = DiskSnapshotTime {
         wall: Millis(1_790_000_000_000),
         hybrid: Millis(1_790_000_000_005),
     };
@@ -164,11 +164,11 @@ fn copies_of_ephemeral_instances_of_all_versions_are_read() {
         value: VersionedValue::Beat(instance),
     };
     let parts = vec![
-        CopyPart::Connections {
+        DiskSnapshotPart::Connections {
             origin: 7,
             rows: Vec::new(),
         },
-        CopyPart::Beats {
+        DiskSnapshotPart::Beats {
             rows: vec![Op::from(&row)],
         },
     ];
@@ -176,7 +176,7 @@ fn copies_of_ephemeral_instances_of_all_versions_are_read() {
         let dir = sample(version, "copy", |dir| {
             write_file(&dir.join("copy"), begun, parts.clone().into_iter()).unwrap();
         });
-        let mut read: Vec<CopyPart> = Vec::new();
+        let mut read: Vec<DiskSnapshotPart> = Vec::new();
         let path: PathBuf = dir.path().join("copy");
         let files = CopyFiles::new(path);
         assert_eq!(files.read(|part| read.push(part)).unwrap(), (begun, 2));

@@ -1,16 +1,16 @@
 //! The keys for stored data.
 
 use rollcall_core::Millis;
-use rollcall_distro::COPY_LIFE;
+use rollcall_distro::DISK_SNAPSHOT_MAX_AGE;
 use rollcall_domain::configs::syntax::Modes;
 
 use crate::error::ValueError;
 use crate::keys::topic::topic;
 use crate::values::{events_size, filled, retention, size, time, truth};
 
-/// Longest time between two copies on disk. Nodes do not use a copy older than [`COPY_LIFE`]. With half of that time,
-/// there is always a copy that is young enough.
-const COPY_PERIOD_MAX: Millis = Millis(COPY_LIFE.0 / 2);
+/// Longest time between two copies on disk. Nodes do not use a copy older than [`DISK_SNAPSHOT_MAX_AGE`]. With half of
+/// that time, there is always a copy that is young enough.
+const MAX_DISK_SNAPSHOT_INTERVAL: Millis = Millis(DISK_SNAPSHOT_MAX_AGE.0 / 2);
 
 topic! {
     "Stored data";
@@ -52,7 +52,7 @@ fn data_dir(text: &str) -> Result<String, ValueError> {
 
 fn ephemeral_copy(text: &str) -> Result<Millis, ValueError> {
     time(text).and_then(|time| {
-        if time == Millis(0) || (Millis::secs(1)..=COPY_PERIOD_MAX).contains(&time) {
+        if time == Millis(0) || (Millis::secs(1)..=MAX_DISK_SNAPSHOT_INTERVAL).contains(&time) {
             Ok(time)
         } else {
             Err(ValueError::OutOfBounds("0s or from 1s to 5m"))

@@ -1,6 +1,6 @@
 //! An instance that a starting node does not know yet is not a missing one.
 
-use rollcall_distro::CopyTime;
+use rollcall_distro::DiskSnapshotTime;
 use rollcall_node::{MissingData, Node, NodeConfig, NodeError, UnreadyReason};
 
 use super::*;
@@ -21,7 +21,10 @@ fn started(stored: &[FallbackRule], has_snapshot: bool) -> World {
         node.persistent.caught_up(turn);
         if has_snapshot {
             let wall = turn.now.wall;
-            assert!(node.copies.open(CopyTime { wall, hybrid: wall }, turn.now));
+            assert!(
+                node.copies
+                    .open(DiskSnapshotTime { wall, hybrid: wall }, turn.now)
+            );
         }
         node.copies.taken(turn);
     });

@@ -1,14 +1,14 @@
-//! When a member that starts uses the copy of all rows on its disk.
+//! Decides whether a starting member uses its disk snapshot, and loads the rows.
 //!
 //! A cluster that loses power at once has no member left to load from, and every list would be empty until its clients
-//! have returned. The copy fills that gap. Rows of connections come back as orphans: each is replaced when its
+//! have returned. The snapshot fills that gap. Rows of connections come back as orphans: each is replaced when its
 //! publisher appears, and the rest is dropped after a grace. Rows that live by beats come back as they were, and their
 //! silence counts from then on. All of them are versioned, so that whatever is newer wins. For that, writes after the
-//! start must be newer than all that any member's copy holds, whatever the clocks show by then: the hybrid clock goes
-//! on from beyond the time at which the copy was begun.
+//! start must be newer than all that any member's snapshot holds, whatever the clocks show by then: the hybrid clock goes
+//! on from beyond the time at which the snapshot was begun.
 //!
-//! A copy is used in a cold start only: when no member that answers has served all along. The member with the newest
-//! copy serves first, and all others load from it. A member that has lost its copy, or has an old one, would show lists
+//! A snapshot is used in a cold start only: when no member that answers has served all along. The member with the newest
+//! snapshot serves first, and all others load from it. A member that has lost its snapshot, or has an old one, would show lists
 //! that lack instances.
 
 use std::collections::BTreeMap;
@@ -19,55 +19,55 @@ use rollcall_core::sync::Mutex;
 use rollcall_core::{MemberId, Millis, Now, Registry};
 
 use crate::config::DistroConfig;
-use crate::disk_format::CopyPart;
+use crate::disk_format::DiskSnapshotPart;
 use crate::faults::Fault;
-use crate::life::Life;
+use crate::lifecycle::Lifecycle;
 use crate::links::peers::Peers;
 use crate::message::convert::row_op;
 use crate::message::{ColdStart, Op, Probe};
 use crate::orphans::{Orphans, ShownBy};
-use crate::start::copy_writer::{CopyTime, LONGEST_REST};
+use crate::start::disk_snapshot_writer::{DiskSnapshotTime, MAX_WRITE_BACKOFF};
 use crate::start::gate::{Contact, PeerProgress};
 use crate::this_member::ThisMember;
 use crate::turn::{Effect, Turn};
 
-/// A copy of this age is not used any more.
-pub const COPY_LIFE: Millis = Millis::secs(600);
-/// Longest wait for copies: for the own one to be read, and for members with newer ones to serve.
-const READ_LIMIT: Millis = Millis::secs(30);
-/// A copy is older than this many of the longest waits only if its disk hangs or nothing has changed: one until the next
-/// copy is begun, one in which it is written, and one more.
-const COPIES_APART: u64 = 3;
-/// A copy may lack what was registered at another member so shortly before it was begun.
+/// A disk snapshot of this age is not used any more.
+pub const DISK_SNAPSHOT_MAX_AGE: Millis = Millis::secs(600);
+/// Longest wait for disk snapshots: for this member's to be read, and for members with newer ones to serve.
+const READ_TIMEOUT: Millis = Millis::secs(30);
+/// Unless the disk hangs or nothing changes, a snapshot is at most this many write intervals old: one until the next
+/// snapshot is begun, one in which it is written, and one as a margin.
+const MAX_INTERVALS_BEHIND: u64 = 3;
+/// A disk snapshot may lack what was registered at another member so shortly before it was begun.
 const REPLICATION_LAG: Millis = Millis::secs(5);
 
-/// The copy of this member, and what the others say of theirs.
-pub(crate) struct Copies {
+/// Loads the disk snapshot of this member, and notes what the others say of theirs.
+pub(crate) struct DiskSnapshotLoader {
     config: Arc<DistroConfig>,
     registry: Arc<Registry>,
-    life: Arc<Life>,
+    lifecycle: Arc<Lifecycle>,
     peers: Arc<Peers>,
     orphans: Arc<Orphans>,
     progress: Mutex<Progress>,
 }
 
-/// How far the reading of the copy is.
+/// How far the reading of the disk snapshot is.
 #[derive(Debug, Default)]
 struct Progress {
     /// The process of each member, as it was when it was first heard of.
     met: BTreeMap<MemberId, Met>,
-    /// When this member asked for its copy, or got the last part of it.
+    /// When this member asked for its disk snapshot, or got the last part of it.
     asked: Option<Millis>,
-    /// The rank of the copy that is used: see [`CopyTime::hybrid`].
+    /// The rank of the disk snapshot that is used: see [`DiskSnapshotTime::hybrid`].
     begun: Option<Millis>,
-    /// The copy was written without contact to a majority, or beside a member that was cut off. So it may have live rows that no
-    /// newer one has.
+    /// The disk snapshot was written without contact to a majority, or beside a member that was cut off. So it may have
+    /// live rows that no newer one has.
     is_apart: bool,
-    /// All of the copy was read, or none is used.
+    /// All of the disk snapshot was read, or none is used.
     is_read: bool,
     /// This member has never run before.
     is_new: bool,
-    /// Members whose connections the copy tells of.
+    /// Members whose connections the disk snapshot tells of.
     told_of: Vec<MemberId>,
 }
 
@@ -79,31 +79,31 @@ struct Met {
     served: bool,
 }
 
-impl Copies {
+impl DiskSnapshotLoader {
     pub(crate) fn new(this: &ThisMember, peers: Arc<Peers>, orphans: Arc<Orphans>) -> Self {
-        Copies {
+        DiskSnapshotLoader {
             config: this.config.clone(),
             registry: this.registry.clone(),
-            life: this.life.clone(),
+            lifecycle: this.lifecycle.clone(),
             peers,
             orphans,
             progress: Mutex::default(),
         }
     }
 
-    pub(super) fn has_copies(&self) -> bool {
+    pub(super) fn is_enabled(&self) -> bool {
         self.config.copy_period > Millis(0)
     }
 
     /// Notes whether a process serves that is heard of for the first time.
     pub(crate) fn note_cold(&self, said: &Probe) {
-        if !self.has_copies() || self.life.is_complete() {
+        if !self.is_enabled() || self.lifecycle.is_complete() {
             return;
         }
         let mut progress = self.progress.lock();
         let (id, state) = (MemberId::of(&said.member), said.state);
         if progress.met.get(&id).is_none_or(|met| met.boot != state.boot) {
-            // That it holds rows would prove nothing: they may come from a copy.
+            // That it holds rows would prove nothing: they may come from a disk snapshot.
             let met = Met {
                 boot: state.boot,
                 served: state.ready,
@@ -112,9 +112,9 @@ impl Copies {
         }
     }
 
-    /// What this member says of its copy, while it does not serve.
+    /// What this member says of its disk snapshot, while it does not serve.
     pub(crate) fn cold_start(&self) -> ColdStart {
-        if !self.has_copies() || self.life.is_complete() {
+        if !self.is_enabled() || self.lifecycle.is_complete() {
             return ColdStart::No;
         }
         let progress = self.progress.lock();
@@ -126,16 +126,16 @@ impl Copies {
         }
     }
 
-    /// True when this member need not wait for copies, or no longer. Asks for its own copy if that is not done yet.
+    /// True when this member need not wait for disk snapshots, or no longer. Asks for its own snapshot if that is not done yet.
     /// `source`: the member from which this one has loaded. `waited`: since when this member collects data.
-    pub(super) fn are_settled(
+    pub(super) fn is_settled(
         &self,
         peers: &[PeerProgress],
         source: Option<&PeerProgress>,
         waited: Millis,
         turn: &mut Turn<'_>,
     ) -> bool {
-        if !self.has_copies() {
+        if !self.is_enabled() {
             return true;
         }
         let mut progress = self.progress.lock();
@@ -153,7 +153,7 @@ impl Copies {
             };
             let may_come = own.is_none() && is_early && awaits_absent(peers, progress.is_new);
             let is_settled = progress.is_read && !may_come && !peers.iter().any(has_better);
-            return is_settled || turn.now.mono.since(asked) >= READ_LIMIT;
+            return is_settled || turn.now.mono.since(asked) >= READ_TIMEOUT;
         }
         if progress.is_read {
             return true;
@@ -172,13 +172,14 @@ impl Copies {
         false
     }
 
-    /// Begins with a copy. Returns false when it is too old. A copy from the future is used: the clock was set back,
-    /// so its age is not known, and dead instances for one grace do less harm than empty lists.
-    pub(crate) fn open(&self, begun: CopyTime, now: Now) -> bool {
-        let is_young = now.earliest().since(begun.wall) < COPY_LIFE || self.config.faults.has(Fault::OldCopy);
+    /// Begins to load a disk snapshot. Returns false when it is too old. A snapshot from the future is used: the clock
+    /// was set back, so its age is not known, and dead instances for one grace do less harm than empty lists.
+    pub(crate) fn open(&self, begun: DiskSnapshotTime, now: Now) -> bool {
+        let is_young = now.earliest().since(begun.wall) < DISK_SNAPSHOT_MAX_AGE
+            || self.config.faults.has(Fault::OldCopy);
         if is_young {
-            // Members may have written after they began their last copies. Writes from now on must be newer.
-            let apart = COPIES_APART * self.config.copy_period.max(LONGEST_REST).0;
+            // Members may have written after they began their last disk snapshots. Writes from now on must be newer.
+            let apart = MAX_INTERVALS_BEHIND * self.config.copy_period.max(MAX_WRITE_BACKOFF).0;
             let lost_by = begun.hybrid + Millis(apart);
             self.registry.clock().observe(lost_by.0 << 16);
             let mut progress = self.progress.lock();
@@ -188,17 +189,17 @@ impl Copies {
         is_young
     }
 
-    /// Takes a part of the copy that was asked for.
-    pub(crate) fn take(&self, part: CopyPart, turn: &mut Turn<'_>) {
-        if self.life.is_complete() {
+    /// Takes a part of the disk snapshot that was asked for.
+    pub(crate) fn take(&self, part: DiskSnapshotPart, turn: &mut Turn<'_>) {
+        if self.lifecycle.is_complete() {
             return;
         }
-        // A large copy on a slow machine may take longer than the limit. Only a disk that hangs is given up.
+        // A large snapshot on a slow machine may take longer than the limit. Only a disk that hangs is given up.
         let mut progress = self.progress.lock();
         progress.asked = progress.asked.map(|_| turn.now.mono);
         drop(progress);
         match part {
-            CopyPart::Connections { origin, rows } => {
+            DiskSnapshotPart::Connections { origin, rows } => {
                 let origin = MemberId(origin);
                 let mut progress = self.progress.lock();
                 if !progress.told_of.contains(&origin) {
@@ -209,11 +210,12 @@ impl Copies {
                     self.apply_all(origin, rows, turn);
                 } else {
                     let grace = self.config.longest_grace();
-                    self.orphans.take(ShownBy::Copy, origin, grace, rows, turn);
+                    self.orphans
+                        .take(ShownBy::DiskSnapshot, origin, grace, rows, turn);
                 }
             }
             // Each of these rows names its writer.
-            CopyPart::Beats { rows } => self.apply_all(self.registry.me(), rows, turn),
+            DiskSnapshotPart::Beats { rows } => self.apply_all(self.registry.me(), rows, turn),
         }
     }
 
@@ -223,7 +225,7 @@ impl Copies {
         }
     }
 
-    /// Keeps the rows of the copy while this member waits for others: their grace begins when clients can return.
+    /// Keeps the rows of the disk snapshot while this member waits for others: their grace begins when clients can return.
     pub(crate) fn tick(&self, now: Millis) {
         if self.progress.lock().asked.is_some() {
             self.orphans
@@ -232,7 +234,7 @@ impl Copies {
         }
     }
 
-    /// Notes that all of the copy was handed in, or that there is none that can be used, and tells the others. `is_new`:
+    /// Notes that the whole disk snapshot is loaded, or that there is none that can be used, and tells the others. `is_new`:
     /// this member has never run before.
     pub(crate) fn end(&self, is_new: bool, turn: &mut Turn<'_>) {
         let mut progress = self.progress.lock();
@@ -242,8 +244,9 @@ impl Copies {
         self.peers.tell_start(self.cold_start(), turn);
     }
 
-    /// Begins the graces of rows from the copy, as clients see them from now on. `source`: the member from which this one
-    /// has loaded all orphans. `lacks_rows`: a member may run whose rows are not here. Returns the rank of the copy that was used.
+    /// Begins the graces of rows from the disk snapshot, as clients see them from now on. `source`: the member from
+    /// which this one has loaded all orphans. `lacks_rows`: a member may run whose rows are not here. Returns the rank
+    /// of the snapshot that was used.
     pub(super) fn begin_serving(
         &self,
         lacks_rows: bool,
@@ -256,20 +259,20 @@ impl Copies {
         };
         let read = std::mem::replace(&mut *self.progress.lock(), used);
         let has_newer =
-            |source: &PeerProgress| !source.has_started_cold() || source.copy_rank() >= read.begun;
+            |source: &PeerProgress| !source.has_started_cold() || source.snapshot_rank() >= read.begun;
         // An orphan that the source lacks may live again at a member whose rows are not here.
         let keeps_all = read.is_apart || lacks_rows || self.config.faults.has(Fault::CopyBesideLive);
         let newer_source = source.filter(|source| has_newer(source) && !keeps_all);
         // The last registrations at other members may not have reached the source, so their absence there shows no removal.
-        // Nor does that of rows that are newer than the rank of this copy: they were registered in a minority.
+        // Nor does that of rows that are newer than the rank of this disk snapshot: they were registered in a minority.
         let was_removed = |origin: MemberId, registered: Millis| {
             newer_source.is_some_and(|source| {
                 let has_arrived = read.begun >= Some(registered)
-                    && source.copy_rank() >= Some(registered + REPLICATION_LAG);
+                    && source.snapshot_rank() >= Some(registered + REPLICATION_LAG);
                 !source.has_started_cold() || origin == source.id || has_arrived
             })
         };
-        self.orphans.compare_copy(was_removed, turn);
+        self.orphans.compare_disk_snapshot(was_removed, turn);
         for origin in read.told_of {
             let graces = self.orphans.graces();
             graces.grant_rest(origin, self.config.longest_grace(), turn.now.mono);
@@ -278,8 +281,8 @@ impl Copies {
     }
 }
 
-/// True when a member without a copy must wait for absent members, because their copies may have rows. `is_new`: this member
-/// has never run before.
+/// True when a member without a disk snapshot must wait for absent members, because their snapshots may have rows.
+/// `is_new`: this member has never run before.
 fn awaits_absent(peers: &[PeerProgress], is_new: bool) -> bool {
     // A member that serves has ended this wait for all, and its rows are loaded.
     if peers.iter().any(|peer| peer.contact == Contact::Ready) {
@@ -316,7 +319,7 @@ mod tests {
         ));
     }
 
-    /// A member that serves says nothing of its copy on a new link, so it seems to read the copy for ever.
+    /// A member that serves says nothing of its disk snapshot on a new link, so it seems to read the snapshot for ever.
     #[test]
     fn nobody_waits_beside_a_member_that_serves() {
         assert!(!awaits_absent(&peers(Contact::Ready, ColdStart::Reading), true));

@@ -1,4 +1,4 @@
-//! The life of this member: whether it may serve, at any moment.
+//! The lifecycle of this member: whether it may serve, at any moment.
 //!
 //! A member that starts collects what the others hold, and then serves. When its process stood still for long, it
 //! catches up in the same way. While the others do not list it, it shows the lists it has, and begins anew when they
@@ -10,15 +10,15 @@ use rollcall_core::{Count, Metrics, Millis};
 
 /// A tick that comes this late means that the process stood still. What it has not heard meanwhile says nothing of
 /// others.
-pub(crate) const STALL: Millis = Millis(2_000);
+pub(crate) const STALL_THRESHOLD: Millis = Millis(2_000);
 /// After standing still for this long the others may have counted this member as dead, and its clients may have moved.
 /// It serves no list before it has caught up.
-const LONG_STALL: Millis = Millis(2_900);
+const LONG_STALL_THRESHOLD: Millis = Millis(2_900);
 
 /// In place of the time since which the lists are unconfirmed.
 const CONFIRMED: u64 = u64::MAX;
 
-/// How far a member is in its life.
+/// How far a member is in its lifecycle.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Stage {
     /// It collects what the others hold, and has not served yet.
@@ -36,12 +36,12 @@ pub enum Stage {
     Leaving,
 }
 
-/// What the lists of a member that serves rest on.
+/// The source of the lists that a member serves.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Basis {
+pub enum ServingSource {
     /// What the cluster holds, as far as it runs.
     Cluster,
-    /// A copy on disk, as most members have not answered since the start. Its instances may have registered with those, so
+    /// A disk snapshot, as most members have not answered since the start. Its instances may have registered with those, so
     /// none of them expires.
     Copy,
     /// Only the clients that have come, for the same reason. That a service has no instance here says nothing.
@@ -61,18 +61,18 @@ pub(crate) enum Stall {
 
 /// What decides about the stage. Read with each request, so without a lock.
 #[derive(Debug)]
-pub(crate) struct Life {
+pub(crate) struct Lifecycle {
     /// This member holds what the others hold.
     is_complete: AtomicBool,
     /// There is no other member.
     is_alone: AtomicBool,
     is_unlisted: AtomicBool,
     is_leaving: AtomicBool,
-    /// A [`Basis`].
-    basis: AtomicU8,
+    /// A [`ServingSource`].
+    serving_source: AtomicU8,
     /// Since when the lists are unconfirmed; [`CONFIRMED`] while they are not.
     unconfirmed_since: AtomicU64,
-    /// When all clients have had their time to register again, after a cold start without a copy; else 0.
+    /// When all clients have had their time to register again, after a cold start without a disk snapshot; else 0.
     providers_due: AtomicU64,
     /// Hybrid time from which on this process writes; 0 before. Older rows of this member are those of earlier
     /// processes.
@@ -84,15 +84,15 @@ pub(crate) struct Life {
     stalls: Count,
 }
 
-impl Life {
+impl Lifecycle {
     /// The life of a process that starts now.
     pub(crate) fn new(is_alone: bool, is_complete: bool, now: Millis) -> Self {
-        Life {
+        Lifecycle {
             is_complete: AtomicBool::new(is_complete),
             is_alone: AtomicBool::new(is_alone),
             is_unlisted: AtomicBool::new(false),
             is_leaving: AtomicBool::new(false),
-            basis: AtomicU8::new(Basis::Cluster as u8),
+            serving_source: AtomicU8::new(ServingSource::Cluster as u8),
             unconfirmed_since: AtomicU64::new(CONFIRMED),
             providers_due: AtomicU64::new(0),
             first_write: AtomicU64::new(0),
@@ -149,8 +149,8 @@ impl Life {
         self.is_leaving.load(Ordering::Relaxed)
     }
 
-    pub(crate) fn basis(&self) -> Basis {
-        basis_from(self.basis.load(Ordering::Relaxed))
+    pub(crate) fn serving_source(&self) -> ServingSource {
+        serving_source_from(self.serving_source.load(Ordering::Relaxed))
     }
 
     /// Since when this member lacks the data of a majority.
@@ -161,7 +161,7 @@ impl Life {
 
     /// True while the data of a majority confirm the lists of this member.
     pub(crate) fn is_confirmed(&self) -> bool {
-        self.unconfirmed_since().is_none() && self.basis() == Basis::Cluster
+        self.unconfirmed_since().is_none() && self.serving_source() == ServingSource::Cluster
     }
 
     pub(crate) fn awaits_providers(&self, now: Millis) -> bool {
@@ -174,7 +174,7 @@ impl Life {
 
     /// True when the process has not just stood still without noticing yet. Nobody misses a member that is alone.
     fn is_awake(&self, now: Millis) -> bool {
-        now.since(self.last_tick()) <= LONG_STALL || self.is_alone.load(Ordering::Relaxed)
+        now.since(self.last_tick()) <= LONG_STALL_THRESHOLD || self.is_alone.load(Ordering::Relaxed)
     }
 
     /// True when the process stood still for so long that clients may have given it up, and went on less than `within`
@@ -182,7 +182,7 @@ impl Life {
     pub(crate) fn has_stood_still(&self, now: Millis, within: Millis) -> bool {
         let last_tick = self.last_tick();
         let went_on = Millis(self.went_on.load(Ordering::Relaxed));
-        now.since(last_tick) > LONG_STALL || (went_on.0 > 0 && now.since(went_on) <= within)
+        now.since(last_tick) > LONG_STALL_THRESHOLD || (went_on.0 > 0 && now.since(went_on) <= within)
     }
 
     /// True of a hybrid time at which this process wrote, and not an earlier process of the same member.
@@ -197,11 +197,11 @@ impl Life {
     /// refuse requests until the stall has had its effect.
     pub(crate) fn tick(&self, now: Millis, react: impl FnOnce(Stall)) {
         react(match now.since(self.last_tick()) {
-            gap if gap > LONG_STALL => {
+            gap if gap > LONG_STALL_THRESHOLD => {
                 self.went_on.store(now.0, Ordering::Relaxed);
                 Stall::Long
             }
-            gap if gap > STALL => Stall::Short,
+            gap if gap > STALL_THRESHOLD => Stall::Short,
             _ => Stall::None,
         });
         self.last_tick.store(now.0, Ordering::Release);
@@ -230,8 +230,8 @@ impl Life {
     }
 
     /// Notes what the lists rest on. Returns what they did before.
-    pub(crate) fn set_basis(&self, basis: Basis) -> Basis {
-        basis_from(self.basis.swap(basis as u8, Ordering::Relaxed))
+    pub(crate) fn set_serving_source(&self, serving_source: ServingSource) -> ServingSource {
+        serving_source_from(self.serving_source.swap(serving_source as u8, Ordering::Relaxed))
     }
 
     /// Notes since when the lists are unconfirmed.
@@ -290,11 +290,11 @@ impl Life {
     }
 }
 
-fn basis_from(number: u8) -> Basis {
+fn serving_source_from(number: u8) -> ServingSource {
     match number {
-        _ if number == Basis::Cluster as u8 => Basis::Cluster,
-        _ if number == Basis::Copy as u8 => Basis::Copy,
-        _ => Basis::Nothing,
+        _ if number == ServingSource::Cluster as u8 => ServingSource::Cluster,
+        _ if number == ServingSource::Copy as u8 => ServingSource::Copy,
+        _ => ServingSource::Nothing,
     }
 }
 
@@ -302,57 +302,68 @@ fn basis_from(number: u8) -> Basis {
 mod tests {
     use super::*;
 
-    fn life() -> Life {
-        Life::new(false, false, Millis(0))
+    fn lifecycle() -> Lifecycle {
+        Lifecycle::new(false, false, Millis(0))
     }
 
     #[test]
     fn a_member_serves_when_it_is_complete_and_catches_up_after_standing_still() {
-        let life = life();
-        assert_eq!(life.stage(Millis(0)), Stage::Starting);
-        assert!(life.is_collecting(Millis(0)));
-        life.note_first_write(7);
-        life.complete();
-        assert_eq!(life.stage(Millis(2_900)), Stage::Serving);
-        assert_eq!(life.stage(Millis(2_901)), Stage::CatchingUp, "before it notices");
-        life.tick(Millis(2_901), |stall| {
+        let lifecycle = lifecycle();
+        assert_eq!(lifecycle.stage(Millis(0)), Stage::Starting);
+        assert!(lifecycle.is_collecting(Millis(0)));
+        lifecycle.note_first_write(7);
+        lifecycle.complete();
+        assert_eq!(lifecycle.stage(Millis(2_900)), Stage::Serving);
+        assert_eq!(
+            lifecycle.stage(Millis(2_901)),
+            Stage::CatchingUp,
+            "before it notices"
+        );
+        lifecycle.tick(Millis(2_901), |stall| {
             assert_eq!(stall, Stall::Long);
-            assert_eq!(life.stage(Millis(2_901)), Stage::CatchingUp, "while it notices");
-            life.catch_up();
-            assert!(!life.is_collecting(Millis(2_901)), "the links still look current");
+            assert_eq!(
+                lifecycle.stage(Millis(2_901)),
+                Stage::CatchingUp,
+                "while it notices"
+            );
+            lifecycle.catch_up();
+            assert!(
+                !lifecycle.is_collecting(Millis(2_901)),
+                "the links still look current"
+            );
         });
-        assert_eq!(life.stage(Millis(2_901)), Stage::CatchingUp);
-        life.tick(Millis(4_902), |stall| assert_eq!(stall, Stall::Short));
-        assert!(life.has_stood_still(Millis(4_902), Millis(3_000)));
-        assert!(!life.has_stood_still(Millis(6_902), Millis(3_000)));
+        assert_eq!(lifecycle.stage(Millis(2_901)), Stage::CatchingUp);
+        lifecycle.tick(Millis(4_902), |stall| assert_eq!(stall, Stall::Short));
+        assert!(lifecycle.has_stood_still(Millis(4_902), Millis(3_000)));
+        assert!(!lifecycle.has_stood_still(Millis(6_902), Millis(3_000)));
     }
 
     #[test]
     fn a_member_that_nobody_lists_shows_what_it_has_and_one_that_leaves_shows_nothing() {
-        let life = life();
-        life.set_unlisted(true);
-        assert_eq!(life.stage(Millis(0)), Stage::Unlisted { shows_lists: false });
-        life.complete();
-        assert_eq!(life.stage(Millis(0)), Stage::Unlisted { shows_lists: true });
-        assert!(!life.is_serving() && !life.takes_part());
-        life.leave();
-        assert_eq!(life.stage(Millis(0)), Stage::Leaving);
+        let lifecycle = lifecycle();
+        lifecycle.set_unlisted(true);
+        assert_eq!(lifecycle.stage(Millis(0)), Stage::Unlisted { shows_lists: false });
+        lifecycle.complete();
+        assert_eq!(lifecycle.stage(Millis(0)), Stage::Unlisted { shows_lists: true });
+        assert!(!lifecycle.is_serving() && !lifecycle.takes_part());
+        lifecycle.leave();
+        assert_eq!(lifecycle.stage(Millis(0)), Stage::Leaving);
     }
 
     #[test]
     fn a_member_that_is_alone_has_nobody_to_catch_up_with() {
-        let life = Life::new(true, true, Millis(0));
-        assert_eq!(life.stage(Millis(60_000)), Stage::Serving);
+        let lifecycle = Lifecycle::new(true, true, Millis(0));
+        assert_eq!(lifecycle.stage(Millis(60_000)), Stage::Serving);
     }
 
     #[test]
     fn only_the_first_write_counts_until_the_member_begins_anew() {
-        let life = life();
-        assert!(!life.has_written_at(9));
-        life.note_first_write(5);
-        life.note_first_write(8);
-        assert!(life.has_written_at(6) && !life.has_written_at(5));
-        life.begin_anew();
-        assert!(!life.has_written_at(9));
+        let lifecycle = lifecycle();
+        assert!(!lifecycle.has_written_at(9));
+        lifecycle.note_first_write(5);
+        lifecycle.note_first_write(8);
+        assert!(lifecycle.has_written_at(6) && !lifecycle.has_written_at(5));
+        lifecycle.begin_anew();
+        assert!(!lifecycle.has_written_at(9));
     }
 }

@@ -1,4 +1,4 @@
-//! Whose data arrive here, and whether that confirms the lists of this member.
+//! Watches whether data arrive from a quorum of the members. Only then are the lists of this member confirmed.
 //!
 //! An answered probe proves only that a member lives. This member *hears* it while its data arrive, over its own link or
 //! through a relay. Without a majority that it hears, its lists are *unconfirmed*: a client that is silent here may be
@@ -13,7 +13,7 @@ use rollcall_core::{Millis, Registry};
 
 use crate::config::DistroConfig;
 use crate::faults::Fault;
-use crate::life::{Basis, Life};
+use crate::lifecycle::{Lifecycle, ServingSource};
 use crate::links::peers::{Peer, Peers};
 use crate::members::Members;
 use crate::members::member::Member;
@@ -27,19 +27,19 @@ use crate::turn::{Effect, Report, Turn};
 const SILENT_PERIODS: u64 = 5;
 /// Longest wait for the remaining members once a majority is heard again. The links of one partition come back within
 /// seconds of each other, and a client may be at the last of them.
-const LAST_MEMBERS_WAIT: Millis = Millis::secs(10);
+const LAST_MEMBERS_TIMEOUT: Millis = Millis::secs(10);
 
 /// Longest time for which the backlog of one member waits for those of the others. That is enough for a broken link to come up.
 /// A backlog that has begun to arrive gets twice as long.
-const BACKLOG_WAIT: Millis = Millis::secs(2);
-/// Time between two looks at the backlogs that are awaited.
-const BACKLOG_LOOK: Millis = Millis(100);
+const BACKLOG_TIMEOUT: Millis = Millis::secs(2);
+/// Time between two checks of the backlogs that are awaited.
+const BACKLOG_CHECK_INTERVAL: Millis = Millis(100);
 
 /// Decides whether the lists of this member are confirmed.
-pub(crate) struct Hearing {
+pub(crate) struct QuorumMonitor {
     config: Arc<DistroConfig>,
     registry: Arc<Registry>,
-    life: Arc<Life>,
+    lifecycle: Arc<Lifecycle>,
     orphans: Arc<Orphans>,
     members: Arc<Members>,
     peers: Arc<Peers>,
@@ -49,16 +49,16 @@ pub(crate) struct Hearing {
     last_cut: Mutex<Option<Millis>>,
 }
 
-impl Hearing {
+impl QuorumMonitor {
     pub(crate) fn new(
         this: &ThisMember,
         members: Arc<Members>,
         peers: Arc<Peers>,
         orphans: Arc<Orphans>,
     ) -> Self {
-        Hearing {
+        QuorumMonitor {
             config: this.config.clone(),
-            life: this.life.clone(),
+            lifecycle: this.lifecycle.clone(),
             members,
             peers,
             majority_since: Mutex::default(),
@@ -111,7 +111,7 @@ impl Hearing {
         if members.iter().any(Member::is_cut_off) {
             *self.last_cut.lock() = Some(now);
         }
-        let is_new = self.life.is_new();
+        let is_new = self.lifecycle.is_new();
         if !is_new {
             self.judge(&members, turn);
         }
@@ -121,7 +121,7 @@ impl Hearing {
             .filter(|peer| peer.arrivals.lock().has_backlog(now))
             .collect();
         // Orphans that live again may be ended by the backlog of their member.
-        turn.defers = self.life.is_complete()
+        turn.defers = self.lifecycle.is_complete()
             && !self.config.faults.has(Fault::NoDeferral)
             && with_backlog.iter().any(|peer| {
                 peer.inbound.lock().link().is_some() && self.orphans.graces().is_marking(peer.id)
@@ -137,12 +137,12 @@ impl Hearing {
     fn show_backlogs(&self, with_backlog: &[Arc<Peer>], turn: &mut Turn<'_>) -> Option<Millis> {
         let (now, since) = (turn.now.mono, self.registry.deferred_since()?);
         let wait = |peer: &Arc<Peer>| match *peer.arrivals.lock() {
-            arrivals if arrivals.sends_backlog(now) => BACKLOG_WAIT + BACKLOG_WAIT,
-            arrivals if arrivals.is_backlog_awaited(now) => BACKLOG_WAIT,
+            arrivals if arrivals.sends_backlog(now) => BACKLOG_TIMEOUT + BACKLOG_TIMEOUT,
+            arrivals if arrivals.is_backlog_awaited(now) => BACKLOG_TIMEOUT,
             _ => Millis(0),
         };
         if with_backlog.iter().any(|peer| now < since + wait(peer)) {
-            return Some(now + BACKLOG_LOOK);
+            return Some(now + BACKLOG_CHECK_INTERVAL);
         }
         self.registry.show_deferred(self.config.rows_at_a_time, turn);
         self.registry.deferred_since().map(|_| turn.now.mono)
@@ -173,17 +173,17 @@ impl Hearing {
     /// The lists become unconfirmed in a minority. They are confirmed again when the data of the others are here.
     fn judge(&self, members: &[Member], turn: &mut Turn<'_>) {
         let now = turn.now.mono;
-        let is_apart = self.life.basis() != Basis::Cluster
+        let is_apart = self.lifecycle.serving_source() != ServingSource::Cluster
             || Sides::of(&self.config.address, members).is_minority_here();
-        let was_confirmed = self.life.unconfirmed_since().is_none();
+        let was_confirmed = self.lifecycle.unconfirmed_since().is_none();
         let is_confirmed = {
             let mut majority_since = self.majority_since.lock();
             *majority_since = (!is_apart && !was_confirmed).then(|| majority_since.unwrap_or(now));
-            let has_waited = majority_since.is_some_and(|since| now.since(since) >= LAST_MEMBERS_WAIT);
+            let has_waited = majority_since.is_some_and(|since| now.since(since) >= LAST_MEMBERS_TIMEOUT);
             !is_apart && (was_confirmed || has_waited || self.is_in_step(members, now))
         };
         if is_confirmed != was_confirmed {
-            self.life.set_unconfirmed((!is_confirmed).then_some(now));
+            self.lifecycle.set_unconfirmed((!is_confirmed).then_some(now));
             self.members.renew_view(now);
             self.members.probe_all(turn);
             turn.push(Effect::Report(Report::Confirmed(is_confirmed)));

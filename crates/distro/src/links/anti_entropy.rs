@@ -1,4 +1,4 @@
-//! Digests of rows are compared, and what differs is repaired: first by bucket, then by row.
+//! Anti-entropy: compares the digests of rows, and repairs what differs, first by bucket, then by row.
 
 use hashbrown::{HashMap, HashSet};
 use rollcall_core::events::{Cause, Provenance};
@@ -189,7 +189,7 @@ impl Links {
         turn: &mut Turn<'_>,
         take: impl FnOnce(&mut Turn<'_>) -> R,
     ) -> R {
-        let defers = is_backlog && self.life.is_complete() && !self.config.faults.has(Fault::NoDeferral);
+        let defers = is_backlog && self.lifecycle.is_complete() && !self.config.faults.has(Fault::NoDeferral);
         let outer = std::mem::replace(&mut turn.defers, defers);
         let taken = take(turn);
         turn.defers = outer;
@@ -240,7 +240,7 @@ impl Links {
     /// True when this process wrote the row that bears this stamp, and not an earlier process of the same member.
     fn has_written(&self, stamp: Stamp) -> bool {
         let is_own = stamp.member == self.registry.me();
-        is_own && self.life.is_complete() && self.life.has_written_at(stamp.time)
+        is_own && self.lifecycle.is_complete() && self.lifecycle.has_written_at(stamp.time)
     }
 }
 
