@@ -1,4 +1,4 @@
-//! The sender of a request as handlers know it, and the way of each request through the door.
+//! The sender of a request as handlers know it, and the way of each request through admission control.
 
 use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;
@@ -14,7 +14,7 @@ use smol_str::SmolStr;
 
 use crate::audit::{Audit, Entry, Verdict};
 
-/// The sender of a request that the door has admitted. The default may do nothing.
+/// The sender of a request that has passed admission control. The default may do nothing.
 #[derive(Clone, Debug)]
 pub struct Sender {
     /// Who the sender is.
@@ -31,7 +31,7 @@ pub struct Sender {
     pub said_name: Option<SmolStr>,
     /// Why the sender, an administrator, overrides the rules for configurations.
     pub override_reason: Option<SmolStr>,
-    /// When the door has admitted the request. A handler that does not wait needs no other time.
+    /// When the request was admitted. A handler that does not wait needs no other time.
     pub admitted: Now,
 }
 
@@ -51,10 +51,10 @@ impl Default for Sender {
 }
 
 impl Sender {
-    /// Asks the door, and notes in the audit log when the sender has no right. `name` names the call there.
+    /// Runs admission control, and notes in the audit log when the sender has no right. `name` names the call there.
     ///
     /// # Errors
-    /// The refusal of the door.
+    /// The reason why the call is not admitted.
     pub fn admit(
         exec: &Executor,
         audit: &Audit,

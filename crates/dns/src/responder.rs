@@ -9,7 +9,7 @@ use hickory_proto::rr::{DNSClass, RecordType};
 use rollcall_core::registry::Service;
 use rollcall_core::{Limit, Metrics, Now, ServiceKey, ServiceView};
 use rollcall_node::rights::Identity;
-use rollcall_node::{Call, Node, NodeError, ServingSource, Subject, Verb, Who};
+use rollcall_node::{Call, CallChannel, Node, NodeError, ServingSource, Subject, Verb};
 use rollcall_platform::ip_network::Network;
 use rollcall_settings::address;
 use rollcall_settings::dns::{DnsSettings, MIN_UDP_SIZE};
@@ -326,7 +326,8 @@ impl Responder {
         if !self.node.is_complete() {
             return Err(NodeError::NotReady);
         }
-        let may_lack_names = self.node.basis() == ServingSource::Nothing || self.node.lists.awaits_store();
+        let may_lack_names =
+            self.node.serving_source() == ServingSource::Nothing || self.node.lists.awaits_store();
         let (service, otherwise) = match name {
             AskedName::Service { labels, .. } => (self.find(labels), Subject::Services(None)),
             _ => (None, Subject::Public),
@@ -336,7 +337,7 @@ impl Responder {
                 .as_ref()
                 .map_or(otherwise, |service| Subject::from(service.key()))],
             identity: &Identity::Dns,
-            ..Call::without_subject(Who::Request, Verb::Read)
+            ..Call::without_subject(CallChannel::Request, Verb::Read)
         };
         let service = match self.node.door.admit(&call, now) {
             Ok(_) => service,

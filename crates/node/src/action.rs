@@ -16,9 +16,13 @@ use crate::pattern_watches::told::FuzzyMessage;
 use crate::persistent::probes::Probe;
 use crate::request::{ConnectionId, UdpTarget, WriteDone};
 
-/// Number that the server gives to a write. The answer repeats the number.
+/// The name in release 0.4.0.
+#[doc(hidden)]
+pub use self::CorrelationId as Ticket;
+
+/// Number that the server gives to a write or a long poll. The [`Action`] that responds repeats it as `ticket`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub struct Ticket(pub u64);
+pub struct CorrelationId(pub u64);
 
 /// Number that the node gives to a forwarded write. The reply repeats the number.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -153,7 +157,7 @@ pub enum Action {
     /// Answer a request that waits for a change of configurations.
     ConfigurationChanged {
         /// Number that the server gave to the request.
-        ticket: Ticket,
+        ticket: CorrelationId,
         /// The configuration.
         key: ConfigurationKey,
     },
@@ -167,7 +171,7 @@ pub enum Action {
     /// Answer a write or a forwarded write.
     Answer {
         /// Number that the server gave to the write.
-        ticket: Ticket,
+        ticket: CorrelationId,
         /// The result.
         result: Result<WriteDone, NodeError>,
         /// Position of the change in the log of the accepting member, for a forwarded write.

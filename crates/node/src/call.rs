@@ -8,6 +8,10 @@ use rollcall_core::{ConfigurationKey, ServiceKey};
 
 use crate::rights::identity::{ANONYMOUS, Identity};
 
+/// The name in release 0.4.0.
+#[doc(hidden)]
+pub use self::CallChannel as Who;
+
 /// Kind of action that a caller asks for.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Verb {
@@ -197,14 +201,14 @@ impl<'a> From<&'a ConfigurationKey> for Subject<'a> {
     }
 }
 
-/// Sender of the call.
+/// The channel over which a call arrives.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Who {
-    /// A client on a gRPC transport that has not set up a connection yet.
+pub enum CallChannel {
+    /// A gRPC transport whose client has not set up a connection yet.
     Newcomer,
-    /// A client that has set up a connection.
+    /// A connection that a client has set up.
     Connection,
-    /// The sender of an HTTP request.
+    /// An HTTP request.
     Request,
 }
 
@@ -226,7 +230,7 @@ pub enum Surface<'a> {
 #[derive(Clone, Copy, Debug)]
 pub struct Call<'a> {
     /// Sender of the call.
-    pub who: Who,
+    pub who: CallChannel,
     /// What the caller wants to do.
     pub verb: Verb,
     /// Objects of the call. A call may name several services. The list is empty when the request names no readable
@@ -242,7 +246,7 @@ pub struct Call<'a> {
 
 impl Call<'_> {
     /// A call of a client that names no subject.
-    pub fn without_subject(who: Who, verb: Verb) -> Self {
+    pub fn without_subject(who: CallChannel, verb: Verb) -> Self {
         Call {
             who,
             verb,

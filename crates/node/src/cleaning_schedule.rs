@@ -7,15 +7,15 @@ use std::sync::{Arc, OnceLock};
 use rollcall_core::registry::{Lives, N_BUCKETS};
 use rollcall_core::{Metrics, Millis, Now, ServiceKey};
 
-use crate::base::Base;
-use crate::room::Room;
+use crate::component::Component;
+use crate::context::NodeContext;
 use crate::turn::Turn;
 
 /// Time in which every bucket is cleaned once.
-const ROUND: Millis = Millis(10_000);
+const CLEANING_INTERVAL: Millis = Millis(10_000);
 /// Time for which removals are remembered while a member is cut off. It still lists what was removed, and brings that back if
 /// nobody remembers.
-const TOMBSTONE_LIFE_IN_CUT: Millis = Millis::secs(3_600);
+const PARTITION_TOMBSTONE_TTL: Millis = Millis::secs(3_600);
 /// Number of buckets after which operator data are cleaned, about once a second. This also ends quarantines.
 const BUCKETS_PER_RECORDS: usize = N_BUCKETS / 10;
 /// Time that the other members get to offer their surplus rows. A digest that agrees here covers only the rows of its sender.
@@ -23,7 +23,7 @@ const REPAIR_TIME: Millis = Millis::secs(60);
 
 /// The next bucket to clean, and the time for it.
 pub(crate) struct Cleaning {
-    base: Arc<Base>,
+    context: Arc<NodeContext>,
     next: AtomicU64,
     bucket: AtomicU64,
     /// When the digests of all members first agreed.
@@ -31,9 +31,9 @@ pub(crate) struct Cleaning {
 }
 
 impl Cleaning {
-    pub(crate) fn new(base: &Arc<Base>, now: Now) -> Self {
+    pub(crate) fn new(context: &Arc<NodeContext>, now: Now) -> Self {
         Cleaning {
-            base: base.clone(),
+            context: context.clone(),
             next: AtomicU64::new(now.mono.0),
             bucket: AtomicU64::new(0),
             first_in_sync: OnceLock::new(),
@@ -42,7 +42,7 @@ impl Cleaning {
 
     /// Tells the registry when all members have compared their data with this process.
     fn watch_comparison(&self, now: Now) {
-        let Base { registry, engine, .. } = &*self.base;
+        let NodeContext { registry, engine, .. } = &*self.context;
         if registry.tombstone_expiry(now).is_none()
             && engine.is_ready()
             && engine.members_in_sync(now).len() == engine.members().len()
@@ -53,14 +53,14 @@ impl Cleaning {
     }
 }
 
-impl Room for Cleaning {
+impl Component for Cleaning {
     fn tick(&self, turn: &mut Turn<'_>) -> Option<Millis> {
-        let Base {
+        let NodeContext {
             config,
             registry,
             engine,
             ..
-        } = &*self.base;
+        } = &*self.context;
         let now = turn.now.mono;
         // A member that is not ready has written nothing yet, so a correction of its clock leaves no lead.
         if engine.is_ready() {
@@ -71,7 +71,7 @@ impl Room for Cleaning {
         let lives = Lives {
             empty_service: config.empty_service_life,
             tombstone: match engine.was_cut(config.tombstone_life, turn.now) {
-                true => config.tombstone_life.max(TOMBSTONE_LIFE_IN_CUT),
+                true => config.tombstone_life.max(PARTITION_TOMBSTONE_TTL),
                 false => config.tombstone_life,
             },
             operator_tombstone: config.operator_tombstone_life,
@@ -86,10 +86,10 @@ impl Room for Cleaning {
                 registry.clean_records(lives.operator_tombstone, &owns, turn);
             }
             registry.clean(bucket, lives, &owns, turn);
-            due += ROUND.0 / N_BUCKETS as u64;
+            due += CLEANING_INTERVAL.0 / N_BUCKETS as u64;
             n_cleaned += 1;
         }
-        let next = due.max(now.0.saturating_sub(ROUND.0));
+        let next = due.max(now.0.saturating_sub(CLEANING_INTERVAL.0));
         self.next.store(next, Ordering::Relaxed);
         // A node that is idle cleans with its regular tick.
         None

@@ -71,7 +71,7 @@ pub struct NodeConfig {
     pub orphan_slow_extra: Millis,
     /// Time for which a node without the data of a majority lists silent instances. Default 5 min.
     pub unconfirmed_limit: Millis,
-    /// Time between two copies of ephemeral instances to disk; 0 for no copies. Default 0.
+    /// Time between two disk snapshots of ephemeral instances; 0 for none. Default 0.
     pub copy_period: Millis,
     /// Time between two probes to a member. Default 1 s.
     pub probe_interval: Millis,

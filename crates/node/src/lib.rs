@@ -4,19 +4,21 @@
 //! clients and operators. This crate has no I/O, no runtime and no clock: `rollcall-runtime` adds them. The simulation
 //! in `tests/` runs whole clusters of nodes.
 //!
-//! [`Node`] is a list of rooms. Each room is one feature with its own state, deadlines and counters.
+//! [`Node`] is a list of components. Each component is one feature with its own state, deadlines and counters.
 
 pub mod action;
-mod base;
+pub mod admission;
 pub mod call;
 mod cleaning_schedule;
 pub mod clients;
+mod component;
 pub mod config;
 pub mod configurations;
-pub mod door;
-pub mod ephemeral_copy;
+mod context;
+pub mod disk_snapshots;
 pub mod error;
 pub mod fallbacks;
+mod former_names;
 mod health;
 pub mod lists;
 mod member_events;
@@ -35,25 +37,28 @@ mod readiness;
 pub mod reports;
 pub mod request;
 pub mod rights;
-mod room;
 mod timer;
 mod turn;
 mod unready_reason;
 pub mod writes;
 
-pub use action::{Accepted, Action, Actions, ForwardId, MovingReport, Push, Silenced, Ticket, UdpPush};
-pub use call::{Call, Subject, Surface, Verb, Who};
+pub use action::{
+    Accepted, Action, Actions, CorrelationId, ForwardId, MovingReport, Push, Silenced, UdpPush,
+};
+pub use call::{Call, CallChannel, Subject, Surface, Verb};
 pub use clients::CloseReason;
 pub use config::{Login, NodeConfig};
 pub use configurations::{AskedClient, Heard, ListenerStatus, Md5};
 pub use error::{MissingData, NodeError};
+#[doc(hidden)]
+pub use former_names::*;
 pub use lists::ServiceAnswer;
 pub use moving::ask_to_move::MemberLoad;
 pub use node::Node;
 pub use operators::access::{OperatorAccess, OperatorToken};
 pub use operators::services_and_namespaces::NamespaceStatus;
 pub use operators::status::ServerStatus;
-pub use operators::switches::Heeded;
+pub use operators::switches::EffectiveSwitches;
 pub use pattern_watches::FuzzyMessage;
 pub use pushes::Poll;
 pub use pushes::latencies::{PushWay, RecentCosts};

@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 
 use rollcall_core::{Instance, Millis, Now, Registry, ServiceKey, ServiceView};
 
-use crate::base::Base;
+use crate::context::NodeContext;
 use crate::error::{MissingData, NodeError};
 use crate::fallbacks::{self, Fallbacks};
 use crate::operators::switches::Switches;
@@ -24,18 +24,22 @@ pub struct ServiceAnswer {
     pub cache: Millis,
 }
 
-/// Answers queries of clients. Check each call with `Door::admit` first, because a node that is still loading has
+/// Answers queries of clients. Check each call with `Admission::admit` first, because a node that is still loading has
 /// incomplete lists.
 pub struct Lists {
-    base: Arc<Base>,
+    context: Arc<NodeContext>,
     switches: Arc<Switches>,
     fallbacks: Arc<Fallbacks>,
 }
 
 impl Lists {
-    pub(crate) fn new(base: &Arc<Base>, switches: &Arc<Switches>, fallbacks: &Arc<Fallbacks>) -> Self {
+    pub(crate) fn new(
+        context: &Arc<NodeContext>,
+        switches: &Arc<Switches>,
+        fallbacks: &Arc<Fallbacks>,
+    ) -> Self {
         Lists {
-            base: base.clone(),
+            context: context.clone(),
             switches: switches.clone(),
             fallbacks: fallbacks.clone(),
         }
@@ -43,12 +47,12 @@ impl Lists {
 
     /// Notes whether the cluster has a store whose persistent instances and fallback rules this node has never got.
     pub fn set_awaits_store(&self, awaits_store: bool) {
-        self.base.awaits_store.store(awaits_store, Ordering::Release);
+        self.context.awaits_store.store(awaits_store, Ordering::Release);
     }
 
     /// See [`Lists::set_awaits_store`].
     pub fn awaits_store(&self) -> bool {
-        self.base.awaits_store()
+        self.context.awaits_store()
     }
 
     /// The list of [`Lists::query`], for a response or a push. It is refused if it may differ from the right one only because
@@ -76,7 +80,7 @@ impl Lists {
 
     /// The own list of a service, for writers and operators.
     pub fn registered(&self, service: &ServiceKey, now: Now) -> ServiceAnswer {
-        self.answer(self.base.registry.read(service, now))
+        self.answer(self.context.registry.read(service, now))
     }
 
     fn answer(&self, (view, last_ref_time): (Arc<ServiceView>, Millis)) -> ServiceAnswer {
@@ -103,7 +107,7 @@ impl Lists {
             return Err(NodeError::Page(page_size));
         }
         let start = page_no.saturating_sub(1).saturating_mul(page_size).max(0) as usize;
-        let catalog = self.base.registry.catalog();
+        let catalog = self.context.registry.catalog();
         let mut all = self
             .fallbacks
             .rules()
@@ -134,24 +138,24 @@ impl Lists {
         port: u16,
         cluster: &str,
     ) -> Result<Arc<Instance>, NodeError> {
-        instance(&self.base.registry, service, ip, port, cluster)
+        instance(&self.context.registry, service, ip, port, cluster)
     }
 }
 
 impl Names<ServiceKey> for Lists {
     fn version(&self) -> u64 {
-        self.base.registry.catalog().version() + self.fallbacks.n_rule_changes()
+        self.context.registry.catalog().version() + self.fallbacks.n_rule_changes()
     }
 
     fn matching(&self, limit: usize, is_meant: &dyn Fn(&ServiceKey) -> bool) -> Vec<ServiceKey> {
-        self.base.registry.catalog().matching(limit, is_meant)
+        self.context.registry.catalog().matching(limit, is_meant)
     }
 
     fn borrowed(&self, namespace: &str, group: Option<&str>) -> Vec<ServiceKey> {
         let names = self
             .fallbacks
             .rules()
-            .borrowed_names(self.base.registry.catalog(), namespace, group);
+            .borrowed_names(self.context.registry.catalog(), namespace, group);
         names
             .into_iter()
             .filter_map(|(key, has_instance)| has_instance.then_some(key))

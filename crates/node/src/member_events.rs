@@ -3,16 +3,22 @@
 use rollcall_core::events::{Cause, Change, MemberChange};
 use rollcall_distro::{Effect, Member, Report};
 
-use crate::base::Base;
+use crate::context::NodeContext;
 use crate::turn::Turn;
 
 /// Records the event of an effect of the replication, if it has one.
-pub(crate) fn record(base: &Base, effect: &Effect, turn: &Turn<'_>) {
-    let member = |id| base.engine.members().into_iter().find(|member| member.id == id);
+pub(crate) fn record(context: &NodeContext, effect: &Effect, turn: &Turn<'_>) {
+    let member = |id| {
+        context
+            .engine
+            .members()
+            .into_iter()
+            .find(|member| member.id == id)
+    };
     let (id, change, cause) = match *effect {
         Effect::Joined(id) => {
             if let Some(member) = member(id) {
-                base.registry.events().note_member(&member.address);
+                context.registry.events().note_member(&member.address);
             }
             (id, MemberChange::Joined, Cause::Operator)
         }
@@ -27,7 +33,8 @@ pub(crate) fn record(base: &Base, effect: &Effect, turn: &Turn<'_>) {
         }
         _ => return,
     };
-    let provenance = base.registry.provenance(cause, turn);
-    base.registry
+    let provenance = context.registry.provenance(cause, turn);
+    context
+        .registry
         .record_event(id.0, Change::Member(id, change), provenance, turn.now);
 }

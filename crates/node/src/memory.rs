@@ -9,10 +9,10 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use rollcall_core::{Count, Metrics, Millis, Now};
 use smol_str::SmolStr;
 
-use crate::base::Base;
 use crate::call::{Call, Surface, Verb};
+use crate::component::Component;
+use crate::context::NodeContext;
 use crate::error::NodeError;
-use crate::room::Room;
 use crate::turn::Turn;
 
 /// Share of the limit, in percent, above which the node refuses new connections.
@@ -29,7 +29,7 @@ const IN_FLIGHT_MAX: usize = 256 << 20;
 
 /// The memory of the process against its limit. The server measures the memory several times a second.
 pub struct Memory {
-    base: Arc<Base>,
+    context: Arc<NodeContext>,
     used: AtomicUsize,
     /// Share of its limit that the fullest other serving member uses, in percent.
     fullest_other: AtomicUsize,
@@ -37,9 +37,9 @@ pub struct Memory {
 }
 
 impl Memory {
-    pub(crate) fn new(base: &Arc<Base>) -> Self {
+    pub(crate) fn new(context: &Arc<NodeContext>) -> Self {
         Memory {
-            base: base.clone(),
+            context: context.clone(),
             used: AtomicUsize::new(0),
             fullest_other: AtomicUsize::new(0),
             refused: Count::default(),
@@ -58,12 +58,12 @@ impl Memory {
 
     /// Number of bytes that the process may use; 0 for no limit.
     pub fn limit(&self) -> usize {
-        self.base.config.memory_limit
+        self.context.config.memory_limit
     }
 
     /// Largest number of bytes in flight on all connections together: requests, answers and pushes.
     pub fn in_flight_max(&self) -> usize {
-        match self.base.config.memory_limit {
+        match self.context.config.memory_limit {
             0 => IN_FLIGHT_MAX,
             limit => (limit / IN_FLIGHT_PART).min(IN_FLIGHT_MAX),
         }
@@ -95,9 +95,9 @@ impl Memory {
     /// The member because of which new data are refused now: this one, or the fullest other one.
     pub fn full_member(&self) -> Option<SmolStr> {
         if self.percent() >= GROWTH_UP_TO {
-            return Some(self.base.config.self_address.clone());
+            return Some(self.context.config.self_address.clone());
         }
-        let (member, share) = self.base.engine.fullest_other()?;
+        let (member, share) = self.context.engine.fullest_other()?;
         (share >= GROWTH_UP_TO).then_some(member)
     }
 
@@ -105,7 +105,7 @@ impl Memory {
     fn percent(&self) -> usize {
         let used = self.used.load(Ordering::Relaxed);
         (used.saturating_mul(100))
-            .checked_div(self.base.config.memory_limit)
+            .checked_div(self.context.config.memory_limit)
             .unwrap_or(0)
     }
 
@@ -141,10 +141,10 @@ impl Memory {
     }
 }
 
-impl Room for Memory {
+impl Component for Memory {
     fn tick(&self, _: &mut Turn<'_>) -> Option<Millis> {
-        self.base.engine.note_memory(self.percent());
-        let fullest = self.base.engine.fullest_other();
+        self.context.engine.note_memory(self.percent());
+        let fullest = self.context.engine.fullest_other();
         self.fullest_other
             .store(fullest.map_or(0, |(_, share)| share), Ordering::Relaxed);
         None
@@ -159,7 +159,7 @@ impl Room for Memory {
         out.gauge(
             "rollcall_memory_limit_bytes",
             "Memory that the process may use (memory_limit), 0 for no limit",
-            self.base.config.memory_limit,
+            self.context.config.memory_limit,
         );
         out.counter(
             "rollcall_memory_refused",
@@ -172,7 +172,7 @@ impl Room for Memory {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::call::Who;
+    use crate::call::CallChannel;
     use crate::config::NodeConfig;
 
     const VERBS: [Verb; 7] = [
@@ -189,14 +189,14 @@ mod tests {
         let address = "10.0.0.1:8848";
         let mut config = NodeConfig::new(address, &[address], 1);
         config.memory_limit = limit;
-        Memory::new(&Base::new(config, 1, Now::at(Millis(1_000), Millis(0))))
+        Memory::new(&NodeContext::new(config, 1, Now::at(Millis(1_000), Millis(0))))
     }
 
     fn refused(memory: &Memory, surface: Surface<'_>) -> Vec<&'static str> {
         let is_refused = |verb: &Verb| {
             let call = Call {
                 surface,
-                ..Call::without_subject(Who::Request, *verb)
+                ..Call::without_subject(CallChannel::Request, *verb)
             };
             memory.check(&call).is_err()
         };

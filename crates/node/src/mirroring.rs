@@ -7,22 +7,22 @@ use rollcall_distro::codec::MIRROR_FORMAT;
 pub use rollcall_distro::{OwnershipView, Stage};
 use smol_str::SmolStr;
 
-use crate::base::Base;
+use crate::context::NodeContext;
 use crate::error::NodeError;
 use crate::memory::Memory;
 use crate::operators::services_and_namespaces::Records;
 
 /// Ownership, formats and limits, for the mirror.
 pub struct Mirroring {
-    base: Arc<Base>,
+    context: Arc<NodeContext>,
     records: Arc<Records>,
     memory: Arc<Memory>,
 }
 
 impl Mirroring {
-    pub(crate) fn new(base: &Arc<Base>, records: &Arc<Records>, memory: &Arc<Memory>) -> Self {
+    pub(crate) fn new(context: &Arc<NodeContext>, records: &Arc<Records>, memory: &Arc<Memory>) -> Self {
         Mirroring {
-            base: base.clone(),
+            context: context.clone(),
             records: records.clone(),
             memory: memory.clone(),
         }
@@ -30,17 +30,17 @@ impl Mirroring {
 
     /// Who owns which service.
     pub fn ownership(&self) -> Arc<OwnershipView> {
-        self.base.engine.view()
+        self.context.engine.view()
     }
 
     /// Whether this member starts, serves or leaves.
     pub fn stage(&self, now: Now) -> Stage {
-        self.base.engine.stage(now)
+        self.context.engine.stage(now)
     }
 
     /// The addresses of the other members that serve.
     pub fn serving_peers(&self) -> Vec<SmolStr> {
-        let members = self.base.engine.members().into_iter();
+        let members = self.context.engine.members().into_iter();
         members
             .filter(|member| member.is_listed && member.is_serving())
             .map(|member| member.address)
@@ -49,7 +49,7 @@ impl Mirroring {
 
     /// The addresses of the members that are not known to read mirrored rows.
     pub fn older_members(&self) -> Vec<SmolStr> {
-        let members = self.base.engine.members().into_iter();
+        let members = self.context.engine.members().into_iter();
         members
             .filter(|member| member.is_listed && !member.speaks(MIRROR_FORMAT))
             .map(|member| member.address)
@@ -61,7 +61,7 @@ impl Mirroring {
     /// # Errors
     /// The rule or the limit that it breaks.
     pub fn check(&self, service: &ServiceKey, instance: &Instance, is_new: bool) -> Result<(), NodeError> {
-        self.base.write_rules().check_instance(instance)?;
+        self.context.write_rules().check_instance(instance)?;
         if is_new {
             limits::check_namespace(service.namespace())?;
             limits::check_group(service.group())?;

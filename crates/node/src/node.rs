@@ -1,7 +1,7 @@
-//! The node: the list of its rooms, and the work that needs several rooms.
+//! The node: the list of its components, and the work that needs several components.
 //!
 //! Any thread may pass calls, frames, probe results and ticks to the node. [`Node::run`] begins a [`Turn`] for each,
-//! lets the rooms do their work, and collects the actions for the server. The node has no I/O, no clock and no random
+//! lets the components do their work, and collects the actions for the server. The node has no I/O, no clock and no random
 //! numbers of its own.
 
 use std::fmt;
@@ -12,8 +12,8 @@ use rollcall_core::{ConfigurationKey, Limits, Metrics, Millis, Now, Registry, Se
 use rollcall_distro::{Effect, Report, ServingSource, Stage};
 
 use crate::action::{Action, Actions};
-use crate::base::Base;
-use crate::call::{Call, Verb, Who};
+use crate::admission::Admission;
+use crate::call::{Call, CallChannel, Verb};
 use crate::cleaning_schedule::Cleaning;
 use crate::clients::Clients;
 use crate::clients::close_reason::CloseReason;
@@ -22,10 +22,11 @@ use crate::clients::connection::Awaited;
 use crate::clients::connections::Connections;
 use crate::clients::departures::Departures;
 use crate::clients::deregistrations::Deregistrations;
+use crate::component::Component;
 use crate::config::{Login, NodeConfig};
 use crate::configurations::Configurations;
-use crate::door::Door;
-use crate::ephemeral_copy::Copies;
+use crate::context::NodeContext;
+use crate::disk_snapshots::DiskSnapshots;
 use crate::error::NodeError;
 use crate::fallbacks::{FallbackRules, Fallbacks};
 use crate::health::Health;
@@ -49,18 +50,17 @@ use crate::pushes::acknowledgements::Outcome;
 use crate::reports::Reports;
 use crate::request::{ConnectionId, ConnectionInfo};
 use crate::rights::{Accounts, Denial, Identity, Rights};
-use crate::room::Room;
 use crate::timer::Timer;
 use crate::turn::Turn;
 use crate::writes::Writes;
 
 /// Longest time between two ticks.
-const TICK_MAX: Millis = Millis(1_000);
+const MAX_TICK_INTERVAL: Millis = Millis(1_000);
 
-/// One node of a cluster: the list of its rooms.
+/// One node of a cluster: the list of its components.
 pub struct Node {
-    /// Admits calls, or refuses them.
-    pub door: Door,
+    /// Admission control: admits calls, or refuses them.
+    pub door: Admission,
     /// Measures whether the process has too much to do.
     pub overload: Arc<Overload>,
     /// Measures whether the process has enough memory.
@@ -99,8 +99,8 @@ pub struct Node {
     pub store_lag: StoreLag,
     /// Exchange of messages with the other members.
     pub peers: Peers,
-    /// The copy of ephemeral instances on disk.
-    pub copies: Copies,
+    /// The disk snapshot of ephemeral instances.
+    pub copies: DiskSnapshots,
     /// Answers to questions of operators.
     pub reports: Reports,
     health: Health,
@@ -110,13 +110,13 @@ pub struct Node {
     cleaning: Cleaning,
     timer: Timer,
     connections: Arc<Connections>,
-    pub(crate) base: Arc<Base>,
+    pub(crate) context: Arc<NodeContext>,
 }
 
 impl fmt::Debug for Node {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Node")
-            .field("address", &self.base.config.self_address)
+            .field("address", &self.context.config.self_address)
             .finish_non_exhaustive()
     }
 }
@@ -125,39 +125,42 @@ impl Node {
     /// Creates a node whose process starts now. `boot` is a random number that identifies this process.
     pub fn new(config: NodeConfig, boot: u64, now: Now) -> Self {
         let seed = config.seed ^ boot;
-        let base = Base::new(config, boot, now);
-        let overload = Arc::new(Overload::new(base.config.busy_after, base.config.request_wait));
-        let memory = Arc::new(Memory::new(&base));
-        let connections = Arc::new(Connections::new(&base.config));
-        let switches = Arc::new(Switches::new(&base));
-        let records = Arc::new(Records::new(&base));
-        let persistent = Arc::new(Persistent::new(&base, &records, &memory, &switches));
-        let fallbacks = Arc::new(Fallbacks::new(&base));
-        let lists = Arc::new(Lists::new(&base, &switches, &fallbacks));
-        let pushes = Arc::new(Pushes::new(&base, &connections, &switches, &lists, &fallbacks));
-        let moves = Arc::new(MoveRequests::new(&base, &connections));
-        let minority = Arc::new(Minority::new(&base, &connections, &moves));
-        let departures = Arc::new(Departures::new(&base, &connections, &minority));
-        let deregistrations = Arc::new(Deregistrations::new(&base, &connections));
-        let watches = Watches::new(&base, &connections);
+        let context = NodeContext::new(config, boot, now);
+        let overload = Arc::new(Overload::new(
+            context.config.busy_after,
+            context.config.request_wait,
+        ));
+        let memory = Arc::new(Memory::new(&context));
+        let connections = Arc::new(Connections::new(&context.config));
+        let switches = Arc::new(Switches::new(&context));
+        let records = Arc::new(Records::new(&context));
+        let persistent = Arc::new(Persistent::new(&context, &records, &memory, &switches));
+        let fallbacks = Arc::new(Fallbacks::new(&context));
+        let lists = Arc::new(Lists::new(&context, &switches, &fallbacks));
+        let pushes = Arc::new(Pushes::new(&context, &connections, &switches, &lists, &fallbacks));
+        let moves = Arc::new(MoveRequests::new(&context, &connections));
+        let minority = Arc::new(Minority::new(&context, &connections, &moves));
+        let departures = Arc::new(Departures::new(&context, &connections, &minority));
+        let deregistrations = Arc::new(Deregistrations::new(&context, &connections));
+        let watches = Watches::new(&context, &connections);
         watches.set_names(lists.clone());
         Node {
-            door: Door::new(&base, &switches, &overload, &memory),
+            door: Admission::new(&context, &switches, &overload, &memory),
             overload,
-            clients: Clients::new(&base, &connections, &records, &deregistrations),
-            writes: Writes::new(&base, &switches, &records, &memory, &deregistrations),
+            clients: Clients::new(&context, &connections, &records, &deregistrations),
+            writes: Writes::new(&context, &switches, &records, &memory, &deregistrations),
             watches,
-            configuration_watches: Watches::new(&base, &connections),
-            configurations: Configurations::new(&base, &connections),
-            peers: Peers::new(&base, &departures),
-            mirroring: Mirroring::new(&base, &records, &memory),
-            copies: Copies::new(&base),
-            reports: Reports::new(&base, &connections, &pushes, &persistent),
-            health: Health::new(&base, &switches, &connections, now),
-            even_out: EvenOut::new(&base, &connections, &moves, seed, now),
-            store_lag: StoreLag::new(&base, &connections, &moves),
-            cleaning: Cleaning::new(&base, now),
-            override_expiry: OverrideExpiry::new(&base),
+            configuration_watches: Watches::new(&context, &connections),
+            configurations: Configurations::new(&context, &connections),
+            peers: Peers::new(&context, &departures),
+            mirroring: Mirroring::new(&context, &records, &memory),
+            copies: DiskSnapshots::new(&context),
+            reports: Reports::new(&context, &connections, &pushes, &persistent),
+            health: Health::new(&context, &switches, &connections, now),
+            even_out: EvenOut::new(&context, &connections, &moves, seed, now),
+            store_lag: StoreLag::new(&context, &connections, &moves),
+            cleaning: Cleaning::new(&context, now),
+            override_expiry: OverrideExpiry::new(&context),
             timer: Timer::new(),
             lists,
             fallbacks,
@@ -171,13 +174,13 @@ impl Node {
             departures,
             deregistrations,
             connections,
-            base,
+            context,
         }
     }
 
-    /// The rooms, in the order in which a tick calls them: first those that change rows, then those that send messages
+    /// The components, in the order in which a tick calls them: first those that change rows, then those that send messages
     /// to clients.
-    fn rooms(&self) -> [&dyn Room; 20] {
+    fn components(&self) -> [&dyn Component; 20] {
         [
             &*self.overload,
             &*self.memory,
@@ -204,10 +207,10 @@ impl Node {
 
     /// Runs one call. Adds the actions that the server must carry out afterwards to `actions`.
     pub fn run<R>(&self, now: Now, actions: &mut Actions, call: impl FnOnce(&mut Turn<'_>) -> R) -> R {
-        let mut turn = Turn::new(self.base.engine.turn(now), actions);
+        let mut turn = Turn::new(self.context.engine.turn(now), actions);
         let result = call(&mut turn);
         self.settle(&mut turn);
-        if self.base.registry.has_durable() {
+        if self.context.registry.has_durable() {
             turn.wake();
         }
         turn.end(&self.timer);
@@ -218,15 +221,15 @@ impl Node {
     pub fn tick(&self, turn: &mut Turn<'_>) -> Millis {
         let now = turn.now.mono;
         self.timer.begin_tick();
-        let mut next = self.base.engine.tick(turn).min(now + TICK_MAX);
-        self.base.registry.release_held(turn);
-        for room in self.rooms() {
-            let due = room.tick(turn);
+        let mut next = self.context.engine.tick(turn).min(now + MAX_TICK_INTERVAL);
+        self.context.registry.release_held(turn);
+        for component in self.components() {
+            let due = component.tick(turn);
             next = next.min(due.unwrap_or(next));
             self.settle(turn);
         }
-        next = next.min(self.base.registry.next_release().unwrap_or(next));
-        let durable = self.base.registry.take_durable();
+        next = next.min(self.context.registry.next_release().unwrap_or(next));
+        let durable = self.context.registry.take_durable();
         if !durable.is_empty() {
             turn.ask(Action::Store(durable));
         }
@@ -234,12 +237,12 @@ impl Node {
         next.max(now)
     }
 
-    /// Tells the rooms about all changes of a turn so far.
+    /// Tells the components about all changes of a turn so far.
     fn settle(&self, turn: &mut Turn<'_>) {
         loop {
             self.deregistrations.check_connections(turn);
-            self.base.engine.signal_writes(turn);
-            self.base.registry.bound_tombstones(turn);
+            self.context.engine.signal_writes(turn);
+            self.context.registry.bound_tombstones(turn);
             self.watches.names_changed(turn);
             let changes = std::mem::take(&mut turn.changes);
             let effects = std::mem::take(&mut turn.effects);
@@ -261,9 +264,9 @@ impl Node {
         }
     }
 
-    /// Tells the rooms about an effect of the replication, and hands the effect to the server.
+    /// Tells the components about an effect of the replication, and hands the effect to the server.
     fn heed(&self, effect: Effect, turn: &mut Turn<'_>) {
-        member_events::record(&self.base, &effect, turn);
+        member_events::record(&self.context, &effect, turn);
         match effect {
             Effect::Left(member) => self.writes.forward_elsewhere(member, turn),
             Effect::Report(Report::Unlisted) => self.moves.send_all_away(turn),
@@ -279,13 +282,13 @@ impl Node {
     /// Opens a connection for a client.
     ///
     /// # Errors
-    /// The errors of [`Door::admit`], and [`NodeError::TooManyConnections`].
+    /// The errors of [`Admission::admit`], and [`NodeError::TooManyConnections`].
     pub fn open_connection(
         &self,
         info: ConnectionInfo,
         turn: &mut Turn<'_>,
     ) -> Result<ConnectionId, NodeError> {
-        let call = Call::without_subject(Who::Newcomer, Verb::Connect);
+        let call = Call::without_subject(CallChannel::Newcomer, Verb::Connect);
         self.door.admit(&call, turn.now)?;
         let id = self.clients.open(info, turn)?;
         self.health.watch(id, turn.now);
@@ -320,7 +323,7 @@ impl Node {
         self.configurations
             .connection_ended(&connection, ending.cause, turn.now);
         self.deregistrations.ended(&connection, turn);
-        if !self.base.engine.is_leaving() {
+        if !self.context.engine.is_leaving() {
             self.departures.ended(&connection, ending, turn.now);
             turn.wake();
         }
@@ -357,23 +360,23 @@ impl Node {
 
     /// Begins to leave. From now on the node is not ready and owns no service. Tells every member at once.
     pub fn start_leaving(&self, turn: &mut Turn<'_>) {
-        self.base.engine.start_leaving(turn);
-        self.base.registry.events().wake_reader(); // Streams of events end.
+        self.context.engine.start_leaving(turn);
+        self.context.registry.events().wake_reader(); // Streams of events end.
     }
 
     /// The advertised address of this node.
     pub fn address(&self) -> &str {
-        &self.base.config.self_address
+        &self.context.config.self_address
     }
 
     /// Who may do what.
     pub fn rights(&self) -> &Rights {
-        &self.base.rights
+        &self.context.rights
     }
 
     /// Takes the present accounts. Closes the connections of users who are locked or removed, so their instances go too.
     pub fn set_accounts(&self, accounts: Arc<Accounts>, turn: &mut Turn<'_>) {
-        let rights = &self.base.rights;
+        let rights = &self.context.rights;
         rights.set(accounts.clone());
         turn.wake();
         if rights.login() != Login::On {
@@ -407,7 +410,7 @@ impl Node {
 
     /// Takes the present fallback rules, and pushes the lists that they change.
     pub fn set_fallbacks(&self, rules: FallbackRules, turn: &mut Turn<'_>) {
-        if self.base.engine.stage(turn.now) == Stage::Starting
+        if self.context.engine.stage(turn.now) == Stage::Starting
             || self.persistent.may_be_old()
             || self.lists.awaits_store()
         {
@@ -430,55 +433,55 @@ impl Node {
                 || self.configurations.withholds_from(id)
         };
         if is_other && follows_rights() {
-            self.base.rights.note_change();
+            self.context.rights.note_change();
         }
     }
 
     /// The registry, for reading.
     pub fn registry(&self) -> &Registry {
-        &self.base.registry
+        &self.context.registry
     }
 
     /// What the lists of this node rest on.
-    pub fn basis(&self) -> ServingSource {
-        self.base.engine.serving_source()
+    pub fn serving_source(&self) -> ServingSource {
+        self.context.engine.serving_source()
     }
 
     /// True while the data of a majority confirm the lists of this node.
     pub fn is_confirmed(&self) -> bool {
-        self.base.engine.is_confirmed()
+        self.context.engine.is_confirmed()
     }
 
     /// Monotonic time of the last tick.
     pub fn last_tick(&self) -> Millis {
-        self.base.engine.last_tick()
+        self.context.engine.last_tick()
     }
 
     /// True once the node has begun to leave.
     pub fn is_leaving(&self) -> bool {
-        self.base.engine.is_leaving()
+        self.context.engine.is_leaving()
     }
 
     /// True while no member that answers lists this node. Then the node serves only reads.
     pub fn is_unlisted(&self) -> bool {
-        self.base.engine.is_unlisted()
+        self.context.engine.is_unlisted()
     }
 
     /// The limits for everything that callers send or make the node keep.
     pub fn limits(&self) -> &Limits {
-        &self.base.limits
+        &self.context.limits
     }
 
     /// All metrics of the node.
     pub fn metrics(&self, now: Now) -> Metrics {
         let mut out = Metrics::default();
-        for room in self.rooms() {
-            room.metrics(&mut out, now);
+        for component in self.components() {
+            component.metrics(&mut out, now);
         }
-        self.base.engine.metrics(&mut out, now);
-        self.base.registry.metrics(&mut out);
-        self.base.limits.metrics(&mut out);
-        self.base.rights.metrics(&mut out);
+        self.context.engine.metrics(&mut out, now);
+        self.context.registry.metrics(&mut out);
+        self.context.limits.metrics(&mut out);
+        self.context.rights.metrics(&mut out);
         out
     }
 }

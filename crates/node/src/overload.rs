@@ -6,8 +6,8 @@ use rollcall_core::metrics::{Family, Value};
 use rollcall_core::{Count, Metrics, Micros, Millis, Now};
 
 use crate::call::{Call, Surface, Verb};
+use crate::component::Component;
 use crate::error::NodeError;
-use crate::room::Room;
 use crate::turn::Turn;
 
 /// Time for which tasks must wait too long before the node refuses new connections.
@@ -82,7 +82,7 @@ impl Overload {
     }
 }
 
-impl Room for Overload {
+impl Component for Overload {
     fn tick(&self, _: &mut Turn<'_>) -> Option<Millis> {
         None
     }
@@ -110,7 +110,7 @@ impl Room for Overload {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::call::Who;
+    use crate::call::CallChannel;
 
     const VERBS: [Verb; 6] = [
         Verb::Connect,
@@ -124,7 +124,7 @@ mod tests {
     fn call(verb: Verb, surface: Surface<'_>) -> Call<'_> {
         Call {
             surface,
-            ..Call::without_subject(Who::Request, verb)
+            ..Call::without_subject(CallChannel::Request, verb)
         }
     }
 

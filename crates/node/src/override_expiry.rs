@@ -9,19 +9,19 @@ use rollcall_core::registry::Override;
 use rollcall_core::sync::Mutex;
 use rollcall_core::{Metrics, Millis, Now, RowKey, ServiceKey};
 
-use crate::base::Base;
-use crate::room::Room;
+use crate::component::Component;
+use crate::context::NodeContext;
 use crate::turn::Turn;
 
 /// Time between two checks of the members.
 const CHECK_INTERVAL: Millis = Millis::secs(1);
 /// Time for which the other members leave an override to the owner of its service. They act too, because the owner may have
 /// started after the instance had gone.
-const OWNER_FIRST: Millis = Millis::secs(5);
+const NON_OWNER_DELAY: Millis = Millis::secs(5);
 
 /// Ends overrides after `nacos_override_life`.
 pub struct OverrideExpiry {
-    base: Arc<Base>,
+    context: Arc<NodeContext>,
     stability: Mutex<Stability>,
 }
 
@@ -35,9 +35,9 @@ struct Stability {
 }
 
 impl OverrideExpiry {
-    pub(crate) fn new(base: &Arc<Base>) -> Self {
+    pub(crate) fn new(context: &Arc<NodeContext>) -> Self {
         OverrideExpiry {
-            base: base.clone(),
+            context: context.clone(),
             stability: Mutex::default(),
         }
     }
@@ -45,12 +45,12 @@ impl OverrideExpiry {
     /// Ends the overrides that are due. Those for which `is_native` is true stay for `override_life`; only the server can read
     /// the notes that tell them apart.
     pub fn end_due(&self, is_native: &dyn Fn(&ServiceKey, &RowKey, &Override) -> bool, turn: &mut Turn<'_>) {
-        let Base {
+        let NodeContext {
             config,
             registry,
             engine,
             ..
-        } = &*self.base;
+        } = &*self.context;
         let gone_before = turn.now.mono - config.nacos_override_life;
         if self
             .check_members(turn.now)
@@ -62,7 +62,7 @@ impl OverrideExpiry {
         for service in registry.overridden_services() {
             let gone_before = match view.owner(&service) == Some(engine.me()) {
                 true => gone_before,
-                false => gone_before - OWNER_FIRST,
+                false => gone_before - NON_OWNER_DELAY,
             };
             registry.end_abandoned_overrides(
                 &service,
@@ -75,7 +75,7 @@ impl OverrideExpiry {
 
     /// Returns since when the cluster has been stable, if it is.
     fn check_members(&self, now: Now) -> Option<Millis> {
-        let engine = &self.base.engine;
+        let engine = &self.context.engine;
         let mut members = engine.members();
         members.retain(|member| member.is_listed);
         let is_whole = engine.is_ready_at(now)
@@ -98,7 +98,7 @@ impl OverrideExpiry {
     }
 }
 
-impl Room for OverrideExpiry {
+impl Component for OverrideExpiry {
     fn tick(&self, turn: &mut Turn<'_>) -> Option<Millis> {
         if turn.now.mono >= self.stability.lock().next_check {
             self.check_members(turn.now);

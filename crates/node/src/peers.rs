@@ -7,20 +7,20 @@ use rollcall_distro::message::{Frame, LinkHello, LinkRefusal, Probe, Reply, Welc
 use rollcall_distro::{LacksSelf, LinkError, LinkId, ProbeResult};
 use smol_str::SmolStr;
 
-use crate::base::Base;
 use crate::clients::departures::Departures;
+use crate::context::NodeContext;
 use crate::turn::Turn;
 
 /// Takes messages from other members, and returns those for them.
 pub struct Peers {
-    base: Arc<Base>,
+    context: Arc<NodeContext>,
     departures: Arc<Departures>,
 }
 
 impl Peers {
-    pub(crate) fn new(base: &Arc<Base>, departures: &Arc<Departures>) -> Self {
+    pub(crate) fn new(context: &Arc<NodeContext>, departures: &Arc<Departures>) -> Self {
         Peers {
-            base: base.clone(),
+            context: context.clone(),
             departures: departures.clone(),
         }
     }
@@ -31,19 +31,19 @@ impl Peers {
     /// # Errors
     /// [`LacksSelf`] when the list lacks this node. Then nothing has changed.
     pub fn set_members(&self, list: &[SmolStr], turn: &mut Turn<'_>) -> Result<(), LacksSelf> {
-        let taken = self.base.engine.set_members(list, turn);
+        let taken = self.context.engine.set_members(list, turn);
         turn.wake();
         taken
     }
 
     /// The member list, sorted, this node included.
     pub fn list(&self) -> Vec<SmolStr> {
-        self.base.engine.list()
+        self.context.engine.list()
     }
 
     /// The other members to connect to, including those that only other members list.
     pub fn all(&self) -> Vec<(MemberId, SmolStr)> {
-        self.base
+        self.context
             .engine
             .members()
             .iter()
@@ -53,22 +53,22 @@ impl Peers {
 
     /// The other members that serve, and whose digests have lately agreed with what this node holds.
     pub fn in_sync(&self, now: Now) -> Vec<SmolStr> {
-        self.base.engine.members_in_sync(now)
+        self.context.engine.members_in_sync(now)
     }
 
     /// Keeps a starting node from serving, or lets it go on. It loads the data of the others meanwhile.
     pub fn hold_start(&self, is_held: bool, turn: &mut Turn<'_>) {
-        self.base.engine.hold_start(is_held, turn);
+        self.context.engine.hold_start(is_held, turn);
     }
 
     /// True once this node would have begun to serve without [`Peers::hold_start`].
     pub fn has_reached_hold(&self) -> bool {
-        self.base.engine.has_reached_hold()
+        self.context.engine.has_reached_hold()
     }
 
     /// The first message of this node on a new link to another member.
     pub fn hello(&self) -> LinkHello {
-        self.base.engine.hello()
+        self.context.engine.hello()
     }
 
     /// Accepts a link from another member.
@@ -80,12 +80,12 @@ impl Peers {
         hello: &LinkHello,
         turn: &mut Turn<'_>,
     ) -> Result<(LinkId, MemberId, Welcome), LinkRefusal> {
-        self.base.engine.accept_link(hello, turn)
+        self.context.engine.accept_link(hello, turn)
     }
 
     /// Notes that an inbound link broke.
     pub fn inbound_down(&self, link: LinkId, turn: &mut Turn<'_>) {
-        self.base.engine.inbound_down(link, turn);
+        self.context.engine.inbound_down(link, turn);
     }
 
     /// Takes a frame on an inbound link.
@@ -93,36 +93,36 @@ impl Peers {
     /// # Errors
     /// [`LinkError`]. Then close the link.
     pub fn on_frame(&self, link: LinkId, frame: Frame, turn: &mut Turn<'_>) -> Result<(), LinkError> {
-        self.base.engine.on_frame(link, frame, turn)
+        self.context.engine.on_frame(link, frame, turn)
     }
 
     /// The next reply for an inbound link.
     pub fn poll_reply(&self, link: LinkId) -> Option<Reply> {
-        self.base.engine.poll_reply(link)
+        self.context.engine.poll_reply(link)
     }
 
     /// Notes that an outbound link is open. The member reads messages of format version `format`.
     pub fn link_up(&self, to: MemberId, format: u8, welcome: Welcome, turn: &mut Turn<'_>) -> LinkId {
-        if self.base.engine.is_unlisted() {
+        if self.context.engine.is_unlisted() {
             // This member is the first that lists this node again. It must not get rows that have ended meanwhile.
             self.departures.let_moved_go(turn);
         }
-        self.base.engine.link_up(to, format, &welcome, turn)
+        self.context.engine.link_up(to, format, &welcome, turn)
     }
 
     /// Notes that a member refused this node's hello.
     pub fn link_refused(&self, by: MemberId, refusal: &LinkRefusal, turn: &mut Turn<'_>) {
-        self.base.engine.link_refused(by, refusal, turn);
+        self.context.engine.link_refused(by, refusal, turn);
     }
 
     /// Notes that an outbound link broke.
     pub fn link_down(&self, link: LinkId, now: Now) {
-        self.base.engine.link_down(link, now);
+        self.context.engine.link_down(link, now);
     }
 
     /// The next frame for an outbound link. After `None`, wait for `Effect::LinkReady`.
     pub fn poll_link(&self, link: LinkId, now: Now) -> Option<Frame> {
-        self.base.engine.poll_link(link, now)
+        self.context.engine.poll_link(link, now)
     }
 
     /// Takes a reply on an outbound link.
@@ -130,12 +130,12 @@ impl Peers {
     /// # Errors
     /// [`LinkError`]. Then close the link.
     pub fn on_reply(&self, link: LinkId, reply: Reply, turn: &mut Turn<'_>) -> Result<(), LinkError> {
-        self.base.engine.on_reply(link, reply, turn)
+        self.context.engine.on_reply(link, reply, turn)
     }
 
     /// A probe for the own advertised address, to check that this process answers there.
     pub fn own_probe(&self, now: Now) -> Probe {
-        self.base.engine.own_probe(now)
+        self.context.engine.own_probe(now)
     }
 
     /// Answers a probe of another member, or of a process that uses this node's address.
@@ -143,17 +143,17 @@ impl Peers {
     /// # Errors
     /// [`LinkRefusal`] when the sender is not a member of this cluster.
     pub fn on_probe(&self, probe: &Probe, turn: &mut Turn<'_>) -> Result<Probe, LinkRefusal> {
-        self.base.engine.on_probe(probe, turn)
+        self.context.engine.on_probe(probe, turn)
     }
 
     /// Notes whether writes to the disk are far too slow. While they are, other members own the services of this node.
     /// Reads and connections go on.
     pub fn note_disk(&self, is_slow: bool, turn: &mut Turn<'_>) {
-        self.base.engine.set_impaired(is_slow, turn);
+        self.context.engine.set_impaired(is_slow, turn);
     }
 
     /// Takes the result of a probe that this node asked for.
     pub fn probe_done(&self, to: MemberId, result: ProbeResult, turn: &mut Turn<'_>) {
-        self.base.engine.probe_done(to, result, turn);
+        self.context.engine.probe_done(to, result, turn);
     }
 }

@@ -1,4 +1,4 @@
-//! Collects the reasons why the node is unready. Without one, it is ready.
+//! Readiness: collects the reasons why the node is unready. Without one, it is ready.
 
 use rollcall_distro::GateWait;
 
@@ -9,7 +9,7 @@ use crate::unready_reason::UnreadyReason;
 impl Node {
     /// Why the node fails its readiness check; empty when it passes.
     pub fn unready_reasons(&self) -> Vec<UnreadyReason> {
-        let engine = &self.base.engine;
+        let engine = &self.context.engine;
         if engine.is_leaving() {
             return vec![UnreadyReason::Leaving];
         }
@@ -20,10 +20,13 @@ impl Node {
             Some(GateWait::Store) if !reasons.is_empty() => {}
             wait => reasons.extend(wait.map(UnreadyReason::from)),
         }
-        if self.base.rights.is_waiting() {
+        if self.context.rights.is_waiting() {
             reasons.push(UnreadyReason::PermissionsUnknown);
         }
-        if !matches!(self.switches.heeded().status, None | Some(ServerStatus::ReadOnly)) {
+        if !matches!(
+            self.switches.effective().status,
+            None | Some(ServerStatus::ReadOnly)
+        ) {
             reasons.push(UnreadyReason::SwitchedOff);
         }
         reasons
@@ -36,6 +39,6 @@ impl Node {
 
     /// True when the node has all lists and the rights that it needs. A node may begin to leave before that.
     pub fn is_complete(&self) -> bool {
-        self.base.engine.is_complete() && !self.base.rights.is_waiting()
+        self.context.engine.is_complete() && !self.context.rights.is_waiting()
     }
 }

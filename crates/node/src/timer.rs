@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use rollcall_core::Millis;
 
-/// No tick is planned. One may be running, and have passed the room that has new work.
+/// No tick is planned. One may be running, and have passed the component that has new work.
 const UNPLANNED: u64 = u64::MAX;
 /// The server has been asked for a tick.
 const WOKEN: u64 = 0;

@@ -12,7 +12,7 @@ use rollcall_distro::{Effect, ProbeResult, Report};
 use rollcall_net::client_connection::Transport;
 use rollcall_net::listen::bytes_in_flight::InFlight;
 use rollcall_net::proxy_faults::ProxyFaults;
-use rollcall_node::action::{Accepted, Action, Actions, Ticket};
+use rollcall_node::action::{Accepted, Action, Actions, CorrelationId};
 use rollcall_node::error::NodeError;
 use rollcall_node::request::{ConnectionId, WriteDone};
 use rollcall_node::{CloseReason, Node, Turn};
@@ -51,15 +51,15 @@ struct Shell {
     streams: Arc<ClientStreams>,
     ended: Arc<EndedConnections>,
     sources: Sources,
-    tickets: DashMap<u64, oneshot::Sender<Answer>, foldhash::fast::RandomState>,
-    next_ticket: AtomicU64,
+    pending_writes: DashMap<u64, oneshot::Sender<Answer>, foldhash::fast::RandomState>,
+    next_correlation_id: AtomicU64,
     wake: Notify,
     peers: OnceLock<Box<dyn PeerLinks>>,
     store: Option<Arc<OperatorDataFile>>,
     udp: OnceLock<Udp>,
     copy: OnceLock<Arc<EphemeralCopy>>,
     prober: OnceLock<Prober>,
-    polls: DashMap<Ticket, oneshot::Sender<ConfigurationKey>, foldhash::fast::RandomState>,
+    polls: DashMap<CorrelationId, oneshot::Sender<ConfigurationKey>, foldhash::fast::RandomState>,
     questions: Arc<ClientQuestions>,
     unusable_addresses: Arc<UnusableAddresses>,
 }
@@ -98,8 +98,8 @@ impl Executor {
             clock,
             streams,
             sources,
-            tickets: DashMap::default(),
-            next_ticket: AtomicU64::new(1),
+            pending_writes: DashMap::default(),
+            next_correlation_id: AtomicU64::new(1),
             wake: Notify::new(),
             peers: OnceLock::new(),
             store,
@@ -209,27 +209,27 @@ impl Executor {
         &self.0.sources
     }
 
-    /// A ticket for one write, and the receiver of its answer.
-    pub fn ticket(&self) -> (Ticket, oneshot::Receiver<Answer>) {
-        let number = self.0.next_ticket.fetch_add(1, Ordering::Relaxed);
+    /// A correlation id for one write, and the receiver of its answer.
+    pub fn ticket(&self) -> (CorrelationId, oneshot::Receiver<Answer>) {
+        let number = self.0.next_correlation_id.fetch_add(1, Ordering::Relaxed);
         let (sender, receiver) = oneshot::channel();
-        self.0.tickets.insert(number, sender);
-        (Ticket(number), receiver)
+        self.0.pending_writes.insert(number, sender);
+        (CorrelationId(number), receiver)
     }
 
-    /// A ticket for a request that waits for a change of configurations, and the receiver of the changed one. The request
-    /// ends without one when the node ends.
-    pub fn poll(&self) -> (Ticket, oneshot::Receiver<ConfigurationKey>) {
-        let ticket = Ticket(self.0.next_ticket.fetch_add(1, Ordering::Relaxed));
+    /// A correlation id for a request that waits for a change of configurations, and the receiver of the changed one.
+    /// The request ends without one when the node ends.
+    pub fn poll(&self) -> (CorrelationId, oneshot::Receiver<ConfigurationKey>) {
+        let correlation_id = CorrelationId(self.0.next_correlation_id.fetch_add(1, Ordering::Relaxed));
         let (sender, receiver) = oneshot::channel();
-        self.0.polls.insert(ticket, sender);
-        (ticket, receiver)
+        self.0.polls.insert(correlation_id, sender);
+        (correlation_id, receiver)
     }
 
     /// Ends the wait of a request for a change of configurations.
-    pub fn end_poll(&self, ticket: Ticket) {
-        self.0.polls.remove(&ticket);
-        self.0.node.configurations.end_poll(ticket, self.now());
+    pub fn end_poll(&self, correlation_id: CorrelationId) {
+        self.0.polls.remove(&correlation_id);
+        self.0.node.configurations.end_poll(correlation_id, self.now());
     }
 
     /// Answers all requests that wait for a change of configurations.
@@ -237,9 +237,9 @@ impl Executor {
         self.0.polls.clear();
     }
 
-    /// Removes a ticket. Nobody waits for its answer any more.
-    pub fn forget(&self, ticket: Ticket) {
-        self.0.tickets.remove(&ticket.0);
+    /// Forgets a write for whose answer nobody waits any more.
+    pub fn forget(&self, correlation_id: CorrelationId) {
+        self.0.pending_writes.remove(&correlation_id.0);
     }
 
     /// Completes when the node asks for an early tick. If nobody waits at that moment, the next call completes at
@@ -334,11 +334,11 @@ impl Executor {
             Action::ConfigurationChanged { ticket, key } => self.answer_poll(ticket, key),
             Action::Close { connection, reason } => self.close_stream(connection, reason),
             Action::Answer {
-                ticket,
+                ticket: correlation_id,
                 result,
                 accepted,
             } => {
-                if let Some((_, sender)) = self.0.tickets.remove(&ticket.0) {
+                if let Some((_, sender)) = self.0.pending_writes.remove(&correlation_id.0) {
                     let _ = sender.send((result, accepted)); // The client may have gone.
                 }
             }
@@ -364,8 +364,8 @@ impl Executor {
     }
 
     /// Answers a request that waits for a change of configurations.
-    fn answer_poll(&self, ticket: Ticket, key: ConfigurationKey) {
-        if let Some((_, sender)) = self.0.polls.remove(&ticket) {
+    fn answer_poll(&self, correlation_id: CorrelationId, key: ConfigurationKey) {
+        if let Some((_, sender)) = self.0.polls.remove(&correlation_id) {
             let _ = sender.send(key); // The client may have gone.
         }
     }

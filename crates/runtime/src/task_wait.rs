@@ -124,14 +124,14 @@ impl Fullness {
 
 #[cfg(test)]
 mod tests {
-    use rollcall_node::{Call, Node, NodeConfig, NodeError, Verb, Who};
+    use rollcall_node::{Call, CallChannel, Node, NodeConfig, NodeError, Verb};
     use rollcall_platform::clock::Clock;
 
     use super::*;
 
     /// Asks the node to admit a new connection.
     fn admit(exec: &Executor) -> Result<(), NodeError> {
-        let newcomer = Call::without_subject(Who::Newcomer, Verb::Connect);
+        let newcomer = Call::without_subject(CallChannel::Newcomer, Verb::Connect);
         exec.with_node(|node, turn| {
             node.tick(turn);
             node.door.admit(&newcomer, turn.now).map(drop)

@@ -8,7 +8,7 @@
 //! | `incoming_messages.rs`, `gzip.rs` | messages of a client, from the frames of gRPC |
 //! | `down_stream.rs`, `outgoing_messages.rs` | messages that the server sends over the stream |
 //! | `message.rs` | a message to a client, in the frame of gRPC |
-//! | `credentials.rs` | who sends a request, for `Door::admit` |
+//! | `credentials.rs` | who sends a request, for `Admission::admit` |
 //! | `request_metrics.rs` | metrics of requests |
 //!
 //! Envelopes and their JSON are read in [`rollcall_wire::grpc`].

@@ -1,4 +1,4 @@
-//! Answers unary requests: reads the body, calls `Door::admit`, and then the handler.
+//! Answers unary requests: reads the body, calls `Admission::admit`, and then the handler.
 //!
 //! The order of checks is the same as in Nacos 2.5.1: the node does not serve, the type is for members only, the type
 //! is unknown, the connection is not set up, the body cannot be read.
@@ -15,7 +15,7 @@ use rollcall_app::sender::Sender;
 use rollcall_core::{Limit, Limits};
 use rollcall_net::client_connection::Transport;
 use rollcall_node::rights::{ANONYMOUS, Identity};
-use rollcall_node::{Call, Login, NodeError, Subject, Surface, Verb, Who};
+use rollcall_node::{Call, CallChannel, Login, NodeError, Subject, Surface, Verb};
 use rollcall_runtime::executor::Executor;
 use rollcall_wire::generation::Generation;
 use rollcall_wire::grpc::lenient_json;
@@ -144,8 +144,8 @@ impl Unary {
                 self.admit(transport, &ANONYMOUS, verb, None, "")?;
                 Ok(server_check::answer(transport))
             }
-            // Nothing is done for the other types, so the door only has to say whether the node serves. Like a removal,
-            // such a request costs nothing.
+            // Nothing is done for the other types, so admission control only has to say whether the node serves. Like a
+            // removal, such a request costs nothing.
             RequestType::Cluster => {
                 self.admit(transport, &ANONYMOUS, Verb::Remove, None, "")?;
                 Err(GrpcFailure::forbidden(payload::type_name(payload)))
@@ -272,8 +272,8 @@ impl Unary {
         let connection = transport.established();
         let call = Call {
             who: match connection {
-                Some(_) => Who::Connection,
-                None => Who::Newcomer,
+                Some(_) => CallChannel::Connection,
+                None => CallChannel::Newcomer,
             },
             verb,
             subjects: subject.as_slice(),

@@ -1,5 +1,5 @@
 //! Serves the web console: its page at the context path, and its assets below that. They are the same for everybody, and
-//! need no state of the node, so they do not pass the door.
+//! need no state of the node, so they bypass admission control.
 //!
 //! Every URL is relative, so that a proxy may add any prefix.
 

@@ -1,4 +1,4 @@
-//! Answers a request: finds its route, reads the parameters, calls `Door::admit`, and then the handler.
+//! Answers a request: finds its route, reads the parameters, calls `Admission::admit`, and then the handler.
 //!
 //! Ignores headers with which members of other registries mark forwarded requests. Members use a separate port, so
 //! every caller here is a client.
@@ -14,7 +14,7 @@ use rollcall_app::sender::Sender;
 use rollcall_core::Limit;
 use rollcall_net::listen::long_queries::QueryTail;
 use rollcall_node::rights::Identity;
-use rollcall_node::{Call, Login, Subject, Surface, Verb, Who};
+use rollcall_node::{Call, CallChannel, Login, Subject, Surface, Verb};
 use rollcall_platform::metrics::text::Form;
 use rollcall_wire::api_version::Api;
 
@@ -282,7 +282,7 @@ impl HttpApp {
             self.settings().browser_rules.check(parts, checked)?;
         }
         let call = Call {
-            who: Who::Request,
+            who: CallChannel::Request,
             verb,
             subjects: subject.as_slice(),
             surface: match route.surface {

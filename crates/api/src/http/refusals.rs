@@ -35,7 +35,7 @@ pub(super) fn note(
     app.application().refusals().note(&refused, app.exec().now().mono);
 }
 
-/// Does the same for a request that the door has admitted.
+/// Does the same for a request that has passed admission control.
 pub(super) fn note_admitted(app: &HttpApp, operation: &Operation, params: &Params, failure: &HttpFailure) {
     let sender = params.sender();
     note(app, (operation, params), (&sender.identity, sender.from), failure);

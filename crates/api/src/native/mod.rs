@@ -2,7 +2,7 @@
 //!
 //! | file | contents |
 //! |---|---|
-//! | `serve.rs` | the way of a request: route, query, door, audit log, handler |
+//! | `serve.rs` | the way of a request: route, query, admission control, audit log, handler |
 //! | `table.rs`, `row.rs` | the rows of all areas; the form of a row |
 //! | `request.rs`, `payload.rs` | what a handler gets; the bodies of requests and responses |
 //! | `failure.rs` | every error in the native form |

@@ -16,7 +16,7 @@ use crate::http::app::HttpApp;
 use crate::http::request::params::NOTED_CHANGES;
 use crate::native::payload::Incoming;
 
-/// A request that the door has admitted, decoded.
+/// A request that has passed admission control, decoded.
 pub struct Request<E: Endpoint<Body: Incoming>> {
     /// The node.
     pub app: HttpApp,

@@ -32,7 +32,7 @@ type Pending = BoxFuture<'static, Result<Response<Body>, Failure>>;
 
 /// A request whose query has been read.
 pub(crate) trait Decoded: Send + Sync {
-    /// What the door judges.
+    /// What admission control checks.
     fn subject(&self) -> Subject<'_>;
     /// Decodes the body, calls the handler, and encodes its result.
     fn serve(&self, admitted: Admitted, body: Bytes) -> Pending;

@@ -1,4 +1,4 @@
-//! Serves a request to the native API: finds its row, reads the query, calls `Door::admit`, reads the body, and calls the
+//! Serves a request to the native API: finds its row, reads the query, calls `Admission::admit`, reads the body, and calls the
 //! handler. Changes go to the audit log.
 
 use axum::body::Body;
@@ -16,7 +16,7 @@ use rollcall_app::sender::Sender;
 use rollcall_core::Limit;
 use rollcall_core::limits;
 use rollcall_node::rights::Access;
-use rollcall_node::{Call, Subject, Verb, Who};
+use rollcall_node::{Call, CallChannel, Subject, Verb};
 
 use crate::http::app::HttpApp;
 use crate::http::request::body::{RequestBody, discard};
@@ -157,7 +157,7 @@ async fn admit(
     let (subject, needs_login) = (decoded.subject(), app.consoles_need_login());
     record.describe(&identity, row.verb, Some(subject));
     let call = Call {
-        who: Who::Request,
+        who: CallChannel::Request,
         verb: row.verb,
         subjects: &[subject],
         surface: row.surface,
@@ -181,7 +181,7 @@ async fn admit(
         .filter(|name| !name.is_empty())
         .map(|name| limits::clipped(&name).into());
     if needs_login {
-        sender.scope = proven; // The door does not judge a public subject.
+        sender.scope = proven; // Admission control does not check a public subject.
     }
     if matches!(row.verb, Verb::Write | Verb::Remove) {
         rule_override::admit(app, &parts.headers, &mut sender, || row.call_name())?;

@@ -32,7 +32,7 @@ fn base(which: Which, version: U64) -> Base {
     (which, version, "baseVersion")
 }
 
-/// The changes of one caller, whose right to write the door has checked.
+/// The changes of one caller, whose right to write was checked at admission.
 ///
 /// Each method fails with a conflict when a base version is not the present one. After an error of the store, and when its
 /// future is dropped, the change may still be made, but only on the same condition.

@@ -64,7 +64,7 @@ impl Question for ReleaseList {
     }
 }
 
-/// Sets a guard against empty lists. The door has checked that the sender is an operator.
+/// Sets a guard against empty lists. Admission control has checked that the sender is an operator.
 ///
 /// # Errors
 /// A value is wrong, or there is no such namespace.

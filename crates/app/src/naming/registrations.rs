@@ -5,7 +5,7 @@ use std::time::Duration;
 use rollcall_core::events::Cause;
 use rollcall_core::{Instance, RowKey, ServiceKey, limits};
 use rollcall_node::request::WriteDone;
-use rollcall_node::{HttpWrite, Node, NodeError, RowTarget, Ticket, Turn};
+use rollcall_node::{CorrelationId, HttpWrite, Node, NodeError, RowTarget, Turn};
 
 use crate::application::Application;
 use crate::persistent_instances;
@@ -84,8 +84,9 @@ pub(super) async fn remove_as_operator(
     is_ephemeral: bool,
 ) -> Result<(), RegistrationError> {
     if is_ephemeral {
-        let removing = ask(app, sender, |node, ticket, turn| {
-            node.clients.remove_as_operator(service, row, ticket, turn)
+        let removing = ask(app, sender, |node, correlation_id, turn| {
+            node.clients
+                .remove_as_operator(service, row, correlation_id, turn)
         });
         return removing.await.map(drop);
     }
@@ -114,27 +115,27 @@ pub async fn write(
     {
         app.executor().unusable_addresses().note(service, instance);
     }
-    ask(app, sender, |node, ticket, turn| {
-        node.writes.take(ticket, write, turn)
+    ask(app, sender, |node, correlation_id, turn| {
+        node.writes.take(correlation_id, write, turn)
     })
     .await
 }
 
-/// Hands a write to the node with `begin`, and waits for the answer to its ticket.
+/// Hands a write to the node with `begin`, and waits for the response.
 async fn ask(
     app: &Application,
     sender: &Sender,
-    begin: impl FnOnce(&Node, Ticket, &mut Turn<'_>),
+    begin: impl FnOnce(&Node, CorrelationId, &mut Turn<'_>),
 ) -> Result<WriteDone, RegistrationError> {
     let exec = app.executor();
-    let (ticket, mut answer) = exec.ticket();
+    let (correlation_id, mut answer) = exec.ticket();
     let by = sender.event_author(None);
-    exec.with_node_as(by, |node, turn| begin(node, ticket, turn));
+    exec.with_node_as(by, |node, turn| begin(node, correlation_id, turn));
     if let Ok((result, _)) = answer.try_recv() {
         return Ok(result?); // Saves the timer.
     }
     let Ok(Ok((result, _))) = tokio::time::timeout(WRITE_LIMIT, answer).await else {
-        exec.forget(ticket);
+        exec.forget(correlation_id);
         return Err(RegistrationError::Unanswered);
     };
     Ok(result?)

@@ -1,4 +1,4 @@
-//! Rights that the door cannot judge, because they depend on the body of a request or on what it matches.
+//! Rights that admission control cannot check, because they depend on the body of a request or on what it matches.
 
 use rollcall_api_types::naming::{HiddenService, Written};
 use rollcall_api_types::{ApiError, ErrorCode, Name};

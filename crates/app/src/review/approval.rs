@@ -17,7 +17,7 @@ use crate::rollouts::start;
 use crate::rules::{rollout_rules, second_user};
 
 impl Proposals<'_> {
-    /// Approves a proposal. The door has checked the right to write.
+    /// Approves a proposal. Admission control has checked the right to write.
     ///
     /// # Errors
     /// The caller is no second user, the digest differs, or the change cannot be made. Then the proposal stays open.

@@ -124,7 +124,7 @@ impl Proposals<'_> {
         }
     }
 
-    /// Rejects a proposal. The door has checked the right to write.
+    /// Rejects a proposal. Admission control has checked the right to write.
     ///
     /// # Errors
     /// Also when the caller may not read it.
@@ -223,7 +223,7 @@ impl Proposals<'_> {
             .ok_or_else(|| not_open(query.id, None))?)
     }
 
-    /// The caller by a proven name. Without `auth = "on"` the door has not asked for one.
+    /// The caller by a proven name. Without `auth = "on"` admission control has not asked for one.
     pub(super) fn author(self) -> Result<Author, ApiError> {
         let exec = self.app.executor();
         match exec

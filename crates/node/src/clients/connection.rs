@@ -20,7 +20,7 @@ use crate::rights::Identity;
 
 /// A client counts as moving if its connection ends within this time after it was asked to move, or after this node
 /// stood still.
-pub(crate) const LEAVES_WITHIN: Millis = Millis(30_000);
+pub(crate) const MOVE_WINDOW: Millis = Millis(30_000);
 
 /// A message that a client has to answer.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -171,7 +171,7 @@ impl Connection {
     /// True when the client was asked to go to another member a short time ago.
     pub(crate) fn is_moving(&self, now: Millis) -> bool {
         self.asked_to_move()
-            .is_some_and(|asked| now.since(asked) <= LEAVES_WITHIN)
+            .is_some_and(|asked| now.since(asked) <= MOVE_WINDOW)
     }
 
     /// Notes that the client has registered a row of its former connection. Only the first time counts.

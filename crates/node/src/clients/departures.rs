@@ -3,13 +3,13 @@
 //! | why the connection ended | how long the rows stay |
 //! |---|---|
 //! | the client has left, or was silent for too long | not at all |
-//! | something between dropped many connections together | until their clients have registered again, or [`RETURN`]; [`LATE_RETURN`] if the clients are coming back |
+//! | something between dropped many connections together | until their clients have registered again, or [`RECONNECT_GRACE`]; [`EXTENDED_RECONNECT_GRACE`] if the clients are coming back |
 //! | it dropped most connections of this node | until their clients have registered again, or the time of orphans |
 //! | the client moves to another member, or this node stood still or refuses reads | until they are registered there, or the time of orphans |
 //! | a client that returns slowly is changing its connection | the same |
 //! | this node has cut the client off | until they are registered again, or the client has been silent for `drop_after` |
 //!
-//! Whether a connection ended alone is known [`MOMENT`] after its end. Rows go a few clients at a time, so that many
+//! Whether a connection ended alone is known [`BURST_GAP`] after its end. Rows go a few clients at a time, so that many
 //! clients that leave together do not block the node.
 
 use std::collections::{BTreeMap, VecDeque};
@@ -22,37 +22,37 @@ use rollcall_core::sync::Mutex;
 use rollcall_core::{Metrics, Millis, Now, ServiceKey};
 use rollcall_distro::{Fault, ServingSource};
 
-use crate::base::Base;
 use crate::clients::close_reason::Ending;
-use crate::clients::connection::{Connection, LEAVES_WITHIN};
+use crate::clients::connection::{Connection, MOVE_WINDOW};
 use crate::clients::connections::Connections;
-use crate::clients::mass_disconnect::{Burst, Bursts, FEW, MOMENT};
+use crate::clients::mass_disconnect::{BURST_GAP, Burst, Bursts, FEW};
+use crate::component::Component;
+use crate::context::NodeContext;
 use crate::moving::minority::Minority;
-use crate::room::Room;
 use crate::turn::Turn;
 
-/// Time for which the rows of dropped clients stay. With the next look and the way to other members, they are gone within
+/// Time for which the rows of dropped clients stay. With the next check and the way to other members, they are gone within
 /// three seconds.
-const RETURN: Millis = Millis(2_700);
+const RECONNECT_GRACE: Millis = Millis(2_700);
 /// The same if the dropped clients are still coming back at that time. Clients connect again within two seconds, and
 /// official clients register again up to three seconds later.
-const LATE_RETURN: Millis = Millis(5_000);
+const EXTENDED_RECONNECT_GRACE: Millis = Millis(5_000);
 /// Dropped clients are still coming back if one of them has registered again within this time.
-const STILL_RETURNING: Millis = Millis(700);
+const RECONNECT_IDLE_TIMEOUT: Millis = Millis(700);
 
 /// The official Python client queues a reconnect for each failure that it sees. So it may drop the connection over which it
 /// has just registered again, at most this long afterwards.
-const RECONNECTS_AGAIN: Millis = Millis(15_000);
+const SECOND_RECONNECT_WINDOW: Millis = Millis(15_000);
 /// A client that changes its connection closes the former one within this time after it has set up the next.
-const OVERLAP: Millis = Millis(2_000);
+const OVERLAP_WINDOW: Millis = Millis(2_000);
 
 /// Time for which a row stays published here after its client has registered it at another member. Other members hear
 /// of the new row and of the end of the old one from different members, in any order. This time is enough for a broken
 /// link to come up again. After a cut, the time starts when this member reaches the others again.
-const BOTH_FOR: Millis = Millis(2_000);
+const HANDOVER_GRACE: Millis = Millis(2_000);
 
-/// Time between two looks at a client whose rows stay. The first look decides whether its connection ended alone.
-const LOOK_AGAIN: Millis = MOMENT;
+/// Time between two checks of a client whose rows stay. The first check decides whether its connection ended alone.
+const CHECK_INTERVAL: Millis = BURST_GAP;
 /// Largest number of clients whose rows stay. The rows of further clients go with their connections.
 const STAYING_MAX: usize = 1 << 16;
 
@@ -71,7 +71,7 @@ struct Departed {
     is_back: bool,
     /// Time when its rows go, also if the client has not registered again.
     until: Millis,
-    /// Time of the next look.
+    /// Time of the next check.
     look: Millis,
     /// Rows that another client publishes too, with the time when this was first seen.
     superseded: BTreeMap<(ServiceKey, u64), Millis>,
@@ -114,7 +114,7 @@ impl Group {
             self.n_back.load(Ordering::Relaxed),
         );
         let last_back = Millis(self.last_back.load(Ordering::Relaxed));
-        (n_back > 0 && now.since(last_back) <= STILL_RETURNING) || n_newcomers() + n_back >= n_ended
+        (n_back > 0 && now.since(last_back) <= RECONNECT_IDLE_TIMEOUT) || n_newcomers() + n_back >= n_ended
     }
 }
 
@@ -128,7 +128,7 @@ impl Departed {
     fn is_late(&self, now: Millis) -> bool {
         let until = match self.superseded.is_empty() {
             true => self.until,
-            false => self.until + BOTH_FOR,
+            false => self.until + HANDOVER_GRACE,
         };
         until <= now
     }
@@ -137,7 +137,7 @@ impl Departed {
 /// Clients whose rows stay, and the connections that ended last.
 #[derive(Debug, Default)]
 struct Staying {
-    /// In the order of their next looks.
+    /// In the order of their next checks.
     clients: VecDeque<Departed>,
     /// When the last connection ended.
     last_end: Option<Millis>,
@@ -148,7 +148,7 @@ struct Staying {
 impl Staying {
     /// Counts a connection that ends now. Returns those that end together with it, which may become more.
     fn note_end(&mut self, now: Millis) -> Arc<Group> {
-        if self.last_end.is_none_or(|last| now.since(last) > MOMENT) {
+        if self.last_end.is_none_or(|last| now.since(last) > BURST_GAP) {
             self.together = Arc::default();
         }
         self.last_end = Some(now);
@@ -162,7 +162,7 @@ impl Staying {
 /// Each of them had a connection to this node. While no other member lists this node, nobody can connect. So there are
 /// at most as many as can connect between two ticks, or within the times for which rows stay.
 pub(crate) struct Departures {
-    base: Arc<Base>,
+    context: Arc<NodeContext>,
     connections: Arc<Connections>,
     minority: Arc<Minority>,
     staying: Mutex<Staying>,
@@ -172,9 +172,13 @@ pub(crate) struct Departures {
 }
 
 impl Departures {
-    pub(crate) fn new(base: &Arc<Base>, connections: &Arc<Connections>, minority: &Arc<Minority>) -> Self {
+    pub(crate) fn new(
+        context: &Arc<NodeContext>,
+        connections: &Arc<Connections>,
+        minority: &Arc<Minority>,
+    ) -> Self {
         Departures {
-            base: base.clone(),
+            context: context.clone(),
             connections: connections.clone(),
             minority: minority.clone(),
             staying: Mutex::default(),
@@ -196,12 +200,12 @@ impl Departures {
     /// Keeps the rows of a client for now. Returns false when there is no reason to, or when the client has no rows.
     fn keep(&self, connection: &Connection, ending: &Ending, now: Now) -> bool {
         let client = connection.client;
-        let n_rows = self.base.registry.n_published(client);
+        let n_rows = self.context.registry.n_published(client);
         let moves = connection.is_moving(now.mono)
             // A client may leave a node that refuses its reads.
-            || self.base.engine.serving_source() == ServingSource::Nothing
-            || self.base.config.faults.has(Fault::LateDeparture)
-            || self.base.engine.has_stood_still(now, LEAVES_WITHIN);
+            || self.context.engine.serving_source() == ServingSource::Nothing
+            || self.context.config.faults.has(Fault::LateDeparture)
+            || self.context.engine.has_stood_still(now, MOVE_WINDOW);
         let burst = (ending.cause == Cause::ConnectionClosed).then(|| {
             self.bursts
                 .lock()
@@ -213,7 +217,7 @@ impl Departures {
             _ if moves => Some(self.grace(client)),
             Cause::ConnectionClosed if self.is_reconnecting(connection, now.mono) => Some(self.grace(client)),
             Cause::ConnectionClosed => None,
-            Cause::CutOff => Some(self.base.config.drop_after.since(connection.idle(now.mono))),
+            Cause::CutOff => Some(self.context.config.drop_after.since(connection.idle(now.mono))),
             _ => return false,
         };
         let mut staying = self.staying.lock();
@@ -231,8 +235,8 @@ impl Departures {
             ending: ending.clone(),
             ended: now.mono,
             is_back: false,
-            until: now.mono + expected_within.unwrap_or(RETURN),
-            look: now.mono + LOOK_AGAIN,
+            until: now.mono + expected_within.unwrap_or(RECONNECT_GRACE),
+            look: now.mono + CHECK_INTERVAL,
             superseded: BTreeMap::new(),
             supersessions: 0,
         });
@@ -243,17 +247,17 @@ impl Departures {
     /// back, or a connection like this one has just been set up and is still unused.
     fn is_reconnecting(&self, connection: &Connection, now: Millis) -> bool {
         let is_successor = |new: Arc<Connection>| {
-            now.since(new.opened) <= OVERLAP && !new.is_regular() && new.is_like(connection)
+            now.since(new.opened) <= OVERLAP_WINDOW && !new.is_regular() && new.is_like(connection)
         };
         connection.client.returns_slowly
-            && (connection.has_returned(now, RECONNECTS_AGAIN)
+            && (connection.has_returned(now, SECOND_RECONNECT_WINDOW)
                 || self.connections.newer_than(connection.id).any(is_successor))
     }
 
     /// The time for which the rows of a moving client stay. In a minority, this member does not hear when the client
     /// registers elsewhere. So the rows stay as long as the rows of unreachable members.
     fn grace(&self, client: ClientId) -> Millis {
-        let config = &self.base.config;
+        let config = &self.context.config;
         let grace = match self.minority.is_here() {
             true => config.orphan_unreachable,
             false => config.orphan_gone,
@@ -268,7 +272,8 @@ impl Departures {
     /// node again: the clients have registered elsewhere, and may have deregistered there.
     pub(crate) fn let_moved_go(&self, turn: &mut Turn<'_>) {
         let is_on_its_way = |departed: &Departed| {
-            matches!(departed.reason, Reason::Moves) && turn.now.mono.since(departed.ended) < LATE_RETURN
+            matches!(departed.reason, Reason::Moves)
+                && turn.now.mono.since(departed.ended) < EXTENDED_RECONNECT_GRACE
         };
         let mut staying = self.staying.lock();
         let (kept, moved): (VecDeque<_>, _) = staying.clients.drain(..).partition(is_on_its_way);
@@ -281,7 +286,7 @@ impl Departures {
         // Remove the rows now, before other members get them. This node serves nobody yet, so the work may take long.
         for (client, Ending { cause, by }) in leaving.into_iter().chain(moved) {
             let outer = std::mem::replace(&mut turn.by, by);
-            self.base.registry.close_client(client, cause, turn);
+            self.context.registry.close_client(client, cause, turn);
             turn.by = outer;
         }
     }
@@ -296,13 +301,13 @@ impl Departures {
             };
             let outer = std::mem::replace(&mut turn.by, by);
             // A client without rows takes time as well.
-            n_seen += 1 + self.base.engine.close_client(client, cause, turn);
+            n_seen += 1 + self.context.engine.close_client(client, cause, turn);
             turn.by = outer;
         }
     }
 
     /// Looks at clients with about `limit` rows, at least at one client. Those whose rows need not stay will leave.
-    /// Returns the time of the next look.
+    /// Returns the time of the next check.
     fn look(&self, limit: usize, turn: &mut Turn<'_>) -> Option<Millis> {
         let now = turn.now.mono;
         let mut staying = self.staying.lock();
@@ -310,12 +315,12 @@ impl Departures {
         while n_seen < limit
             && let Some(mut departed) = staying.clients.pop_front_if(|departed| departed.look <= now)
         {
-            let (registry, client) = (&self.base.registry, departed.client);
+            let (registry, client) = (&self.context.registry, departed.client);
             if matches!(&departed.reason, Reason::Dropped(_, burst) if burst.is_mass_disconnect()) {
                 departed.reason = Reason::MassDisconnect;
                 departed.until = departed.until.max(departed.ended + self.grace(client));
             }
-            // Reading all rows of a fleet at each look would take most of a core.
+            // Reading all rows of a fleet at each check would take most of a core.
             let supersessions = registry.supersessions(client);
             let has_news = supersessions != departed.supersessions || !departed.superseded.is_empty();
             if has_news && !departed.has_left() {
@@ -327,18 +332,18 @@ impl Departures {
             let is_over = departed.has_left() || registry.n_published(client) == 0;
             if let Reason::Dropped(group, _) = &departed.reason
                 && departed.until <= now
-                && departed.until < departed.ended + LATE_RETURN
+                && departed.until < departed.ended + EXTENDED_RECONNECT_GRACE
                 && group.is_returning(now, || {
                     *n_newcomers.get_or_insert_with(|| self.n_newcomers(departed.ended))
                 })
             {
-                departed.until = departed.ended + LATE_RETURN;
+                departed.until = departed.ended + EXTENDED_RECONNECT_GRACE;
             }
 
             if is_over || departed.is_late(now) {
                 self.leaving.lock().push_back((departed.client, departed.ending));
             } else {
-                departed.look = now + LOOK_AGAIN;
+                departed.look = now + CHECK_INTERVAL;
                 staying.clients.push_back(departed);
             }
         }
@@ -348,13 +353,13 @@ impl Departures {
     /// The number of clients that have connected since this time and have registered nothing.
     fn n_newcomers(&self, since: Millis) -> usize {
         let new = self.connections.opened_since(since).into_iter();
-        new.filter(|client| self.base.registry.n_published(*client) == 0)
+        new.filter(|client| self.context.registry.n_published(*client) == 0)
             .count()
     }
 
     /// Removes the rows that another client has published for long enough.
     fn withdraw_superseded(&self, departed: &mut Departed, turn: &mut Turn<'_>) {
-        let Base { registry, engine, .. } = &*self.base;
+        let NodeContext { registry, engine, .. } = &*self.context;
         let (now, reached) = (turn.now.mono, engine.reached_again());
         let former = std::mem::take(&mut departed.superseded);
         let mut due: BTreeMap<ServiceKey, Vec<u64>> = BTreeMap::new();
@@ -367,7 +372,7 @@ impl Departures {
             let key = (row.service, row.hash);
             let since = former.get(&key).copied().unwrap_or(now);
             // The other members hear of both rows from this one, and of the new row first.
-            if row.is_here || now.since(reached.max(since)) >= BOTH_FOR {
+            if row.is_here || now.since(reached.max(since)) >= HANDOVER_GRACE {
                 due.entry(key.0).or_default().push(key.1);
             } else {
                 departed.superseded.insert(key, since);
@@ -379,13 +384,13 @@ impl Departures {
     }
 }
 
-impl Room for Departures {
+impl Component for Departures {
     /// While no other member lists this node, all rows stay.
     fn tick(&self, turn: &mut Turn<'_>) -> Option<Millis> {
-        if self.base.engine.is_unlisted() {
+        if self.context.engine.is_unlisted() {
             return None;
         }
-        let limit = self.base.config.rows_at_a_time;
+        let limit = self.context.config.rows_at_a_time;
         let next_look = self.look(limit, turn);
         self.remove_some(limit, turn);
         match self.leaving.lock().is_empty() {

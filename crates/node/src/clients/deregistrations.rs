@@ -3,7 +3,7 @@
 //! A client whose node has stopped or died deregisters over a new connection, and the row of its former connection must
 //! go. But a row stays while another client publishes it. Only the member with the connection can tell the two cases
 //! apart. So this node writes a tombstone, and answers its client when that member has withdrawn or confirmed the row.
-//! If the member does not answer within [`ORIGIN_WAIT`], this node evicts the row.
+//! If the member does not answer within [`ORIGIN_TIMEOUT`], this node evicts the row.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,21 +16,21 @@ use rollcall_core::registry::ClientId;
 use rollcall_core::{Count, Limit, MemberId, Metrics, Millis, Now, RowKey, ServiceKey};
 use rollcall_distro::Fault;
 
-use crate::action::{Action, Ticket};
-use crate::base::Base;
+use crate::action::{Action, CorrelationId};
 use crate::clients::connection::{Awaited, Connection};
 use crate::clients::connections::Connections;
+use crate::context::NodeContext;
 
+use crate::component::Component;
 use crate::request::{ConnectionId, WriteDone};
-use crate::room::Room;
 use crate::turn::Turn;
 
 /// Longest wait for the members whose connections publish a deregistered row. A forwarded write waits as long.
-const ORIGIN_WAIT: Millis = Millis(500);
+const ORIGIN_TIMEOUT: Millis = Millis(500);
 /// Time between two checks of the deregistrations that wait.
-const CHECK_PERIOD: Millis = Millis(5);
+const CHECK_INTERVAL: Millis = Millis(5);
 /// Time after which a client is asked again whether it lives. Members that do not list its row wait for the answer.
-const ASK_AGAIN: Millis = Millis(3_000);
+const PROBE_INTERVAL: Millis = Millis(3_000);
 /// Largest number of deregistrations that wait. Further ones are answered at once, and evict nothing.
 const WAITING_MAX: usize = 16_384;
 
@@ -48,12 +48,12 @@ struct Waiting {
     seq: u64,
     deadline: Millis,
     /// The request that gets an answer at the end.
-    ticket: Option<Ticket>,
+    correlation_id: Option<CorrelationId>,
 }
 
 /// The deregistrations that this node has taken, and those that concern its connections.
 pub(crate) struct Deregistrations {
-    base: Arc<Base>,
+    context: Arc<NodeContext>,
     connections: Arc<Connections>,
 
     waiting: Mutex<BTreeMap<PendingRemoval, Waiting>>,
@@ -64,9 +64,9 @@ pub(crate) struct Deregistrations {
 }
 
 impl Deregistrations {
-    pub(crate) fn new(base: &Arc<Base>, connections: &Arc<Connections>) -> Self {
+    pub(crate) fn new(context: &Arc<NodeContext>, connections: &Arc<Connections>) -> Self {
         Deregistrations {
-            base: base.clone(),
+            context: context.clone(),
             connections: connections.clone(),
 
             waiting: Mutex::default(),
@@ -89,7 +89,7 @@ impl Deregistrations {
         if rows.is_empty() {
             return None;
         }
-        let Base { registry, engine, .. } = &*self.base;
+        let NodeContext { registry, engine, .. } = &*self.context;
         let write = |row: RowKey| {
             let holders = registry.holders(service, &row).into_iter();
             let mut origins: Vec<_> = holders.map(|holder| holder.client.origin).collect();
@@ -103,8 +103,8 @@ impl Deregistrations {
             service: service.clone(),
             rows: rows.into_iter().map(write).collect(),
             seq: engine.log().head(),
-            deadline: turn.now.mono + ORIGIN_WAIT,
-            ticket: None,
+            deadline: turn.now.mono + ORIGIN_TIMEOUT,
+            correlation_id: None,
         };
         self.check_connections(turn);
         if self.advance(&mut waiting, turn) {
@@ -127,10 +127,10 @@ impl Deregistrations {
         mut rows: Vec<RowKey>,
         turn: &mut Turn<'_>,
     ) -> Option<PendingRemoval> {
-        if self.base.config.faults.has(Fault::OwnRowsOnly) {
+        if self.context.config.faults.has(Fault::OwnRowsOnly) {
             return None;
         }
-        let registry = &self.base.registry;
+        let registry = &self.context.registry;
         let is_meant =
             |row: &RowKey| self.may_exist(service, row) || !registry.holders(service, row).is_empty();
         rows.retain(|row| is_meant(row) && !registry.has_beats(service, row));
@@ -139,27 +139,27 @@ impl Deregistrations {
 
     /// True when a row is small enough to have been registered. Removals pass the limits that bound registrations.
     pub(crate) fn may_exist(&self, service: &ServiceKey, row: &RowKey) -> bool {
-        service.size() + row.size() <= self.base.limits.max(Limit::RowBytes)
+        service.size() + row.size() <= self.context.limits.max(Limit::RowBytes)
     }
 
-    /// Answers `ticket` when a deregistration is complete: at once if `pending` is `None`.
+    /// Responds with `correlation_id` when a deregistration is complete: at once if `pending` is `None`.
     pub(crate) fn answer_when_done(
         &self,
         pending: Option<PendingRemoval>,
-        ticket: Ticket,
+        correlation_id: CorrelationId,
         turn: &mut Turn<'_>,
     ) {
         let mut all = self.waiting.lock();
         match pending.and_then(|pending| all.get_mut(&pending)) {
-            Some(waiting) => waiting.ticket = Some(ticket),
-            None => answer(ticket, turn),
+            Some(waiting) => waiting.correlation_id = Some(correlation_id),
+            None => answer(correlation_id, turn),
         }
     }
 
     /// Completes the rows that are withdrawn or confirmed, and all rows after the deadline. Returns true when no row is
     /// left.
     fn advance(&self, waiting: &mut Waiting, turn: &mut Turn<'_>) -> bool {
-        let Base { registry, engine, .. } = &*self.base;
+        let NodeContext { registry, engine, .. } = &*self.context;
         let (service, seq) = (&waiting.service, waiting.seq);
         let is_late = waiting.deadline <= turn.now.mono;
         while let Some((row, origins)) = waiting.rows.last() {
@@ -190,7 +190,7 @@ impl Deregistrations {
     /// live. The connections of a node that leaves count as ended. So do those of a member that nobody reaches, since the
     /// tombstone will not reach it either.
     pub(crate) fn check_connections(&self, turn: &mut Turn<'_>) {
-        let Base { registry, engine, .. } = &*self.base;
+        let NodeContext { registry, engine, .. } = &*self.context;
         for holder in registry.take_deregistered() {
             let client = holder.client;
             if client.origin != engine.me() {
@@ -211,7 +211,7 @@ impl Deregistrations {
         if !connection.is_in_doubt.swap(true, Ordering::SeqCst) {
             self.unconfirmed
                 .lock()
-                .insert(connection.id, turn.now.mono + ASK_AGAIN);
+                .insert(connection.id, turn.now.mono + PROBE_INTERVAL);
             self.ask(&connection, turn);
         }
         // The connection may have ended before it was marked.
@@ -240,7 +240,7 @@ impl Deregistrations {
                 .get(*id)
                 .filter(|c| c.is_in_doubt.load(Ordering::SeqCst));
             if let Some(connection) = connection.as_ref().filter(|_| *due <= now) {
-                *due = now + ASK_AGAIN;
+                *due = now + PROBE_INTERVAL;
                 self.ask(connection, turn);
             }
             connection.is_some()
@@ -250,13 +250,13 @@ impl Deregistrations {
     /// Publishes the deregistered rows of a client again, because it has answered.
     pub(crate) fn confirmed(&self, connection: &Connection, turn: &mut Turn<'_>) {
         connection.is_in_doubt.store(false, Ordering::SeqCst);
-        self.base.registry.confirm_rows(connection.client, turn);
+        self.context.registry.confirm_rows(connection.client, turn);
     }
 
     /// Withdraws the deregistered rows of a connection that has ended before its client answered.
     pub(crate) fn ended(&self, connection: &Connection, turn: &mut Turn<'_>) {
         if connection.is_in_doubt.load(Ordering::SeqCst) {
-            let registry = &self.base.registry;
+            let registry = &self.context.registry;
             for (service, _) in registry.published(connection.client) {
                 registry.withdraw_deregistered(connection.client, &service, turn);
             }
@@ -264,18 +264,18 @@ impl Deregistrations {
     }
 }
 
-impl Room for Deregistrations {
+impl Component for Deregistrations {
     fn tick(&self, turn: &mut Turn<'_>) -> Option<Millis> {
         self.ask_again(turn);
         let mut all = self.waiting.lock();
         all.retain(|_, waiting| {
             let is_done = self.advance(waiting, turn);
-            if is_done && let Some(ticket) = waiting.ticket {
-                answer(ticket, turn);
+            if is_done && let Some(correlation_id) = waiting.correlation_id {
+                answer(correlation_id, turn);
             }
             !is_done
         });
-        (!all.is_empty()).then_some(turn.now.mono + CHECK_PERIOD)
+        (!all.is_empty()).then_some(turn.now.mono + CHECK_INTERVAL)
     }
 
     fn metrics(&self, out: &mut Metrics, _: Now) {
@@ -292,9 +292,9 @@ impl Room for Deregistrations {
     }
 }
 
-fn answer(ticket: Ticket, turn: &mut Turn<'_>) {
+fn answer(correlation_id: CorrelationId, turn: &mut Turn<'_>) {
     turn.ask(Action::Answer {
-        ticket,
+        ticket: correlation_id,
         result: Ok(WriteDone::Ok),
         accepted: None,
     });

@@ -6,11 +6,11 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use rollcall_core::Millis;
 
 /// Connections that end one after the other, each within this time after the last, have ended together.
-pub(super) const MOMENT: Millis = Millis(100);
+pub(super) const BURST_GAP: Millis = Millis(100);
 /// So many connections that end together have been closed by their clients: one process may have several.
 pub(super) const FEW: usize = 3;
-/// Longest burst. At a busy node some connection ends in each [`MOMENT`], and that must not add up.
-const LONGEST: Millis = Millis::secs(5);
+/// Longest burst. At a busy node some connection ends in each [`BURST_GAP`], and that must not add up.
+const MAX_BURST_DURATION: Millis = Millis::secs(5);
 
 /// Connections of any kind that have ended together.
 #[derive(Debug, Default)]
@@ -42,8 +42,8 @@ impl Bursts {
         let is_apart = self
             .last_end
             .replace(now)
-            .is_none_or(|last| now.since(last) > MOMENT);
-        if is_apart || now.since(self.current.began) > LONGEST {
+            .is_none_or(|last| now.since(last) > BURST_GAP);
+        if is_apart || now.since(self.current.began) > MAX_BURST_DURATION {
             self.current = Arc::new(Burst {
                 began: now,
                 n_open: n_left + 1,

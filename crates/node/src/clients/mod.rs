@@ -19,15 +19,15 @@ use smol_str::SmolStr;
 pub use close_reason::CloseReason;
 pub use deregistrations::PendingRemoval;
 
-use crate::action::Ticket;
-use crate::base::Base;
+use crate::action::CorrelationId;
 use crate::clients::connection::Connection;
 use crate::clients::connections::Connections;
 use crate::clients::deregistrations::Deregistrations;
+use crate::component::Component;
+use crate::context::NodeContext;
 use crate::error::NodeError;
 use crate::operators::services_and_namespaces::Records;
 use crate::request::{ConnectionId, ConnectionInfo};
-use crate::room::Room;
 use crate::turn::Turn;
 
 /// Starts of the version texts of clients that register again late. After a new connection, these clients wait for a
@@ -36,7 +36,7 @@ const SLOW_TO_RETURN: &[&str] = &["Nacos-Python-Client"];
 
 /// The clients of this node and the instances that they register.
 pub struct Clients {
-    base: Arc<Base>,
+    context: Arc<NodeContext>,
     connections: Arc<Connections>,
     records: Arc<Records>,
     deregistrations: Arc<Deregistrations>,
@@ -44,13 +44,13 @@ pub struct Clients {
 
 impl Clients {
     pub(crate) fn new(
-        base: &Arc<Base>,
+        context: &Arc<NodeContext>,
         connections: &Arc<Connections>,
         records: &Arc<Records>,
         deregistrations: &Arc<Deregistrations>,
     ) -> Self {
         Clients {
-            base: base.clone(),
+            context: context.clone(),
             connections: connections.clone(),
             records: records.clone(),
             deregistrations: deregistrations.clone(),
@@ -63,14 +63,14 @@ impl Clients {
     /// [`NodeError::TooManyConnections`].
     pub(crate) fn open(&self, info: ConnectionInfo, turn: &mut Turn<'_>) -> Result<ConnectionId, NodeError> {
         self.connections.take_place(&info)?;
-        let number = self.base.registry.clock().tick(turn.now);
+        let number = self.context.registry.clock().tick(turn.now);
         let version = &info.client_version;
         let client = ClientId {
-            origin: self.base.engine.me(),
+            origin: self.context.engine.me(),
             number,
             returns_slowly: SLOW_TO_RETURN.iter().any(|name| version.starts_with(name)),
         };
-        self.base.registry.open_client(client);
+        self.context.registry.open_client(client);
         turn.wake();
         Ok(self.connections.open(client, info, turn.now))
     }
@@ -148,7 +148,7 @@ impl Clients {
         let connection = self.connections.naming(id, turn.now)?;
         let rows: Vec<_> = instances.iter().map(Instance::row_key).collect();
         let mut removed = self
-            .base
+            .context
             .registry
             .dropped_from_batch(connection.client, service, &rows);
         removed.extend(self.replace(&connection, service, instances, true, turn)?);
@@ -164,7 +164,7 @@ impl Clients {
         is_batch: bool,
         turn: &mut Turn<'_>,
     ) -> Result<Vec<RowKey>, NodeError> {
-        let (client, rules) = (connection.client, self.base.write_rules());
+        let (client, rules) = (connection.client, self.context.write_rules());
         rules.limits.check(Limit::Batch, instances.len())?;
         instances
             .iter()
@@ -172,15 +172,15 @@ impl Clients {
         if !instances.is_empty() {
             self.records.check_kind(service, Kind::Ephemeral)?;
             self.records.check_service(service)?;
-            let n_others = self.base.registry.n_published_beside(client, service);
+            let n_others = self.context.registry.n_published_beside(client, service);
             let n_rows = n_others + instances.len();
-            self.base.limits.check(Limit::InstancesPerConnection, n_rows)?;
+            self.context.limits.check(Limit::InstancesPerConnection, n_rows)?;
         }
         let done = self
-            .base
+            .context
             .registry
             .replace_rows(client, service, instances, is_batch, turn);
-        if client.returns_slowly && self.base.registry.has_taken_over(client) {
+        if client.returns_slowly && self.context.registry.has_taken_over(client) {
             connection.note_return(turn.now.mono);
         }
         done.map_err(|_| NodeError::UnknownConnection)
@@ -213,32 +213,45 @@ impl Clients {
         turn: &mut Turn<'_>,
     ) -> Result<Option<PendingRemoval>, NodeError> {
         let client = self.connections.naming(id, turn.now)?.client;
-        let removed = self.base.registry.deregister_row(client, service, row, turn);
+        let removed = self.context.registry.deregister_row(client, service, row, turn);
         let removed = removed.map_err(|_| NodeError::UnknownConnection)?;
 
         Ok(self.deregistrations.begin_for_connection(service, removed, turn))
     }
 
-    /// Removes an ephemeral instance for an operator, and asks for an [`Action::Answer`](crate::Action::Answer) with `ticket`
-    /// when that is complete. A client that lives registers the instance again.
-    pub fn remove_as_operator(&self, service: &ServiceKey, row: RowKey, ticket: Ticket, turn: &mut Turn<'_>) {
+    /// Removes an ephemeral instance for an operator, and asks for an [`Action::Answer`](crate::Action::Answer) with
+    /// `correlation_id` when that is complete. A client that lives registers the instance again.
+    pub fn remove_as_operator(
+        &self,
+        service: &ServiceKey,
+        row: RowKey,
+        correlation_id: CorrelationId,
+        turn: &mut Turn<'_>,
+    ) {
         let pending = self
             .deregistrations
             .begin(service, vec![row], Cause::Operator, turn);
-        self.deregistrations.answer_when_done(pending, ticket, turn);
+        self.deregistrations
+            .answer_when_done(pending, correlation_id, turn);
     }
 
-    /// Asks for an [`Action::Answer`](crate::Action::Answer) with `ticket` when a deregistration is complete, after half a
-    /// second at the latest.
-    pub fn answer_when_done(&self, pending: PendingRemoval, ticket: Ticket, turn: &mut Turn<'_>) {
-        self.deregistrations.answer_when_done(Some(pending), ticket, turn);
+    /// Asks for an [`Action::Answer`](crate::Action::Answer) with `correlation_id` when a deregistration is complete,
+    /// after half a second at the latest.
+    pub fn answer_when_done(
+        &self,
+        pending: PendingRemoval,
+        correlation_id: CorrelationId,
+        turn: &mut Turn<'_>,
+    ) {
+        self.deregistrations
+            .answer_when_done(Some(pending), correlation_id, turn);
     }
 }
 
-impl Room for Clients {
+impl Component for Clients {
     fn tick(&self, _: &mut Turn<'_>) -> Option<Millis> {
         let (n_connections, n_sdk) = self.connections.count();
-        self.base.engine.note_connections(n_connections, n_sdk);
+        self.context.engine.note_connections(n_connections, n_sdk);
         None
     }
 

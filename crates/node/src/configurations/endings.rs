@@ -5,10 +5,10 @@ use rollcall_core::model::audience::Channel;
 use rollcall_core::{ConfigurationKey, Now};
 use smol_str::SmolStr;
 
-use crate::action::Ticket;
-use crate::clients::connection::{Connection, LEAVES_WITHIN};
+use crate::action::CorrelationId;
+use crate::clients::connection::{Connection, MOVE_WINDOW};
 use crate::configurations::Configurations;
-use crate::configurations::state::{State, Who};
+use crate::configurations::state::{ListenerKey, State};
 use crate::configurations::traces::{Trace, TraceCursor, TraceKind, TracedContent};
 use crate::request::ConnectionId;
 
@@ -21,7 +21,7 @@ impl Configurations {
             trace_end(&mut state, &connection, &|key| keys.contains(key), now);
         }
         for key in keys {
-            state.forget(key, Who::Connection(id));
+            state.forget(key, ListenerKey::Connection(id));
         }
         state.with(id, |listener| keys.iter().for_each(|key| listener.forget(key)));
     }
@@ -39,8 +39,8 @@ impl Configurations {
     }
 
     /// Ends the wait of a request whose client has gone. Does nothing for a request that has its response.
-    pub fn end_poll(&self, ticket: Ticket, now: Now) {
-        let Some(poll) = self.state.lock().end_poll(ticket) else {
+    pub fn end_poll(&self, correlation_id: CorrelationId, now: Now) {
+        let Some(poll) = self.state.lock().end_poll(correlation_id) else {
             return;
         };
         if !self.drives_clients_away(now) {
@@ -52,8 +52,8 @@ impl Configurations {
 
     /// True when clients leave because of this node.
     fn drives_clients_away(&self, now: Now) -> bool {
-        let engine = &self.base.engine;
-        engine.is_leaving() || engine.has_stood_still(now, LEAVES_WITHIN)
+        let engine = &self.context.engine;
+        engine.is_leaving() || engine.has_stood_still(now, MOVE_WINDOW)
     }
 
     /// Keeps traces of the contents of these rollouts from now on, and of no others.

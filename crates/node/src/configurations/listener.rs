@@ -11,12 +11,12 @@ pub type Md5 = Option<[u8; 16]>;
 /// Largest number of messages that a client has not acknowledged. Further changes wait.
 const UNDER_WAY: usize = 100;
 /// Time for an acknowledgement, and the time that each repetition adds, as in Nacos.
-const ACK_WAIT: Millis = Millis(3_000);
-const ACK_STEP: Millis = Millis(2_000);
+const ACK_TIMEOUT: Millis = Millis(3_000);
+const ACK_BACKOFF: Millis = Millis(2_000);
 /// Number of repetitions after which the connection is closed.
 const REPETITIONS: u64 = 50;
 /// Time in which a client asks for a configuration after it has acknowledged a message. Each reminder doubles the time.
-const READ_WAIT: Millis = Millis(5_000);
+const FETCH_TIMEOUT: Millis = Millis(5_000);
 /// Shortest time between two messages about one configuration. `nacos-sdk` for Rust before 0.8.3 deadlocks when the second one
 /// arrives during its fetch.
 const MIN_INTERVAL: Millis = Millis(100);
@@ -266,7 +266,7 @@ impl Listener {
         self.unread.remove(key);
         let told = Told {
             request_id,
-            until: now + ACK_WAIT + Millis(ACK_STEP.0 * (tries.repetitions + 1)),
+            until: now + ACK_TIMEOUT + Millis(ACK_BACKOFF.0 * (tries.repetitions + 1)),
             tries: *tries,
             is_read: false,
         };
@@ -285,7 +285,7 @@ impl Listener {
         self.told.remove(key);
         if !told.is_read {
             let reminders = told.tries.reminders;
-            let until = now + Millis(READ_WAIT.0 << reminders);
+            let until = now + Millis(FETCH_TIMEOUT.0 << reminders);
             self.unread.insert(key.clone(), Unread { until, reminders });
             self.remind_at = Some(self.remind_at.map_or(until, |at| at.min(until)));
         }

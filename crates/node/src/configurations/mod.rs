@@ -1,4 +1,4 @@
-//! Tells clients that a configuration has changed. The texts are in the replicated store; the server tells this room which
+//! Tells clients that a configuration has changed. The texts are in the replicated store; the server tells this component which
 //! configuration has changed on this member.
 //!
 //! A client of 2.x and 3.x listens over its connection until it says otherwise, and gets a message with each change, again
@@ -22,20 +22,20 @@ use rollcall_core::sync::Mutex;
 use rollcall_core::{ConfigurationKey, Count, Limit, Metrics, Millis, Now};
 use smol_str::SmolStr;
 
-use crate::action::{Action, Ticket};
-use crate::base::Base;
+use crate::action::{Action, CorrelationId};
 use crate::clients::close_reason::CloseReason;
 use crate::clients::connection::Awaited;
 use crate::clients::connections::Connections;
+use crate::component::Component;
 pub use crate::configurations::listener::{Heard, Md5};
 use crate::configurations::listener::{Listener, Message};
 pub use crate::configurations::polls::{ListeningClient, POLL_SERIES_GAP};
 pub use crate::configurations::progress::{ListenerProgress, PollAges};
-use crate::configurations::state::{State, Who};
+use crate::configurations::state::{ListenerKey, State};
 pub use crate::configurations::traces::{Trace, TraceCursor, TraceKind, TracedContent};
+use crate::context::NodeContext;
 use crate::error::NodeError;
 use crate::request::ConnectionId;
-use crate::room::Room;
 use crate::turn::Turn;
 
 /// Accepts some clients by IP address and channel; `None` stands for all.
@@ -43,7 +43,7 @@ pub type ClientFilter<'a> = Option<&'a dyn Fn(&SmolStr, Channel) -> bool>;
 
 /// Who listens to configurations.
 pub struct Configurations {
-    base: Arc<Base>,
+    context: Arc<NodeContext>,
     connections: Arc<Connections>,
     state: Mutex<State>,
     sent: Count,
@@ -73,9 +73,9 @@ pub struct AskedClient {
 }
 
 impl Configurations {
-    pub(crate) fn new(base: &Arc<Base>, connections: &Arc<Connections>) -> Self {
+    pub(crate) fn new(context: &Arc<NodeContext>, connections: &Arc<Connections>) -> Self {
         Configurations {
-            base: base.clone(),
+            context: context.clone(),
             connections: connections.clone(),
             state: Mutex::default(),
             sent: Count::default(),
@@ -104,12 +104,12 @@ impl Configurations {
         let is_new = |key: &ConfigurationKey| own.is_none_or(|own| !own.contains_key(key));
         let n_new = heard.iter().filter(|(key, _)| is_new(key)).count();
         let n_keys = own.map_or(0, BTreeMap::len) + n_new;
-        self.base
+        self.context
             .limits
             .check(Limit::SubscriptionsPerConnection, n_keys)?;
         for (key, _) in &heard {
             let listeners = state.by_key.entry(key.clone()).or_default();
-            listeners.insert(Who::Connection(id));
+            listeners.insert(ListenerKey::Connection(id));
         }
         let mut others = Vec::new();
         if !heard.is_empty() {
@@ -161,7 +161,7 @@ impl Configurations {
     /// [`Action::ConfigurationChanged`] then. As with [`Configurations::listen`], compare the texts afterwards.
     pub fn poll(
         &self,
-        ticket: Ticket,
+        correlation_id: CorrelationId,
         client: ListeningClient,
         heard: Vec<(ConfigurationKey, Heard)>,
         now: Now,
@@ -169,19 +169,19 @@ impl Configurations {
         let mut state = self.state.lock();
         for (key, _) in &heard {
             let listeners = state.by_key.entry(key.clone()).or_default();
-            listeners.insert(Who::Poll(ticket));
+            listeners.insert(ListenerKey::Poll(correlation_id));
         }
         let poll = state
             .answered
             .follow(client, heard.into_iter().collect(), now.mono);
-        state.polls.insert(ticket, poll);
+        state.polls.insert(correlation_id, poll);
     }
 
     /// Ends the wait of a request that gets its response now. Its client stays listed for a while.
-    pub fn poll_answered(&self, ticket: Ticket, now: Now) {
+    pub fn poll_answered(&self, correlation_id: CorrelationId, now: Now) {
         let mut state = self.state.lock();
-        if let Some(poll) = state.end_poll(ticket) {
-            state.answered.add(ticket, poll, now.mono);
+        if let Some(poll) = state.end_poll(correlation_id) {
+            state.answered.add(correlation_id, poll, now.mono);
         }
     }
 
@@ -195,28 +195,31 @@ impl Configurations {
         let mut state = self.state.lock();
         let mut listeners = state.by_key.get(key).cloned().unwrap_or_default();
         if let Some(picks) = picks {
-            listeners.retain(|who| match who {
-                Who::Connection(id) => {
+            listeners.retain(|listener_key| match listener_key {
+                ListenerKey::Connection(id) => {
                     let connection = self.connections.get(*id);
                     connection.is_some_and(|found| picks(&found.info.client_ip, found.channel()))
                 }
-                Who::Poll(ticket) => {
-                    let poll = state.polls.get(ticket);
+                ListenerKey::Poll(correlation_id) => {
+                    let poll = state.polls.get(correlation_id);
                     poll.is_some_and(|poll| picks(&poll.client.ip, Channel::Http))
                 }
             });
         }
         for listener in listeners {
             match listener {
-                Who::Poll(ticket) => {
-                    if let Some(mut poll) = state.end_poll(ticket) {
+                ListenerKey::Poll(correlation_id) => {
+                    if let Some(mut poll) = state.end_poll(correlation_id) {
                         poll.since = turn.now.mono;
-                        state.answered.add(ticket, poll, turn.now.mono);
+                        state.answered.add(correlation_id, poll, turn.now.mono);
                     }
                     let key = key.clone();
-                    turn.ask(Action::ConfigurationChanged { ticket, key });
+                    turn.ask(Action::ConfigurationChanged {
+                        ticket: correlation_id,
+                        key,
+                    });
                 }
-                Who::Connection(id) => self.tell(&mut state, id, key, turn),
+                ListenerKey::Connection(id) => self.tell(&mut state, id, key, turn),
             }
         }
         turn.wake();
@@ -241,8 +244,8 @@ impl Configurations {
         let state = self.state.lock();
         let listeners = state.by_key.get(key).into_iter().flatten();
         listeners
-            .filter_map(|who| {
-                let (ip, heard) = self.heard(&state, *who)?;
+            .filter_map(|listener_key| {
+                let (ip, heard) = self.heard(&state, *listener_key)?;
                 let md5 = heard.get(key)?.md5;
                 let key = key.clone();
                 Some(ListenerStatus { ip, key, md5 })
@@ -253,14 +256,16 @@ impl Configurations {
     /// What each connection and each waiting poll that listens to a configuration has of it.
     pub fn progress(&self, key: &ConfigurationKey, now: Now) -> Vec<ListenerProgress> {
         let state = self.state.lock();
-        let of = |who: &Who| match who {
-            Who::Connection(id) => {
+        let of = |listener_key: &ListenerKey| match listener_key {
+            ListenerKey::Connection(id) => {
                 let connection = self.connections.get(*id)?;
                 ListenerProgress::of_connection(&connection, state.connections.get(id)?, key, now.mono)
             }
-            Who::Poll(ticket) => {
-                ListenerProgress::of_poll((*ticket, None, state.polls.get(ticket)?), key, now.mono)
-            }
+            ListenerKey::Poll(correlation_id) => ListenerProgress::of_poll(
+                (*correlation_id, None, state.polls.get(correlation_id)?),
+                key,
+                now.mono,
+            ),
         };
         state
             .by_key
@@ -275,8 +280,8 @@ impl Configurations {
     pub fn progress_of_answered(&self, key: &ConfigurationKey, now: Now) -> Vec<ListenerProgress> {
         let state = self.state.lock();
         let all = state.answered.all();
-        all.filter_map(|(ticket, at, poll)| {
-            ListenerProgress::of_poll((ticket, Some(at), poll), key, now.mono)
+        all.filter_map(|(correlation_id, at, poll)| {
+            ListenerProgress::of_poll((correlation_id, Some(at), poll), key, now.mono)
         })
         .collect()
     }
@@ -310,10 +315,10 @@ impl Configurations {
     /// The configurations to which the clients at an IP address listen at this member.
     pub fn listeners_at(&self, ip: &str) -> Vec<ListenerStatus> {
         let state = self.state.lock();
-        let connections = state.connections.keys().copied().map(Who::Connection);
-        let polls = state.polls.keys().copied().map(Who::Poll);
-        let here = connections.chain(polls).filter_map(|who| {
-            let (own, heard) = self.heard(&state, who)?;
+        let connections = state.connections.keys().copied().map(ListenerKey::Connection);
+        let polls = state.polls.keys().copied().map(ListenerKey::Poll);
+        let here = connections.chain(polls).filter_map(|listener_key| {
+            let (own, heard) = self.heard(&state, listener_key)?;
             (own == ip).then_some(heard)
         });
         here.flatten()
@@ -344,18 +349,18 @@ impl Configurations {
     fn heard<'a>(
         &self,
         state: &'a State,
-        who: Who,
+        listener_key: ListenerKey,
     ) -> Option<(SmolStr, &'a BTreeMap<ConfigurationKey, Heard>)> {
-        match who {
-            Who::Connection(id) => {
+        match listener_key {
+            ListenerKey::Connection(id) => {
                 let connection = self.connections.get(id)?;
                 Some((
                     connection.info.client_ip.clone(),
                     &state.connections.get(&id)?.heard,
                 ))
             }
-            Who::Poll(ticket) => {
-                let poll = state.polls.get(&ticket)?;
+            ListenerKey::Poll(correlation_id) => {
+                let poll = state.polls.get(&correlation_id)?;
                 Some((poll.client.ip.clone(), &poll.heard))
             }
         }
@@ -392,7 +397,7 @@ impl Configurations {
     }
 }
 
-impl Room for Configurations {
+impl Component for Configurations {
     fn tick(&self, turn: &mut Turn<'_>) -> Option<Millis> {
         let mut state = self.state.lock();
         self.follow_rights(&mut state, turn);

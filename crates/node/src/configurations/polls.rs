@@ -5,12 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use rollcall_core::{ConfigurationKey, Millis};
 use smol_str::SmolStr;
 
-use crate::action::Ticket;
+use crate::action::CorrelationId;
 use crate::configurations::listener::Heard;
 use crate::rights::Identity;
 
 /// Time for which an answered poll is kept.
-const KEPT: Millis = Millis(60_000);
+const ANSWERED_POLL_TTL: Millis = Millis(60_000);
 /// Largest weight of all answered polls. Then the oldest ones go.
 const WEIGHT: usize = 100_000;
 /// Weight of a poll beside its configurations, each of which has 1.
@@ -51,8 +51,8 @@ pub(super) struct Poll {
 #[derive(Debug, Default)]
 pub(super) struct AnsweredPolls {
     /// Each with the time of its answer, by IP address.
-    polls: BTreeMap<(SmolStr, Ticket), (Millis, Poll)>,
-    by_age: BTreeSet<(Millis, Ticket, SmolStr)>,
+    polls: BTreeMap<(SmolStr, CorrelationId), (Millis, Poll)>,
+    by_age: BTreeSet<(Millis, CorrelationId, SmolStr)>,
     weight: usize,
 }
 
@@ -64,7 +64,7 @@ impl AnsweredPolls {
         heard: BTreeMap<ConfigurationKey, Heard>,
         now: Millis,
     ) -> Poll {
-        let at_ip = (client.ip.clone(), Ticket(0))..=(client.ip.clone(), Ticket(u64::MAX));
+        let at_ip = (client.ip.clone(), CorrelationId(0))..=(client.ip.clone(), CorrelationId(u64::MAX));
         let newest = self.polls.range(at_ip).rev().take(SEARCHED);
         let alike = newest.filter(|(_, (_, poll))| poll.heard.keys().eq(heard.keys()));
         let last = alike.max_by_key(|(_, (at, _))| *at).map(|(id, _)| id.clone());
@@ -83,34 +83,34 @@ impl AnsweredPolls {
     }
 
     /// Keeps a poll that is answered now.
-    pub(super) fn add(&mut self, ticket: Ticket, poll: Poll, now: Millis) {
+    pub(super) fn add(&mut self, correlation_id: CorrelationId, poll: Poll, now: Millis) {
         let ip = poll.client.ip.clone();
         self.weight += OWN_WEIGHT + poll.heard.len();
-        self.by_age.insert((now, ticket, ip.clone()));
-        self.polls.insert((ip, ticket), (now, poll));
+        self.by_age.insert((now, correlation_id, ip.clone()));
+        self.polls.insert((ip, correlation_id), (now, poll));
         self.expire(now);
     }
 
     /// Removes the polls that are too old or too many. Returns when the next one is too old.
     pub(super) fn expire(&mut self, now: Millis) -> Option<Millis> {
         loop {
-            let (at, ticket, ip) = self.by_age.first()?.clone();
-            if now.since(at) < KEPT && self.weight <= WEIGHT {
-                return Some(at + KEPT);
+            let (at, correlation_id, ip) = self.by_age.first()?.clone();
+            if now.since(at) < ANSWERED_POLL_TTL && self.weight <= WEIGHT {
+                return Some(at + ANSWERED_POLL_TTL);
             }
             self.by_age.pop_first();
-            self.remove(&(ip, ticket));
+            self.remove(&(ip, correlation_id));
         }
     }
 
     /// All polls, each with the time of its answer.
-    pub(super) fn all(&self) -> impl ExactSizeIterator<Item = (Ticket, Millis, &Poll)> {
+    pub(super) fn all(&self) -> impl ExactSizeIterator<Item = (CorrelationId, Millis, &Poll)> {
         self.polls
             .iter()
-            .map(|((_, ticket), (at, poll))| (*ticket, *at, poll))
+            .map(|((_, correlation_id), (at, poll))| (*correlation_id, *at, poll))
     }
 
-    fn remove(&mut self, id: &(SmolStr, Ticket)) -> Option<(Millis, Poll)> {
+    fn remove(&mut self, id: &(SmolStr, CorrelationId)) -> Option<(Millis, Poll)> {
         let (at, poll) = self.polls.remove(id)?;
         self.by_age.remove(&(at, id.1, id.0.clone()));
         self.weight -= OWN_WEIGHT + poll.heard.len();

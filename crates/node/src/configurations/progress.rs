@@ -6,7 +6,7 @@ use rollcall_core::model::audience::Channel;
 use rollcall_core::{ConfigurationKey, Millis};
 use smol_str::SmolStr;
 
-use crate::action::Ticket;
+use crate::action::CorrelationId;
 use crate::clients::connection::Connection;
 use crate::configurations::listener::{Heard, Listener, Md5};
 use crate::configurations::polls::{ListeningClient, Poll};
@@ -14,7 +14,7 @@ use crate::configurations::polls::{ListeningClient, Poll};
 /// What a listener has of a configuration.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ListenerProgress {
-    /// The number of its connection, or the ticket of its poll.
+    /// The number of its connection, or the correlation id of its poll.
     pub number: u64,
     /// Who it is.
     pub client: ListeningClient,
@@ -71,13 +71,13 @@ impl ListenerProgress {
     }
 
     pub(super) fn of_poll(
-        (ticket, answered, poll): (Ticket, Option<Millis>, &Poll),
+        (correlation_id, answered, poll): (CorrelationId, Option<Millis>, &Poll),
         key: &ConfigurationKey,
         now: Millis,
     ) -> Option<Self> {
         Some(ListenerProgress {
             md5: poll.heard.get(key)?.md5,
-            number: ticket.0,
+            number: correlation_id.0,
             client: poll.client.clone(),
             channel: Channel::Http,
             remote_ip: None,

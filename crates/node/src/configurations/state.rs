@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rollcall_core::{ConfigurationKey, Millis};
 
-use crate::action::Ticket;
+use crate::action::CorrelationId;
 use crate::configurations::listener::Listener;
 use crate::configurations::polls::{AnsweredPolls, Poll};
 use crate::configurations::traces::Traces;
@@ -13,9 +13,9 @@ use crate::request::ConnectionId;
 #[derive(Debug, Default)]
 pub(super) struct State {
     pub(super) connections: BTreeMap<ConnectionId, Listener>,
-    pub(super) polls: BTreeMap<Ticket, Poll>,
+    pub(super) polls: BTreeMap<CorrelationId, Poll>,
     pub(super) answered: AnsweredPolls,
-    pub(super) by_key: BTreeMap<ConfigurationKey, BTreeSet<Who>>,
+    pub(super) by_key: BTreeMap<ConfigurationKey, BTreeSet<ListenerKey>>,
     /// Times at which messages must be repeated, at most one for each connection.
     pub(super) due: BTreeSet<(Millis, ConnectionId)>,
     /// Changes of which a client is not told, because the client may not read the configuration now.
@@ -26,14 +26,14 @@ pub(super) struct State {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Who {
+pub(super) enum ListenerKey {
     Connection(ConnectionId),
-    Poll(Ticket),
+    Poll(CorrelationId),
 }
 
 impl State {
-    pub(super) fn forget(&mut self, key: &ConfigurationKey, who: Who) {
-        if let Who::Connection(id) = who
+    pub(super) fn forget(&mut self, key: &ConfigurationKey, listener_key: ListenerKey) {
+        if let ListenerKey::Connection(id) = listener_key
             && let Some(keys) = self.withheld.get_mut(&id)
             && keys.remove(key)
             && keys.is_empty()
@@ -41,7 +41,7 @@ impl State {
             self.withheld.remove(&id);
         }
         if let Some(listeners) = self.by_key.get_mut(key) {
-            listeners.remove(&who);
+            listeners.remove(&listener_key);
             if listeners.is_empty() {
                 self.by_key.remove(key);
             }
@@ -71,14 +71,14 @@ impl State {
             self.due.remove(&(at, id));
         }
         for key in listener.heard.keys() {
-            self.forget(key, Who::Connection(id));
+            self.forget(key, ListenerKey::Connection(id));
         }
     }
 
-    pub(super) fn end_poll(&mut self, ticket: Ticket) -> Option<Poll> {
-        let poll = self.polls.remove(&ticket)?;
+    pub(super) fn end_poll(&mut self, correlation_id: CorrelationId) -> Option<Poll> {
+        let poll = self.polls.remove(&correlation_id)?;
         for key in poll.heard.keys() {
-            self.forget(key, Who::Poll(ticket));
+            self.forget(key, ListenerKey::Poll(correlation_id));
         }
         Some(poll)
     }

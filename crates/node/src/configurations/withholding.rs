@@ -16,7 +16,11 @@ impl Configurations {
         key: &ConfigurationKey,
         turn: &mut Turn<'_>,
     ) {
-        if !self.connections.scope(id, &self.base.rights, turn.now).shows(key) {
+        if !self
+            .connections
+            .scope(id, &self.context.rights, turn.now)
+            .shows(key)
+        {
             state.withheld.entry(id).or_default().insert(key.clone());
             return;
         }
@@ -41,7 +45,7 @@ impl Configurations {
 
     /// Tells the withheld changes to the clients that have got the right meanwhile.
     pub(super) fn follow_rights(&self, state: &mut State, turn: &mut Turn<'_>) {
-        let version = self.base.rights.version();
+        let version = self.context.rights.version();
         if std::mem::replace(&mut state.rights_version, version) == version {
             return;
         }

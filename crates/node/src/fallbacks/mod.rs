@@ -18,20 +18,20 @@ use rollcall_core::{Metrics, Millis, Now, ServiceKey, ServiceView};
 pub use self::borrowing::Borrowing;
 use self::borrowing::{shown, version_of};
 pub use self::rules::{FallbackRule, FallbackRules, FallbackSource};
-use crate::base::Base;
-use crate::room::Room;
+use crate::component::Component;
+use crate::context::NodeContext;
 use crate::turn::Turn;
 
 /// Largest number of lists that are kept. Further ones are built for each request.
 const MAX_VIEWS: usize = 100_000;
 /// Time without a reader after which a list is dropped.
-const UNREAD: Millis = Millis::secs(600);
+const IDLE_TIMEOUT: Millis = Millis::secs(600);
 /// Time between two searches for such lists.
-const SWEEP: Millis = Millis::secs(60);
+const SWEEP_INTERVAL: Millis = Millis::secs(60);
 
 /// The rules, and the lists that were made by them.
 pub struct Fallbacks {
-    base: Arc<Base>,
+    context: Arc<NodeContext>,
     rules: ArcSwap<FallbackRules>,
     n_rule_changes: AtomicU64,
     /// False until this process has seen a rule.
@@ -55,14 +55,14 @@ struct KeptView {
 }
 
 impl Fallbacks {
-    pub(crate) fn new(base: &Arc<Base>) -> Self {
+    pub(crate) fn new(context: &Arc<NodeContext>) -> Self {
         Fallbacks {
-            base: base.clone(),
+            context: context.clone(),
             rules: ArcSwap::default(),
             n_rule_changes: AtomicU64::new(0),
             is_used: AtomicBool::new(false),
             had_stored_rules: AtomicBool::new(false),
-            views: DashMap::with_hasher(FixedState::with_seed(base.config.seed)),
+            views: DashMap::with_hasher(FixedState::with_seed(context.config.seed)),
             n_views: AtomicUsize::new(0),
             next_sweep: AtomicU64::new(0),
         }
@@ -94,7 +94,7 @@ impl Fallbacks {
 
     /// True while callers get no borrowed instances, because a service's own may only be slower to register again.
     pub fn is_paused(&self, now: Now) -> bool {
-        self.had_stored_rules.load(Ordering::SeqCst) && self.base.engine.awaits_providers(now)
+        self.had_stored_rules.load(Ordering::SeqCst) && self.context.engine.awaits_providers(now)
     }
 
     /// Replaces the rules, and returns the former ones.
@@ -108,12 +108,12 @@ impl Fallbacks {
     /// The caller's list of a service, and its `lastRefTime`.
     pub(crate) fn read(&self, service: &ServiceKey, now: Now) -> (Arc<ServiceView>, Millis) {
         if !self.is_used() {
-            return self.base.registry.read(service, now);
+            return self.context.registry.read(service, now);
         }
         if let Some(kept) = self.views.get(service).map(|kept| kept.value().clone()) {
             return self.read_through(&mut kept.lock(), service, now);
         }
-        let (own, time) = self.base.registry.read(service, now);
+        let (own, time) = self.context.registry.read(service, now);
         let mut new = KeptView {
             last_read: now.mono,
             ..KeptView::default()
@@ -123,7 +123,7 @@ impl Fallbacks {
             return (own, time);
         }
         // Callers may have the own list, also from another thread while this one decided.
-        let (own, time) = self.base.registry.read(service, now);
+        let (own, time) = self.context.registry.read(service, now);
         new.ref_time = RefTime::after(own.version(), time);
         if self.n_views.load(Ordering::Relaxed) >= MAX_VIEWS {
             return self.read_through(&mut new, service, now);
@@ -148,7 +148,7 @@ impl Fallbacks {
         service: &ServiceKey,
         now: Now,
     ) -> (Arc<ServiceView>, Millis) {
-        let (own, time) = self.base.registry.read(service, now);
+        let (own, time) = self.context.registry.read(service, now);
         self.renew(kept, &own);
         kept.last_read = now.mono;
         let view = kept.borrowed.clone().unwrap_or(own);
@@ -158,7 +158,7 @@ impl Fallbacks {
 
     /// Builds the list again if anything has changed that it rests on.
     fn renew(&self, kept: &mut KeptView, own: &ServiceView) {
-        let registry = &*self.base.registry;
+        let registry = &*self.context.registry;
         let rules = self.rules.load();
         let Some(rule) = rules.rule_for(own.service()) else {
             kept.decided = Default::default();
@@ -180,15 +180,15 @@ pub(crate) fn is_borrowed(version: u64) -> bool {
     version & borrowing::BORROWED != 0
 }
 
-impl Room for Fallbacks {
+impl Component for Fallbacks {
     fn tick(&self, turn: &mut Turn<'_>) -> Option<Millis> {
         let now = turn.now.mono;
         if now.0 >= self.next_sweep.load(Ordering::Relaxed) {
-            self.next_sweep.store((now + SWEEP).0, Ordering::Relaxed);
+            self.next_sweep.store((now + SWEEP_INTERVAL).0, Ordering::Relaxed);
             self.views.retain(|_, kept| {
                 let is_read = kept
                     .try_lock()
-                    .is_none_or(|kept| now.since(kept.last_read) < UNREAD);
+                    .is_none_or(|kept| now.since(kept.last_read) < IDLE_TIMEOUT);
                 self.n_views.fetch_sub(usize::from(!is_read), Ordering::Relaxed);
                 is_read
             });

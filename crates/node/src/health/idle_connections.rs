@@ -16,11 +16,11 @@ use crate::request::ConnectionId;
 use crate::turn::Turn;
 
 /// Time between two questions to an idle client.
-const ASK_AGAIN: Millis = Millis(2_000);
+const PROBE_INTERVAL: Millis = Millis(2_000);
 /// A check that comes so long after a question shows that the node stood still. The answer may be unread.
-const QUESTION_LIFE: Millis = Millis(3_000);
+const STALL_THRESHOLD: Millis = Millis(3_000);
 /// Time until the first check of a connection that stays open because many others are silent too.
-const HELD_LOOK: Millis = Millis(500);
+const HELD_CHECK_DELAY: Millis = Millis(500);
 /// Largest number of connections to check in one call.
 const LOOKS_AT_A_TIME: usize = 128;
 
@@ -99,7 +99,7 @@ impl IdleWatch {
     ) -> bool {
         let (id, now) = (connection.id, turn.now.mono);
         let idle = connection.idle(now);
-        let was_asked = asked.is_some_and(|at| now.since(at) <= QUESTION_LIFE);
+        let was_asked = asked.is_some_and(|at| now.since(at) <= STALL_THRESHOLD);
         let is_over = was_asked && idle >= self.drop_after;
         let may_be_held = connection.is_regular() && idle < self.drop_after + self.drop_after;
         let is_held = is_over && is_suspect && may_be_held;
@@ -117,13 +117,13 @@ impl IdleWatch {
         });
         let left = match is_held {
             // The first hold may be over at once.
-            true if idle < self.drop_after + HELD_LOOK => HELD_LOOK,
-            true => ASK_AGAIN,
+            true if idle < self.drop_after + HELD_CHECK_DELAY => HELD_CHECK_DELAY,
+            true => PROBE_INTERVAL,
             false if was_asked => self.drop_after.since(idle),
             // However late the first question is, the client gets time to answer.
             false => self.drop_after.since(self.detect_after).max(Millis(1)),
         };
-        self.look_again(now + left.min(ASK_AGAIN), id, Some(now), is_held);
+        self.look_again(now + left.min(PROBE_INTERVAL), id, Some(now), is_held);
         true
     }
 

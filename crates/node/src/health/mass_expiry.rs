@@ -11,11 +11,11 @@ use crate::turn::Turn;
 
 /// Time for which expiry stays on hold after the last suspicious moment: two intervals of beats. So every client has
 /// time to send a sign of life after the network is back.
-const REST: Millis = Millis(10_000);
+const RECOVERY_GRACE: Millis = Millis(10_000);
 
-/// Time for which a large share must be silent before [`REST`] applies. Clients that connected together are asked together
-/// whether they live, and count as silent until their answers arrive a moment later.
-const LASTING: Millis = Millis(2_000);
+/// Time for which a large share must be silent before [`RECOVERY_GRACE`] applies. Clients that connected together are
+/// asked together whether they live, and count as silent until their answers arrive a moment later.
+const MIN_SILENCE_DURATION: Millis = Millis(2_000);
 
 /// Up to this number of silent rows never stop expiry, whatever their share. So rows of small clusters always expire
 /// at their exact times.
@@ -54,13 +54,13 @@ impl Brake {
         let now = turn.now.mono;
         let lasting_from = match self.lasting_from.load(Ordering::Relaxed) {
             _ if !is_suspect => 0,
-            0 => (now + LASTING).0,
+            0 => (now + MIN_SILENCE_DURATION).0,
             from => from,
         };
         self.lasting_from.store(lasting_from, Ordering::Relaxed);
         let before = self.until.load(Ordering::Relaxed);
         let after = match is_suspect && lasting_from <= now.0 {
-            true => (now + REST).0,
+            true => (now + RECOVERY_GRACE).0,
             false if before > now.0 => before,
             false => 0,
         };

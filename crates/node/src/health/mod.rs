@@ -11,20 +11,20 @@ use rollcall_core::{Count, Metrics, Millis, Now, ServiceKey};
 use rollcall_distro::Fault;
 
 use crate::action::Silenced;
-use crate::base::Base;
 use crate::clients::close_reason::CloseReason;
 use crate::clients::connections::Connections;
+use crate::component::Component;
+use crate::context::NodeContext;
 use crate::health::hidden_instances::HiddenInstances;
 use crate::health::idle_connections::IdleWatch;
 use crate::health::mass_expiry::{Brake, is_suspect};
 use crate::operators::switches::Switches;
 use crate::request::ConnectionId;
-use crate::room::Room;
 use crate::turn::Turn;
 
 /// Removes instances and closes connections that have fallen silent.
 pub(crate) struct Health {
-    base: Arc<Base>,
+    context: Arc<NodeContext>,
     switches: Arc<Switches>,
     idle: IdleWatch,
     hidden: HiddenInstances,
@@ -36,16 +36,16 @@ pub(crate) struct Health {
 
 impl Health {
     pub(crate) fn new(
-        base: &Arc<Base>,
+        context: &Arc<NodeContext>,
         switches: &Arc<Switches>,
         connections: &Arc<Connections>,
         now: Now,
     ) -> Self {
         Health {
-            base: base.clone(),
+            context: context.clone(),
             switches: switches.clone(),
-            idle: IdleWatch::new(&base.config, connections, now.mono),
-            hidden: HiddenInstances::new(base),
+            idle: IdleWatch::new(&context.config, connections, now.mono),
+            hidden: HiddenInstances::new(context),
             beats_brake: Brake::new(Silenced::Beats),
             idle_brake: Brake::new(Silenced::Connections),
             instances_removed: Count::default(),
@@ -60,13 +60,13 @@ impl Health {
 
     /// Marks instances without beats as unhealthy, and removes them later. Returns the time of the next check.
     fn expire_beats(&self, turn: &mut Turn<'_>) -> Option<Millis> {
-        let Base {
+        let NodeContext {
             config,
             registry,
             engine,
             ..
-        } = &*self.base;
-        let is_on = engine.is_ready() && self.switches.heeded().judges_beats;
+        } = &*self.context;
+        let is_on = engine.is_ready() && self.switches.effective().judges_beats;
         if !is_on || config.faults.has(Fault::NoExpiry) {
             return None;
         }
@@ -96,7 +96,7 @@ impl Health {
     /// of the next check.
     fn close_idle(&self, turn: &mut Turn<'_>) -> Option<Millis> {
         let silence = self.idle.silence();
-        let are_many = is_suspect(silence, self.base.config.expiry_brake);
+        let are_many = is_suspect(silence, self.context.config.expiry_brake);
         let is_held = self.idle_brake.holds(silence, are_many, turn);
         for connection in self.idle.look(is_held, turn) {
             self.connections_closed.add();
@@ -106,9 +106,9 @@ impl Health {
     }
 }
 
-impl Room for Health {
+impl Component for Health {
     fn tick(&self, turn: &mut Turn<'_>) -> Option<Millis> {
-        let judges_beats = self.switches.heeded().judges_beats;
+        let judges_beats = self.switches.effective().judges_beats;
         let due = [
             self.expire_beats(turn),
             self.hidden.tick(judges_beats, turn),
@@ -137,7 +137,7 @@ impl Room for Health {
             "Times that so many clients fell silent at once that their expiry was delayed",
             &n_brakes,
         );
-        let (beats, connections) = (self.base.registry.beat_silence(), self.idle.silence());
+        let (beats, connections) = (self.context.registry.beat_silence(), self.idle.silence());
         out.gauge(
             "rollcall_beats_silent",
             "Instances that beat regularly before and are about to count as silent",

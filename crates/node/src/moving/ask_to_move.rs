@@ -1,7 +1,7 @@
 //! Asks clients to go to another member.
 //!
 //! After the request (`ConnectResetRequest`), the connection stays open until the client closes it. If a client does
-//! not answer within [`ACK_WAIT`], the node asks another client instead, as in Nacos 2.5.1. A node that no other member
+//! not answer within [`ACK_TIMEOUT`], the node asks another client instead, as in Nacos 2.5.1. A node that no other member
 //! lists closes the connection after that time in any case: the official Python client ignores the request, and nobody would
 //! see its instances.
 
@@ -14,24 +14,24 @@ use rollcall_distro::Member;
 use smol_str::SmolStr;
 
 use crate::action::Action;
-use crate::base::Base;
 use crate::clients::close_reason::CloseReason;
 use crate::clients::connection::Awaited;
 use crate::clients::connections::Connections;
+use crate::component::Component;
+use crate::context::NodeContext;
 use crate::moving::drained_members;
 use crate::request::ConnectionId;
-use crate::room::Room;
 use crate::turn::Turn;
 
 /// Longest wait for the answer to a request to move.
-const ACK_WAIT: Millis = Millis(3_000);
+const ACK_TIMEOUT: Millis = Millis(3_000);
 /// Largest number of unanswered requests to move. This also limits how many clients connect to other members at once.
 const ASKED_AT_A_TIME: usize = 1_000;
 /// Smallest percentage of its connections that a member keeps when an operator asks it to even out the load.
 const KEPT_PERCENT: usize = 90;
 
 /// Time after which a drained member asks the clients that are still there again.
-const DRAIN_AGAIN: Millis = Millis(10_000);
+const DRAIN_INTERVAL: Millis = Millis(10_000);
 
 /// Number of connections of a member.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -50,7 +50,7 @@ pub struct MemberLoad {
 
 /// Asks clients to move, in rounds. A new round replaces an unfinished one.
 pub struct MoveRequests {
-    base: Arc<Base>,
+    context: Arc<NodeContext>,
     connections: Arc<Connections>,
     round: Mutex<Round>,
     sent: Count,
@@ -98,9 +98,9 @@ impl Round {
 }
 
 impl MoveRequests {
-    pub(crate) fn new(base: &Arc<Base>, connections: &Arc<Connections>) -> Self {
+    pub(crate) fn new(context: &Arc<NodeContext>, connections: &Arc<Connections>) -> Self {
         MoveRequests {
-            base: base.clone(),
+            context: context.clone(),
             connections: connections.clone(),
             round: Mutex::default(),
             sent: Count::default(),
@@ -117,7 +117,7 @@ impl MoveRequests {
     /// The numbers of connections of all members, sorted by address. The numbers of other members come from their last
     /// probes.
     pub fn member_loads(&self) -> Vec<MemberLoad> {
-        let members = self.base.engine.members();
+        let members = self.context.engine.members();
         let others = members.iter().map(|member| MemberLoad {
             address: member.address.clone(),
             is_self: false,
@@ -131,9 +131,9 @@ impl MoveRequests {
         let mut loads: Vec<_> = others.collect();
         let (connections, sdk_connections) = self.connections.count();
         loads.push(MemberLoad {
-            address: self.base.config.self_address.clone(),
+            address: self.context.config.self_address.clone(),
             is_self: true,
-            is_serving: self.base.engine.is_ready(),
+            is_serving: self.context.engine.is_ready(),
             connections: Some(connections),
             sdk_connections,
         });
@@ -155,22 +155,22 @@ impl MoveRequests {
 
     /// True while operators keep clients away from the member with this address.
     pub fn is_drained(&self, address: &str) -> bool {
-        drained_members::has(&self.base, address)
+        drained_members::has(&self.context, address)
     }
 
     /// Begins or ends the drain of a member. Any member may do so.
     pub fn set_drained(&self, address: &str, is_drained: bool, turn: &mut Turn<'_>) {
-        drained_members::set(&self.base, address, is_drained, turn);
+        drained_members::set(&self.context, address, is_drained, turn);
     }
 
     /// Sends all clients away while this member is drained, and stops when it no longer is.
     fn drain(&self, turn: &mut Turn<'_>) {
-        let (now, is_drained) = (turn.now.mono, drained_members::refuses_clients(&self.base));
+        let (now, is_drained) = (turn.now.mono, drained_members::refuses_clients(&self.context));
         let mut round = self.round.lock();
         if !is_drained && round.next_drain != Millis(0) {
             (round.next_drain, round.n_left) = (Millis(0), 0);
         } else if is_drained && now >= round.next_drain {
-            round.next_drain = now + DRAIN_AGAIN;
+            round.next_drain = now + DRAIN_INTERVAL;
             drop(round);
             self.send_all_away(turn);
         }
@@ -194,7 +194,7 @@ impl MoveRequests {
         };
         let asked = Asked {
             id,
-            deadline: turn.now.mono + ACK_WAIT,
+            deadline: turn.now.mono + ACK_TIMEOUT,
             is_replaced: false,
         };
         self.round.lock().ask(request_id, asked);
@@ -227,7 +227,7 @@ impl MoveRequests {
     /// The other members that clients may move to. Prefers members that have answered since `heard_since`, because a
     /// member that hangs still counts as serving for some seconds, and of these the ones that are not impaired.
     pub(crate) fn serving_members(&self, heard_since: Millis) -> Vec<SmolStr> {
-        let mut serving = self.base.engine.members();
+        let mut serving = self.context.engine.members();
         serving.retain(Member::takes_clients);
         if serving.iter().any(|m| !self.is_drained(&m.address)) {
             serving.retain(|m| !self.is_drained(&m.address));
@@ -244,7 +244,7 @@ impl MoveRequests {
 
     /// The other members that clients may move to, preferably those that answered the last probe.
     fn recent_members(&self, now: Now) -> Vec<SmolStr> {
-        self.serving_members(now.mono - self.base.config.probe_interval)
+        self.serving_members(now.mono - self.context.config.probe_interval)
     }
 
     /// Asks all clients to move, because other members no longer see the instances that clients register here.
@@ -283,7 +283,7 @@ impl MoveRequests {
             if let Some(request_id) = self.ask_to_move(id, to, turn) {
                 let asked = Asked {
                     id,
-                    deadline: turn.now.mono + ACK_WAIT,
+                    deadline: turn.now.mono + ACK_TIMEOUT,
                     is_replaced: true,
                 };
                 round.ask(request_id, asked);
@@ -313,7 +313,7 @@ impl MoveRequests {
         let Some(asked) = self.round.lock().answered(request_id) else {
             return;
         };
-        if self.base.engine.is_unlisted() {
+        if self.context.engine.is_unlisted() {
             self.round.lock().leaving.insert((asked.deadline, asked.id));
         }
         self.ask_more(turn);
@@ -347,7 +347,7 @@ impl MoveRequests {
 
     /// Closes a connection whose client has had its time to move, if nobody would see its instances.
     fn close_if_unlisted(&self, id: ConnectionId, turn: &mut Turn<'_>) {
-        if self.base.engine.is_unlisted() && self.connections.get(id).is_some() {
+        if self.context.engine.is_unlisted() && self.connections.get(id).is_some() {
             turn.close(id, CloseReason::Unlisted);
         }
     }
@@ -362,7 +362,7 @@ impl MoveRequests {
     }
 }
 
-impl Room for MoveRequests {
+impl Component for MoveRequests {
     /// Asks other clients instead of those that have not answered in time.
     fn tick(&self, turn: &mut Turn<'_>) -> Option<Millis> {
         self.drain(turn);
@@ -407,7 +407,7 @@ impl Room for MoveRequests {
         out.flag(
             "rollcall_drained",
             "1 while operators have drained this node",
-            self.is_drained(&self.base.config.self_address),
+            self.is_drained(&self.context.config.self_address),
         );
     }
 }

@@ -6,7 +6,7 @@
 use rollcall_core::registry::{Record, RecordKey};
 use smol_str::format_smolstr;
 
-use crate::base::Base;
+use crate::context::NodeContext;
 use crate::turn::Turn;
 
 /// The start of the names of these switches. The address of the member follows.
@@ -16,21 +16,21 @@ fn key(address: &str) -> RecordKey {
     RecordKey::Switch(format_smolstr!("{DRAIN_SWITCH}{address}"))
 }
 
-pub(crate) fn has(base: &Base, address: &str) -> bool {
-    base.registry.record(&key(address)).is_some()
+pub(crate) fn has(context: &NodeContext, address: &str) -> bool {
+    context.registry.record(&key(address)).is_some()
 }
 
-pub(crate) fn set(base: &Base, address: &str, is_drained: bool, turn: &mut Turn<'_>) {
-    if has(base, address) != is_drained {
+pub(crate) fn set(context: &NodeContext, address: &str, is_drained: bool, turn: &mut Turn<'_>) {
+    if has(context, address) != is_drained {
         let record = is_drained.then(|| Record::Switch("true".into()));
-        base.registry.set_record(&key(address), record, turn);
+        context.registry.set_record(&key(address), record, turn);
         turn.wake();
     }
 }
 
 /// True when this member is drained, and its clients have another member to go to.
-pub(crate) fn refuses_clients(base: &Base) -> bool {
-    let others = || base.engine.members().into_iter();
-    has(base, &base.config.self_address)
-        && others().any(|other| other.is_serving() && !has(base, &other.address))
+pub(crate) fn refuses_clients(context: &NodeContext) -> bool {
+    let others = || context.engine.members().into_iter();
+    has(context, &context.config.self_address)
+        && others().any(|other| other.is_serving() && !has(context, &other.address))
 }

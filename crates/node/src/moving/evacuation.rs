@@ -5,14 +5,14 @@ use std::sync::Arc;
 use rollcall_core::Millis;
 use smol_str::SmolStr;
 
-use crate::base::Base;
 use crate::clients::connection::Connection;
 use crate::clients::connections::Connections;
+use crate::context::NodeContext;
 use crate::moving::ask_to_move::MoveRequests;
 use crate::turn::Turn;
 
 /// Time between two groups of requests.
-pub(super) const STEP: Millis = Millis(1_000);
+pub(super) const BATCH_INTERVAL: Millis = Millis(1_000);
 /// Largest number of clients to ask in one step.
 const MOST_IN_STEP: usize = 1_000;
 
@@ -27,13 +27,17 @@ pub(super) struct Evacuation {
 }
 
 impl Evacuation {
-    pub(super) fn new(base: &Base, connections: &Arc<Connections>, requests: &Arc<MoveRequests>) -> Self {
+    pub(super) fn new(
+        context: &NodeContext,
+        connections: &Arc<Connections>,
+        requests: &Arc<MoveRequests>,
+    ) -> Self {
         Evacuation {
             connections: connections.clone(),
             requests: requests.clone(),
             // Members beyond a cut keep the rows of these clients for `orphan_unreachable`. All clients are asked within the
             // first half of that time, and can register there in the second half.
-            n_steps: (base.config.orphan_unreachable.0 / 2 / STEP.0).max(1) as usize,
+            n_steps: (context.config.orphan_unreachable.0 / 2 / BATCH_INTERVAL.0).max(1) as usize,
             n_in_step: 0,
             n_asked: 0,
         }

@@ -14,16 +14,16 @@ use rollcall_distro::Member;
 use smol_str::SmolStr;
 
 use crate::action::MovingReport;
-use crate::base::Base;
 use crate::clients::connection::Connection;
 use crate::clients::connections::Connections;
+use crate::component::Component;
 use crate::config::NodeConfig;
+use crate::context::NodeContext;
 use crate::moving::ask_to_move::MoveRequests;
-use crate::room::Room;
 use crate::turn::Turn;
 
 /// Time between two comparisons.
-const LOOK: Millis = Millis(1_000);
+const CHECK_INTERVAL: Millis = Millis(1_000);
 /// Factor between the mean and the number of a member at which evening out begins.
 const BEGINS_AT: f64 = 1.3;
 /// Factor between the mean and the number of each member below which evening out ends.
@@ -31,12 +31,12 @@ const STOPS_AT: f64 = 1.1;
 /// Smallest difference from the mean, in connections, at which evening out begins.
 const LEAST_DEVIATION: f64 = 10.0;
 /// Time within which a client leaves after a request to move. Clients that are still connected later stay.
-const ANSWERS_WITHIN: Millis = Millis(10_000);
+const MOVE_TIMEOUT: Millis = Millis(10_000);
 const MINUTE: u64 = 60_000;
 
 /// Sends clients to members with fewer connections.
 pub(crate) struct EvenOut {
-    base: Arc<Base>,
+    context: Arc<NodeContext>,
     connections: Arc<Connections>,
     requests: Arc<MoveRequests>,
     state: Mutex<State>,
@@ -136,7 +136,7 @@ impl State {
     /// Returns how many clients may be asked now, and sets the time of the next step, so that no minute has more than
     /// `per_minute` requests. Makes each step longer by a tenth to a half, at random.
     fn take_turn(&mut self, per_minute: u64, now: Millis) -> usize {
-        let n = per_minute.div_ceil(MINUTE / LOOK.0).max(1);
+        let n = per_minute.div_ceil(MINUTE / CHECK_INTERVAL.0).max(1);
         let step = MINUTE * n / per_minute.max(1);
         self.random = self
             .random
@@ -151,14 +151,14 @@ impl State {
 impl EvenOut {
     /// `seed` is random, so that members do not ask clients at the same moments.
     pub(crate) fn new(
-        base: &Arc<Base>,
+        context: &Arc<NodeContext>,
         connections: &Arc<Connections>,
         requests: &Arc<MoveRequests>,
         seed: u64,
         now: Now,
     ) -> Self {
         EvenOut {
-            base: base.clone(),
+            context: context.clone(),
             connections: connections.clone(),
             requests: requests.clone(),
             state: Mutex::new(State::new(seed, now.mono)),
@@ -169,15 +169,16 @@ impl EvenOut {
     /// The numbers of connections. `None` when a member is missing, has come or gone recently, or when an operator
     /// moves connections.
     fn loads_in_calm(&self, state: &mut State, now: Millis) -> Option<Loads> {
-        let mut members = self.base.engine.members();
+        let mut members = self.context.engine.members();
         let boot = |m: &Member| m.said.as_ref().map_or(0, |said| said.boot);
         let known = members.iter().map(|m| (m.id, boot(m), m.is_serving()));
-        let own = (self.base.engine.me(), 0, self.base.engine.is_ready());
-        let is_calm = state.is_calm(known.chain([own]).collect(), &self.base.config, now);
-        let is_whole = self.base.engine.is_ready() && members.iter().all(|m| m.is_listed && m.is_trusted());
-        let lists_agree = self.base.engine.view().lists_agree();
+        let own = (self.context.engine.me(), 0, self.context.engine.is_ready());
+        let is_calm = state.is_calm(known.chain([own]).collect(), &self.context.config, now);
+        let is_whole =
+            self.context.engine.is_ready() && members.iter().all(|m| m.is_listed && m.is_trusted());
+        let lists_agree = self.context.engine.view().lists_agree();
         let is_free =
-            self.requests.n_waiting() == 0 && !self.requests.is_drained(&self.base.config.self_address);
+            self.requests.n_waiting() == 0 && !self.requests.is_drained(&self.context.config.self_address);
         members.retain(|m| !m.is_impaired() && !self.requests.is_drained(&m.address));
         if !is_calm || !is_whole || !lists_agree || !is_free || members.is_empty() {
             return None;
@@ -193,7 +194,7 @@ impl EvenOut {
         let n_over = self.n_over(&loads, turn.now.mono);
         if n_over > 0 {
             let per_minute =
-                (loads.own as u64 * u64::from(self.base.config.balance_per_minute)).div_ceil(100);
+                (loads.own as u64 * u64::from(self.context.config.balance_per_minute)).div_ceil(100);
             let n = state.take_turn(per_minute, turn.now.mono).min(n_over);
             self.send_to_fewest(n, loads, turn);
         }
@@ -205,7 +206,7 @@ impl EvenOut {
         if loads.own <= n_wanted {
             return 0;
         }
-        let is_leaving = |c: &Connection| c.asked_to_move().is_some_and(|at| now.since(at) < ANSWERS_WITHIN);
+        let is_leaving = |c: &Connection| c.asked_to_move().is_some_and(|at| now.since(at) < MOVE_TIMEOUT);
         let n_leaving = self.connections.all().iter().filter(|c| is_leaving(c)).count();
         (loads.own - n_wanted).saturating_sub(n_leaving)
     }
@@ -214,7 +215,7 @@ impl EvenOut {
     /// clients that connected or were asked a short time ago, so that no client moves again and again.
     fn send_to_fewest(&self, n: usize, mut loads: Loads, turn: &mut Turn<'_>) {
         let now = turn.now.mono;
-        let rests = |c: &Connection| now.since(c.last_come_or_asked()) < self.base.config.balance_rest;
+        let rests = |c: &Connection| now.since(c.last_come_or_asked()) < self.context.config.balance_rest;
         let all = self.connections.all().into_iter();
         for connection in { all }.filter(|c| c.info.is_sdk && !rests(c)).take(n) {
             let Some((to, load)) = loads.others.iter_mut().min_by_key(|(_, load)| **load) else {
@@ -228,22 +229,22 @@ impl EvenOut {
     }
 }
 
-impl Room for EvenOut {
+impl Component for EvenOut {
     /// Compares the numbers of connections when this is due, and asks some clients to move.
     fn tick(&self, turn: &mut Turn<'_>) -> Option<Millis> {
         let now = turn.now.mono;
         let mut state = self.state.lock();
-        if self.base.config.balance_per_minute == 0 {
+        if self.context.config.balance_per_minute == 0 {
             return None;
         }
         if now >= state.next_due() {
             let (was_running, may_ask) = (state.is_running, now >= state.next_ask);
-            state.next_look = now + LOOK;
+            state.next_look = now + CHECK_INTERVAL;
             if may_ask {
                 state.next_ask = state.next_look;
             }
             if let Some(loads) = self.loads_in_calm(&mut state, now) {
-                state.weigh(&loads, &self.base.config, now);
+                state.weigh(&loads, &self.context.config, now);
                 if state.is_running && may_ask {
                     self.even_out_some(&mut state, loads, turn);
                 }

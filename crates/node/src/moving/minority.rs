@@ -13,21 +13,21 @@ use rollcall_core::{Count, Metrics, Millis, Now};
 use rollcall_distro::Sides;
 
 use crate::action::MovingReport;
-use crate::base::Base;
 use crate::clients::connections::Connections;
+use crate::component::Component;
+use crate::context::NodeContext;
 use crate::moving::ask_to_move::MoveRequests;
-use crate::moving::evacuation::{Evacuation, STEP};
-use crate::room::Room;
+use crate::moving::evacuation::{BATCH_INTERVAL, Evacuation};
 use crate::turn::Turn;
 
 /// Time for which a member must be in a minority before it asks clients to move. So a short cut moves nobody.
-const LASTS: Millis = Millis(3_000);
+const EVACUATION_DELAY: Millis = Millis(3_000);
 /// Shortest time between two requests to the same client. The time grows with the duration of the cut.
-const REST: Millis = Millis(60_000);
+const MIN_MOVE_BACKOFF: Millis = Millis(60_000);
 
 /// Finds out whether this member is in a minority, and then sends its clients to the others.
 pub struct Minority {
-    base: Arc<Base>,
+    context: Arc<NodeContext>,
     connections: Arc<Connections>,
     requests: Arc<MoveRequests>,
     state: Mutex<State>,
@@ -37,19 +37,19 @@ pub struct Minority {
 #[derive(Default)]
 struct State {
     since: Option<Millis>,
-    /// Present once the member has been in a minority for [`LASTS`].
+    /// Present once the member has been in a minority for [`EVACUATION_DELAY`].
     evacuation: Option<Evacuation>,
     next_look: Millis,
 }
 
 impl Minority {
     pub(crate) fn new(
-        base: &Arc<Base>,
+        context: &Arc<NodeContext>,
         connections: &Arc<Connections>,
         requests: &Arc<MoveRequests>,
     ) -> Self {
         Minority {
-            base: base.clone(),
+            context: context.clone(),
             connections: connections.clone(),
             requests: requests.clone(),
             state: Mutex::default(),
@@ -63,28 +63,28 @@ impl Minority {
     }
 }
 
-impl Room for Minority {
+impl Component for Minority {
     fn tick(&self, turn: &mut Turn<'_>) -> Option<Millis> {
         let now = turn.now.mono;
         let mut state = self.state.lock();
         if now < state.next_look {
             return None;
         }
-        let members = self.base.engine.members();
-        let sides = Sides::of(&self.base.config.self_address, &members);
-        if !sides.is_minority_here() || !self.base.engine.is_ready() {
+        let members = self.context.engine.members();
+        let sides = Sides::of(&self.context.config.self_address, &members);
+        if !sides.is_minority_here() || !self.context.engine.is_ready() {
             if state.evacuation.is_some() {
                 turn.report(MovingReport::MinorityOver);
             }
             *state = State {
-                next_look: now + STEP,
+                next_look: now + BATCH_INTERVAL,
                 ..State::default()
             };
             return None;
         }
-        state.next_look = now + STEP;
+        state.next_look = now + BATCH_INTERVAL;
         let lasted = now.since(*state.since.get_or_insert(now));
-        if lasted < LASTS {
+        if lasted < EVACUATION_DELAY {
             return None;
         }
         let evacuation = state.evacuation.get_or_insert_with(|| {
@@ -92,9 +92,9 @@ impl Room for Minority {
                 n_reached: sides.here.len() - 1,
                 n_cut_off: sides.beyond.len(),
             });
-            Evacuation::new(&self.base, &self.connections, &self.requests)
+            Evacuation::new(&self.context, &self.connections, &self.requests)
         });
-        let rest = REST.max(Millis(lasted.0 / 2));
+        let rest = MIN_MOVE_BACKOFF.max(Millis(lasted.0 / 2));
         self.moved
             .add_many(evacuation.step(&sides.beyond, lasted, rest, turn));
         None

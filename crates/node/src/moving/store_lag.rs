@@ -9,23 +9,23 @@ use rollcall_core::sync::Mutex;
 use rollcall_core::{Count, Metrics, Millis, Now};
 
 use crate::action::MovingReport;
-use crate::base::Base;
 use crate::clients::connections::Connections;
+use crate::component::Component;
+use crate::context::NodeContext;
 use crate::moving::ask_to_move::MoveRequests;
-use crate::moving::evacuation::{Evacuation, STEP};
-use crate::room::Room;
+use crate::moving::evacuation::{BATCH_INTERVAL, Evacuation};
 use crate::turn::Turn;
 
 /// Time for which the store may say that it is behind before the member is impaired.
 const IMPAIRED_AFTER: Millis = Millis::secs(5);
 /// The same before clients move. Members that have fallen behind together have told each other by then.
-const MOVES_AFTER: Millis = Millis::secs(10);
+const EVACUATION_DELAY: Millis = Millis::secs(10);
 /// Time after which a client that has come meanwhile, or has stayed, is asked to move. It has old configurations until then.
-const REST: Millis = Millis::secs(30);
+const MOVE_BACKOFF: Millis = Millis::secs(30);
 
 /// Acts while this member's copy of the store is behind.
 pub struct StoreLag {
-    base: Arc<Base>,
+    context: Arc<NodeContext>,
     connections: Arc<Connections>,
     requests: Arc<MoveRequests>,
     lag: Mutex<Option<Lag>>,
@@ -40,12 +40,12 @@ struct Lag {
 
 impl StoreLag {
     pub(crate) fn new(
-        base: &Arc<Base>,
+        context: &Arc<NodeContext>,
         connections: &Arc<Connections>,
         requests: &Arc<MoveRequests>,
     ) -> Self {
         StoreLag {
-            base: base.clone(),
+            context: context.clone(),
             connections: connections.clone(),
             requests: requests.clone(),
             lag: Mutex::default(),
@@ -63,27 +63,27 @@ impl StoreLag {
     }
 
     fn send_some_away(&self, lag: &mut Lag, turn: &mut Turn<'_>) {
-        let members = self.base.engine.members();
+        let members = self.context.engine.members();
         let well = members.iter().filter(|member| member.is_well());
         let mut targets: Vec<_> = well.map(|member| &member.address).collect();
-        let are_most = targets.len() * 2 > self.base.engine.list().len();
+        let are_most = targets.len() * 2 > self.context.engine.list().len();
         targets.retain(|address| !self.requests.is_drained(address));
         if !are_most || targets.is_empty() {
             return;
         }
         let evacuation = lag.evacuation.get_or_insert_with(|| {
             turn.report(MovingReport::StoreBehind);
-            Evacuation::new(&self.base, &self.connections, &self.requests)
+            Evacuation::new(&self.context, &self.connections, &self.requests)
         });
         self.moved
-            .add_many(evacuation.step(&targets, turn.now.mono.since(lag.since), REST, turn));
+            .add_many(evacuation.step(&targets, turn.now.mono.since(lag.since), MOVE_BACKOFF, turn));
     }
 }
 
-impl Room for StoreLag {
+impl Component for StoreLag {
     fn tick(&self, turn: &mut Turn<'_>) -> Option<Millis> {
         let now = turn.now.mono;
-        let engine = &self.base.engine;
+        let engine = &self.context.engine;
         let mut lag = self.lag.lock();
         let Some(lag) = lag.as_mut() else {
             engine.note_store_behind(false);
@@ -95,8 +95,8 @@ impl Room for StoreLag {
         }
         let lasted = now.since(lag.since);
         engine.note_store_behind(lasted >= IMPAIRED_AFTER);
-        if lasted >= MOVES_AFTER && now >= lag.next_step {
-            lag.next_step = now + STEP;
+        if lasted >= EVACUATION_DELAY && now >= lag.next_step {
+            lag.next_step = now + BATCH_INTERVAL;
             self.send_some_away(lag, turn);
         }
         None

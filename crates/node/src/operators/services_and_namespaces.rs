@@ -12,7 +12,7 @@ use rollcall_core::registry::{
 use rollcall_core::{Instance, Limit, Millis, RowKey, ServiceKey};
 use smol_str::SmolStr;
 
-use crate::base::Base;
+use crate::context::NodeContext;
 use crate::error::NodeError;
 use crate::turn::Turn;
 
@@ -35,12 +35,14 @@ pub struct NamespaceStatus {
 
 /// The records of operators.
 pub struct Records {
-    base: Arc<Base>,
+    context: Arc<NodeContext>,
 }
 
 impl Records {
-    pub(crate) fn new(base: &Arc<Base>) -> Self {
-        Records { base: base.clone() }
+    pub(crate) fn new(context: &Arc<NodeContext>) -> Self {
+        Records {
+            context: context.clone(),
+        }
     }
 
     /// Takes back the operator data that the server has kept on disk. Called before the node serves. Newer versions
@@ -48,12 +50,12 @@ impl Records {
     pub fn restore(&self, kept: Vec<RowOp>, turn: &mut Turn<'_>) {
         self.merge(kept, turn);
         // Data from the disk need not be written there again.
-        self.base.registry.take_durable();
+        self.context.registry.take_durable();
     }
 
     /// Does the same after data of other members have arrived. What wins against those is stored again.
     pub fn merge(&self, kept: Vec<RowOp>, turn: &mut Turn<'_>) {
-        let registry = &self.base.registry;
+        let registry = &self.context.registry;
         for op in kept {
             // Rows of connections are never kept on disk.
             if matches!(op, RowOp::Record { .. } | RowOp::Versioned { .. }) {
@@ -70,7 +72,7 @@ impl Records {
         if let Some(record) = &record {
             self.check(key, record)?;
         }
-        self.base.registry.set_record(key, record, turn);
+        self.context.registry.set_record(key, record, turn);
         Ok(())
     }
 
@@ -79,7 +81,7 @@ impl Records {
     /// # Errors
     /// The errors of [`Records::set`].
     pub fn check(&self, key: &RecordKey, record: &Record) -> Result<(), NodeError> {
-        self.base.write_rules().check_record(key, record)?;
+        self.context.write_rules().check_record(key, record)?;
         self.check_room(key)
     }
 
@@ -98,13 +100,13 @@ impl Records {
             metadata: value.metadata.clone(),
             ..Instance::at(&row.ip, row.port)
         };
-        self.base.write_rules().check_instance(&instance)?;
+        self.context.write_rules().check_instance(&instance)?;
         self.check_service(service)
     }
 
     /// The rules for everything that clients and operators write.
     pub fn write_rules(&self) -> WriteRules<'_> {
-        self.base.write_rules()
+        self.context.write_rules()
     }
 
     /// Refuses one more record of a kind that has too many.
@@ -119,8 +121,8 @@ impl Records {
             RecordKey::Quarantine(..) => Limit::Quarantines,
             RecordKey::ListGuard(_) | RecordKey::Switch(_) | RecordKey::Health(..) => return Ok(()),
         };
-        if let Some(n_others) = self.base.registry.n_records_beside(key) {
-            self.base.limits.check(limit, n_others + 1)?;
+        if let Some(n_others) = self.context.registry.n_records_beside(key) {
+            self.context.limits.check(limit, n_others + 1)?;
         }
         Ok(())
     }
@@ -130,14 +132,14 @@ impl Records {
     /// # Errors
     /// [`NodeError::AboveLimit`].
     pub(crate) fn check_service(&self, service: &ServiceKey) -> Result<(), NodeError> {
-        let catalog = self.base.registry.catalog();
-        if self.base.registry.is_listed(service) {
+        let catalog = self.context.registry.catalog();
+        if self.context.registry.is_listed(service) {
             return Ok(());
         }
-        self.base.limits.check(Limit::Services, catalog.len() + 1)?;
+        self.context.limits.check(Limit::Services, catalog.len() + 1)?;
         let (n_namespaces, is_known) = catalog.n_namespaces(service.namespace());
         if !is_known {
-            self.base.limits.check(Limit::Namespaces, n_namespaces + 1)?;
+            self.context.limits.check(Limit::Namespaces, n_namespaces + 1)?;
         }
         Ok(())
     }
@@ -182,10 +184,10 @@ impl Records {
         if !self.is_service(service) {
             return Err(NodeError::NoService(service.clone()));
         }
-        if !self.base.registry.publications(service).is_empty() {
+        if !self.context.registry.publications(service).is_empty() {
             return Err(NodeError::ServiceNotEmpty(service.clone()));
         }
-        for cluster in self.base.registry.set_clusters(service) {
+        for cluster in self.context.registry.set_clusters(service) {
             let key = RecordKey::Cluster(service.clone(), cluster);
             self.set(&key, None, turn)?;
         }
@@ -204,7 +206,7 @@ impl Records {
 
     /// True when a service is listed, and requests may change its settings.
     pub fn is_service(&self, service: &ServiceKey) -> bool {
-        service.group() != NOTES_GROUP && self.base.registry.catalog().contains(service)
+        service.group() != NOTES_GROUP && self.context.registry.catalog().contains(service)
     }
 
     /// Refuses an instance that is not of the kind of the service. Instances count more than settings, because two
@@ -213,7 +215,7 @@ impl Records {
     /// # Errors
     /// [`NodeError::WrongKind`].
     pub fn check_kind(&self, service: &ServiceKey, wanted: Kind) -> Result<(), NodeError> {
-        let registry = &self.base.registry;
+        let registry = &self.context.registry;
         let in_settings = || {
             let settings = registry.service_settings(service)?;
             Some(if settings.is_ephemeral {
@@ -234,7 +236,7 @@ impl Records {
     /// The settings of a cluster.
     pub fn cluster_settings(&self, service: &ServiceKey, cluster: &str) -> Option<Arc<ClusterSettings>> {
         let key = RecordKey::Cluster(service.clone(), cluster.into());
-        match self.base.registry.record(&key)? {
+        match self.context.registry.record(&key)? {
             Record::Cluster(settings) => Some(settings),
             _ => None,
         }
@@ -253,8 +255,8 @@ impl Records {
         reason: SmolStr,
         turn: &mut Turn<'_>,
     ) -> Result<(), NodeError> {
-        self.base.limits.check(Limit::ReasonBytes, reason.len())?;
-        let now = self.base.registry.clock().cluster_time(turn.now);
+        self.context.limits.check(Limit::ReasonBytes, reason.len())?;
+        let now = self.context.registry.clock().cluster_time(turn.now);
         let why = Quarantine {
             until: time.map(|time| now + time),
             reason,
@@ -281,7 +283,7 @@ impl Records {
     /// All quarantines, sorted by service.
     pub fn quarantines(&self) -> Vec<(ServiceKey, HiddenRows, Arc<Quarantine>)> {
         let is_quarantine = |key: &RecordKey, _: &Record| matches!(key, RecordKey::Quarantine(..));
-        let records = self.base.registry.records_where(is_quarantine).into_iter();
+        let records = self.context.registry.records_where(is_quarantine).into_iter();
         records
             .filter_map(|(key, record)| match (key, record) {
                 (RecordKey::Quarantine(service, rows), Record::Quarantine(why)) => Some((service, rows, why)),
@@ -292,10 +294,10 @@ impl Records {
 
     /// The namespaces that operators created or that have services; `public` first, the others sorted by id.
     pub fn namespaces(&self) -> Vec<NamespaceStatus> {
-        let mut counts = self.base.registry.catalog().n_by_namespace();
+        let mut counts = self.context.registry.catalog().n_by_namespace();
         counts.entry(DEFAULT_NAMESPACE.into()).or_default();
         let mut settings = std::collections::BTreeMap::new();
-        for (key, record) in self.base.registry.all_records() {
+        for (key, record) in self.context.registry.all_records() {
             if let (RecordKey::Namespace(id), Record::Namespace(said)) = (key, record) {
                 counts.entry(id.clone()).or_default();
                 settings.insert(id, said);

@@ -12,10 +12,14 @@ use rollcall_core::sync::Mutex;
 use rollcall_core::{AboveLimit, Limit, Metrics, Millis, Now};
 use smol_str::SmolStr;
 
-use crate::base::Base;
+use crate::component::Component;
+use crate::context::NodeContext;
 use crate::operators::status::ServerStatus;
-use crate::room::Room;
 use crate::turn::Turn;
+
+/// The name in release 0.4.0.
+#[doc(hidden)]
+pub use self::EffectiveSwitches as Heeded;
 
 /// Whether nodes push changed lists to subscribers.
 pub const PUSH_ENABLED: &str = "pushEnabled";
@@ -39,7 +43,7 @@ pub const DEFAULT_PUSH_CACHE: Millis = Millis(10_000);
 
 /// Values of the switches that this node obeys.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Heeded {
+pub struct EffectiveSwitches {
     /// The node pushes changed lists.
     pub has_push: bool,
     /// Whether beats may leave out the description of the instance.
@@ -60,8 +64,8 @@ pub struct Heeded {
 
 /// The switches of this node.
 pub struct Switches {
-    base: Arc<Base>,
-    heeded: ArcSwap<Heeded>,
+    context: Arc<NodeContext>,
+    effective: ArcSwap<EffectiveSwitches>,
     default_beat_interval: Millis,
     table: Mutex<Table>,
 }
@@ -107,7 +111,7 @@ impl Table {
     }
 }
 
-impl Heeded {
+impl EffectiveSwitches {
     fn of(table: &Table, default_beat_interval: Millis) -> Self {
         Self::read(&|name| table.get(name).cloned(), default_beat_interval)
     }
@@ -124,7 +128,7 @@ impl Heeded {
         let status = get(OVERRIDDEN_SERVER_STATUS);
         let limits = get(LIMITED_URL_MAP).unwrap_or_default();
         let limits = limits.split(',').filter_map(|limit| limit.rsplit_once(':'));
-        Heeded {
+        EffectiveSwitches {
             has_push: is_on(PUSH_ENABLED),
             has_light_beat: is_on(LIGHT_BEAT_ENABLED),
             beat_interval: number(CLIENT_BEAT_INTERVAL, default_beat_interval),
@@ -140,11 +144,11 @@ impl Heeded {
 }
 
 impl Switches {
-    pub(crate) fn new(base: &Arc<Base>) -> Self {
-        let (table, default_beat_interval) = (Table::default(), base.config.beat_interval);
+    pub(crate) fn new(context: &Arc<NodeContext>) -> Self {
+        let (table, default_beat_interval) = (Table::default(), context.config.beat_interval);
         Switches {
-            base: base.clone(),
-            heeded: ArcSwap::from_pointee(Heeded::of(&table, default_beat_interval)),
+            context: context.clone(),
+            effective: ArcSwap::from_pointee(EffectiveSwitches::of(&table, default_beat_interval)),
             default_beat_interval,
             table: Mutex::new(table),
         }
@@ -152,7 +156,7 @@ impl Switches {
 
     /// Takes over changed records.
     fn renew(&self) {
-        let registry = &self.base.registry;
+        let registry = &self.context.registry;
         let mut table = self.table.lock();
         // Read under the lock, so that an older value never replaces a newer one.
         let n_switched = registry.n_switched();
@@ -174,9 +178,9 @@ impl Switches {
     }
 
     fn heed(&self, table: &Table) {
-        let now = Heeded::of(table, self.default_beat_interval);
-        if **self.heeded.load() != now {
-            self.heeded.store(Arc::new(now));
+        let now = EffectiveSwitches::of(table, self.default_beat_interval);
+        if **self.effective.load() != now {
+            self.effective.store(Arc::new(now));
         }
     }
 
@@ -192,13 +196,13 @@ impl Switches {
         is_local: bool,
         turn: &mut Turn<'_>,
     ) -> Result<(), AboveLimit> {
-        self.base.limits.check(Limit::SwitchBytes, value.len())?;
+        self.context.limits.check(Limit::SwitchBytes, value.len())?;
         if is_local {
             self.set_local(name, value);
         } else {
             let record = Some(Record::Switch(value));
             let key = RecordKey::Switch(name.into());
-            self.base.registry.set_record(&key, record, turn);
+            self.context.registry.set_record(&key, record, turn);
             self.unset_local(name);
             self.renew();
         }
@@ -219,13 +223,13 @@ impl Switches {
     }
 
     /// The values that this node obeys.
-    pub fn heeded(&self) -> Guard<Arc<Heeded>> {
-        self.heeded.load()
+    pub fn effective(&self) -> Guard<Arc<EffectiveSwitches>> {
+        self.effective.load()
     }
 
     /// Time between two beats, for instances whose metadata have no other value.
     pub fn beat_interval(&self) -> Millis {
-        self.heeded.load().beat_interval
+        self.effective.load().beat_interval
     }
 
     /// The same time while no switch sets it.
@@ -235,16 +239,16 @@ impl Switches {
 
     /// How long clients may use a list before they ask again.
     pub fn push_cache(&self) -> Millis {
-        self.heeded.load().push_cache
+        self.effective.load().push_cache
     }
 
     /// True when changed lists are pushed.
     pub(crate) fn has_push(&self) -> bool {
-        self.heeded.load().has_push
+        self.effective.load().has_push
     }
 }
 
-impl Room for Switches {
+impl Component for Switches {
     fn tick(&self, _: &mut Turn<'_>) -> Option<Millis> {
         self.renew();
         None
@@ -265,31 +269,31 @@ mod tests {
     #[test]
     fn a_local_value_lasts_until_its_record_changes() {
         let config = NodeConfig::new("127.0.0.1:1", &["127.0.0.1:1"], 1);
-        let switches = Switches::new(&Base::new(config, 1, Now::default()));
+        let switches = Switches::new(&NodeContext::new(config, 1, Now::default()));
         switches.set_local(CLIENT_BEAT_INTERVAL, "7000".into());
-        let heeded = || {
-            let heeded = switches.heeded.load();
-            (heeded.has_push, heeded.beat_interval)
+        let effective = || {
+            let effective = switches.effective.load();
+            (effective.has_push, effective.beat_interval)
         };
-        assert_eq!(heeded(), (true, Millis(7_000)));
+        assert_eq!(effective(), (true, Millis(7_000)));
         let see = |records: &[(&str, &str)]| {
             let mut table = switches.table.lock();
             table.see(pairs(records));
             switches.heed(&table);
         };
         see(&[(PUSH_ENABLED, "false")]);
-        assert_eq!(heeded(), (false, Millis(7_000)));
+        assert_eq!(effective(), (false, Millis(7_000)));
         see(&[(CLIENT_BEAT_INTERVAL, "6000"), (PUSH_ENABLED, "false")]);
-        assert_eq!(heeded(), (false, Millis(6_000)));
+        assert_eq!(effective(), (false, Millis(6_000)));
         see(&[]);
-        assert_eq!(heeded(), (true, Millis(5_000)));
+        assert_eq!(effective(), (true, Millis(5_000)));
     }
 
     #[test]
     fn limits_are_read_as_pairs_of_path_and_status() {
         let mut table = Table::default();
         table.see(pairs(&[(LIMITED_URL_MAP, "/a/x:403,/y?a=b:c:429")]));
-        let limits = Heeded::of(&table, Millis(1)).limits;
+        let limits = EffectiveSwitches::of(&table, Millis(1)).limits;
         assert_eq!(limits, [("/a/x".into(), 403), ("/y?a=b:c".into(), 429)]);
     }
 }

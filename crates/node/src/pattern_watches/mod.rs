@@ -19,9 +19,10 @@ use rollcall_core::sync::Mutex;
 use rollcall_core::{Count, Limit, Metrics, Millis, Now};
 use smol_str::SmolStr;
 
-use crate::base::Base;
 use crate::clients::connection::Awaited;
 use crate::clients::connections::Connections;
+use crate::component::Component;
+use crate::context::NodeContext;
 use crate::error::NodeError;
 use crate::pattern_watches::pattern_syntax::Pattern;
 pub use crate::pattern_watches::told::FuzzyMessage;
@@ -29,7 +30,6 @@ use crate::pattern_watches::told::{Sent, Watch};
 pub use crate::pattern_watches::watched::{Kind, Names, Nothing, Watched};
 use crate::request::ConnectionId;
 use crate::rights::Scope;
-use crate::room::Room;
 use crate::turn::Turn;
 
 /// Number of patterns that are compared with all names in one tick. The others follow in the next one.
@@ -39,17 +39,17 @@ pub const MAX_MATCHES: usize = 500;
 /// Largest number of names that a client may list as known: twice the number that the node may have told.
 pub const MAX_HELD: usize = 2 * MAX_MATCHES;
 /// Time between the answer to a watch and its first message, so that the answer arrives first.
-const FIRST_AFTER: Millis = Millis(10);
+const FIRST_MESSAGE_DELAY: Millis = Millis(10);
 /// Time for which the node collects names that come and go.
-const COLLECT: Millis = Millis(500);
+const BATCH_INTERVAL: Millis = Millis(500);
 /// Longest wait for an acknowledgement.
-const ACK_WAIT: Millis = Millis(5_000);
+const ACK_TIMEOUT: Millis = Millis(5_000);
 
 type Key = (ConnectionId, SmolStr);
 
 /// All watches of one kind of keys, of the connections of a node.
 pub struct Watches<K> {
-    base: Arc<Base>,
+    context: Arc<NodeContext>,
     connections: Arc<Connections>,
     state: Mutex<State<K>>,
     names: OnceLock<Arc<dyn Names<K>>>,
@@ -128,9 +128,9 @@ impl<K> State<K> {
 }
 
 impl<K: Watched> Watches<K> {
-    pub(crate) fn new(base: &Arc<Base>, connections: &Arc<Connections>) -> Self {
+    pub(crate) fn new(context: &Arc<NodeContext>, connections: &Arc<Connections>) -> Self {
         Watches {
-            base: base.clone(),
+            context: context.clone(),
             connections: connections.clone(),
             state: Mutex::default(),
             names: OnceLock::new(),
@@ -172,10 +172,10 @@ impl<K: Watched> Watches<K> {
         turn: &mut Turn<'_>,
     ) -> Result<bool, NodeError> {
         self.check(id, turn.now)?;
-        let limits = &self.base.limits;
+        let limits = &self.context.limits;
         limits.check(Limit::PatternBytes, pattern.len())?;
         let read = Pattern::read(pattern).ok_or_else(|| NodeError::BadPattern(pattern.to_owned()))?;
-        let scope = self.connections.scope(id, &self.base.rights, turn.now);
+        let scope = self.connections.scope(id, &self.context.rights, turn.now);
         let (_, is_over) = self.matches(&read, &scope);
         let key = (id, SmolStr::new(pattern));
         let mut state = self.state.lock();
@@ -193,7 +193,7 @@ impl<K: Watched> Watches<K> {
             .insert(key.clone(), Watch::new(held.collect(), is_initial));
         let entry = state.patterns.entry(key.1.clone()).or_insert((read, 0));
         entry.1 += 1;
-        let first_look = turn.now.mono + FIRST_AFTER;
+        let first_look = turn.now.mono + FIRST_MESSAGE_DELAY;
         state.look_at(&key, first_look);
         drop(state);
         // If the connection was closed meanwhile, no other code removes the watch.
@@ -231,7 +231,7 @@ impl<K: Watched> Watches<K> {
 
     /// If names have come or gone, or rights have changed, schedules a check of every watch a little later.
     pub fn names_changed(&self, turn: &mut Turn<'_>) {
-        let version = self.names().version().wrapping_add(self.base.rights.version());
+        let version = self.names().version().wrapping_add(self.context.rights.version());
         if self.seen.swap(version, Ordering::AcqRel) == version {
             return;
         }
@@ -242,7 +242,7 @@ impl<K: Watched> Watches<K> {
             .filter(|(_, watch)| watch.sent.is_none() && watch.look.is_none());
         let keys: Vec<Key> = waiting.map(|(key, _)| key.clone()).collect();
         for key in &keys {
-            let at = turn.now.mono + COLLECT;
+            let at = turn.now.mono + BATCH_INTERVAL;
             state.look_at(key, at);
             turn.wake_at(at);
         }
@@ -286,7 +286,7 @@ impl<K: Watched> Watches<K> {
             let at = now + watch.pause();
             return state.look_at(key, at);
         }
-        let scope = self.connections.scope(key.0, &self.base.rights, turn.now);
+        let scope = self.connections.scope(key.0, &self.context.rights, turn.now);
         let at = known
             .iter()
             .position(|(text, of, _)| *text == key.1 && of.is_same(&scope));
@@ -304,7 +304,7 @@ impl<K: Watched> Watches<K> {
             return state.remove(key);
         };
         watch.sent = Some(Sent { request_id, changes });
-        state.look_at(key, now + ACK_WAIT);
+        state.look_at(key, now + ACK_TIMEOUT);
         self.sent.add();
         turn.ask(K::action(key.0, request_id, Box::new(message)));
     }
@@ -341,9 +341,9 @@ impl<K: Watched> Watches<K> {
     }
 }
 
-impl<K: Watched> Room for Watches<K> {
+impl<K: Watched> Component for Watches<K> {
     fn tick(&self, turn: &mut Turn<'_>) -> Option<Millis> {
-        if !crate::door::can_read(self.base.engine.stage(turn.now)) {
+        if !crate::admission::can_read(self.context.engine.stage(turn.now)) {
             return None;
         }
         self.names_changed(turn);

@@ -7,10 +7,10 @@ use smol_str::SmolStr;
 
 /// Largest number of names in one message of the first phase.
 const BATCH: usize = 10;
-/// Pause after a message that was refused or not acknowledged; doubles up to [`RETRY_MAX`].
-const RETRY_FIRST: Millis = Millis(1_000);
+/// Pause after a message that was refused or not acknowledged; doubles up to [`MAX_BACKOFF`].
+const MIN_BACKOFF: Millis = Millis(1_000);
 /// Longest pause after a message that was refused or not acknowledged.
-const RETRY_MAX: Millis = Millis(30_000);
+const MAX_BACKOFF: Millis = Millis(30_000);
 
 /// A message about services or configurations that match a pattern.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -96,7 +96,7 @@ impl<K: Clone + Ord> Watch<K> {
 
     /// The pause after a message that was refused or not acknowledged.
     pub(super) fn pause(&mut self) -> Millis {
-        let pause = Millis(RETRY_FIRST.0 << self.failures.min(10)).min(RETRY_MAX);
+        let pause = Millis(MIN_BACKOFF.0 << self.failures.min(10)).min(MAX_BACKOFF);
         self.failures += 1;
         pause
     }

@@ -1,6 +1,6 @@
 //! Persistent instances: the instances in the replicated store. They stay listed until a client deregisters them.
 //!
-//! The server writes them to the store, and tells this room what the copy of the store on this member holds. The owner
+//! The server writes them to the store, and tells this component what the copy of the store on this member holds. The owner
 //! of a service probes the addresses of its instances ([`probes`]).
 
 pub mod probes;
@@ -17,13 +17,13 @@ use rollcall_core::{Instance, Limit, Metrics, Millis, Now, RowKey, ServiceKey};
 use rollcall_distro::StoreGate;
 use smol_str::SmolStr;
 
-use crate::base::Base;
+use crate::component::Component;
+use crate::context::NodeContext;
 use crate::error::NodeError;
 use crate::memory::Memory;
 use crate::operators::services_and_namespaces::Records;
 use crate::operators::switches::Switches;
 use crate::persistent::probes::{Probe, Probes, Verdict};
-use crate::room::Room;
 use crate::turn::Turn;
 use crate::unready_reason::UnreadyReason;
 
@@ -35,7 +35,7 @@ type Address = (SmolStr, u16);
 
 /// The persistent instances of this member's copy of the store, and their probes.
 pub struct Persistent {
-    base: Arc<Base>,
+    context: Arc<NodeContext>,
     records: Arc<Records>,
     memory: Arc<Memory>,
     switches: Arc<Switches>,
@@ -84,13 +84,13 @@ impl Held {
 
 impl Persistent {
     pub(crate) fn new(
-        base: &Arc<Base>,
+        context: &Arc<NodeContext>,
         records: &Arc<Records>,
         memory: &Arc<Memory>,
         switches: &Arc<Switches>,
     ) -> Self {
         Persistent {
-            base: base.clone(),
+            context: context.clone(),
             records: records.clone(),
             memory: memory.clone(),
             switches: switches.clone(),
@@ -106,18 +106,18 @@ impl Persistent {
     /// # Errors
     /// [`NodeError::WrongKind`], and the errors of [`WriteRules`](rollcall_core::registry::WriteRules).
     pub fn check(&self, service: &ServiceKey, instance: &Instance, now: Now) -> Result<u64, NodeError> {
-        self.base.write_rules().check_instance(instance)?;
+        self.context.write_rules().check_instance(instance)?;
         self.records.check_kind(service, Kind::Persistent)?;
         let address = (instance.ip.clone(), instance.port);
         if self.row_at(service, &address).is_none() {
             self.memory.check_growth()?;
             self.records.check_service(service)?;
             let n_instances = self.held.lock().n_instances;
-            self.base
+            self.context
                 .limits
                 .check(Limit::PersistentInstances, n_instances + 1)?;
         }
-        Ok(self.base.registry.clock().tick(now))
+        Ok(self.context.registry.clock().tick(now))
     }
 
     /// Tells all members who is about to register or deregister an instance, for their events.
@@ -128,8 +128,8 @@ impl Persistent {
         {
             place.is_deregistering = true;
         }
-        let provenance = self.base.registry.provenance(cause, turn);
-        self.base
+        let provenance = self.context.registry.provenance(cause, turn);
+        self.context
             .engine
             .announce(row.stable_hash(service), provenance, turn);
     }
@@ -137,7 +137,7 @@ impl Persistent {
     /// Notes at the start that the store will tell its instances. The node serves nothing before it knows them.
     pub fn expect(&self) {
         self.may_be_old.store(true, Ordering::Relaxed);
-        self.base.engine.reading_disk();
+        self.context.engine.reading_disk();
     }
 
     /// The services that have instances in the store, sorted.
@@ -167,7 +167,9 @@ impl Persistent {
             held.n_instances += usize::from(former.is_none());
             former.map(|place| place.row)
         };
-        self.base.registry.put_persistent(service, instance, time, turn);
+        self.context
+            .registry
+            .put_persistent(service, instance, time, turn);
         if former.as_ref() == Some(&row) {
             return;
         }
@@ -206,19 +208,19 @@ impl Persistent {
         for (service, (ip, port)) in gone {
             self.remove(&service, &ip, port, turn);
         }
-        self.base.registry.persistent_complete();
+        self.context.registry.persistent_complete();
     }
 
     /// Notes whether the store lets the node begin to serve.
     pub fn set_gate(&self, gate: StoreGate, turn: &mut Turn<'_>) {
-        self.base.engine.note_store(gate, turn);
+        self.context.engine.note_store(gate, turn);
         self.objections.lock().clear();
     }
 
     /// Keeps the node from beginning to serve, for these reasons.
     pub fn close_gate(&self, reasons: Vec<UnreadyReason>, turn: &mut Turn<'_>) {
         *self.objections.lock() = reasons;
-        self.base.engine.note_store(StoreGate::Closed, turn);
+        self.context.engine.note_store(StoreGate::Closed, turn);
     }
 
     pub(crate) fn objections(&self) -> Vec<UnreadyReason> {
@@ -231,14 +233,14 @@ impl Persistent {
 
     /// Lets the node serve although its copy of the store may lack the newest instances.
     pub fn serve_old(&self, turn: &mut Turn<'_>) {
-        self.base.engine.disk_read(turn);
+        self.context.engine.disk_read(turn);
     }
 
     /// Notes that this member's copy of the store has caught up with the others. Until then, or until
     /// [`Persistent::serve_old`], the node does not begin to serve.
     pub fn caught_up(&self, turn: &mut Turn<'_>) {
         self.may_be_old.store(false, Ordering::Relaxed);
-        self.base.engine.disk_read(turn);
+        self.context.engine.disk_read(turn);
     }
 
     /// Notes that this member's copy of the store lacks acknowledged writes, until [`Persistent::caught_up`].
@@ -248,7 +250,7 @@ impl Persistent {
 
     /// Ends the override of an instance that a client has deregistered.
     pub fn deregistered(&self, service: &ServiceKey, row: &RowKey, turn: &mut Turn<'_>) {
-        self.base.registry.end_persistent_override(service, row, turn);
+        self.context.registry.end_persistent_override(service, row, turn);
     }
 
     /// The row of the persistent instance at an address of a service.
@@ -281,7 +283,7 @@ impl Persistent {
         turn: &mut Turn<'_>,
     ) -> Result<(), NodeError> {
         let key = RecordKey::Health(service.clone(), row.clone());
-        match self.base.registry.persistent_health(service, row) {
+        match self.context.registry.persistent_health(service, row) {
             Some(former) if former != is_healthy => {
                 self.records.set(&key, Some(Record::Health(is_healthy)), turn)
             }
@@ -291,7 +293,7 @@ impl Persistent {
 
     /// Takes the result of a probe.
     pub fn probed(&self, service: &ServiceKey, row: &RowKey, verdict: Verdict, turn: &mut Turn<'_>) {
-        let Some(is_healthy) = self.base.registry.persistent_health(service, row) else {
+        let Some(is_healthy) = self.context.registry.persistent_health(service, row) else {
             return;
         };
         let flips = self
@@ -300,7 +302,7 @@ impl Persistent {
             .judge(service, row, verdict, is_healthy, turn.now.mono);
         if flips && self.owns(service) {
             let (registry, key) = (
-                &self.base.registry,
+                &self.context.registry,
                 RecordKey::Health(service.clone(), row.clone()),
             );
             let health = Some(Record::Health(!is_healthy));
@@ -316,19 +318,19 @@ impl Persistent {
 
     fn drop_row(&self, service: &ServiceKey, row: &RowKey, turn: &mut Turn<'_>) {
         self.probes.lock().remove(service, row);
-        self.base.registry.remove_persistent(service, row, turn);
+        self.context.registry.remove_persistent(service, row, turn);
     }
 
     fn owns(&self, service: &ServiceKey) -> bool {
-        let engine = &self.base.engine;
+        let engine = &self.context.engine;
         engine.view().owner(service) == Some(engine.me())
     }
 }
 
-impl Room for Persistent {
+impl Component for Persistent {
     fn tick(&self, turn: &mut Turn<'_>) -> Option<Millis> {
-        let engine = &self.base.engine;
-        if !engine.is_ready() || !self.switches.heeded().judges_beats {
+        let engine = &self.context.engine;
+        if !engine.is_ready() || !self.switches.effective().judges_beats {
             return None;
         }
         let now = turn.now.mono;
@@ -371,7 +373,7 @@ impl Room for Persistent {
             let mixed = held
                 .services
                 .keys()
-                .filter(|service| self.base.registry.is_mixed(service));
+                .filter(|service| self.context.registry.is_mixed(service));
             mixed
                 .take(MAX_NAMED)
                 .map(|service| service.as_str().into())

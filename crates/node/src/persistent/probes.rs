@@ -16,11 +16,11 @@ use smol_str::SmolStr;
 /// Time between two probes of an instance, give or take a fifth.
 pub const INTERVAL: Millis = Millis(5_000);
 /// Time between two probes while results contradict the health of an instance.
-const SOON: Millis = Millis(1_000);
+const RECHECK_INTERVAL: Millis = Millis(1_000);
 /// Number of results in a row that change the health of an instance.
 const NEEDED: u8 = 3;
 /// Time after which an unanswered probe is repeated.
-const LOST: Millis = Millis(30_000);
+const PROBE_TIMEOUT: Millis = Millis(30_000);
 /// Largest number of probes that run at a time.
 const MAX_RUNNING: usize = 2_000;
 /// Largest number of probes that run at a time to one IP address.
@@ -154,7 +154,12 @@ impl Probes {
             let n_to_address = self.running.get(&key.1.ip).copied().unwrap_or_default();
             let must_wait = !target.is_running
                 && (self.n_running >= MAX_RUNNING || n_to_address >= MAX_RUNNING_TO_ADDRESS);
-            target.due = now + if must_wait { SOON } else { LOST };
+            target.due = now
+                + if must_wait {
+                    RECHECK_INTERVAL
+                } else {
+                    PROBE_TIMEOUT
+                };
             self.schedule.insert((target.due, key.clone()));
             if must_wait {
                 continue;
@@ -208,7 +213,7 @@ impl Probes {
         }
         let wait = match target.n_contradictions {
             0 => Millis(INTERVAL.0 * 4 / 5 + spread(&key, now) % (INTERVAL.0 * 2 / 5)),
-            _ => SOON,
+            _ => RECHECK_INTERVAL,
         };
         self.schedule.remove(&(target.due, key.clone()));
         target.due = now + wait;
@@ -296,7 +301,11 @@ mod tests {
     fn three_results_in_a_row_change_the_health_and_a_refusal_at_once() {
         let (mut probes, mut now) = with_one();
         assert!(!probe(&mut probes, &mut now, Verdict::Unhealthy, true));
-        assert_eq!(probes.next_due(), Some(now + SOON), "looks again soon");
+        assert_eq!(
+            probes.next_due(),
+            Some(now + RECHECK_INTERVAL),
+            "looks again soon"
+        );
         assert!(!probe(&mut probes, &mut now, Verdict::Unhealthy, true));
         assert!(
             !probe(&mut probes, &mut now, Verdict::Healthy, true),
@@ -341,7 +350,7 @@ mod tests {
         let first = probes.next_due().unwrap();
         assert_eq!(probes.due(first), [key(1)]);
         assert_eq!(probes.due(first + Millis(29_999)), []);
-        assert_eq!(probes.due(first + LOST), [key(1)]);
+        assert_eq!(probes.due(first + PROBE_TIMEOUT), [key(1)]);
         assert_eq!(probes.n_running, 1);
         let (service, row) = key(1);
         probes.remove(&service, &row);

@@ -14,7 +14,7 @@ use crate::turn::Turn;
 /// Largest number of pushes in one tick, so that a service with thousands of subscribers does not block the node.
 const PUSHES_AT_A_TIME: usize = 512;
 /// Time after which the node checks again whether a subscriber without the right has got it back.
-pub(super) const RIGHT_AGAIN: Millis = Millis(1_000);
+pub(super) const PERMISSION_CHECK_INTERVAL: Millis = Millis(1_000);
 /// Time after which the node checks again whether it may send a list that it has refused.
 const REFUSED_LIST_INTERVAL: Millis = Millis(500);
 /// Approximate size of one instance in a list, in bytes.
@@ -124,10 +124,10 @@ impl Pushes {
             let (connection, clusters) = (subscriber.connection, &subscriber.clusters);
             if !self
                 .connections
-                .scope(connection, &self.base.rights, turn.now)
+                .scope(connection, &self.context.rights, turn.now)
                 .shows(list.service)
             {
-                round.retry(now + RIGHT_AGAIN);
+                round.retry(now + PERMISSION_CHECK_INTERVAL);
                 continue;
             }
             let awaited = Awaited::Push(list.service.clone(), clusters.clone());
@@ -140,7 +140,7 @@ impl Pushes {
                 changed,
                 is_empty: is_empty(&list.view, clusters.as_ref()),
             });
-            let deadline = now + self.base.config.push_timeout;
+            let deadline = now + self.context.config.push_timeout;
             { self.timeouts.lock() }.push_back((deadline, connection, request_id));
             turn.ask(Action::Push(Push {
                 connection,

@@ -16,12 +16,12 @@ use crate::request::{ConnectionId, UdpTarget};
 
 /// Shortest merge window. A change soon after a push waits for this time.
 const WINDOW_MIN: Millis = Millis(5);
-/// Number of changes within [`RECENT`] that do not lengthen the merge window of a service. Each further change adds a
+/// Number of changes within [`RATE_WINDOW`] that do not lengthen the merge window of a service. Each further change adds a
 /// millisecond. For example, the window is 30 ms with 50 changes a second, and 480 ms with 500. So a service that
 /// changes all the time is pushed a few times a second.
 const FREE_CHANGES: u64 = 20;
 /// Time span for counting changes.
-const RECENT: Millis = Millis(1_000);
+const RATE_WINDOW: Millis = Millis(1_000);
 /// Number of bytes that one core serialises and sends in a millisecond. The merge window grows with the size of the
 /// pushed lists.
 const BYTES_PER_MS: u64 = 200_000;
@@ -79,7 +79,7 @@ pub(super) struct Topic {
 
 pub(super) type TopicGuard = ArcMutexGuard<Topic>;
 
-/// The number of changes within [`RECENT`].
+/// The number of changes within [`RATE_WINDOW`].
 #[derive(Debug, Default)]
 struct RecentChanges {
     /// Number of the current time span.
@@ -94,15 +94,15 @@ impl RecentChanges {
         self.in_span += n_changes;
     }
 
-    /// Estimates the number of changes within [`RECENT`]: all changes of the current span, and a share of the former
+    /// Estimates the number of changes within [`RATE_WINDOW`]: all changes of the current span, and a share of the former
     /// span.
     fn count(&mut self, now: Millis) -> u64 {
         self.turn(now);
-        self.in_span + self.in_former * (RECENT.0 - now.0 % RECENT.0) / RECENT.0
+        self.in_span + self.in_former * (RATE_WINDOW.0 - now.0 % RATE_WINDOW.0) / RATE_WINDOW.0
     }
 
     fn turn(&mut self, now: Millis) {
-        let span = now.0 / RECENT.0;
+        let span = now.0 / RATE_WINDOW.0;
         if span > self.span {
             let is_next = span == self.span + 1;
             self.in_former = if is_next { self.in_span } else { 0 };

@@ -25,8 +25,9 @@ use rollcall_core::sync::Mutex;
 use rollcall_core::{ClusterFilter, Count, Metrics, Micros, Millis, Now, Selection, ServiceKey, ServiceView};
 use rollcall_distro::Fault;
 
-use crate::base::Base;
 use crate::clients::connections::Connections;
+use crate::component::Component;
+use crate::context::NodeContext;
 use crate::fallbacks::Fallbacks;
 use crate::lists::Lists;
 use crate::operators::switches::Switches;
@@ -37,12 +38,11 @@ pub use crate::pushes::subscriber_progress::{LastPush, PushState};
 pub use crate::pushes::udp_subscribers::Poll;
 use crate::pushes::udp_subscribers::{UdpCounts, UdpTargets};
 use crate::request::ConnectionId;
-use crate::room::Room;
 use crate::turn::Turn;
 
 /// Subscriptions, and the pushes to subscribers.
 pub struct Pushes {
-    base: Arc<Base>,
+    context: Arc<NodeContext>,
     connections: Arc<Connections>,
     switches: Arc<Switches>,
     lists: Arc<Lists>,
@@ -62,21 +62,21 @@ pub struct Pushes {
 
 impl Pushes {
     pub(crate) fn new(
-        base: &Arc<Base>,
+        context: &Arc<NodeContext>,
         connections: &Arc<Connections>,
         switches: &Arc<Switches>,
         lists: &Arc<Lists>,
         fallbacks: &Arc<Fallbacks>,
     ) -> Self {
         Pushes {
-            base: base.clone(),
+            context: context.clone(),
             connections: connections.clone(),
             switches: switches.clone(),
             lists: lists.clone(),
             fallbacks: fallbacks.clone(),
-            topics: Topics::new(&base.config),
+            topics: Topics::new(&context.config),
             timeouts: Mutex::default(),
-            udp: UdpTargets::new(&base.config),
+            udp: UdpTargets::new(&context.config),
             costs: PushCosts::default(),
             sent: Count::default(),
             acked: Count::default(),
@@ -89,7 +89,7 @@ impl Pushes {
 
     /// Notes changed lists. `changes` has a service once for each change of its list.
     pub(crate) fn lists_changed(&self, mut changes: Vec<ServiceKey>, turn: &mut Turn<'_>) {
-        if self.base.config.faults.has(Fault::LostPush) {
+        if self.context.config.faults.has(Fault::LostPush) {
             return;
         }
         changes.sort();
@@ -128,7 +128,7 @@ impl Pushes {
     }
 }
 
-impl Room for Pushes {
+impl Component for Pushes {
     fn tick(&self, turn: &mut Turn<'_>) -> Option<Millis> {
         self.end_overdue(turn);
         self.costs.tick(turn.now);
@@ -136,7 +136,7 @@ impl Room for Pushes {
         let timeout = self.timeouts.lock().front().map(|t| t.0);
         let mut due = [timeout, self.udp.next_due(), None];
         // A node that is catching up pushes nothing, because its lists may lack recent changes.
-        if crate::door::can_read(self.base.engine.stage(turn.now)) && self.switches.has_push() {
+        if crate::admission::can_read(self.context.engine.stage(turn.now)) && self.switches.has_push() {
             self.push_due(turn);
             due[2] = self.topics.next_due();
         }

@@ -12,7 +12,7 @@ use crate::request::ConnectionId;
 use crate::turn::Turn;
 
 /// Time between the answer to a first subscription and the push that follows it, so that the answer arrives first.
-pub(super) const FIRST_PUSH_AFTER: Millis = Millis(10);
+pub(super) const FIRST_PUSH_DELAY: Millis = Millis(10);
 
 impl Pushes {
     /// Subscribes a client to a service, and returns the current list. After the first subscription of a connection to
@@ -60,7 +60,7 @@ impl Pushes {
             respond(&mut repeating.progress);
             return answer;
         }
-        connection.add_subscription(service, &self.base.limits)?;
+        connection.add_subscription(service, &self.context.limits)?;
         let mut progress = Progress::new(needs_push);
         respond(&mut progress);
         topic.subscribers.push(Subscriber {
@@ -70,7 +70,7 @@ impl Pushes {
             outstanding: None,
         });
         if needs_push {
-            let at = now + FIRST_PUSH_AFTER;
+            let at = now + FIRST_PUSH_DELAY;
             self.topics.schedule(service, &mut topic, at);
             turn.wake_at(at);
         }
@@ -99,7 +99,7 @@ impl Pushes {
     pub fn awaited_services(&self) -> Vec<ServiceKey> {
         let mut services = self.topics.services();
         services.retain(|key| {
-            self.base
+            self.context
                 .registry
                 .service(key)
                 .is_none_or(|service| service.view().is_empty())

@@ -9,11 +9,11 @@ use rollcall_core::{Micros, Millis, Now};
 /// Official clients handle responses and pushes in different threads, and call listeners only when their cache changes. So an
 /// early push is overwritten by the response, or passes before the listener is added. They rely on the push delay of Nacos,
 /// 500 ms. Tests of applications often sleep for a second.
-const HOLD: Millis = Millis(750);
-/// Pause after a failed push. Doubles with each further failure, up to [`RETRY_MAX`].
-const RETRY_FIRST: Millis = Millis(1_000);
+const FIRST_CHANGE_DELAY: Millis = Millis(750);
+/// Pause after a failed push. Doubles with each further failure, up to [`MAX_BACKOFF`].
+const MIN_BACKOFF: Millis = Millis(1_000);
 /// Longest pause after a failed push.
-const RETRY_MAX: Millis = Millis(30_000);
+const MAX_BACKOFF: Millis = Millis(30_000);
 
 /// Progress of a subscriber with the list of a service.
 #[derive(Debug)]
@@ -26,7 +26,7 @@ pub(super) struct Progress {
     is_first_due: bool,
     failures: u32,
     not_before: Millis,
-    /// End of the [`HOLD`]; 0 until a response has had a list.
+    /// End of the [`FIRST_CHANGE_DELAY`]; 0 until a response has had a list.
     settled_at: Millis,
     /// Time of the last push, as in [`Now::fine`].
     sent_at: Option<NonZeroU64>,
@@ -119,7 +119,7 @@ impl Progress {
     pub(super) fn responded(&mut self, version: u64, now: Millis) -> Option<Millis> {
         if self.settled_at == Millis(0) {
             self.version.get_or_insert(version);
-            self.settled_at = now + HOLD;
+            self.settled_at = now + FIRST_CHANGE_DELAY;
         }
         self.hold_back(version, now)
     }
@@ -177,11 +177,11 @@ impl Progress {
 
     /// Notes that the last push failed. `changed` is the time of its oldest change. Returns the time of the next try.
     pub(super) fn failed(&mut self, changed: Option<Micros>, now: Millis) -> Millis {
-        let pause = RETRY_FIRST.0 << self.failures.min(10);
+        let pause = MIN_BACKOFF.0 << self.failures.min(10);
         self.failures += 1;
         self.version = None;
         self.behind_since = changed.or(self.behind_since);
-        self.not_before = now + Millis(pause).min(RETRY_MAX);
+        self.not_before = now + Millis(pause).min(MAX_BACKOFF);
         self.not_before
     }
 }

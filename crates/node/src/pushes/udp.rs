@@ -10,18 +10,20 @@ use rollcall_core::{Limit, Millis, Now, ServiceKey, ServiceView};
 use smol_str::SmolStr;
 
 use crate::action::{Action, UdpPush};
-use crate::pushes::fan_out::{CurrentList, RIGHT_AGAIN, Round};
+use crate::pushes::fan_out::{CurrentList, PERMISSION_CHECK_INTERVAL, Round};
 use crate::pushes::latencies::PushWay;
 use crate::pushes::merging::{Cut, Topic, TopicGuard};
-use crate::pushes::subscribe::FIRST_PUSH_AFTER;
+use crate::pushes::subscribe::FIRST_PUSH_DELAY;
 use crate::pushes::subscriber_progress::{Due, Progress};
-use crate::pushes::udp_subscribers::{LIFE, LIFE_WHILE_EMPTY, Poll, Rates, UdpSubscriber, Unacked};
+use crate::pushes::udp_subscribers::{
+    EMPTY_SUBSCRIPTION_TTL, Poll, Rates, SUBSCRIPTION_TTL, UdpSubscriber, Unacked,
+};
 use crate::pushes::{Pushes, is_empty};
 use crate::request::UdpTarget;
 use crate::turn::Turn;
 
 /// Longest wait for an acknowledgement, after the first push and again after its repetition.
-const ACK_WAIT: Millis = Millis(10_000);
+const ACK_TIMEOUT: Millis = Millis(10_000);
 /// Number of different stamps within one millisecond.
 const STAMPS_PER_MS: u64 = 1_000_000;
 
@@ -35,8 +37,8 @@ impl Pushes {
             return; // Begins and prolongs no subscription, as recorded of Nacos 2.5.1.
         }
         let life = match is_empty(view, Some(&poll.clusters)) {
-            true => LIFE_WHILE_EMPTY,
-            false => LIFE,
+            true => EMPTY_SUBSCRIPTION_TTL,
+            false => SUBSCRIPTION_TTL,
         };
         let end = turn.now.mono + life.max(self.switches.push_cache());
         // Keep this lock until the topic has the subscription too, so that the subscription cannot expire before.
@@ -77,7 +79,7 @@ impl Pushes {
             unacked: None,
         };
         topic.udp.insert(target.clone(), subscriber);
-        let at = turn.now.mono + FIRST_PUSH_AFTER;
+        let at = turn.now.mono + FIRST_PUSH_DELAY;
         self.topics.schedule(service, &mut topic, at);
         turn.wake_at(at);
     }
@@ -115,12 +117,12 @@ impl Pushes {
                 return false;
             }
             if !self
-                .base
+                .context
                 .rights
                 .scope(&subscriber.identity, turn.now)
                 .shows(list.service)
             {
-                round.retry(now + RIGHT_AGAIN);
+                round.retry(now + PERMISSION_CHECK_INTERVAL);
                 continue;
             }
             if !self.may_send(target, now) {
@@ -146,7 +148,7 @@ impl Pushes {
             if let Some(former) = subscriber.unacked.take() {
                 waits.remove(target, former.push.stamp);
             }
-            waits.add(now + ACK_WAIT, &push);
+            waits.add(now + ACK_TIMEOUT, &push);
             subscriber.unacked = Some(Unacked {
                 push: UdpPush {
                     changed: None,
@@ -164,7 +166,7 @@ impl Pushes {
 
     /// Counts a datagram to an address. Returns false when the address has got enough in this second.
     fn may_send(&self, target: &UdpTarget, now: Millis) -> bool {
-        let limits = &self.base.limits;
+        let limits = &self.context.limits;
         let max = limits.max(Limit::UdpDatagrams);
         let may_send = self.udp.rates.lock().take(&target.ip, max, now);
         if !may_send {
@@ -213,7 +215,7 @@ impl Pushes {
     }
 
     /// Repeats or gives up unacknowledged pushes. Ends the subscriptions to services that their clients have not polled
-    /// for [`LIFE`], or for the time for which they may use a list if that time is longer.
+    /// for [`SUBSCRIPTION_TTL`], or for the time for which they may use a list if that time is longer.
     pub(super) fn tick_udp(&self, turn: &mut Turn<'_>) {
         let now = turn.now.mono;
         loop {
@@ -258,7 +260,7 @@ impl Pushes {
             return;
         }
         unacked.is_repeated = true;
-        let deadline = turn.now.mono + ACK_WAIT;
+        let deadline = turn.now.mono + ACK_TIMEOUT;
         self.udp.waits.lock().add(deadline, &unacked.push);
         turn.ask(Action::PushUdp(unacked.push.clone()));
         subscriber.unacked = Some(unacked);

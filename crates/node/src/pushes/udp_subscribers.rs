@@ -15,11 +15,11 @@ use crate::request::UdpTarget;
 use crate::rights::Identity;
 
 /// Shortest time between the last poll of a service and the end of its subscription. Nacos takes 30 to 35 s.
-pub(super) const LIFE: Millis = Millis(30_000);
+pub(super) const SUBSCRIPTION_TTL: Millis = Millis(30_000);
 /// The same for a service without instances. The Java client polls an empty list only once a minute.
-pub(super) const LIFE_WHILE_EMPTY: Millis = Millis(75_000);
+pub(super) const EMPTY_SUBSCRIPTION_TTL: Millis = Millis(75_000);
 /// Shortest time between two checks of an address for subscriptions that have ended.
-const LOOK_EVERY: Millis = Millis(1_000);
+const EXPIRY_CHECK_INTERVAL: Millis = Millis(1_000);
 
 /// A subscription of one address to one service.
 #[derive(Debug)]
@@ -255,7 +255,7 @@ impl Targets {
             self.n_subscriptions -= ended.len();
             match entry.services.values().min() {
                 Some(next) => {
-                    entry.look = (*next).max(now + LOOK_EVERY);
+                    entry.look = (*next).max(now + EXPIRY_CHECK_INTERVAL);
                     self.looks.insert((entry.look, target.clone()));
                 }
                 None => {

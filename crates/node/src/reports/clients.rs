@@ -138,7 +138,7 @@ impl Reports {
     pub fn client_ids(&self) -> Vec<SmolStr> {
         let connections = self.connections.all();
         let mut ids: Vec<_> = connections.iter().map(|c| c.info.text_id.clone()).collect();
-        let mut addresses = self.base.registry.beating_addresses();
+        let mut addresses = self.context.registry.beating_addresses();
         let targets = self.pushes.udp_targets().into_iter();
         addresses.extend(targets.map(|target| (target.ip, target.port)));
         addresses.sort_unstable();
@@ -158,15 +158,15 @@ impl Reports {
 
     /// Finds a client by id. Searches every service for an address.
     pub fn client(&self, id: &str, now: Now) -> Option<ClientStatus> {
-        let date = |time| self.base.registry.clock().date_of(time, now);
+        let date = |time| self.context.registry.clock().date_of(time, now);
         let (updated, kind) = match self.find_client(id)? {
             Found::Connection(c) => (date(c.client.number), ClientKind::Connection(c.info.clone())),
             Found::Remote(client) => {
-                self.base.registry.publications_of(client)?;
+                self.context.registry.publications_of(client)?;
                 (date(client.number), ClientKind::Remote)
             }
             Found::Address(ip, port) => {
-                let rows = self.base.registry.beat_rows_at(&ip, port);
+                let rows = self.context.registry.beat_rows_at(&ip, port);
                 let newest = rows.iter().map(|(.., stamp)| date(stamp.time)).max();
                 let target = UdpTarget { ip, port };
                 let polled = self.pushes.udp_subscriptions(&target);
@@ -187,10 +187,10 @@ impl Reports {
     /// The instances that a client publishes, sorted by service; `None` when there is no such client.
     pub fn client_publications(&self, id: &str) -> Option<Vec<(ServiceKey, Arc<Instance>)>> {
         match self.find_client(id)? {
-            Found::Connection(connection) => self.base.registry.publications_of(connection.client),
-            Found::Remote(client) => self.base.registry.publications_of(client),
+            Found::Connection(connection) => self.context.registry.publications_of(connection.client),
+            Found::Remote(client) => self.context.registry.publications_of(client),
             Found::Address(ip, port) => {
-                let rows = self.base.registry.beat_rows_at(&ip, port);
+                let rows = self.context.registry.beat_rows_at(&ip, port);
                 let rows: Vec<_> = rows.into_iter().map(|(service, row, _)| (service, row)).collect();
                 let target = UdpTarget { ip, port };
                 let is_client = !rows.is_empty() || self.pushes.udp_subscriptions(&target).is_some();
@@ -236,13 +236,13 @@ impl Reports {
 
     /// The publishers of a service, sorted by row.
     pub fn publishers(&self, service: &ServiceKey) -> Vec<ServicePublisher> {
-        let publications = self.base.registry.publications_in(service);
+        let publications = self.context.registry.publications_in(service);
         if publications.is_empty() {
             return Vec::new();
         }
         let connections = self.connections.all().into_iter();
         let here: BTreeMap<ClientId, _> = connections.map(|c| (c.client, c.info.text_id.clone())).collect();
-        let view = self.base.engine.view();
+        let view = self.context.engine.view();
         let name = |client: ClientId| {
             here.get(&client).cloned().unwrap_or_else(|| {
                 let member = view.address(client.origin).cloned().unwrap_or_default();
@@ -289,9 +289,9 @@ impl Reports {
     /// Address of the member that decides whether a client that beats is silent: the owner of its first service.
     /// Without any service, the address of this node.
     pub fn judge_of(&self, ip: &str, port: u16) -> SmolStr {
-        let rows = self.base.registry.beat_rows_at(ip, port);
+        let rows = self.context.registry.beat_rows_at(ip, port);
         let first = rows.first().and_then(|(service, ..)| self.owner(service));
-        first.unwrap_or_else(|| self.base.config.self_address.clone())
+        first.unwrap_or_else(|| self.context.config.self_address.clone())
     }
 
     /// The connections to this node, oldest first.
@@ -301,7 +301,7 @@ impl Reports {
             .map(|c| ConnectionStatus {
                 info: c.info.clone(),
                 // The number of a client is a hybrid time.
-                opened: self.base.registry.clock().date_of(c.client.number, now),
+                opened: self.context.registry.clock().date_of(c.client.number, now),
                 idle: c.idle(now.mono),
             })
             .collect()
@@ -311,7 +311,7 @@ impl Reports {
     fn stored_at(&self, ip: &str, port: u16) -> Vec<(ServiceKey, Arc<Instance>, u64)> {
         let rows = self.persistent.rows().into_iter();
         let at_address = rows.filter(|(_, row)| row.ip == ip && row.port == port);
-        let registry = &self.base.registry;
+        let registry = &self.context.registry;
         let found = at_address.filter_map(|(service, row)| {
             let (instance, time) = registry.persistent_row(&service, &row)?;
             Some((service, instance, time))

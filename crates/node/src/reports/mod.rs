@@ -11,8 +11,8 @@ use rollcall_core::{Instance, MemberId, Millis, Now, RowKey, ServiceKey};
 use rollcall_distro::{Impairment, MemberState, Repair};
 use smol_str::SmolStr;
 
-use crate::base::Base;
 use crate::clients::connections::Connections;
+use crate::context::NodeContext;
 use crate::persistent::Persistent;
 use crate::pushes::Pushes;
 
@@ -90,7 +90,7 @@ pub struct PublisherStatus {
 
 /// Answers questions of operators. Changes nothing.
 pub struct Reports {
-    base: Arc<Base>,
+    context: Arc<NodeContext>,
     connections: Arc<Connections>,
     pushes: Arc<Pushes>,
     persistent: Arc<Persistent>,
@@ -98,14 +98,14 @@ pub struct Reports {
 
 impl Reports {
     pub(crate) fn new(
-        base: &Arc<Base>,
+        context: &Arc<NodeContext>,
         connections: &Arc<Connections>,
         pushes: &Arc<Pushes>,
         persistent: &Arc<Persistent>,
     ) -> Self {
         Reports {
             persistent: persistent.clone(),
-            base: base.clone(),
+            context: context.clone(),
             connections: connections.clone(),
             pushes: pushes.clone(),
         }
@@ -114,7 +114,7 @@ impl Reports {
     /// The members of the list, sorted by address.
     pub fn members(&self, now: Now) -> Vec<MemberStatus> {
         let mut members: Vec<_> = self
-            .base
+            .context
             .engine
             .members()
             .iter()
@@ -130,12 +130,12 @@ impl Reports {
             })
             .collect();
         members.push(MemberStatus {
-            address: self.base.config.self_address.clone(),
+            address: self.context.config.self_address.clone(),
             state: self.state(),
             is_self: true,
-            ready: self.base.engine.is_ready(),
+            ready: self.context.engine.is_ready(),
             is_recovering: self.impairment() == Some(Impairment::Recovering),
-            epoch: self.base.engine.epoch(),
+            epoch: self.context.engine.epoch(),
             last_seen: Some(Millis(0)),
         });
         members.sort_by(|a, b| a.address.cmp(&b.address));
@@ -144,7 +144,7 @@ impl Reports {
 
     /// Since when the lists of this node are unconfirmed, and whom it hears. `None` while they are confirmed.
     pub fn unconfirmed(&self, now: Now) -> Option<Unconfirmed> {
-        let engine = &self.base.engine;
+        let engine = &self.context.engine;
         let lasted = engine.unconfirmed_for(now)?;
         let members = engine.members();
         let addresses = |is_heard: bool| {
@@ -155,7 +155,7 @@ impl Reports {
         };
         Some(Unconfirmed {
             lasted,
-            hides_silent: lasted >= self.base.config.unconfirmed_limit,
+            hides_silent: lasted >= self.context.config.unconfirmed_limit,
             heard: addresses(true),
             unheard: addresses(false),
         })
@@ -163,12 +163,12 @@ impl Reports {
 
     /// Why this node leaves its services to other members, if it does.
     pub fn impairment(&self) -> Option<Impairment> {
-        self.base.engine.impairment()
+        self.context.engine.impairment()
     }
 
     /// The state of this node; `DOWN` while it leaves, `ISOLATION` while it is unlisted.
     pub fn state(&self) -> MemberState {
-        let engine = &self.base.engine;
+        let engine = &self.context.engine;
         if engine.is_leaving() {
             MemberState::Down
         } else if engine.is_unlisted() {
@@ -189,13 +189,13 @@ impl Reports {
 
     /// The rows of a service with their publishers, sorted.
     pub fn rows(&self, service: &ServiceKey) -> Vec<RowStatus> {
-        let view = self.base.engine.view();
+        let view = self.context.engine.view();
         let address = |id: MemberId| match view.address(id) {
             Some(address) => address.clone(),
             None => smol_str::format_smolstr!("{id:?}"),
         };
         let rows = self
-            .base
+            .context
             .registry
             .publications(service)
             .into_iter()
@@ -237,16 +237,16 @@ impl Reports {
 
     /// Numbers of clients and instances, in all and of services that this node owns. Reads every row.
     pub fn census(&self) -> Census {
-        let view = self.base.engine.view();
-        let owns = |service: &ServiceKey| view.owner(service) == Some(self.base.engine.me());
-        self.base.registry.census(&owns)
+        let view = self.context.engine.view();
+        let owns = |service: &ServiceKey| view.owner(service) == Some(self.context.engine.me());
+        self.context.registry.census(&owns)
     }
 
     /// The digest of each origin at this node, sorted by address. When nothing is written, all nodes have the same
     /// digests.
     pub fn digests(&self) -> Vec<OriginDigest> {
-        let view = self.base.engine.view();
-        let digests = self.base.registry.digests();
+        let view = self.context.engine.view();
+        let digests = self.context.registry.digests();
         let of = |id| OriginDigest {
             id,
             address: view
@@ -258,7 +258,7 @@ impl Reports {
         let store = OriginDigest {
             id: STORE,
             address: STORE_NAME.into(),
-            root: root_of(&self.base.registry.stored_digests()),
+            root: root_of(&self.context.registry.stored_digests()),
         };
         let all = digests.origins().into_iter().map(of).chain([store]);
         let mut roots: Vec<_> = all.filter(|origin| origin.root != 0).collect();
@@ -269,36 +269,36 @@ impl Reports {
     /// The digests of an origin at this node, one for each bucket of services.
     pub fn bucket_digests(&self, origin: MemberId) -> Vec<u64> {
         match origin {
-            STORE => self.base.registry.stored_digests(),
-            member => self.base.registry.digests().all(member),
+            STORE => self.context.registry.stored_digests(),
+            member => self.context.registry.digests().all(member),
         }
     }
 
     /// The digests of an origin in one bucket, by service, namespace or switch.
     pub fn bucket_subjects(&self, origin: MemberId, bucket: usize) -> BTreeMap<String, u64> {
         match origin {
-            STORE => self.base.registry.stored_subjects(bucket),
-            member => self.base.registry.bucket_subjects(bucket, member),
+            STORE => self.context.registry.stored_subjects(bucket),
+            member => self.context.registry.bucket_subjects(bucket, member),
         }
     }
 
     /// Repairs of rows that differed from other members, the newest last, each with the address of the member that
     /// sent the correct rows.
     pub fn repairs(&self) -> Vec<(SmolStr, Repair)> {
-        let view = self.base.engine.view();
+        let view = self.context.engine.view();
         let from = |id| view.address(id).cloned().unwrap_or_default();
-        let repairs = self.base.engine.repairs().into_iter();
+        let repairs = self.context.engine.repairs().into_iter();
         repairs.map(|repair| (from(repair.from), repair)).collect()
     }
 
     /// Advertised address of a member.
     pub fn address_of(&self, member: MemberId) -> Option<SmolStr> {
-        self.base.engine.view().address(member).cloned()
+        self.context.engine.view().address(member).cloned()
     }
 
     /// Advertised address of the owner of a service.
     pub fn owner(&self, service: &ServiceKey) -> Option<SmolStr> {
-        let view = self.base.engine.view();
+        let view = self.context.engine.view();
         view.owner(service).and_then(|id| view.address(id).cloned())
     }
 }

@@ -1,7 +1,8 @@
 //! Decides who may do what, from a copy of the accounts in memory.
 //!
-//! The door asks [`Rights::check`] once for each call. A call about many services or configurations passes when the caller
-//! may reach some of them, and its handler filters by the [`Scope`]. Pushes ask for the scope again each time.
+//! Admission control asks [`Rights::check`] once for each call. A call about many services or configurations passes
+//! when the caller may reach some of them, and its handler filters by the [`Scope`]. Pushes ask for the scope again
+//! each time.
 
 pub(crate) mod accounts;
 pub(crate) mod identity;
@@ -21,7 +22,7 @@ pub use crate::rights::accounts::{Account, Accounts, Rank, Scope};
 pub use crate::rights::identity::{ANONYMOUS, Denial, Identity, Session};
 pub use crate::rights::permission::{Access, Permission, PermissionError, subject_of};
 
-/// What the door says about a call that passes.
+/// What admission control says about a call that passes.
 #[derive(Clone, Debug, Default)]
 pub struct Admitted {
     /// What the caller may do.

@@ -4,7 +4,7 @@ use rollcall_core::{MemberId, Millis};
 use rollcall_distro::message::{Forward, ForwardReply, WireDone, WireError};
 use rollcall_distro::{Progress, Stage};
 
-use crate::action::{Accepted, Action, ForwardId, Ticket};
+use crate::action::{Accepted, Action, CorrelationId, ForwardId};
 use crate::error::NodeError;
 use crate::request::WriteDone;
 use crate::turn::Turn;
@@ -17,16 +17,16 @@ const MAX_HOPS: u8 = 2;
 /// Needed only when two clients write one row at the same moment, through members whose clocks differ.
 const MAX_OUTDATED: u8 = 3;
 /// Longest time that the answer to a forwarded write waits until this node has the change. Then this node repeats the write.
-const VISIBLE_WAIT: Millis = Millis(500);
+const VISIBILITY_TIMEOUT: Millis = Millis(500);
 
 impl Writes {
     /// Takes a write that another member forwarded. The write may arrive late or twice. If the row has changed after
     /// the client sent the write, the row stays as it is.
-    pub fn forwarded(&self, ticket: Ticket, forward: Forward, turn: &mut Turn<'_>) {
+    pub fn forwarded(&self, correlation_id: CorrelationId, forward: Forward, turn: &mut Turn<'_>) {
         self.forwards_received.add();
         // If the sender sees the same members as this node, it knows the owner. So this node is the owner, or the
         // owner did not answer the sender. In both cases this node applies the write and does not forward it.
-        let sees_the_same = forward.view == self.base.engine.view().number();
+        let sees_the_same = forward.view == self.context.engine.view().number();
         let way = Way {
             hops: if sees_the_same { MAX_HOPS } else { forward.hops },
             taken: Some(forward.time),
@@ -34,7 +34,7 @@ impl Writes {
             ..Way::default()
         };
         let write = wire::from_wire(forward.write);
-        self.route(Job::new(ticket, write, way, turn.by.clone()), turn);
+        self.route(Job::new(correlation_id, write, way, turn.by.clone()), turn);
     }
 
     /// Takes the reply to a forwarded write.
@@ -47,7 +47,7 @@ impl Writes {
             Ok(done) => Ok(wire::from_wire_done(done)),
             Err(WireError::NotReady | WireError::OverLimit) => return self.unanswered(to, job, turn),
             Err(WireError::Outdated(newest)) if job.way.is_own_and_prompt() => {
-                self.base.registry.clock().observe(newest);
+                self.context.registry.clock().observe(newest);
                 job.way.taken = None;
                 job.way.n_outdated += 1;
                 if job.way.n_outdated < MAX_OUTDATED {
@@ -59,7 +59,7 @@ impl Writes {
             Err(error) => Err(wire::from_wire_error(error)),
         };
         let Some((origin, epoch, seq)) = reply.accepted else {
-            return answer(job.ticket, result, None, turn);
+            return answer(job.correlation_id, result, None, turn);
         };
         let accepted = Accepted {
             origin: MemberId(origin),
@@ -77,18 +77,18 @@ impl Writes {
         accepted: Accepted,
         turn: &mut Turn<'_>,
     ) {
-        let engine = &self.base.engine;
+        let engine = &self.context.engine;
         let Accepted { origin, seq, .. } = accepted;
         if origin == engine.me() || engine.applied(origin) >= seq {
-            return answer(job.ticket, result, Some(accepted), turn);
+            return answer(job.correlation_id, result, Some(accepted), turn);
         }
         let waiting = Answer {
-            ticket: job.ticket,
+            correlation_id: job.correlation_id,
             forwarded: result.is_ok().then(|| Box::new(job)),
             result,
             accepted: Some(accepted),
         };
-        let deadline = turn.now.mono + VISIBLE_WAIT;
+        let deadline = turn.now.mono + VISIBILITY_TIMEOUT;
         self.pending.add_wait(Some(origin), seq, deadline, waiting);
         // The change may have arrived between the first check and `add_wait`.
         if engine.applied(origin) >= seq {
@@ -112,7 +112,7 @@ impl Writes {
     fn unanswered(&self, member: MemberId, mut job: Job, turn: &mut Turn<'_>) {
         job.way.has_failed = true;
         self.forwards_failed.add();
-        self.base.engine.suspect(member);
+        self.context.engine.suspect(member);
         self.route_again(job, turn);
     }
 
@@ -132,12 +132,17 @@ impl Writes {
 
     /// Applies a write here, or forwards it to the owner.
     pub(super) fn route(&self, mut job: Job, turn: &mut Turn<'_>) {
-        let engine = &self.base.engine;
-        // `Door::admit` has let the write pass, but the stage may have changed since then: a forwarded write has
+        let engine = &self.context.engine;
+        // `Admission::admit` has let the write pass, but the stage may have changed since then: a forwarded write has
         // failed, or this node stood still and the client has gone to another member.
         let stage = engine.stage(turn.now);
         if stage != Stage::Serving {
-            return answer(job.ticket, Err(crate::door::refusal(stage)), None, turn);
+            return answer(
+                job.correlation_id,
+                Err(crate::admission::refusal(stage)),
+                None,
+                turn,
+            );
         }
         let (view, me) = (engine.view(), engine.me());
         let is_candidate = |id: &MemberId| *id == me || (!job.tried.contains(id) && engine.is_trusted(*id));
@@ -148,11 +153,11 @@ impl Writes {
         if self.pending.is_full() {
             self.over_limit.add();
             let error = NodeError::OverLimit("forwards in flight");
-            return answer(job.ticket, Err(error), None, turn);
+            return answer(job.correlation_id, Err(error), None, turn);
         }
         job.tried.push(to);
         job.way.hops += 1;
-        let clock = self.base.registry.clock();
+        let clock = self.context.registry.clock();
         let time = job.way.taken.unwrap_or_else(|| clock.tick(turn.now));
         job.way.taken = Some(time);
         let forward = Forward {

@@ -15,21 +15,21 @@ use rollcall_core::registry::Refusal;
 use rollcall_core::{Count, Metrics, Millis, Now};
 use rollcall_distro::{Fault, Progress};
 
-use crate::action::{Accepted, Action, Ticket};
-use crate::base::Base;
+use crate::action::{Accepted, Action, CorrelationId};
 use crate::clients::deregistrations::Deregistrations;
+use crate::component::Component;
+use crate::context::NodeContext;
 use crate::error::NodeError;
 use crate::memory::Memory;
 use crate::operators::services_and_namespaces::Records;
 use crate::operators::switches::Switches;
 use crate::request::{HttpWrite, WriteDone};
-use crate::room::Room;
 use crate::turn::Turn;
 use crate::writes::pending::{Answer, Job, Pending, Way};
 
 /// The writes of HTTP clients that this node has taken.
 pub struct Writes {
-    base: Arc<Base>,
+    context: Arc<NodeContext>,
     switches: Arc<Switches>,
     records: Arc<Records>,
     memory: Arc<Memory>,
@@ -45,14 +45,14 @@ pub struct Writes {
 
 impl Writes {
     pub(crate) fn new(
-        base: &Arc<Base>,
+        context: &Arc<NodeContext>,
         switches: &Arc<Switches>,
         records: &Arc<Records>,
         memory: &Arc<Memory>,
         deregistrations: &Arc<Deregistrations>,
     ) -> Self {
         Writes {
-            base: base.clone(),
+            context: context.clone(),
             switches: switches.clone(),
             records: records.clone(),
             memory: memory.clone(),
@@ -67,35 +67,40 @@ impl Writes {
         }
     }
 
-    /// Takes a write of an HTTP client. The answer follows as [`Action::Answer`] with the same `ticket`, at once or
+    /// Takes a write of an HTTP client. The answer follows as [`Action::Answer`] with the same `correlation_id`, at once or
     /// later.
-    pub fn take(&self, ticket: Ticket, write: HttpWrite, turn: &mut Turn<'_>) {
+    pub fn take(&self, correlation_id: CorrelationId, write: HttpWrite, turn: &mut Turn<'_>) {
         if let HttpWrite::Beat { service, target, .. } = &write
-            && self.base.engine.is_ready_at(turn.now)
+            && self.context.engine.is_ready_at(turn.now)
             && let Some(interval) = self.beat_here(service, target, turn)
         {
-            return answer(ticket, Ok(WriteDone::BeatKnown { interval }), None, turn);
+            return answer(correlation_id, Ok(WriteDone::BeatKnown { interval }), None, turn);
         }
 
         // The owner cannot decide about a row that connections publish, so such a deregistration is not forwarded.
         if let HttpWrite::Deregister { service, target } = &write
-            && self.base.engine.is_ready_at(turn.now)
-            && let Some(row) = self.base.registry.target(service, target.address())
-            && !self.base.registry.holders(service, &row).is_empty()
+            && self.context.engine.is_ready_at(turn.now)
+            && let Some(row) = self.context.registry.target(service, target.address())
+            && !self.context.registry.holders(service, &row).is_empty()
         {
             let pending = self
                 .deregistrations
                 .begin(service, vec![row], Cause::Deregistered, turn);
-            return self.deregistrations.answer_when_done(pending, ticket, turn);
+            return self
+                .deregistrations
+                .answer_when_done(pending, correlation_id, turn);
         }
         // A beat of a known row changes nothing in the row, so that an earlier registration stays alive.
         if let Err(refusal) = self.check(&write) {
-            return answer(ticket, Err(refusal.into()), None, turn);
+            return answer(correlation_id, Err(refusal.into()), None, turn);
         }
         if let Err(refused) = self.check_room(&write) {
-            return answer(ticket, Err(refused), None, turn);
+            return answer(correlation_id, Err(refused), None, turn);
         }
-        self.route(Job::new(ticket, write, Way::default(), turn.by.clone()), turn);
+        self.route(
+            Job::new(correlation_id, write, Way::default(), turn.by.clone()),
+            turn,
+        );
     }
 
     /// Decides whether to acknowledge a heartbeat that [`Writes::take`] has counted, for a client that would repeat it at
@@ -104,7 +109,7 @@ impl Writes {
     /// # Errors
     /// [`NodeError::CutOff`].
     pub fn acknowledge_heartbeat(&self, now: Now) -> Result<(), NodeError> {
-        let Base { config, engine, .. } = &*self.base;
+        let NodeContext { config, engine, .. } = &*self.context;
         let is_cut_off = engine
             .unconfirmed_for(now)
             .is_some_and(|lasted| lasted < config.unconfirmed_limit);
@@ -118,7 +123,7 @@ impl Writes {
     /// Checks the content of a write. Members check the writes of their own clients, so a forwarded write is checked
     /// already. Only the owner can check the row that an update leads to.
     fn check(&self, write: &HttpWrite) -> Result<(), Refusal> {
-        let rules = self.base.write_rules();
+        let rules = self.context.write_rules();
         match write {
             HttpWrite::Register { instance, .. }
             | HttpWrite::Beat {
@@ -136,7 +141,7 @@ impl Writes {
     fn check_room(&self, write: &HttpWrite) -> Result<(), NodeError> {
         let service = match write {
             HttpWrite::Register { service, .. } => service,
-            // The door takes this call for a beat, but the instance is unknown, so that the beat would register it.
+            // Admission control takes this call for a beat, but the instance is unknown, so that the beat would register it.
             HttpWrite::Beat {
                 service,
                 full: Some(_),
@@ -162,7 +167,7 @@ impl Writes {
     }
 }
 
-impl Room for Writes {
+impl Component for Writes {
     fn tick(&self, turn: &mut Turn<'_>) -> Option<Millis> {
         let mut overdue = self.pending.overdue(turn.now.mono);
         for job in overdue.iter_mut().filter_map(|answer| answer.forwarded.take()) {
@@ -213,18 +218,18 @@ impl Room for Writes {
 
 fn give(answers: Vec<Answer>, turn: &mut Turn<'_>) {
     for ready in answers {
-        answer(ready.ticket, ready.result, ready.accepted, turn);
+        answer(ready.correlation_id, ready.result, ready.accepted, turn);
     }
 }
 
 fn answer(
-    ticket: Ticket,
+    correlation_id: CorrelationId,
     result: Result<WriteDone, NodeError>,
     accepted: Option<Accepted>,
     turn: &mut Turn<'_>,
 ) {
     turn.ask(Action::Answer {
-        ticket,
+        ticket: correlation_id,
         result,
         accepted,
     });

@@ -8,7 +8,7 @@ use rollcall_core::events::Author;
 use rollcall_core::sync::Mutex;
 use rollcall_core::{MemberId, Millis};
 
-use crate::action::{Accepted, ForwardId, Ticket};
+use crate::action::{Accepted, CorrelationId, ForwardId};
 use crate::error::NodeError;
 use crate::request::{HttpWrite, WriteDone};
 
@@ -18,7 +18,7 @@ const MAX_PENDING: usize = 65_536;
 /// A complete answer that must wait before it is sent.
 #[derive(Clone, Debug)]
 pub(super) struct Answer {
-    pub(super) ticket: Ticket,
+    pub(super) correlation_id: CorrelationId,
     pub(super) result: Result<WriteDone, NodeError>,
     pub(super) accepted: Option<Accepted>,
     /// The write that another member has applied. This node repeats it if the change does not arrive in time.
@@ -28,7 +28,7 @@ pub(super) struct Answer {
 /// A write that no member has applied yet.
 #[derive(Clone, Debug)]
 pub(super) struct Job {
-    pub(super) ticket: Ticket,
+    pub(super) correlation_id: CorrelationId,
     pub(super) write: HttpWrite,
     /// The members that have got this write.
     pub(super) tried: Vec<MemberId>,
@@ -37,9 +37,14 @@ pub(super) struct Job {
 }
 
 impl Job {
-    pub(super) fn new(ticket: Ticket, write: HttpWrite, way: Way, by: Option<Arc<Author>>) -> Self {
+    pub(super) fn new(
+        correlation_id: CorrelationId,
+        write: HttpWrite,
+        way: Way,
+        by: Option<Arc<Author>>,
+    ) -> Self {
         Job {
-            ticket,
+            correlation_id,
             write,
             tried: Vec::new(),
             way,
@@ -203,15 +208,15 @@ mod tests {
 
     fn answer(n: u64) -> Answer {
         Answer {
-            ticket: Ticket(n),
+            correlation_id: CorrelationId(n),
             result: Ok(WriteDone::Ok),
             accepted: None,
             forwarded: None,
         }
     }
 
-    fn tickets(answers: Vec<Answer>) -> Vec<u64> {
-        answers.into_iter().map(|a| a.ticket.0).collect()
+    fn correlation_ids(answers: Vec<Answer>) -> Vec<u64> {
+        answers.into_iter().map(|a| a.correlation_id.0).collect()
     }
 
     #[test]
@@ -221,10 +226,10 @@ mod tests {
         pending.add_wait(None, 5, Millis(20), answer(1));
         pending.add_wait(None, 6, Millis(20), answer(2));
         pending.add_wait(member, 5, Millis(500), answer(3));
-        assert_eq!(tickets(pending.reached(None, 5)), [1]);
-        assert_eq!(tickets(pending.reached(member, 4)), [] as [u64; 0]);
-        assert_eq!(tickets(pending.overdue(Millis(20))), [2]);
-        assert_eq!(tickets(pending.reached(member, 9)), [3]);
+        assert_eq!(correlation_ids(pending.reached(None, 5)), [1]);
+        assert_eq!(correlation_ids(pending.reached(member, 4)), [] as [u64; 0]);
+        assert_eq!(correlation_ids(pending.overdue(Millis(20))), [2]);
+        assert_eq!(correlation_ids(pending.reached(member, 9)), [3]);
         assert_eq!((pending.len(), pending.next_due()), (0, None));
     }
 }

@@ -17,13 +17,13 @@ impl Writes {
     /// Applies a write here. Answers a registration when a second member has it, or after `replicate_wait`.
     pub(super) fn apply(&self, job: Job, turn: &mut Turn<'_>) {
         let Job {
-            ticket,
+            correlation_id,
             write,
             way,
             by,
             ..
         } = job;
-        let engine = &self.base.engine;
+        let engine = &self.context.engine;
         let before = engine.log().head();
         let is_registration = matches!(
             write,
@@ -45,17 +45,17 @@ impl Writes {
         });
         let must_wait = is_registration && seq > before && engine.has_trusted_peer();
         if !must_wait || self.pending.is_full() {
-            return answer(ticket, result, accepted, turn);
+            return answer(correlation_id, result, accepted, turn);
         }
-        let deadline = turn.now.mono + self.base.config.replicate_wait;
+        let deadline = turn.now.mono + self.context.config.replicate_wait;
         let waiting = Answer {
-            ticket,
+            correlation_id,
             result,
             accepted,
             forwarded: None,
         };
         match self.pending.add_wait(None, seq, deadline, waiting) {
-            Some(replicated) => answer(ticket, replicated.result, accepted, turn),
+            Some(replicated) => answer(correlation_id, replicated.result, accepted, turn),
             None => turn.wake_at(deadline),
         }
     }
@@ -63,7 +63,7 @@ impl Writes {
     /// Applies a write that its owner has accepted, and whose change has not arrived: the owner may be able to answer, and
     /// unable to dial. The write keeps its time, so it replaces nothing newer. The owner's response is the one that counts.
     pub(super) fn repeat(&self, job: Job, turn: &mut Turn<'_>) {
-        if !self.base.engine.is_ready_at(turn.now) {
+        if !self.context.engine.is_ready_at(turn.now) {
             return;
         }
         self.forwards_repeated.add();
@@ -91,7 +91,7 @@ impl Writes {
         taken: Option<u64>,
         turn: &mut Turn<'_>,
     ) -> Result<WriteDone, NodeError> {
-        let registry = &self.base.registry;
+        let registry = &self.context.registry;
         match write {
             HttpWrite::Register { service, instance } => {
                 self.register(&service, instance, taken, turn)?;
@@ -107,7 +107,7 @@ impl Writes {
                 target,
                 edit,
             } => {
-                let (row, rules) = (target.address(), self.base.write_rules());
+                let (row, rules) = (target.address(), self.context.write_rules());
                 let is_partial = !matches!(edit, OverrideEdit::Replace(_));
                 let done = registry.edit_override(&service, row, edit, rules, taken, turn);
                 if is_partial && matches!(done, Err(Unwritten::NoService | Unwritten::NoRow)) {
@@ -148,9 +148,9 @@ impl Writes {
     ) -> Result<(), NodeError> {
         self.records.check_kind(service, Kind::Ephemeral)?;
         // Another member may have forwarded the write, and an earlier version of it checks no size.
-        let checked = self.base.write_rules().check_size(&instance);
+        let checked = self.context.write_rules().check_size(&instance);
         checked.map_err(NodeError::AboveLimit)?;
-        let registry = &self.base.registry;
+        let registry = &self.context.registry;
         let done = registry.register_beat_row(service, instance, taken, turn);
         done.map_err(|why| unwritten(why, service))
     }
@@ -163,7 +163,7 @@ impl Writes {
         taken: Option<u64>,
         turn: &mut Turn<'_>,
     ) -> Result<(), Unwritten> {
-        let registry = &self.base.registry;
+        let registry = &self.context.registry;
         if registry.deregister_beat_row(service, address, taken, turn)? {
             return Ok(());
         }
@@ -184,7 +184,7 @@ impl Writes {
         target: &RowTarget,
         turn: &mut Turn<'_>,
     ) -> Option<Millis> {
-        let registry = &self.base.registry;
+        let registry = &self.context.registry;
         let row = registry.beat(service, target.address(), Heard::Direct, turn)?;
         self.relay_beat(service, &row, turn);
         Some(self.interval(&row))
@@ -192,8 +192,8 @@ impl Writes {
 
     /// Tells the owner of a service and its deputy about a beat, in their next batch.
     fn relay_beat(&self, service: &ServiceKey, row: &Instance, turn: &mut Turn<'_>) {
-        let engine = &self.base.engine;
-        if self.base.config.faults.has(Fault::NoRelay) {
+        let engine = &self.context.engine;
+        if self.context.config.faults.has(Fault::NoRelay) {
             return;
         }
         let view = engine.view();

@@ -9,7 +9,9 @@ use rollcall_core::registry::{Override, OverrideEdit};
 use rollcall_core::{Instance, ServiceKey};
 use rollcall_node::request::RowTarget;
 use rollcall_node::rights::Scope;
-use rollcall_node::{Action, Actions, ConnectionId, Family, HttpWrite, NodeConfig, Ticket, Value, WriteDone};
+use rollcall_node::{
+    Action, Actions, ConnectionId, CorrelationId, Family, HttpWrite, NodeConfig, Value, WriteDone,
+};
 
 use crate::alone::{Alone, clock};
 
@@ -20,7 +22,7 @@ const STEP: u64 = 100;
 
 impl Alone {
     fn write(&self, write: HttpWrite) -> WriteDone {
-        let (_, actions) = self.act(|node, turn| node.writes.take(Ticket(1), write, turn));
+        let (_, actions) = self.act(|node, turn| node.writes.take(CorrelationId(1), write, turn));
         let answer = actions.into_iter().find_map(|action| match action {
             Action::Answer { result, .. } => Some(result),
             _ => None,

@@ -6,8 +6,8 @@ use rollcall_core::{Instance, MemberId, Metadata, Millis, Now, ServiceKey};
 use rollcall_distro::codec::{FORMAT, encode};
 use rollcall_distro::message::{Frame, Reply};
 use rollcall_node::{
-    Action, Actions, ConnectionId, ConnectionInfo, Effect, HttpWrite, LinkId, Node, NodeConfig, ProbeResult,
-    Ticket,
+    Action, Actions, ConnectionId, ConnectionInfo, CorrelationId, Effect, HttpWrite, LinkId, Node,
+    NodeConfig, ProbeResult,
 };
 
 /// Frames and replies that passed, with their encoded sizes.
@@ -305,7 +305,9 @@ fn a_quiet_pair_sends_nothing_but_digests() {
         };
         let owner = usize::from(pair.nodes[0].reports.owner(write.service()).unwrap() == ADDRESSES[1]);
         pair.nodes[owner].run(pair.clock(), &mut actions, |turn| {
-            pair.nodes[owner].writes.take(Ticket(n as u64), write, turn)
+            pair.nodes[owner]
+                .writes
+                .take(CorrelationId(n as u64), write, turn)
         });
         pair.pump();
     }

@@ -5,8 +5,8 @@
 use rollcall_core::{ConfigurationKey, Limit, Millis, Now};
 use rollcall_node::configurations::{ListeningClient, TraceCursor, TracedContent};
 use rollcall_node::{
-    Action, Actions, CloseReason, ConnectionId, ConnectionInfo, Heard, Node, NodeConfig, NodeError, Ticket,
-    Turn,
+    Action, Actions, CloseReason, ConnectionId, ConnectionInfo, CorrelationId, Heard, Node, NodeConfig,
+    NodeError, Turn,
 };
 
 const ADDRESS: &str = "10.0.0.1:8848";
@@ -244,12 +244,15 @@ fn a_client_with_many_changes_gets_them_in_steps() {
 fn a_request_that_waits_ends_with_the_first_change() {
     let node = node(|_| {});
     node.configurations
-        .poll(Ticket(7), poller(), heard(&["x", "y"]), clock(0));
+        .poll(CorrelationId(7), poller(), heard(&["x", "y"]), clock(0));
     assert_eq!(node.configurations.listeners_at("10.0.0.9").len(), 2);
-    for expected in [Some((Ticket(7), key("y"))), None] {
+    for expected in [Some((CorrelationId(7), key("y"))), None] {
         let (_, actions) = run(&node, 10, |turn| node.configurations.changed(&key("y"), turn));
         let ended = actions.into_iter().find_map(|action| match action {
-            Action::ConfigurationChanged { ticket, key } => Some((ticket, key)),
+            Action::ConfigurationChanged {
+                ticket: correlation_id,
+                key,
+            } => Some((correlation_id, key)),
             _ => None,
         });
         assert_eq!(ended, expected);
@@ -324,15 +327,15 @@ fn an_answered_poll_stays_for_a_minute_or_until_its_client_polls_again() {
             .progress_of_answered(&key("x"), clock(now))
             .len()
     };
-    for ticket in [1, 2, 3].map(Ticket) {
+    for correlation_id in [1, 2, 3].map(CorrelationId) {
         node.configurations
-            .poll(ticket, poller(), heard(&["x"]), clock(0));
+            .poll(correlation_id, poller(), heard(&["x"]), clock(0));
     }
-    node.configurations.end_poll(Ticket(3), clock(0));
+    node.configurations.end_poll(CorrelationId(3), clock(0));
     run(&node, 10, |turn| node.configurations.changed(&key("x"), turn));
     assert_eq!(answered(10), 2, "a client that has gone is not listed");
     node.configurations
-        .poll(Ticket(4), poller(), heard(&["x"]), clock(20));
+        .poll(CorrelationId(4), poller(), heard(&["x"]), clock(20));
     assert_eq!([20, 60_009, 60_010].map(answered), [1, 1, 0]);
 }
 
@@ -341,8 +344,8 @@ fn answered_polls_take_bounded_memory() {
     let node = node(|_| {});
     for n in 0..20_000 {
         node.configurations
-            .poll(Ticket(n), poller(), heard(&[&n.to_string()]), clock(0));
-        node.configurations.poll_answered(Ticket(n), clock(0));
+            .poll(CorrelationId(n), poller(), heard(&[&n.to_string()]), clock(0));
+        node.configurations.poll_answered(CorrelationId(n), clock(0));
     }
     let kept = node.configurations.polled_keys();
     assert_eq!((kept.len(), &kept[kept.len() - 1].1), (9_090, &key("19999")));

@@ -11,8 +11,8 @@ use rollcall_core::{Instance, MemberId, Millis, ServiceKey, Stamp};
 use rollcall_distro::codec::FORMAT;
 use rollcall_distro::message::{Frame, LinkRefusal, Op, Resume, Welcome};
 use rollcall_node::{
-    Action, Actions, ConnectionId, Effect, HttpWrite, Node, NodeConfig, Poll, ProbeResult, Push, Ticket,
-    UdpTarget,
+    Action, Actions, ConnectionId, CorrelationId, Effect, HttpWrite, Node, NodeConfig, Poll, ProbeResult,
+    Push, UdpTarget,
 };
 
 use crate::alone::{Alone, clock};
@@ -132,7 +132,7 @@ fn thousands_of_rows_that_fall_silent_are_judged_some_at_a_time() {
         let write = HttpWrite::Register { service, instance };
         let (now, actions) = (clock(fixture.now), &mut Actions::default());
         fixture.node.run(now, actions, |turn| {
-            fixture.node.writes.take(Ticket(n), write, turn)
+            fixture.node.writes.take(CorrelationId(n), write, turn)
         });
     }
     let most = fixture.most_lost(40, n_rows);

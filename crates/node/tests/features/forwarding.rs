@@ -8,8 +8,8 @@ use rollcall_distro::message::{Forward, LinkRefusal, WireError, WireWrite};
 use rollcall_node::request::RowTarget;
 use rollcall_node::writes::Writes;
 use rollcall_node::{
-    Action, Actions, Call, ConnectionInfo, Effect, ForwardId, HttpWrite, MemberState, Node, NodeConfig,
-    NodeError, ProbeResult, Ticket, Verb, Who, WriteDone,
+    Action, Actions, Call, CallChannel, ConnectionInfo, CorrelationId, Effect, ForwardId, HttpWrite,
+    MemberState, Node, NodeConfig, NodeError, ProbeResult, Verb, WriteDone,
 };
 
 const ADDRESSES: [&str; 3] = ["10.0.0.1:8848", "10.0.0.2:8848", "10.0.0.3:8848"];
@@ -121,7 +121,7 @@ fn a_forward_to_a_member_that_leaves_goes_to_the_next_owner() {
     let service = service_owned_by(&node, ADDRESSES[1]);
     let mut actions = Actions::default();
     node.run(clock(2), &mut actions, |turn| {
-        node.writes.take(Ticket(1), register(&service), turn)
+        node.writes.take(CorrelationId(1), register(&service), turn)
     });
     let (id, ..) = forward_in(&actions).unwrap();
     let list = [ADDRESSES[0], ADDRESSES[2]].map(Into::into);
@@ -217,10 +217,10 @@ fn n_rows_when_listed_again(after: u64) -> usize {
     assert_eq!(node.lists.query(&service, clock(4)).view.len(), 1);
     let mut actions = Actions::default();
     node.run(clock(4), &mut actions, |turn| {
-        node.writes.take(Ticket(1), register(&service), turn)
+        node.writes.take(CorrelationId(1), register(&service), turn)
     });
     assert_eq!(answer_in(&actions), Some(Err(NodeError::Unlisted)));
-    let write = Call::without_subject(Who::Connection, Verb::Write);
+    let write = Call::without_subject(CallChannel::Connection, Verb::Write);
     let registered = node.door.admit(&write, clock(4)).map(drop);
     assert_eq!(registered, Err(NodeError::Unlisted));
     let opened = node.run(clock(4), &mut Actions::default(), |turn| {
@@ -243,7 +243,7 @@ fn a_write_goes_to_the_owner_with_one_hop() {
     let service = service_owned_by(&node, ADDRESSES[1]);
     let mut actions = Actions::default();
     node.run(clock(2), &mut actions, |turn| {
-        node.writes.take(Ticket(1), register(&service), turn)
+        node.writes.take(CorrelationId(1), register(&service), turn)
     });
     let (_, to, forward) = forward_in(&actions).unwrap();
     assert_eq!((to, forward.hops), (MemberId::of(ADDRESSES[1]), 1));
@@ -257,7 +257,7 @@ fn an_unreachable_owner_is_passed_over_in_rank_and_this_node_comes_last() {
     let service = service_owned_by(&node, ADDRESSES[1]);
     let mut actions = Actions::default();
     node.run(clock(2), &mut actions, |turn| {
-        node.writes.take(Ticket(1), register(&service), turn)
+        node.writes.take(CorrelationId(1), register(&service), turn)
     });
     let (id, _, _) = forward_in(&actions).unwrap();
     let mut actions = Actions::default();
@@ -282,7 +282,7 @@ fn who_failed_once_is_not_asked_again_before_it_answers_a_probe() {
     let service = service_owned_by(&node, ADDRESSES[1]);
     let mut actions = Actions::default();
     node.run(clock(2), &mut actions, |turn| {
-        node.writes.take(Ticket(1), register(&service), turn)
+        node.writes.take(CorrelationId(1), register(&service), turn)
     });
     let (id, _, _) = forward_in(&actions).unwrap();
     node.run(clock(3), &mut Actions::default(), |turn| {
@@ -290,13 +290,13 @@ fn who_failed_once_is_not_asked_again_before_it_answers_a_probe() {
     });
     let mut actions = Actions::default();
     node.run(clock(4), &mut actions, |turn| {
-        node.writes.take(Ticket(2), register(&service), turn)
+        node.writes.take(CorrelationId(2), register(&service), turn)
     });
     assert_eq!(forward_in(&actions).unwrap().1, MemberId::of(ADDRESSES[2]));
     answer_probe(&node, ADDRESSES[1], clock(5));
     let mut actions = Actions::default();
     node.run(clock(6), &mut actions, |turn| {
-        node.writes.take(Ticket(3), register(&service), turn)
+        node.writes.take(CorrelationId(3), register(&service), turn)
     });
     assert_eq!(forward_in(&actions).unwrap().1, MemberId::of(ADDRESSES[1]));
 }
@@ -307,7 +307,7 @@ fn an_owner_that_is_not_ready_counts_as_unreachable_but_its_refusals_count() {
     let service = service_owned_by(&node, ADDRESSES[1]);
     let forward = |actions: &mut Actions| {
         node.run(clock(2), actions, |turn| {
-            node.writes.take(Ticket(1), register(&service), turn)
+            node.writes.take(CorrelationId(1), register(&service), turn)
         });
         forward_in(actions).unwrap().0
     };
@@ -322,7 +322,7 @@ fn an_owner_that_is_not_ready_counts_as_unreachable_but_its_refusals_count() {
     let mut actions = Actions::default();
     let (id, _, _) = {
         node.run(clock(4), &mut actions, |turn| {
-            node.writes.take(Ticket(2), register(&service), turn)
+            node.writes.take(CorrelationId(2), register(&service), turn)
         });
         forward_in(&actions).unwrap()
     };
@@ -341,7 +341,7 @@ fn a_write_that_meets_a_newer_version_is_sent_anew_with_a_newer_time() {
     let service = service_owned_by(&node, ADDRESSES[1]);
     let mut actions = Actions::default();
     node.run(clock(2), &mut actions, |turn| {
-        node.writes.take(Ticket(1), register(&service), turn)
+        node.writes.take(CorrelationId(1), register(&service), turn)
     });
     let (mut id, _, first) = forward_in(&actions).unwrap();
     // The owner's clock runs ahead of this node's.
@@ -374,7 +374,7 @@ fn a_write_that_another_has_overtaken_after_its_owner_failed_is_answered_as_done
     let service = service_owned_by(&node, ADDRESSES[1]);
     let mut actions = Actions::default();
     node.run(clock(2), &mut actions, |turn| {
-        node.writes.take(Ticket(1), register(&service), turn)
+        node.writes.take(CorrelationId(1), register(&service), turn)
     });
     let (id, _, first) = forward_in(&actions).unwrap();
     let mut actions = Actions::default();
@@ -414,11 +414,12 @@ fn a_forward_that_comes_after_a_newer_write_is_refused_to_its_sender() {
     };
     let newer = clock(10).wall.0 << 16;
     node.run(clock(10), &mut Actions::default(), |turn| {
-        node.writes.forwarded(Ticket(1), forward(newer, 2.0), turn)
+        node.writes.forwarded(CorrelationId(1), forward(newer, 2.0), turn)
     });
     let mut actions = Actions::default();
     node.run(clock(11), &mut actions, |turn| {
-        node.writes.forwarded(Ticket(2), forward(newer - 1, 1.0), turn)
+        node.writes
+            .forwarded(CorrelationId(2), forward(newer - 1, 1.0), turn)
     });
     let refusal = Err(NodeError::Outdated { newest: newer });
     assert_eq!(answer_in(&actions), Some(refusal));
@@ -440,7 +441,7 @@ fn the_owner_refuses_rows_that_are_too_long_and_the_sender_passes_the_refusal_on
     let take = |write| {
         let mut actions = Actions::default();
         node.run(clock(2), &mut actions, |turn| {
-            node.writes.take(Ticket(1), write, turn)
+            node.writes.take(CorrelationId(1), write, turn)
         });
         node.run(clock(1_000), &mut actions, |turn| node.tick(turn));
         answer_in(&actions)
@@ -474,7 +475,7 @@ fn the_owner_refuses_rows_that_are_too_long_and_the_sender_passes_the_refusal_on
     };
     let mut actions = Actions::default();
     node.run(clock(10), &mut actions, |turn| {
-        node.writes.forwarded(Ticket(2), forward, turn)
+        node.writes.forwarded(CorrelationId(2), forward, turn)
     });
     let refused = answer_in(&actions);
     assert_eq!(refusal(refused.clone()), above);
@@ -482,7 +483,7 @@ fn the_owner_refuses_rows_that_are_too_long_and_the_sender_passes_the_refusal_on
     let other = service_owned_by(&node, ADDRESSES[1]);
     let mut actions = Actions::default();
     node.run(clock(11), &mut actions, |turn| {
-        node.writes.take(Ticket(3), lay(&other, "a"), turn)
+        node.writes.take(CorrelationId(3), lay(&other, "a"), turn)
     });
     let (id, ..) = forward_in(&actions).unwrap();
     let mut actions = Actions::default();
@@ -499,7 +500,7 @@ fn kf_066_a_forward_by_another_view_is_passed_on_once_and_then_served() {
     let service = service_owned_by(&node, ADDRESSES[1]);
     let mut actions = Actions::default();
     node.run(clock(2), &mut actions, |turn| {
-        node.writes.take(Ticket(1), register(&service), turn)
+        node.writes.take(CorrelationId(1), register(&service), turn)
     });
     let (_, _, mut forward) = forward_in(&actions).unwrap();
     // The sender sees other members, and takes this node for the owner.
@@ -507,13 +508,13 @@ fn kf_066_a_forward_by_another_view_is_passed_on_once_and_then_served() {
     forward.view += 1;
     let mut actions = Actions::default();
     node.run(clock(3), &mut actions, |turn| {
-        node.writes.forwarded(Ticket(2), forward.clone(), turn)
+        node.writes.forwarded(CorrelationId(2), forward.clone(), turn)
     });
     assert_eq!(forward_in(&actions).unwrap().2.hops, 2);
     forward.hops = 2;
     let mut actions = Actions::default();
     node.run(clock(4), &mut actions, |turn| {
-        node.writes.forwarded(Ticket(3), forward, turn)
+        node.writes.forwarded(CorrelationId(3), forward, turn)
     });
     assert!(forward_in(&actions).is_none());
     assert_eq!(node.registry().n_rows(), 1);
@@ -526,12 +527,12 @@ fn a_forward_past_its_owner_by_the_same_view_is_served_at_once() {
     let service = service_owned_by(&node, ADDRESSES[1]);
     let mut actions = Actions::default();
     node.run(clock(2), &mut actions, |turn| {
-        node.writes.take(Ticket(1), register(&service), turn)
+        node.writes.take(CorrelationId(1), register(&service), turn)
     });
     let (_, _, forward) = forward_in(&actions).unwrap();
     let mut actions = Actions::default();
     node.run(clock(3), &mut actions, |turn| {
-        node.writes.forwarded(Ticket(2), forward, turn)
+        node.writes.forwarded(CorrelationId(2), forward, turn)
     });
     assert!(forward_in(&actions).is_none());
     assert_eq!(node.registry().n_rows(), 1);
@@ -545,7 +546,7 @@ fn all_that_wait_for_a_member_that_does_not_answer_are_sent_on_together() {
     let mut actions = Actions::default();
     for n in 1..=5 {
         node.run(clock(n), &mut actions, |turn| {
-            node.writes.take(Ticket(n), register(&service), turn)
+            node.writes.take(CorrelationId(n), register(&service), turn)
         });
     }
     let (first, ..) = forward_in(&actions).unwrap();
@@ -572,10 +573,10 @@ fn a_loading_node_refuses_writes_and_reads() {
     let service = ServiceKey::new("", "", "s");
     let mut actions = Actions::default();
     node.run(clock(2), &mut actions, |turn| {
-        node.writes.take(Ticket(1), register(&service), turn)
+        node.writes.take(CorrelationId(1), register(&service), turn)
     });
     assert_eq!(answer_in(&actions), Some(Err(NodeError::NotReady)));
-    let read = Call::without_subject(Who::Request, Verb::Read);
+    let read = Call::without_subject(CallChannel::Request, Verb::Read);
     assert!(node.door.admit(&read, clock(2)).is_err());
     assert!(
         node.run(clock(2), &mut actions, |turn| node

@@ -7,12 +7,12 @@ use crate::trio::{ADDRESSES, STEP, Trio};
 use rollcall_core::registry::{Override, OverrideEdit};
 use rollcall_core::{Instance, Metadata, Millis, Now, ServiceKey};
 use rollcall_distro::codec::FORMAT;
-use rollcall_node::{Action, Actions, ConnectionId, HttpWrite, RowTarget, Ticket};
+use rollcall_node::{Action, Actions, ConnectionId, CorrelationId, HttpWrite, RowTarget};
 
 const SECOND: u64 = 1_000;
 /// Time until a node has the answer of another one, and has looked at it.
 const ROUND_TRIP: u64 = 3 * STEP;
-const TICKET: Ticket = Ticket(7);
+const CORRELATION_ID: CorrelationId = CorrelationId(7);
 
 fn service() -> ServiceKey {
     ServiceKey::new("", "", "s")
@@ -73,20 +73,20 @@ impl Trio {
                 Way::Http => {
                     let (service, target) = (service.clone(), target(1));
                     node.writes
-                        .take(TICKET, HttpWrite::Deregister { service, target }, turn);
+                        .take(CORRELATION_ID, HttpWrite::Deregister { service, target }, turn);
                     return true;
                 }
             };
             let pending = pending.unwrap();
             pending
-                .inspect(|pending| clients.answer_when_done(*pending, TICKET, turn))
+                .inspect(|pending| clients.answer_when_done(*pending, CORRELATION_ID, turn))
                 .is_some()
         });
         let is_answer = |action: &Action| {
             matches!(
                 action,
                 Action::Answer {
-                    ticket: TICKET,
+                    ticket: CORRELATION_ID,
                     result: Ok(_),
                     ..
                 }
@@ -340,7 +340,7 @@ fn the_deregistration_of_an_orphan_ends_its_override_and_needs_no_cluster() {
     trio.with(owner, |node, turn| {
         let (service, target) = (service(), target(1));
         node.writes.take(
-            Ticket(1),
+            CorrelationId(1),
             HttpWrite::Update {
                 service,
                 target,
@@ -382,7 +382,7 @@ impl Trio {
                 let service = service.clone();
                 trio.with(n, |node, turn| {
                     node.writes
-                        .take(TICKET, HttpWrite::Register { service, instance }, turn);
+                        .take(CORRELATION_ID, HttpWrite::Register { service, instance }, turn);
                 });
             }
         }
@@ -402,7 +402,7 @@ impl Trio {
                         target: target(port),
                         full: None,
                     };
-                    self.with(1, |node, turn| node.writes.take(TICKET, write, turn));
+                    self.with(1, |node, turn| node.writes.take(CORRELATION_ID, write, turn));
                 }
             }
         }

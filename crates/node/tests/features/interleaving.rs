@@ -10,7 +10,9 @@ use rollcall_core::registry::{OverrideEdit, RowOp, VersionedKind};
 use rollcall_core::sync::interleave;
 use rollcall_core::{Instance, MemberId, Millis, ServiceKey, ServiceView};
 use rollcall_distro::message::Frame;
-use rollcall_node::{Action, Actions, Call, ConnectionId, HttpWrite, RowTarget, Ticket, Verb, Who};
+use rollcall_node::{
+    Action, Actions, Call, CallChannel, ConnectionId, CorrelationId, HttpWrite, RowTarget, Verb,
+};
 
 use self::Step::*;
 use crate::applications::{Applications, Hosts, Message};
@@ -104,7 +106,7 @@ impl Race {
                     service: service.clone(),
                     instance: Instance::at(IP, 3),
                 };
-                node.writes.take(Ticket(0), write, turn);
+                node.writes.take(CorrelationId(0), write, turn);
             }
             SetWeight(weight) => {
                 let write = HttpWrite::Update {
@@ -120,7 +122,7 @@ impl Race {
                         metadata: None,
                     },
                 };
-                node.writes.take(Ticket(0), write, turn);
+                node.writes.take(CorrelationId(0), write, turn);
             }
             Subscribe => {
                 let list = node
@@ -339,9 +341,10 @@ fn no_write_is_admitted_during_the_first_tick_after_a_stall() {
         let (node, other) = (&trio.nodes[0], trio.clone());
         let tick = || _ = node.run(trio.clock(), &mut Actions::default(), |turn| node.tick(turn));
         assert!(interleave(lock, tick, move || {
-            let admitted = other.nodes[0]
-                .door
-                .admit(&Call::without_subject(Who::Request, Verb::Write), other.clock());
+            let admitted = other.nodes[0].door.admit(
+                &Call::without_subject(CallChannel::Request, Verb::Write),
+                other.clock(),
+            );
             assert!(admitted.is_err(), "at lock {lock}");
         }));
     }

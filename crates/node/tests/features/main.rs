@@ -7,7 +7,7 @@ mod alone;
 mod applications;
 mod bytes;
 mod configurations;
-mod copy;
+mod disk_snapshot;
 mod dropped_connections;
 mod events;
 mod fallbacks;

@@ -4,7 +4,8 @@
 
 use rollcall_core::{Instance, MemberId, Millis, Now, ServiceKey};
 use rollcall_node::{
-    Action, Actions, Call, HttpWrite, Node, NodeConfig, NodeError, ProbeResult, RowTarget, Ticket, Verb, Who,
+    Action, Actions, Call, CallChannel, CorrelationId, HttpWrite, Node, NodeConfig, NodeError, ProbeResult,
+    RowTarget, Verb,
 };
 
 const ADDRESSES: [&str; 2] = ["10.0.0.1:8848", "10.0.0.2:8848"];
@@ -45,7 +46,7 @@ fn talk(members: &[Node; 2], now: u64) {
 }
 
 fn admitted(node: &Node, verb: Verb, now: u64) -> Result<(), NodeError> {
-    let call = Call::without_subject(Who::Connection, verb);
+    let call = Call::without_subject(CallChannel::Connection, verb);
     node.door.admit(&call, clock(now)).map(drop)
 }
 
@@ -84,7 +85,9 @@ fn the_fullest_member_decides_whether_a_write_is_accepted() {
     let mut actions = Actions::default();
     members[0].run(clock(300), &mut actions, |turn| {
         let instance = Instance::at("10.1.0.1", 80);
-        members[0].writes.take(Ticket(1), beat(Some(instance)), turn);
+        members[0]
+            .writes
+            .take(CorrelationId(1), beat(Some(instance)), turn);
     });
     let is_refused = |action: &Action| {
         matches!(

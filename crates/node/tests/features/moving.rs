@@ -8,8 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use rollcall_core::{Instance, MemberId, Millis, Now, ServiceKey};
 use rollcall_distro::codec::FORMAT;
 use rollcall_node::{
-    Action, Actions, ConnectionId, ConnectionInfo, Effect, HttpWrite, Impairment, LinkId, MemberState,
-    MovingReport, Node, NodeConfig, ProbeResult, Ticket, WriteDone,
+    Action, Actions, ConnectionId, ConnectionInfo, CorrelationId, Effect, HttpWrite, Impairment, LinkId,
+    MemberState, MovingReport, Node, NodeConfig, ProbeResult, WriteDone,
 };
 
 const ADDRESSES: [&str; 5] = [
@@ -576,7 +576,7 @@ fn a_member_in_a_minority_sheds_its_clients_and_serves_who_stays() {
     };
     let mut actions = Actions::default();
     fleet.node(2).run(clock(fleet.now), &mut actions, |turn| {
-        fleet.node(2).writes.take(Ticket(1), write, turn)
+        fleet.node(2).writes.take(CorrelationId(1), write, turn)
     });
     let is_done = |action: &Action| {
         matches!(

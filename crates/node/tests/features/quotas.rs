@@ -6,7 +6,8 @@ use rollcall_core::limit_table::AboveLimit;
 use rollcall_core::registry::{NamespaceSettings, Record, RecordKey, ServiceSettings};
 use rollcall_core::{ClusterFilter, Instance, Limit, Metadata, Millis, Now, ServiceKey};
 use rollcall_node::{
-    Action, Actions, ConnectionId, ConnectionInfo, HttpWrite, Node, NodeConfig, NodeError, Ticket, Turn,
+    Action, Actions, ConnectionId, ConnectionInfo, CorrelationId, HttpWrite, Node, NodeConfig, NodeError,
+    Turn,
 };
 
 const ADDRESS: &str = "10.0.0.1:8848";
@@ -68,7 +69,7 @@ fn register_over_http(node: &Node, service: &ServiceKey) -> Result<(), NodeError
         instance: Instance::at("10.1.0.2", 80),
     };
     node.run(clock(), &mut actions, |turn| {
-        node.writes.take(Ticket(1), write, turn)
+        node.writes.take(CorrelationId(1), write, turn)
     });
     let answer = actions.0.into_iter().find_map(|action| match action {
         Action::Answer { result, .. } => Some(result),

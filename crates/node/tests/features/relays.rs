@@ -6,7 +6,7 @@
 use crate::trio::{ADDRESSES, STEP, Trio};
 use rollcall_core::{Instance, MemberId, ServiceKey};
 use rollcall_distro::codec::{FORMAT, OLDEST_FORMAT};
-use rollcall_node::{HttpWrite, MemberState, Node, RowTarget, Ticket};
+use rollcall_node::{CorrelationId, HttpWrite, MemberState, Node, RowTarget};
 
 fn service() -> ServiceKey {
     ServiceKey::new("", "", "s")
@@ -86,7 +86,9 @@ fn beats_reach_an_owner_behind_a_cut_through_a_third_member() {
         instance: Instance::at("10.1.0.1", 80),
     };
     trio.call(1, |node, actions| {
-        node.run(now, actions, |turn| node.writes.take(Ticket(1), write, turn))
+        node.run(now, actions, |turn| {
+            node.writes.take(CorrelationId(1), write, turn)
+        })
     });
     trio.run(1_000);
     trio.cut = Some((0, 1));
@@ -103,7 +105,9 @@ fn beats_reach_an_owner_behind_a_cut_through_a_third_member() {
             full: None,
         };
         trio.call(0, |node, actions| {
-            node.run(now, actions, |turn| node.writes.take(Ticket(2), beat, turn))
+            node.run(now, actions, |turn| {
+                node.writes.take(CorrelationId(2), beat, turn)
+            })
         });
         for n in 0..3 {
             let view = trio.nodes[n].registry().service(&service).unwrap().view();

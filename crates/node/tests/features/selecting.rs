@@ -14,7 +14,7 @@ use rollcall_core::registry::ServiceSettings;
 use rollcall_core::registry::{Override, OverrideEdit};
 use rollcall_core::{ClusterFilter, Instance, Metadata, Millis, Now, Selection, ServiceKey};
 use rollcall_node::request::RowTarget;
-use rollcall_node::{Action, Actions, HttpWrite, Node, NodeConfig, NodeError, Ticket, WriteDone};
+use rollcall_node::{Action, Actions, CorrelationId, HttpWrite, Node, NodeConfig, NodeError, WriteDone};
 
 const CLUSTERS: [&str; 4] = ["DEFAULT", "c1", "c2", "C1"];
 
@@ -260,7 +260,7 @@ fn carry_out(node: &Node, step: &Step) -> bool {
     };
     let mut actions = Actions::default();
     node.run(clock(), &mut actions, |turn| {
-        node.writes.take(Ticket(1), write, turn)
+        node.writes.take(CorrelationId(1), write, turn)
     });
     let answer = actions.0.into_iter().find_map(|action| match action {
         Action::Answer { result, .. } => Some(result),

@@ -2,7 +2,7 @@
 
 use rollcall_core::{Instance, Millis, ServiceKey};
 use rollcall_distro::codec::FORMAT;
-use rollcall_node::{Action, HttpWrite, RowTarget, Ticket};
+use rollcall_node::{Action, CorrelationId, HttpWrite, RowTarget};
 
 use crate::trio::{ADDRESSES, Trio};
 
@@ -13,7 +13,7 @@ fn ticks_for(trio: &mut Trio, writes: impl Iterator<Item = HttpWrite>) -> (usize
     let mut n_ticks = 0;
     for write in writes {
         trio.other_actions.clear();
-        trio.with(0, |node, turn| node.writes.take(Ticket(1), write, turn));
+        trio.with(0, |node, turn| node.writes.take(CorrelationId(1), write, turn));
         if trio
             .other_actions
             .iter()

@@ -4,7 +4,7 @@
 
 use rollcall_core::registry::{TOMBSTONE_BUDGET, VersionedKind};
 use rollcall_core::{Instance, ServiceKey};
-use rollcall_node::{HttpWrite, NodeConfig, RowTarget, Ticket};
+use rollcall_node::{CorrelationId, HttpWrite, NodeConfig, RowTarget};
 
 use crate::alone::Alone;
 
@@ -38,7 +38,7 @@ fn deregister(alone: &mut Alone, rows: impl Iterator<Item = usize>, n_services: 
             _ => {
                 let target = RowTarget { ip, port, cluster };
                 node.writes
-                    .take(Ticket(1), HttpWrite::Deregister { service, target }, turn);
+                    .take(CorrelationId(1), HttpWrite::Deregister { service, target }, turn);
             }
         });
         most = most.max(node.registry().tombstone_bytes());

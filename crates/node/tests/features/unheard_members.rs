@@ -8,8 +8,8 @@ use rollcall_distro::disk_format::DiskSnapshotPart;
 use rollcall_distro::message::LinkRefusal;
 use rollcall_distro::{DiskSnapshotTime, UNHEARD_LIMIT};
 use rollcall_node::{
-    Action, Actions, Call, Effect, HttpWrite, Node, NodeConfig, NodeError, ProbeResult, RowTarget,
-    ServingSource, Subject, Ticket, UnreadyReason, Verb, Who,
+    Action, Actions, Call, CallChannel, CorrelationId, Effect, HttpWrite, Node, NodeConfig, NodeError,
+    ProbeResult, RowTarget, ServingSource, Subject, UnreadyReason, Verb,
 };
 
 use crate::trio::{ADDRESSES, Trio};
@@ -39,7 +39,7 @@ fn snapshot() -> Snapshot {
         instance: Instance::at("10.1.0.2", 80),
     };
     node.run(at(0), &mut Actions::default(), |turn| {
-        node.writes.take(Ticket(1), write, turn)
+        node.writes.take(CorrelationId(1), write, turn)
     });
     snapshot_of(&node, 0)
 }
@@ -96,7 +96,7 @@ impl Survivor {
         let service = service();
         let call = Call {
             subjects: &[Subject::from(&service)],
-            ..Call::without_subject(Who::Request, Verb::Read)
+            ..Call::without_subject(CallChannel::Request, Verb::Read)
         };
         self.node.door.admit(&call, at(self.now))?;
         Ok(self.node.lists.query(&service, at(self.now)).view.len())
@@ -108,12 +108,12 @@ fn its_snapshot_stays_after_five_minutes_too_if_no_other_instance_would_remain()
     let mut survivor = Survivor::start(Some(snapshot()), ProbeResult::Missed);
     survivor.run(UNHEARD_LIMIT.0 - 2_000);
     assert_eq!(
-        (survivor.node.basis(), survivor.read()),
+        (survivor.node.serving_source(), survivor.read()),
         (ServingSource::Copy, Ok(1))
     );
     survivor.run(35_000);
     assert_eq!(
-        (survivor.node.basis(), survivor.read()),
+        (survivor.node.serving_source(), survivor.read()),
         (ServingSource::Cluster, Ok(1))
     );
     survivor.probed = ProbeResult::Refused;
@@ -158,7 +158,7 @@ fn deregistrations_of_unknown_rows_are_kept_unless_no_such_row_can_exist() {
         let service = ServiceKey::new("public", "DEFAULT_GROUP", name);
         node.run(at(*now), &mut Actions::default(), |turn| {
             node.writes.take(
-                Ticket(1),
+                CorrelationId(1),
                 HttpWrite::Deregister {
                     service: service.clone(),
                     target,
@@ -191,7 +191,10 @@ fn without_snapshots_a_member_that_reads_its_store_hides_nothing() {
     trio.run(3_000);
     trio.with(0, |node, turn| node.persistent.caught_up(turn));
     let first = &trio.nodes[0];
-    assert_eq!((first.is_ready(), first.basis()), (true, ServingSource::Cluster));
+    assert_eq!(
+        (first.is_ready(), first.serving_source()),
+        (true, ServingSource::Cluster)
+    );
 }
 
 /// Otherwise the newest snapshot at the next start would be that of the node which knew least.
@@ -216,7 +219,7 @@ fn the_rank_of_its_snapshots_stands_still_in_a_minority() {
     for (probed, growth) in [(ProbeResult::Missed, 0), (ProbeResult::Refused, 10_000)] {
         let mut survivor = Survivor::start(Some(snapshot()), probed);
         survivor.run(UNHEARD_LIMIT.0);
-        assert_eq!(survivor.node.basis(), ServingSource::Cluster);
+        assert_eq!(survivor.node.serving_source(), ServingSource::Cluster);
         let rank = |survivor: &Survivor| snapshot_of(&survivor.node, survivor.now).0.hybrid;
         let before = rank(&survivor);
         survivor.run(10_000);

@@ -1,4 +1,4 @@
-//! Loss of power of all nodes at once, and the copies on their disks.
+//! Loss of power of all nodes at once, and their restart from disk snapshots.
 
 use rollcall_distro::DISK_SNAPSHOT_MAX_AGE;
 
@@ -6,24 +6,24 @@ use super::invariants::BEATEN_AGAIN;
 use super::network::SETTLED;
 use super::oracle::{Home, State};
 use super::snapshot_floor::lists;
-use super::world::{DiskCopy, Event, World};
+use super::world::{DiskSnapshot, Event, World};
 
-/// What was written longer than this before the loss is in every copy: the period of the copies, and a slow disk.
+/// What was written longer than this before the loss is in every snapshot: the period of the snapshots, and a slow disk.
 const COPIED: u64 = 20_000;
-/// The copies are this far apart.
-pub(super) const COPY_PERIOD: u64 = 10_000;
+/// The disk snapshots are this far apart.
+pub(super) const DISK_SNAPSHOT_INTERVAL: u64 = 10_000;
 /// The first and the last node are so far apart when the power is back.
 const RESTARTS: u64 = 4_000;
-/// Then all copies have been read, and the nodes have compared what is in them.
+/// Then all disk snapshots have been read, and the nodes have compared what is in them.
 const COMPARED: u64 = 10_000;
-/// A clock may have been set back by so much since the copy was written, by jumps and restarts.
+/// A clock may have been set back by so much since the disk snapshot was written, by jumps and restarts.
 const CLOCKS_WRONG: u64 = 400_000;
-/// What was removed so recently may be in some copy: a node that stood still meanwhile has shown it for the grace of a
+/// What was removed so recently may be in some disk snapshot: a node that stood still meanwhile has shown it for the grace of a
 /// slow client after that.
 const MAY_COME_BACK: u64 = 90_000;
 
 impl World {
-    pub(super) fn write_copy(&mut self, n: usize) {
+    pub(super) fn write_snapshot(&mut self, n: usize) {
         let life = self.slots[n].life;
         let now = self.clock(n);
         let Some(node) = &self.slots[n].node else { return };
@@ -34,7 +34,7 @@ impl World {
             Some(services) => node.copies.parts_of(services).collect(),
             None => node.copies.all_parts().collect(),
         };
-        let copy = DiskCopy {
+        let snapshot = DiskSnapshot {
             begun: begun.time,
             begun_at: self.now,
             live_rows: self.live_rows(node),
@@ -42,38 +42,38 @@ impl World {
             parts,
         };
         let disk = self.rng.u64(0..5_000);
-        self.after(disk, Event::CopyWritten(n, life, copy));
+        self.after(disk, Event::SnapshotWritten(n, life, snapshot));
     }
 
     /// The changed services replace those that are on the disk.
-    pub(super) fn copy_written(&mut self, n: usize, copy: DiskCopy) {
-        match (&mut self.slots[n].copy, &copy.changed) {
+    pub(super) fn snapshot_written(&mut self, n: usize, snapshot: DiskSnapshot) {
+        match (&mut self.slots[n].snapshot, &snapshot.changed) {
             (Some(former), Some(changed)) => {
                 former
                     .parts
                     .retain_mut(|part| part.retain(|service| !changed.contains(service)));
-                former.begun = copy.begun;
-                former.begun_at = copy.begun_at;
-                former.live_rows = copy.live_rows;
-                former.parts.extend(copy.parts);
+                former.begun = snapshot.begun;
+                former.begun_at = snapshot.begun_at;
+                former.live_rows = snapshot.live_rows;
+                former.parts.extend(snapshot.parts);
             }
-            (former, _) => *former = Some(copy),
+            (former, _) => *former = Some(snapshot),
         }
         self.with(n, |node, _| node.copies.end(true));
     }
 
-    pub(super) fn read_copy(&mut self, n: usize) {
+    pub(super) fn read_snapshot(&mut self, n: usize) {
         let life = self.slots[n].life;
         let disk = self.rng.u64(0..500);
-        self.after(disk, Event::CopyRead(n, life));
+        self.after(disk, Event::SnapshotRead(n, life));
     }
 
-    pub(super) fn copy_read(&mut self, n: usize) {
-        if let Some(copy) = self.slots[n].copy.clone() {
-            let is_young = self.with(n, |node, turn| node.copies.open(copy.begun, turn.now));
+    pub(super) fn snapshot_read(&mut self, n: usize) {
+        if let Some(snapshot) = self.slots[n].snapshot.clone() {
+            let is_young = self.with(n, |node, turn| node.copies.open(snapshot.begun, turn.now));
             if is_young == Some(true) {
                 self.report.copies_used += 1;
-                for part in copy.parts {
+                for part in snapshot.parts {
                     self.with(n, |node, turn| node.copies.take(part, turn));
                 }
                 if self.storm_until > 0 || !self.network.is_quiet_for(SETTLED, self.now) {
@@ -84,7 +84,7 @@ impl World {
         self.with(n, |node, turn| node.copies.taken(turn));
     }
 
-    /// Nobody could tell the node which rows of its copy have been removed since.
+    /// Nobody could tell the node which rows of its disk snapshot have been removed since.
     fn note_revived(&mut self, n: usize) {
         let Some(node) = &self.slots[n].node else { return };
         for (row, promise) in &mut self.oracle.rows {
@@ -101,7 +101,7 @@ impl World {
         let n_lost = self.rng.usize(0..self.wanted.len());
         let first_lost = self.rng.usize(0..self.wanted.len());
         for n in self.wanted.iter().cycle().skip(first_lost).take(n_lost) {
-            self.slots[*n].copy = None;
+            self.slots[*n].snapshot = None;
         }
         for n in self.wanted.clone() {
             self.take_down(n);
@@ -125,30 +125,30 @@ impl World {
             true => DISK_SNAPSHOT_MAX_AGE.0 + CLOCKS_WRONG,
             false => self.rng.u64(500..15_000),
         };
-        let has_copies = self.plan.copy_period > 0 && !is_long;
+        let has_snapshots = self.plan.copy_period > 0 && !is_long;
         self.lose_power(down, RESTARTS);
-        let copies = self.slots.iter().filter_map(|slot| slot.copy.as_ref());
-        // Of a node that has started a moment ago there may be an old copy only.
-        let newest_copy = copies.map(|copy| copy.begun_at).max().unwrap_or(0);
+        let snapshots = self.slots.iter().filter_map(|slot| slot.snapshot.as_ref());
+        // Of a node that has started a moment ago there may be an old disk snapshot only.
+        let newest_snapshot = snapshots.map(|snapshot| snapshot.begun_at).max().unwrap_or(0);
         let back = self.now + down;
         for promise in self.oracle.rows.values_mut() {
-            let is_copied = promise.replicated_at.is_some_and(|at| at < newest_copy)
+            let is_copied = promise.replicated_at.is_some_and(|at| at < newest_snapshot)
                 && promise.home_since + COPIED < self.now;
-            if !has_copies || !is_copied {
+            if !has_snapshots || !is_copied {
                 promise.replicated_at = None;
                 if !matches!(promise.home, Home::Connection(_)) {
                     promise.doubtful_until = back + RESTARTS + COMPARED + BEATEN_AGAIN;
                     // Beats keep an earlier version as well.
-                    promise.is_contested |= has_copies;
+                    promise.is_contested |= has_snapshots;
                 }
             }
             if let State::Dead { since, left, .. } = &mut promise.state
                 && *since + MAY_COME_BACK > self.now
             {
                 *since = back;
-                *left &= !has_copies;
+                *left &= !has_snapshots;
             }
         }
-        self.clients_die(back, !has_copies);
+        self.clients_die(back, !has_snapshots);
     }
 }

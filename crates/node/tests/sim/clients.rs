@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use rollcall_core::registry::{Record, RecordKey};
 use rollcall_core::{Instance, Metadata, Now, RowKey, ServiceKey};
 use rollcall_node::{
-    Call, ConnectionId, ConnectionInfo, HttpWrite, Node, NodeError, Push, RowTarget, Ticket, Verb, Who,
-    WriteDone,
+    Call, CallChannel, ConnectionId, ConnectionInfo, CorrelationId, HttpWrite, Node, NodeError, Push,
+    RowTarget, Verb, WriteDone,
 };
 use smol_str::SmolStr;
 
@@ -63,8 +63,8 @@ pub(super) struct Beating {
     /// What is on its way, and since when.
     pending: Option<Pending>,
     pub(super) pending_since: u64,
-    /// The node that was asked, and by which ticket: what it answers to another one is old.
-    asked: Option<(usize, Ticket)>,
+    /// The node that was asked, and the correlation id of the request. A response with another id is old.
+    asked: Option<(usize, CorrelationId)>,
     is_silent: bool,
     /// The nodes that have refused its present heartbeat.
     refused_by: Vec<usize>,
@@ -196,7 +196,7 @@ impl World {
         // What the subscription answers is thrown away, as the official clients do.
         let subscribed: Vec<_> = self.clients.sdk[client].subscribes.keys().cloned().collect();
         for service in subscribed {
-            self.ask(n, Who::Connection, Verb::Read, |node, turn| {
+            self.ask(n, CallChannel::Connection, Verb::Read, |node, turn| {
                 node.pushes
                     .subscribe(id, &service, Some("".into()), turn)
                     .map(|_| ())
@@ -341,7 +341,7 @@ impl World {
             }
         }
         let is_whole = self.is_network_settled();
-        let done = self.ask(n, Who::Connection, Verb::Write, |node, turn| {
+        let done = self.ask(n, CallChannel::Connection, Verb::Write, |node, turn| {
             node.clients.register_batch(id, service, instances, turn)?;
             Ok(node.lists.query(service, turn.now).view)
         });
@@ -399,7 +399,7 @@ impl World {
         let value = self.rng.bool().then(|| self.rng.u64(..).to_string());
         let record = value.as_ref().map(|v| Record::Switch(v.as_str().into()));
         let key = RecordKey::Switch(name.as_str().into());
-        let set = self.ask(n, Who::Request, Verb::Operate, |node, turn| {
+        let set = self.ask(n, CallChannel::Request, Verb::Operate, |node, turn| {
             node.records.set(&key, record, turn)
         });
         if set == Some(Ok(())) {
@@ -481,7 +481,7 @@ impl World {
         let Some((n, _, id)) = self.clients.sdk[client].connection else {
             return;
         };
-        let done = self.ask(n, Who::Connection, Verb::Read, |node, turn| {
+        let done = self.ask(n, CallChannel::Connection, Verb::Read, |node, turn| {
             node.pushes.subscribe(id, service, Some("".into()), turn)
         });
         if let Some(Ok(answer)) = done {
@@ -509,7 +509,7 @@ impl World {
             return;
         };
         self.clients.sdk[client].subscribes.remove(service);
-        self.ask(n, Who::Connection, Verb::Renew, |node, turn| {
+        self.ask(n, CallChannel::Connection, Verb::Renew, |node, turn| {
             node.pushes
                 .unsubscribe(id, service, Some("".into()), turn)
                 .map(|_| ())
@@ -776,15 +776,15 @@ impl World {
         let Some(n) = to else {
             return self.write_answered(client, None, Err(NodeError::NotReady));
         };
-        let ticket: Ticket = self.ticket(n, client);
-        self.clients.beating[at].asked = Some((n, ticket));
-        self.with(n, |node, turn| node.writes.take(ticket, write, turn));
+        let correlation_id: CorrelationId = self.correlation_id(n, client);
+        self.clients.beating[at].asked = Some((n, correlation_id));
+        self.with(n, |node, turn| node.writes.take(correlation_id, write, turn));
     }
 
     pub(super) fn write_answered(
         &mut self,
         client: usize,
-        asked: Option<(usize, Ticket)>,
+        asked: Option<(usize, CorrelationId)>,
         result: Result<WriteDone, NodeError>,
     ) {
         let at = client - self.clients.sdk.len();
@@ -858,6 +858,6 @@ fn target(at: usize) -> RowTarget {
 /// Passes when the node gives out lists.
 pub(super) fn can_read(node: &Node, now: Now) -> Result<(), NodeError> {
     node.door
-        .admit(&Call::without_subject(Who::Connection, Verb::Read), now)
+        .admit(&Call::without_subject(CallChannel::Connection, Verb::Read), now)
         .map(drop)
 }

@@ -75,7 +75,10 @@ impl World {
         }
         let ready = self.ready();
         let ready_now: Vec<usize> = ready.iter().map(|(n, _)| *n).collect();
-        if ready.iter().any(|(_, node)| node.basis() == ServingSource::Copy) {
+        if ready
+            .iter()
+            .any(|(_, node)| node.serving_source() == ServingSource::Copy)
+        {
             self.held_at = now;
         }
         for n in &ready_now {
@@ -348,8 +351,6 @@ impl World {
         Ok(())
     }
 
-    /// The connection of a row is open, so that all hear of the row in its present version; copies of different age may
-    /// tell of others.
     /// True when a node has the row from its present home. It may show the row of a former home, which goes sooner.
     fn has_heard(&self, node: &Node, service: &ServiceKey, key: &RowKey, home: Home) -> bool {
         let Home::Connection(home) = home else {

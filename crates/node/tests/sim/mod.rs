@@ -60,11 +60,11 @@ pub(crate) struct Plan {
     pub(crate) is_scripted: bool,
     /// Losses of power of all nodes at once.
     pub(crate) n_blackouts: usize,
-    /// The power stays away for so long that the copies on disk grow too old.
+    /// The power stays away for so long that the disk snapshots grow too old.
     pub(crate) has_long_blackout: bool,
     /// All nodes restart with new addresses while other faults go on.
     pub(crate) has_storm: bool,
-    /// Period of the copies on disk, in milliseconds; 0 for none.
+    /// Period of the disk snapshots, in milliseconds; 0 for none.
     pub(crate) copy_period: u64,
     /// Period of the checks, in milliseconds.
     pub(crate) check_period: u64,
@@ -141,7 +141,11 @@ impl Plan {
         Plan {
             n_crashes: 0,
             n_disturbances: 4,
-            copy_period: if seed % 4 == 1 { blackout::COPY_PERIOD } else { 0 },
+            copy_period: if seed % 4 == 1 {
+                blackout::DISK_SNAPSHOT_INTERVAL
+            } else {
+                0
+            },
             ..Plan::changing(seed)
         }
     }
@@ -160,7 +164,7 @@ impl Plan {
             n_crashes: 1,
             n_partitions: 3,
             copy_period: if matches!(seed % 8, 2 | 7) {
-                blackout::COPY_PERIOD
+                blackout::DISK_SNAPSHOT_INTERVAL
             } else {
                 0
             },
@@ -188,13 +192,17 @@ impl Plan {
         }
     }
 
-    /// A run in which all nodes lose power at once, most of them with copies on disk.
+    /// A run in which all nodes lose power at once, most of them with disk snapshots.
     pub(crate) fn dark(seed: u64) -> Self {
         Plan {
             n_crashes: 1,
             n_blackouts: 1,
             has_long_blackout: seed % 8 == 5,
-            copy_period: if seed % 4 == 3 { 0 } else { blackout::COPY_PERIOD },
+            copy_period: if seed % 4 == 3 {
+                0
+            } else {
+                blackout::DISK_SNAPSHOT_INTERVAL
+            },
             ..Plan::of(seed)
         }
     }
@@ -204,7 +212,7 @@ impl Plan {
         Plan {
             n_crashes: 0,
             has_storm: true,
-            copy_period: blackout::COPY_PERIOD,
+            copy_period: blackout::DISK_SNAPSHOT_INTERVAL,
             ..Plan::of(seed)
         }
     }
@@ -237,7 +245,7 @@ pub(crate) struct Report {
     pub(crate) slowest_heal: (u64, u64),
     /// Losses of power.
     pub(crate) blackouts: u64,
-    /// Copies that were offered after them.
+    /// Disk snapshots that were offered after them.
     pub(crate) copies_used: u64,
     /// Wall clocks set.
     pub(crate) clocks_set: u64,

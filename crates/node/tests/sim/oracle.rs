@@ -19,8 +19,8 @@ pub(super) struct Promise {
     /// that an older write of the other side may win over it. Or a loss of power has left an earlier version of it, or the
     /// node that held it is lost and an older one lives.
     pub(super) is_contested: bool,
-    /// All nodes have lost power before it was in every copy. Until then its client finds out what is left of it: an
-    /// earlier version, nothing, or one after the other while the copies are compared.
+    /// All nodes have lost power before it was in every disk snapshot. Until then its client finds out what is left of it: an
+    /// earlier version, nothing, or one after the other while the snapshots are compared.
     pub(super) doubtful_until: u64,
     /// Nodes that have shown this version of it in their present life.
     pub(super) shown_by: Vec<usize>,

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use rollcall_node::{Node, Unconfirmed};
 
 use super::Plan;
-use super::blackout::COPY_PERIOD;
+use super::blackout::DISK_SNAPSHOT_INTERVAL;
 use super::clients::service;
 use super::names::OldAnswer;
 use super::network::Cuts;
@@ -27,7 +27,7 @@ impl Script {
             n_operations: 0,
             n_crashes: 0,
             is_scripted: true,
-            copy_period: COPY_PERIOD,
+            copy_period: DISK_SNAPSHOT_INTERVAL,
             ..Plan::of(7)
         }));
         script.run(20);

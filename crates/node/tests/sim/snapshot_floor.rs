@@ -62,10 +62,10 @@ impl World {
 
     /// Notes what the disk of a node holds when all nodes have ended.
     pub(super) fn lay_floor(&mut self, n: usize) {
-        let floor = self.slots[n].copy.as_ref().map(|copy| Floor {
-            rows: copy.live_rows.clone(),
+        let floor = self.slots[n].snapshot.as_ref().map(|snapshot| Floor {
+            rows: snapshot.live_rows.clone(),
             laid_at: self.now,
-            written: copy.begun.wall.0,
+            written: snapshot.begun.wall.0,
             ..Floor::default()
         });
         self.slots[n].floor = Some(floor.unwrap_or_default());

@@ -87,8 +87,8 @@ impl World {
         // What the snapshots must bring back is for `snapshot_floor` to say.
         for (row, promise) in &mut self.oracle.rows {
             promise.replicated_at = None;
-            let copies = self.slots.iter().filter_map(|slot| slot.copy.as_ref());
-            let mut versions = copies.filter_map(|copy| copy.live_rows.get(row));
+            let snapshots = self.slots.iter().filter_map(|slot| slot.snapshot.as_ref());
+            let mut versions = snapshots.filter_map(|snapshot| snapshot.live_rows.get(row));
             let is_on_a_disk = versions.any(|since| promise.state == State::Alive { since: *since });
             // Heartbeats do not repeat a change that no disk has. They keep the earlier version.
             promise.is_contested |= !is_on_a_disk && !matches!(promise.home, Home::Connection(_));

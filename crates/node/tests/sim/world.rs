@@ -12,8 +12,8 @@ use rollcall_distro::disk_format::DiskSnapshotPart;
 use rollcall_distro::message::{Forward, ForwardReply, Frame, LinkHello, LinkRefusal, Probe, Reply, Welcome};
 use rollcall_node::writes::Writes;
 use rollcall_node::{
-    Accepted, Action, Actions, Call, ConnectionId, Effect, Faults, ForwardId, LinkId, Node, NodeConfig,
-    NodeError, ProbeResult, Push, Ticket, Turn, Verb, Who, WriteDone,
+    Accepted, Action, Actions, Call, CallChannel, ConnectionId, CorrelationId, Effect, Faults, ForwardId,
+    LinkId, Node, NodeConfig, NodeError, ProbeResult, Push, Turn, Verb, WriteDone,
 };
 use xxhash_rust::xxh3::Xxh3;
 
@@ -72,10 +72,10 @@ pub(super) enum Event {
     InboundLost(usize, u64, LinkId),
     /// The next partition begins.
     Partition,
-    /// A copy is on the disk of a node.
-    CopyWritten(usize, u64, DiskCopy),
-    /// The disk of a node has found its copy.
-    CopyRead(usize, u64),
+    /// A snapshot is on the disk of a node.
+    SnapshotWritten(usize, u64, DiskSnapshot),
+    /// The disk of a node has found its snapshot.
+    SnapshotRead(usize, u64),
     /// All nodes lose power.
     Blackout,
     /// Somebody sets the wall clock of a node.
@@ -123,16 +123,16 @@ pub(super) enum Event {
     Check,
 }
 
-/// Who waits for a ticket.
+/// Who waits for a response.
 #[derive(Clone, Copy, Debug)]
 enum Waiting {
     Client(usize),
     Forward(usize, u64, ForwardId),
 }
 
-/// A copy on a disk.
+/// A disk snapshot.
 #[derive(Clone, Debug)]
-pub(super) struct DiskCopy {
+pub(super) struct DiskSnapshot {
     /// When it was begun, as the node tells it.
     pub(super) begun: DiskSnapshotTime,
     /// The same in virtual time.
@@ -168,13 +168,13 @@ pub(super) struct Slot {
     pub(super) has_lone_writes: bool,
     /// When the standing tick is due; an event with another time is void.
     tick_at: u64,
-    tickets: BTreeMap<Ticket, Waiting>,
-    next_ticket: u64,
+    correlation_ids: BTreeMap<CorrelationId, Waiting>,
+    next_correlation_id: u64,
     /// What the node wants kept for its next life.
     disk: BTreeMap<String, RowOp>,
-    /// The copy of its rows.
-    pub(super) copy: Option<DiskCopy>,
-    /// What it owes to that copy.
+    /// The disk snapshot of its rows.
+    pub(super) snapshot: Option<DiskSnapshot>,
+    /// What it owes to that disk snapshot.
     pub(super) floor: Option<Floor>,
     pub(super) replay: Replay,
 }
@@ -201,7 +201,7 @@ pub(super) struct World {
     pub(super) outdated_until: u64,
     /// When the faults of the storm are over; 0 before it.
     pub(super) storm_until: u64,
-    /// When a node last kept its copy from expiring, as it had not heard the others.
+    /// When a node last kept its disk snapshot from expiring, as it had not heard the others.
     pub(super) held_at: u64,
     /// When a node last fell out of the log of another.
     pub(super) log_gap_at: Option<u64>,
@@ -244,10 +244,10 @@ impl World {
             failed_at: 0,
             has_lone_writes: false,
             tick_at: 0,
-            tickets: BTreeMap::new(),
-            next_ticket: 0,
+            correlation_ids: BTreeMap::new(),
+            next_correlation_id: 0,
             disk: BTreeMap::new(),
-            copy: None,
+            snapshot: None,
             floor: None,
             replay: Replay::default(),
         };
@@ -451,11 +451,11 @@ impl World {
         Some(result)
     }
 
-    /// Lets a client ask a node for something, through the door.
+    /// Lets a client ask a node for something, through admission control.
     pub(super) fn ask<R>(
         &mut self,
         n: usize,
-        who: Who,
+        who: CallChannel,
         verb: Verb,
         call: impl FnOnce(&Node, &mut Turn<'_>) -> Result<R, NodeError>,
     ) -> Option<Result<R, NodeError>> {
@@ -510,8 +510,8 @@ impl World {
                     self.slots[n].disk.insert(key, op);
                 }
             }
-            Action::Distro(Effect::WriteCopy) => self.write_copy(n),
-            Action::Distro(Effect::ReadCopy) => self.read_copy(n),
+            Action::Distro(Effect::WriteCopy) => self.write_snapshot(n),
+            Action::Distro(Effect::ReadCopy) => self.read_snapshot(n),
             Action::Wake => self.after(0, Event::Tick(n, life, true)),
             Action::Distro(Effect::LinkReady(member)) => {
                 let to = self.index(member);
@@ -572,10 +572,10 @@ impl World {
                 }
             }
             Action::Answer {
-                ticket,
+                ticket: correlation_id,
                 result,
                 accepted,
-            } => self.answered(n, ticket, result, accepted),
+            } => self.answered(n, correlation_id, result, accepted),
             Action::Push(push) => {
                 let delay = self.latency();
                 self.after(delay, Event::Push(n, life, push));
@@ -609,27 +609,27 @@ impl World {
         }
     }
 
-    pub(super) fn ticket(&mut self, n: usize, client: usize) -> Ticket {
-        self.new_ticket(n, Waiting::Client(client))
+    pub(super) fn correlation_id(&mut self, n: usize, client: usize) -> CorrelationId {
+        self.new_correlation_id(n, Waiting::Client(client))
     }
 
-    fn new_ticket(&mut self, n: usize, waiting: Waiting) -> Ticket {
+    fn new_correlation_id(&mut self, n: usize, waiting: Waiting) -> CorrelationId {
         let slot = &mut self.slots[n];
-        slot.next_ticket += 1;
-        let ticket = Ticket(slot.next_ticket);
-        slot.tickets.insert(ticket, waiting);
-        ticket
+        slot.next_correlation_id += 1;
+        let correlation_id = CorrelationId(slot.next_correlation_id);
+        slot.correlation_ids.insert(correlation_id, waiting);
+        correlation_id
     }
 
     fn answered(
         &mut self,
         n: usize,
-        ticket: Ticket,
+        correlation_id: CorrelationId,
         result: Result<WriteDone, NodeError>,
         accepted: Option<Accepted>,
     ) {
-        match self.slots[n].tickets.remove(&ticket) {
-            Some(Waiting::Client(client)) => self.write_answered(client, Some((n, ticket)), result),
+        match self.slots[n].correlation_ids.remove(&correlation_id) {
+            Some(Waiting::Client(client)) => self.write_answered(client, Some((n, correlation_id)), result),
             Some(Waiting::Forward(from, life, id)) => {
                 let reply = Writes::forward_reply(result, accepted);
                 let delay = self.latency();
@@ -691,14 +691,14 @@ impl World {
                     self.with(n, |node, turn| node.peers.inbound_down(link, turn));
                 }
             }
-            Event::CopyWritten(n, life, copy) => {
+            Event::SnapshotWritten(n, life, snapshot) => {
                 if self.is_alive(n, life) {
-                    self.copy_written(n, copy);
+                    self.snapshot_written(n, snapshot);
                 }
             }
-            Event::CopyRead(n, life) => {
+            Event::SnapshotRead(n, life) => {
                 if self.is_alive(n, life) {
-                    self.copy_read(n);
+                    self.snapshot_read(n);
                 }
             }
             Event::Blackout => self.blackout(),
@@ -735,8 +735,10 @@ impl World {
             }
             Event::Forward(from, to, life, id, forward) => {
                 if self.slots[to].node.is_some() {
-                    let ticket = self.new_ticket(to, Waiting::Forward(from, life, id));
-                    self.with(to, |node, turn| node.writes.forwarded(ticket, forward, turn));
+                    let correlation_id = self.new_correlation_id(to, Waiting::Forward(from, life, id));
+                    self.with(to, |node, turn| {
+                        node.writes.forwarded(correlation_id, forward, turn)
+                    });
                 } else if self.is_alive(from, life) && self.network.passes(to, from) {
                     self.with(from, |node, turn| node.writes.forward_failed(id, turn));
                 }
@@ -1054,7 +1056,7 @@ impl World {
         self.healed_at = None;
         self.slots[n].node = None;
         self.slots[n].life += 1;
-        self.slots[n].tickets.clear();
+        self.slots[n].correlation_ids.clear();
         self.slots[n].floor = None;
         self.slots[n].paused_until = 0;
         self.slots[n].left_behind.clear();

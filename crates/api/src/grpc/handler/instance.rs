@@ -115,8 +115,8 @@ pub fn reply_when_removed(context: &Context<'_>, pending: Option<PendingRemoval>
         return Reply::Body(body);
     };
     let exec = context.exec;
-    let (ticket, answer) = exec.ticket();
-    exec.with_node(|node, turn| node.clients.answer_when_done(pending, ticket, turn));
+    let (correlation_id, answer) = exec.ticket();
+    exec.with_node(|node, turn| node.clients.answer_when_done(pending, correlation_id, turn));
     Reply::Later(Box::pin(async move {
         answer.await.map_err(|_| NodeError::Leaving)?.0?;
         Ok(body)

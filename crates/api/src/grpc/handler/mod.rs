@@ -138,7 +138,7 @@ impl From<Later> for Reply {
 
 /// A type of unary request with a JSON body.
 ///
-/// `Door::admit` uses `VERB` and `subject` to decide whether to serve a request. Every type must have them.
+/// `Admission::admit` uses `VERB` and `subject` to decide whether to serve a request. Every type must have them.
 pub trait Request<'a>: Deserialize<'a> + Send {
     /// The body of the answer, or the work that is left to do until then.
     type Done: Into<Reply>;
@@ -206,7 +206,7 @@ impl<'a> Names<'a> {
             .unwrap_or(name)
     }
 
-    /// The subject for `Door::admit`, with the names as sent.
+    /// The subject for `Admission::admit`, with the names as sent.
     pub fn subject(&self) -> Subject<'a> {
         Subject::Service {
             namespace: self.namespace.as_str(),

@@ -4,7 +4,7 @@ use http::header::{AUTHORIZATION, CACHE_CONTROL};
 use http::{HeaderValue, StatusCode};
 use rollcall_app::auth::login::{IssuedToken, LoginError};
 use rollcall_node::rights::{ANONYMOUS, Denial};
-use rollcall_node::{Call, NodeError, Surface, Verb, Who};
+use rollcall_node::{Call, CallChannel, NodeError, Surface, Verb};
 use rollcall_wire::api_version::Api;
 use serde_json::json;
 
@@ -58,7 +58,7 @@ async fn log_in(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 fn check_lists_follow(app: &HttpApp) -> Result<(), NodeError> {
     // A removal of nothing is refused only because of the stage of the node.
     let call = Call {
-        who: Who::Request,
+        who: CallChannel::Request,
         verb: Verb::Remove,
         subjects: &[],
         surface: Surface::Clients,

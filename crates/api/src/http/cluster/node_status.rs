@@ -25,7 +25,7 @@ handlers! {
 /// 400 for an illegal value of `onlyStatus`, in v2 and v3. 503 for the bare status in v1, unless this node is `UP`.
 async fn metrics(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let node = app.exec().node();
-    let set = node.switches.heeded().status;
+    let set = node.switches.effective().status;
     let state = node.reports.state();
     let status = set.map_or_else(|| state.to_string(), |set| set.name().to_owned());
     let counts = match params.choice("onlyStatus", true)? {

@@ -125,8 +125,8 @@ async fn poll(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
         }
     }
 
-    let (ticket, changed) = exec.poll();
-    let waiting = Waiting { app, ticket };
+    let (correlation_id, changed) = exec.poll();
+    let waiting = Waiting { app, correlation_id };
     let heard = known.iter().map(|known| {
         let heard = Heard {
             md5: read_md5(&known.md5),
@@ -136,7 +136,7 @@ async fn poll(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     });
     let client = listening_client(params, &reader);
     let listeners = &exec.node().configurations;
-    listeners.poll(ticket, client, heard.collect(), exec.now());
+    listeners.poll(correlation_id, client, heard.collect(), exec.now());
     let has_changed = |known: &&Known<'_>| {
         let release = configurations.table().release(&known.key, &reader);
         release.map(|release| release.md5_text()).unwrap_or_default() != known.md5
@@ -209,20 +209,22 @@ fn answers_at_once(params: &Params) -> Result<bool, HttpFailure> {
 /// Ends the wait when the request ends, also when its client has gone.
 struct Waiting<'a> {
     app: &'a HttpApp,
-    ticket: rollcall_node::Ticket,
+    correlation_id: rollcall_node::CorrelationId,
 }
 
 impl Waiting<'_> {
     /// Ends the wait with a response.
     fn answered(self) {
         let exec = self.app.exec();
-        exec.node().configurations.poll_answered(self.ticket, exec.now());
+        exec.node()
+            .configurations
+            .poll_answered(self.correlation_id, exec.now());
     }
 }
 
 impl Drop for Waiting<'_> {
     fn drop(&mut self) {
-        self.app.exec().end_poll(self.ticket);
+        self.app.exec().end_poll(self.correlation_id);
     }
 }
 

@@ -1,4 +1,4 @@
-//! Finds the credentials in an HTTP request. `Door::admit` decides what their owner may do.
+//! Finds the credentials in an HTTP request. `Admission::admit` decides what their owner may do.
 
 use std::borrow::Cow;
 use std::net::IpAddr;

@@ -6,7 +6,7 @@
 //! | `params.rs`, `paging.rs` | parameters from query and body; pages of lists |
 //! | `name_and_metadata_checks.rs` | the rules for names, addresses, ports and metadata |
 //! | `client_address.rs` | the client's address, also behind a proxy |
-//! | `credentials.rs`, `verb_and_subject.rs` | who asks for what, for `Door::admit` |
+//! | `credentials.rs`, `verb_and_subject.rs` | who asks for what, for `Admission::admit` |
 //! | `cors_and_csrf.rs` | what web pages may do: CORS, CSRF, DNS rebinding |
 
 pub mod body;

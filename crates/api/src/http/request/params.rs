@@ -196,7 +196,7 @@ impl Params {
         self.caller.as_ref()
     }
 
-    /// Notes whom the door has admitted.
+    /// Notes the admitted caller.
     pub fn set_sender(&mut self, sender: Sender) {
         self.sender = sender;
     }

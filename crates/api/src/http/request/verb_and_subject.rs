@@ -1,4 +1,4 @@
-//! Rules that find verb and subject of an HTTP request, for `Door::admit`.
+//! Rules that find verb and subject of an HTTP request, for `Admission::admit`.
 //!
 //! Each operation in the table of routes has a [`VerbRule`] and a [`SubjectRule`]. `handle_request.rs` uses them to
 //! make a `Call`, and asks the node before the handler runs.

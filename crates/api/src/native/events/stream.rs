@@ -20,8 +20,8 @@ use crate::native::request::Request;
 /// Time after which the token of a stream is read again. Only that shows when it has expired.
 const TOKEN_CHECK: Millis = Millis::secs(1);
 
-/// What the door judges. Events are about services, configurations and members, so any right in a namespace lets a caller
-/// in, and each event is checked.
+/// What admission control checks. Events are about services, configurations and members, so any right in a namespace
+/// lets a caller in, and each event is checked.
 pub(super) fn subject(filter: &EventFilter) -> Subject<'_> {
     filter
         .subject
@@ -80,7 +80,7 @@ impl Reader {
         None
     }
 
-    /// What the caller may see now; `None` when the door would refuse the request now.
+    /// What the caller may see now; `None` when admission control would refuse the request now.
     async fn scope(&mut self) -> Option<Scope> {
         let (rights, now) = (self.app.exec().node().rights(), self.app.exec().now());
         if rights.login() != Login::On && !self.app.consoles_need_login() {

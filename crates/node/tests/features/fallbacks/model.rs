@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use fastrand::Rng;
 use rollcall_core::registry::{OverrideEdit, RecordKey};
 use rollcall_node::rights::Identity;
-use rollcall_node::{HttpWrite, RowTarget, Ticket};
+use rollcall_node::{CorrelationId, HttpWrite, RowTarget};
 
 use super::*;
 
@@ -160,7 +160,7 @@ impl Model {
                 };
                 world
                     .alone
-                    .call(|node, turn| node.writes.take(Ticket(1), update, turn));
+                    .call(|node, turn| node.writes.take(CorrelationId(1), update, turn));
             }
             _ => {
                 let ports: Vec<_> = (1..=4)

@@ -11,7 +11,7 @@ use rollcall_wire::grpc::lenient_json::Text;
 
 use super::Context;
 
-/// The subject for `Door::admit`, with the names as sent.
+/// The subject for `Admission::admit`, with the names as sent.
 fn subject<'a>(namespace: &'a Text<'_>, group: &'a Text<'_>, data_id: &'a Text<'_>) -> Subject<'a> {
     Subject::Configuration {
         namespace: namespace.as_str(),

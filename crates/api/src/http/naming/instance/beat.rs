@@ -109,7 +109,10 @@ pub(crate) async fn beat(app: &HttpApp, params: &Params) -> Result<Reply, HttpFa
         full,
     };
     let done = count(app, params, beat).await?;
-    Ok(answer(done, app.exec().node().switches.heeded().has_light_beat))
+    Ok(answer(
+        done,
+        app.exec().node().switches.effective().has_light_beat,
+    ))
 }
 
 /// POST of a v3 client with `heartBeat=true`: renews a row. If the row is unknown, the answer has a code that says so,

@@ -94,7 +94,7 @@ fn named_cluster(params: &Params) -> Option<&str> {
 pub(crate) fn is_ephemeral(app: &HttpApp, params: &Params) -> Result<bool, HttpFailure> {
     params.flag(
         &["ephemeral"],
-        app.exec().node().switches.heeded().is_ephemeral_by_default,
+        app.exec().node().switches.effective().is_ephemeral_by_default,
     )
 }
 

@@ -1,6 +1,6 @@
-//! Decides whether the node may serve a call now.
+//! Admission control: decides whether the node may serve a call now.
 //!
-//! Every request of every protocol becomes a [`Call`] first. [`Door::admit`] checks each call once, before anything
+//! Every request of every protocol becomes a [`Call`] first. [`Admission::admit`] checks each call once, before anything
 //! else happens. It refuses calls because of rights, the state of the node, switches, or too much work. A
 //! write is checked once more when a forward has failed, because the state may have changed. The handler of the call
 //! checks names, lengths and ranges.
@@ -10,33 +10,33 @@ use std::sync::Arc;
 use rollcall_core::{Now, Registry};
 use rollcall_distro::{ServingSource, Stage};
 
-use crate::base::Base;
-use crate::call::{Call, Subject, Surface, Verb, Who};
+use crate::call::{Call, CallChannel, Subject, Surface, Verb};
+use crate::context::NodeContext;
 use crate::error::{MissingData, NodeError};
 use crate::memory::Memory;
 use crate::moving::drained_members;
 use crate::operators::status::ServerStatus;
-use crate::operators::switches::{Heeded, Switches};
+use crate::operators::switches::{EffectiveSwitches, Switches};
 use crate::overload::Overload;
 use crate::rights::Admitted;
 
 /// Admits calls, or refuses them.
-pub struct Door {
-    base: Arc<Base>,
+pub struct Admission {
+    context: Arc<NodeContext>,
     switches: Arc<Switches>,
     overload: Arc<Overload>,
     memory: Arc<Memory>,
 }
 
-impl Door {
+impl Admission {
     pub(crate) fn new(
-        base: &Arc<Base>,
+        context: &Arc<NodeContext>,
         switches: &Arc<Switches>,
         overload: &Arc<Overload>,
         memory: &Arc<Memory>,
     ) -> Self {
-        Door {
-            base: base.clone(),
+        Admission {
+            context: context.clone(),
             switches: switches.clone(),
             overload: overload.clone(),
             memory: memory.clone(),
@@ -53,29 +53,29 @@ impl Door {
     /// [`NodeError::Overloaded`] while the process is too far behind; [`NodeError::Full`] while a member has too little
     /// memory.
     pub fn admit(&self, call: &Call<'_>, now: Now) -> Result<Admitted, NodeError> {
-        let admitted = self.base.rights.check(call, now)?;
-        let stage = match self.base.rights.is_waiting() {
+        let admitted = self.context.rights.check(call, now)?;
+        let stage = match self.context.rights.is_waiting() {
             true => Stage::Starting,
-            false => self.base.engine.stage(now),
+            false => self.context.engine.stage(now),
         };
         check_stage(call, stage)?;
-        if self.base.engine.serving_source() == ServingSource::Nothing
-            && reads_nothing(call, &self.base.registry)
+        if self.context.engine.serving_source() == ServingSource::Nothing
+            && reads_nothing(call, &self.context.registry)
         {
             return Err(NodeError::Uninformed);
         }
         // Operators must see such a node to repair it. A subscription begins, and `Lists::serve` refuses only its list.
-        if self.base.awaits_store()
+        if self.context.awaits_store()
             && call.verb == Verb::Read
             && call.surface != Surface::Operators
-            && reads_nothing(call, &self.base.registry)
+            && reads_nothing(call, &self.context.registry)
         {
             return Err(NodeError::Awaits(MissingData::Store));
         }
-        if call.who == Who::Newcomer && self.is_drained() {
+        if call.who == CallChannel::Newcomer && self.is_drained() {
             return Err(NodeError::Leaving);
         }
-        check_switches(call, &self.switches.heeded())?;
+        check_switches(call, &self.switches.effective())?;
         self.overload.check(call, now)?;
         self.memory.check(call)?;
         Ok(admitted)
@@ -83,7 +83,7 @@ impl Door {
 
     /// True while new clients are refused because operators have drained this member.
     pub fn is_drained(&self) -> bool {
-        drained_members::refuses_clients(&self.base)
+        drained_members::refuses_clients(&self.context)
     }
 }
 
@@ -114,12 +114,12 @@ fn check_stage(call: &Call<'_>, stage: Stage) -> Result<(), NodeError> {
     }
     let is_passed = match (call.who, call.verb) {
         // A client closes its connection when the node refuses its renewals. Then its instances would disappear.
-        (Who::Connection, Verb::Renew) => true,
-        (Who::Newcomer, _) => false,
+        (CallChannel::Connection, Verb::Renew) => true,
+        (CallChannel::Newcomer, _) => false,
         (_, Verb::Read | Verb::Subscribe) => can_read(stage),
         // A leaving node still serves the clients that are connected.
-        (Who::Connection, _) => stage == Stage::Leaving,
-        (Who::Request, _) => false,
+        (CallChannel::Connection, _) => stage == Stage::Leaving,
+        (CallChannel::Request, _) => false,
     };
     is_passed.then_some(()).ok_or_else(|| refusal(stage))
 }
@@ -141,20 +141,20 @@ fn reads_nothing(call: &Call<'_>, registry: &Registry) -> bool {
 
 /// Refuses calls that operators have switched off. Renewals over a connection always pass, so that connected clients
 /// stay.
-fn check_switches(call: &Call<'_>, heeded: &Heeded) -> Result<(), NodeError> {
+fn check_switches(call: &Call<'_>, switches: &EffectiveSwitches) -> Result<(), NodeError> {
     let is_switched = match (call.surface, call.who) {
         (Surface::ClientsV1(_), _) => true,
-        (Surface::Clients, Who::Newcomer | Who::Connection) => call.verb != Verb::Renew,
+        (Surface::Clients, CallChannel::Newcomer | CallChannel::Connection) => call.verb != Verb::Renew,
         _ => false,
     };
-    if let Some(status) = heeded
+    if let Some(status) = switches
         .status
         .filter(|status| is_switched && refuses(*status, call.verb))
     {
         return Err(NodeError::Overridden(status));
     }
     if let Surface::ClientsV1(path) = call.surface {
-        let limit = heeded
+        let limit = switches
             .limits
             .iter()
             .find(|(start, _)| path.starts_with(start.as_str()));
@@ -188,10 +188,10 @@ mod tests {
         Verb::Operate,
     ];
 
-    fn call(who: Who, verb: Verb, surface: Surface<'_>) -> Call<'_> {
+    fn call(channel: CallChannel, verb: Verb, surface: Surface<'_>) -> Call<'_> {
         Call {
             surface,
-            ..Call::without_subject(who, verb)
+            ..Call::without_subject(channel, verb)
         }
     }
 
@@ -217,25 +217,34 @@ mod tests {
     }
 
     #[test]
-    fn switches_are_heeded_by_grpc_and_by_clients_of_v1_only() {
-        let heeded = |status: &str, limits: &str| {
+    fn switches_apply_to_grpc_and_to_clients_of_v1_only() {
+        let switches = |status: &str, limits: &str| {
             let table = [("overriddenServerStatus", status), ("limitedUrlMap", limits)];
-            Heeded::read(
+            EffectiveSwitches::read(
                 &|name| table.iter().find(|set| set.0 == name).map(|set| set.1.into()),
                 Millis(1),
             )
         };
-        let (down, path) = (heeded("DOWN", ""), "/x/v1/ns/instance/list?a=b");
-        let is_refused = |who, verb, surface| check_switches(&call(who, verb, surface), &down).is_err();
-        assert!(is_refused(Who::Request, Verb::Renew, Surface::ClientsV1(path)));
-        assert!(is_refused(Who::Connection, Verb::Write, Surface::Clients));
-        assert!(!is_refused(Who::Connection, Verb::Renew, Surface::Clients));
+        let (down, path) = (switches("DOWN", ""), "/x/v1/ns/instance/list?a=b");
+        let is_refused =
+            |channel, verb, surface| check_switches(&call(channel, verb, surface), &down).is_err();
+        assert!(is_refused(
+            CallChannel::Request,
+            Verb::Renew,
+            Surface::ClientsV1(path)
+        ));
+        assert!(is_refused(CallChannel::Connection, Verb::Write, Surface::Clients));
+        assert!(!is_refused(
+            CallChannel::Connection,
+            Verb::Renew,
+            Surface::Clients
+        ));
         assert!(
-            !is_refused(Who::Request, Verb::Write, Surface::Clients),
+            !is_refused(CallChannel::Request, Verb::Write, Surface::Clients),
             "v2 and v3"
         );
-        let limited = heeded("UP", "/x/v1/ns/instance/list:429");
-        let asked = call(Who::Request, Verb::Read, Surface::ClientsV1(path));
+        let limited = switches("UP", "/x/v1/ns/instance/list:429");
+        let asked = call(CallChannel::Request, Verb::Read, Surface::ClientsV1(path));
         assert_eq!(check_switches(&asked, &limited), Err(NodeError::Limited(429)));
     }
 }

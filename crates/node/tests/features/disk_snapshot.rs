@@ -1,4 +1,4 @@
-//! The copy on disk: when a node asks for it, what it makes of it, and when it wants one written.
+//! The disk snapshot: when a node asks for it, what it makes of it, and when it wants one written.
 
 #![allow(clippy::unwrap_used)]
 
@@ -7,7 +7,7 @@ use rollcall_distro::DiskSnapshotTime;
 use rollcall_distro::disk_format::DiskSnapshotPart;
 use rollcall_distro::message::Op;
 use rollcall_node::{
-    Action, Actions, ConnectionInfo, Effect, HttpWrite, Node, NodeConfig, Ticket, UnreadyReason,
+    Action, Actions, ConnectionInfo, CorrelationId, Effect, HttpWrite, Node, NodeConfig, UnreadyReason,
 };
 
 const ME: &str = "10.0.0.1:8848";
@@ -49,7 +49,7 @@ fn writes(actions: &Actions) -> bool {
     })
 }
 
-/// Writes a copy. Returns the services that it has, or `None` for all.
+/// Writes a disk snapshot. Returns the services that it has, or `None` for all.
 fn written(node: &Node, mono: u64) -> Option<Vec<ServiceKey>> {
     let begun = node.copies.begin(at(mono)).unwrap();
     node.copies.end(true);
@@ -76,7 +76,9 @@ fn fill(node: &Node, now: Now) {
         service: service(),
         instance: Instance::at("10.1.0.2", 80),
     };
-    node.run(now, &mut actions, |turn| node.writes.take(Ticket(1), write, turn));
+    node.run(now, &mut actions, |turn| {
+        node.writes.take(CorrelationId(1), write, turn)
+    });
 }
 
 fn listed(node: &Node, mono: u64) -> Vec<String> {
@@ -85,7 +87,7 @@ fn listed(node: &Node, mono: u64) -> Vec<String> {
 }
 
 #[test]
-fn rows_of_a_copy_wait_for_their_clients() {
+fn rows_of_a_snapshot_wait_for_their_clients() {
     let former = node(0);
     assert!(
         !reads(&ticked(&former, 0)),
@@ -122,7 +124,7 @@ fn rows_of_a_copy_wait_for_their_clients() {
 }
 
 #[test]
-fn a_copy_that_cannot_be_read_holds_the_start_up_for_a_while_only() {
+fn a_snapshot_that_cannot_be_read_holds_the_start_up_for_a_while_only() {
     let node = node(10_000);
     assert!(reads(&ticked(&node, 0)));
     ticked(&node, 29_000);
@@ -132,12 +134,12 @@ fn a_copy_that_cannot_be_read_holds_the_start_up_for_a_while_only() {
 }
 
 #[test]
-fn a_copy_has_what_has_changed_since_the_last_one() {
+fn a_snapshot_has_what_has_changed_since_the_last_one() {
     let node = node(10_000);
     ticked(&node, 0);
     let mut actions = Actions::default();
     node.run(at(0), &mut actions, |turn| node.copies.taken(turn));
-    // The first copy replaces what an earlier process left.
+    // The first disk snapshot replaces what an earlier process left.
     assert!(writes(&ticked(&node, 1)));
     assert_eq!(written(&node, 1), None);
     fill(&node, at(5_000));
@@ -160,7 +162,7 @@ fn a_copy_has_what_has_changed_since_the_last_one() {
             full: None,
         };
         node.run(at(mono), &mut Actions::default(), |turn| {
-            node.writes.take(Ticket(mono), write, turn)
+            node.writes.take(CorrelationId(mono), write, turn)
         });
     };
     let mut written_at = Vec::new();
@@ -174,7 +176,7 @@ fn a_copy_has_what_has_changed_since_the_last_one() {
     assert_eq!(written_at, [(49_000, 1), (169_000, 0), (289_000, 0)]);
 }
 
-/// A node that has written its first copy, and a function that registers an instance with beats.
+/// A node that has written its first disk snapshot, and a function that registers an instance with beats.
 fn serving() -> (Node, fn(&Node, &ServiceKey, u64)) {
     let node = node(10_000);
     ticked(&node, 0);
@@ -186,13 +188,13 @@ fn serving() -> (Node, fn(&Node, &ServiceKey, u64)) {
             instance: Instance::at("10.1.0.2", 80),
         };
         node.run(at(mono), &mut Actions::default(), |turn| {
-            node.writes.take(Ticket(mono), write, turn)
+            node.writes.take(CorrelationId(mono), write, turn)
         });
     })
 }
 
 #[test]
-fn a_copy_leaves_out_the_other_services_of_a_changed_bucket() {
+fn a_snapshot_leaves_out_the_other_services_of_a_changed_bucket() {
     let (node, register) = serving();
     let mut others = (0..).map(|n| ServiceKey::new("", "", &format!("other-{n}")));
     let neighbour = others.find(|other| other.bucket() == service().bucket()).unwrap();
@@ -203,7 +205,7 @@ fn a_copy_leaves_out_the_other_services_of_a_changed_bucket() {
 }
 
 #[test]
-fn a_copy_is_whole_after_a_service_was_dropped_whose_last_change_it_lacks() {
+fn a_snapshot_is_whole_after_a_service_was_dropped_whose_last_change_it_lacks() {
     for is_written_meanwhile in [false, true] {
         let (node, register) = serving();
         register(&node, &service(), 1);
@@ -220,7 +222,7 @@ fn a_copy_is_whole_after_a_service_was_dropped_whose_last_change_it_lacks() {
 }
 
 #[test]
-fn a_copy_that_is_too_old_is_not_used() {
+fn a_snapshot_that_is_too_old_is_not_used() {
     let node = node(10_000);
     let is_used = |wall: u64| {
         let begun = DiskSnapshotTime {
@@ -235,7 +237,7 @@ fn a_copy_that_is_too_old_is_not_used() {
 }
 
 #[test]
-fn a_step_of_the_clock_renews_the_time_of_the_copy() {
+fn a_step_of_the_clock_renews_the_time_of_the_snapshot() {
     let node = node(10_000);
     ticked(&node, 0);
     node.run(at(0), &mut Actions::default(), |turn| node.copies.taken(turn));
@@ -249,7 +251,7 @@ fn a_step_of_the_clock_renews_the_time_of_the_copy() {
 }
 
 #[test]
-fn a_copy_that_is_read_slowly_is_read_to_its_end() {
+fn a_snapshot_that_is_read_slowly_is_read_to_its_end() {
     let former = node(0);
     fill(&former, at(0));
     let node = node(10_000);
@@ -280,10 +282,10 @@ fn stamp(node: &Node) -> u64 {
     stamps.max().unwrap()
 }
 
-/// The copies of the members were begun at different times, so that one of them may bring a row that the others do not
+/// The disk snapshots of the members were begun at different times, so that one of them may bring a row that the others do not
 /// know. It must not win over what was written since, however far the clocks were set back meanwhile.
 #[test]
-fn what_is_written_after_a_cold_start_is_newer_than_all_copies() {
+fn what_is_written_after_a_cold_start_is_newer_than_all_snapshots() {
     let former = node(0);
     let begun = former.copies.begin(at(0)).unwrap().time;
     fill(&former, at(20_000));

@@ -1,4 +1,4 @@
-//! Data that all rooms of the node share: the settings, the registry and the replication with other members.
+//! Data that all components of the node share: the settings, the registry and the replication with other members.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -11,7 +11,7 @@ use crate::config::NodeConfig;
 use crate::rights::Rights;
 
 /// The settings of a node, its registry, and its side of the replication.
-pub(crate) struct Base {
+pub(crate) struct NodeContext {
     pub(crate) config: NodeConfig,
     pub(crate) limits: Arc<Limits>,
     pub(crate) registry: Arc<Registry>,
@@ -21,7 +21,7 @@ pub(crate) struct Base {
     pub(crate) awaits_store: AtomicBool,
 }
 
-impl Base {
+impl NodeContext {
     pub(crate) fn awaits_store(&self) -> bool {
         self.awaits_store.load(Ordering::Acquire)
     }
@@ -34,7 +34,7 @@ impl Base {
         }
     }
 
-    /// Creates the base of a process that starts now. `boot` is a random number that identifies this process.
+    /// Creates the context of a process that starts now. `boot` is a random number that identifies this process.
     pub(crate) fn new(config: NodeConfig, boot: u64, now: rollcall_core::Now) -> Arc<Self> {
         let me = MemberId::of(&config.self_address);
         let registry = Arc::new(Registry::new(me, config.seed, config.answer_budget, now.mono));
@@ -57,7 +57,7 @@ impl Base {
             copy_period: config.copy_period,
             faults: config.faults,
         };
-        Arc::new(Base {
+        Arc::new(NodeContext {
             engine: Engine::new(distro, registry.clone(), boot, now),
             registry,
             rights: Rights::new(&config),
