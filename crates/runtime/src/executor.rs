@@ -25,8 +25,8 @@ use tracing::debug;
 
 use crate::client_questions::ClientQuestions;
 use crate::client_streams::{ClientStreams, Delivery};
-use crate::disk::ephemeral_copy::EphemeralCopy;
 use crate::disk::operator_data::OperatorDataFile;
+use crate::disk::snapshot::DiskSnapshot;
 use crate::ended_connections::EndedConnections;
 use crate::health_checks::Prober;
 use crate::node_driver::NodeDriver;
@@ -57,7 +57,7 @@ struct Shell {
     peers: OnceLock<Box<dyn PeerLinks>>,
     store: Option<Arc<OperatorDataFile>>,
     udp: OnceLock<Udp>,
-    copy: OnceLock<Arc<EphemeralCopy>>,
+    disk_snapshot: OnceLock<Arc<DiskSnapshot>>,
     prober: OnceLock<Prober>,
     polls: DashMap<CorrelationId, oneshot::Sender<ConfigurationKey>, foldhash::fast::RandomState>,
     questions: Arc<ClientQuestions>,
@@ -104,7 +104,7 @@ impl Executor {
             peers: OnceLock::new(),
             store,
             udp: OnceLock::new(),
-            copy: OnceLock::new(),
+            disk_snapshot: OnceLock::new(),
             prober: OnceLock::new(),
             polls: DashMap::default(),
             questions: Arc::default(),
@@ -127,16 +127,16 @@ impl Executor {
         self.0.udp.get()
     }
 
-    /// Sets the copy of ephemeral instances on disk, once at the start, if settings ask for a copy.
-    pub fn set_copy(&self, copy: EphemeralCopy) {
-        let copy = Arc::new(copy);
-        copy.add_metrics(self.sources());
-        let _ = self.0.copy.set(copy);
+    /// Sets the disk snapshot of ephemeral instances, once at the start, if settings ask for one.
+    pub fn set_disk_snapshot(&self, snapshot: DiskSnapshot) {
+        let snapshot = Arc::new(snapshot);
+        snapshot.add_metrics(self.sources());
+        let _ = self.0.disk_snapshot.set(snapshot);
     }
 
-    /// The copy of ephemeral instances on disk, if settings ask for one.
-    pub fn copy(&self) -> Option<&EphemeralCopy> {
-        self.0.copy.get().map(Arc::as_ref)
+    /// The disk snapshot of ephemeral instances, if settings ask for one.
+    pub fn disk_snapshot(&self) -> Option<&DiskSnapshot> {
+        self.0.disk_snapshot.get().map(Arc::as_ref)
     }
 
     /// Sets what probes persistent instances, once at the start. Without it, nobody probes them.
@@ -159,12 +159,12 @@ impl Executor {
         &self.0.questions
     }
 
-    /// Runs `work` on the copy in a thread for blocking work. The node asks for one such job at a time.
-    fn with_copy(&self, work: impl FnOnce(&EphemeralCopy, &Executor) + Send + 'static) {
+    /// Runs `work` on the disk snapshot in a thread for blocking work. The node asks for one such job at a time.
+    fn with_disk_snapshot(&self, work: impl FnOnce(&DiskSnapshot, &Executor) + Send + 'static) {
         let exec = self.clone();
         tokio::task::spawn_blocking(move || {
-            if let Some(copy) = exec.copy() {
-                SUPERVISOR.blocking_job("the copy of ephemeral instances", || work(copy, &exec));
+            if let Some(snapshot) = exec.disk_snapshot() {
+                SUPERVISOR.blocking_job("the copy of ephemeral instances", || work(snapshot, &exec));
             }
         });
     }
@@ -401,8 +401,8 @@ impl Executor {
     /// Carries out an effect of the replication.
     fn run_effect(&self, effect: Effect) {
         match effect {
-            Effect::WriteCopy => self.with_copy(EphemeralCopy::write),
-            Effect::ReadCopy => self.with_copy(EphemeralCopy::offer),
+            Effect::WriteCopy => self.with_disk_snapshot(DiskSnapshot::write),
+            Effect::ReadCopy => self.with_disk_snapshot(DiskSnapshot::offer),
             Effect::Report(report) => self.report(report),
             Effect::Joined(member) => self.with_peers(|peers| peers.join(member)),
             Effect::Left(member) => self.with_peers(|peers| peers.leave(member)),

@@ -21,9 +21,9 @@ use tracing::{info, warn};
 use crate::executor::Executor;
 
 /// Time between two empty tasks.
-const PULSE: Duration = Duration::from_millis(50);
+const SAMPLE_INTERVAL: Duration = Duration::from_millis(50);
 /// Further time between them while nothing arrives, and nothing is wrong.
-const REST: Duration = Duration::from_secs(1);
+const IDLE_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Measures the current runtime until `stop`.
 pub fn watch(exec: Executor, stop: CancellationToken) {
@@ -64,9 +64,9 @@ fn measure(exec: &Executor, runtime: &Handle, stop: &CancellationToken) {
             }
             at => exec.node().overload.note_wait(Micros(now.fine.0 - at), now),
         }
-        thread::sleep(PULSE);
+        thread::sleep(SAMPLE_INTERVAL);
         if sent.load(Ordering::Acquire) == NONE && !exec.node().overload.is_behind() && !memory.is_short() {
-            exec.in_flight().traffic().wait(REST);
+            exec.in_flight().traffic().wait(IDLE_INTERVAL);
         }
     }
 }
@@ -96,12 +96,12 @@ struct Fullness {
 
 impl Fullness {
     /// Time between two warnings. Also the time without a full member after which the log says so.
-    const PAUSE: Millis = Millis(60_000);
+    const WARNING_INTERVAL: Millis = Millis(60_000);
 
     fn log(&mut self, memory: &Memory, now: Millis) {
         match (memory.full_member(), self.last) {
             (Some(member), last) => {
-                if last.is_none() || now.since(self.said) >= Self::PAUSE {
+                if last.is_none() || now.since(self.said) >= Self::WARNING_INTERVAL {
                     self.said = now;
                     warn!(
                         %member,
@@ -113,7 +113,7 @@ impl Fullness {
                 }
                 self.last = Some(now);
             }
-            (None, Some(last)) if now.since(last) >= Self::PAUSE => {
+            (None, Some(last)) if now.since(last) >= Self::WARNING_INTERVAL => {
                 info!("there is memory for new data again");
                 self.last = None;
             }

@@ -38,7 +38,7 @@ const DATAGRAM_MAX: usize = 65_507;
 /// Largest number of pushes that wait for the socket.
 const QUEUE: usize = 4096;
 /// Pause after a failed receipt, so that a broken socket does not keep a core busy.
-const RECEIVE_PAUSE: Duration = Duration::from_millis(50);
+const RECEIVE_BACKOFF: Duration = Duration::from_millis(50);
 
 counters! {
     /// Counters of the socket.
@@ -193,7 +193,7 @@ async fn receive(socket: Arc<UdpSocket>, exec: impl NodeDriver, counts: Arc<Coun
             Err(error) if is_about_earlier_datagram(&error) => {}
             Err(error) => {
                 debug!(%error, "cannot receive over UDP");
-                tokio::time::sleep(RECEIVE_PAUSE).await;
+                tokio::time::sleep(RECEIVE_BACKOFF).await;
             }
         }
     }

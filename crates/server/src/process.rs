@@ -29,8 +29,8 @@ use rollcall_peer::{AddressTaken, DiscoveryCounts, MemberList, PeerConfig, Peers
 use rollcall_platform::clock::Clock;
 use rollcall_platform::log::levels::LogLevels;
 use rollcall_platform::supervision::SUPERVISOR;
-use rollcall_runtime::disk::ephemeral_copy::EphemeralCopy;
 use rollcall_runtime::disk::operator_data::{KeptData, OperatorDataFile};
+use rollcall_runtime::disk::snapshot::DiskSnapshot;
 use rollcall_runtime::executor::Executor;
 use rollcall_runtime::health_checks::Prober;
 use rollcall_runtime::task_wait;
@@ -56,8 +56,8 @@ use crate::started_line;
 const TICK_MAX: Duration = Duration::from_secs(1);
 /// Time for open connections to end after the clients were asked to move.
 const STOP_GRACE: Duration = Duration::from_secs(2);
-/// Longest time to write the last copy of ephemeral instances.
-const LAST_COPY: Duration = Duration::from_secs(5);
+/// Longest time to write the last disk snapshot of ephemeral instances.
+const LAST_SNAPSHOT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Runs the process until a signal asks it to end.
 ///
@@ -160,7 +160,7 @@ async fn end(process: Process, replicated: ReplicatedStore, drain_time: Option<D
         app.events().close()
     );
     if drain_time.is_some() {
-        write_last_copy(exec.clone()).await;
+        write_last_snapshot(exec.clone()).await;
     }
     if let Some(file) = exec.store() {
         file.keep(&exec.node().registry().take_durable()); // No tick does so any more.
@@ -185,12 +185,13 @@ fn start_services(app: &Application, stop: &CancellationToken) {
     }
 }
 
-/// Writes the copy of ephemeral instances once more. If all members end, no other member has the instances when they
+/// Writes the disk snapshot of ephemeral instances once more. If all members end, no other member has the instances when they
 /// start again.
-async fn write_last_copy(exec: Executor) {
-    if exec.copy().is_some() {
-        let writing = tokio::task::spawn_blocking(move || exec.copy().map(|copy| copy.finish(&exec)));
-        let _ = tokio::time::timeout(LAST_COPY, writing).await;
+async fn write_last_snapshot(exec: Executor) {
+    if exec.disk_snapshot().is_some() {
+        let writing =
+            tokio::task::spawn_blocking(move || exec.disk_snapshot().map(|snapshot| snapshot.finish(&exec)));
+        let _ = tokio::time::timeout(LAST_SNAPSHOT_TIMEOUT, writing).await;
     }
 }
 
@@ -370,7 +371,7 @@ fn executor(
     if let Some(dir) = &config.data_dir
         && config.node.copy_period > Millis(0)
     {
-        exec.set_copy(EphemeralCopy::new(
+        exec.set_disk_snapshot(DiskSnapshot::new(
             file_names(config, dir).ephemeral_copy(),
             is_first_run,
         ));

@@ -13,7 +13,7 @@ use crate::address;
 
 /// Start and end of the name of the file with operator data.
 const OPERATOR_DATA: (&str, &str) = ("operator-", ".redb");
-/// Start and end of the name of the file with the copy of ephemeral instances.
+/// Start and end of the name of the file with the disk snapshot of ephemeral instances.
 const EPHEMERAL_COPY: (&str, &str) = ("ephemeral-", ".copy");
 /// Start and end of the name of the folder of the replicated store.
 const REPLICATED_STORE: (&str, &str) = ("store-", "");
@@ -59,7 +59,7 @@ impl<'a> FileNames<'a> {
         self.path(OPERATOR_DATA)
     }
 
-    /// The file with the copy of ephemeral instances.
+    /// The file with the disk snapshot of ephemeral instances.
     pub fn ephemeral_copy(&self) -> PathBuf {
         self.path(EPHEMERAL_COPY)
     }

@@ -3,8 +3,8 @@
 //! | file | contents |
 //! |---|---|
 //! | `operator-<port>.redb` | operator data, see [`operator_data`] |
-//! | `ephemeral-<port>.copy` | a copy of all ephemeral instances, see [`ephemeral_copy`] |
-//! | `ephemeral-<port>.changes` | what has changed since that copy, see `copy_files` |
+//! | `ephemeral-<port>.copy` | the disk snapshot of all ephemeral instances, see [`snapshot`] |
+//! | `ephemeral-<port>.changes` | what has changed since that snapshot, see `snapshot_files` |
 //! | `store-<port>/` | the replicated store |
 //! | `audit-<port>/` | the audit log |
 //! | `operator.token` | the token of operators, see [`rollcall_settings::operator_token`] |
@@ -14,17 +14,23 @@
 //! Every later version reads the files of all earlier versions. `samples/` has a file of each kind for each version,
 //! and a test reads them all.
 
-mod copy_files;
-mod copy_format;
-pub mod ephemeral_copy;
 pub mod last_member_list;
 pub mod operator_data;
 mod operator_data_error;
 mod operator_table;
+pub mod snapshot;
+mod snapshot_files;
+mod snapshot_format;
 pub mod tenure;
 mod tombstone_purge;
 
 pub use self::operator_data_error::OperatorDataError;
+
+/// The names in release 0.4.0.
+#[doc(hidden)]
+pub mod ephemeral_copy {
+    pub use crate::disk::snapshot::DiskSnapshot as EphemeralCopy;
+}
 
 #[cfg(test)]
 mod tests;

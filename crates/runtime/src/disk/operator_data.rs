@@ -25,11 +25,11 @@ use super::tenure::Tenure;
 use super::tombstone_purge::Purge;
 
 /// Pause after a failed write.
-const RETRY: Duration = Duration::from_secs(1);
+const WRITE_BACKOFF: Duration = Duration::from_secs(1);
 /// Longest time of a normal write. If a write takes longer, other members take over the services of this member.
-const SLOW: Millis = Millis::secs(2);
+const SLOW_WRITE_THRESHOLD: Millis = Millis::secs(2);
 /// Time for which the disk counts as slow after the end of a slow write.
-const SLOW_AFTER: Millis = Millis::secs(10);
+const SLOW_HOLD_DOWN: Millis = Millis::secs(10);
 
 #[derive(Debug, Default)]
 struct Waiting {
@@ -96,8 +96,8 @@ impl Pace {
         if under_way != self.seen {
             (self.seen, self.since) = (under_way, now);
         }
-        if under_way > 0 && now.since(self.since) > SLOW {
-            self.slow_until = now + SLOW_AFTER;
+        if under_way > 0 && now.since(self.since) > SLOW_WRITE_THRESHOLD {
+            self.slow_until = now + SLOW_HOLD_DOWN;
         }
         now < self.slow_until
     }
@@ -327,7 +327,7 @@ fn write_loop(
                 waiting.batch.entry(key).or_insert(bytes);
             }
             if !is_last {
-                shared.is_wanted.wait_for(&mut waiting, RETRY);
+                shared.is_wanted.wait_for(&mut waiting, WRITE_BACKOFF);
             }
         }
         if is_last {

@@ -18,8 +18,8 @@ use rollcall_distro::DiskSnapshotTime;
 use rollcall_distro::disk_format::{DiskSnapshotPart, KEPT_VERSION};
 use rollcall_distro::message::Op;
 
-use super::copy_files::{CopyFiles, write_file};
 use super::operator_data::OperatorDataFile;
+use super::snapshot_files::{DiskSnapshotFiles, write_file};
 
 const OPERATOR_FILE: &str = "operator-8848.redb";
 
@@ -145,7 +145,7 @@ fn operator_data_of_all_versions_is_read() {
 }
 
 #[test]
-fn copies_of_ephemeral_instances_of_all_versions_are_read() {
+fn snapshots_of_ephemeral_instances_of_all_versions_are_read() {
     let begun = DiskSnapshotTime {
         wall: Millis(1_790_000_000_000),
         hybrid: Millis(1_790_000_000_005),
@@ -178,7 +178,7 @@ fn copies_of_ephemeral_instances_of_all_versions_are_read() {
         });
         let mut read: Vec<DiskSnapshotPart> = Vec::new();
         let path: PathBuf = dir.path().join("copy");
-        let files = CopyFiles::new(path);
+        let files = DiskSnapshotFiles::new(path);
         assert_eq!(files.read(|part| read.push(part)).unwrap(), (begun, 2));
         assert_eq!(read, parts, "version {version}");
     }

@@ -8,8 +8,8 @@ use crate::error::ValueError;
 use crate::keys::topic::topic;
 use crate::values::{events_size, filled, retention, size, time, truth};
 
-/// Longest time between two copies on disk. Nodes do not use a copy older than [`DISK_SNAPSHOT_MAX_AGE`]. With half of
-/// that time, there is always a copy that is young enough.
+/// Longest time between two disk snapshots. Nodes do not use one older than [`DISK_SNAPSHOT_MAX_AGE`]. With half of
+/// that time, there is always a snapshot that is young enough.
 const MAX_DISK_SNAPSHOT_INTERVAL: Millis = Millis(DISK_SNAPSHOT_MAX_AGE.0 / 2);
 
 topic! {

@@ -1,6 +1,6 @@
-//! The bytes of the files of the copy of ephemeral instances.
+//! The bytes of the files of the disk snapshot of ephemeral instances.
 //!
-//! Both files have a head, and records with a length and a checksum each. The parts of a copy, and of each block of
+//! Both files have a head, and records with a length and a checksum each. The parts of a snapshot, and of each block of
 //! changes, end with their number. So incomplete data are always detected. A block begins with a record that has its time
 //! and the stable hash of each service that it replaces.
 
@@ -15,10 +15,11 @@ use rollcall_distro::codec::{self, CodecError};
 use rollcall_distro::disk_format::{DiskSnapshotPart, decode_part, encode_part};
 use xxhash_rust::xxh3::xxh3_64;
 
-/// First bytes of a copy. The last byte is the version of the format.
-pub(super) const COPY: [u8; 8] = *b"RCCOPY\0\x01";
-/// First bytes of a copy of the first release, which is only read. The next version of [`COPY`] must skip this number.
-pub(super) const FIRST_COPY: [u8; 8] = *b"RCCOPY\0\x02";
+/// First bytes of a snapshot. The last byte is the version of the format.
+pub(super) const SNAPSHOT_MAGIC: [u8; 8] = *b"RCCOPY\0\x01";
+/// First bytes of a snapshot of the first release, which is only read. The next version of [`SNAPSHOT_MAGIC`] must skip
+/// this number.
+pub(super) const FIRST_SNAPSHOT_MAGIC: [u8; 8] = *b"RCCOPY\0\x02";
 /// Largest file, in bytes.
 const MAX_FILE: u64 = 4 << 30;
 /// Largest record, in bytes.
@@ -29,9 +30,9 @@ pub(super) const MAX_REPLACED: usize = (MAX_RECORD - TIME) / 8;
 const TIME: usize = 16;
 pub(super) const BUFFER: usize = 256 << 10;
 
-/// Reason why a copy is not used, or could not be written.
+/// Reason why a snapshot is not used, or could not be written.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum CopyError {
+pub(super) enum DiskSnapshotError {
     #[error("{0}")]
     Io(#[from] io::Error),
     #[error("it is no copy, or of a form that is not read here")]
@@ -81,7 +82,7 @@ impl Unit {
 /// Size of the head of a file, in bytes.
 pub(super) const HEAD: usize = 32;
 
-/// The head of a file: the first bytes, the time when the copy was begun, and a checksum of both.
+/// The head of a file: the first bytes, the time when the snapshot was begun, and a checksum of both.
 pub(super) fn head(magic: [u8; 8], begun: DiskSnapshotTime) -> [u8; HEAD] {
     let mut head = [0; HEAD];
     head[..8].copy_from_slice(&magic);
@@ -107,13 +108,13 @@ fn time(bytes: &[u8]) -> DiskSnapshotTime {
 }
 
 /// Opens a file and reads its head, which must begin in one of these ways.
-pub(super) fn open(path: &Path, magics: &[[u8; 8]]) -> Result<(Reader, DiskSnapshotTime), CopyError> {
+pub(super) fn open(path: &Path, magics: &[[u8; 8]]) -> Result<(Reader, DiskSnapshotTime), DiskSnapshotError> {
     let mut file = BufReader::with_capacity(BUFFER, File::open(path)?).take(MAX_FILE);
     let found: [u8; HEAD] = bytes(&mut file)?;
     let begun = time(&found[8..]);
     match magics.iter().any(|magic| found == head(*magic, begun)) {
         true => Ok((file, begun)),
-        false => Err(CopyError::Head),
+        false => Err(DiskSnapshotError::Head),
     }
 }
 
@@ -122,7 +123,7 @@ pub(super) fn write_block(
     out: &mut impl Write,
     (time, services): (DiskSnapshotTime, &[ServiceKey]),
     parts: impl Iterator<Item = DiskSnapshotPart>,
-) -> Result<u64, CopyError> {
+) -> Result<u64, DiskSnapshotError> {
     let hashes = services
         .iter()
         .map(|service| Unit::Service.of(service).to_le_bytes());
@@ -135,12 +136,12 @@ pub(super) fn read_block(
     file: &mut Reader,
     unit: Unit,
     take: impl FnMut(DiskSnapshotPart),
-) -> Result<(DiskSnapshotTime, Vec<u64>), CopyError> {
+) -> Result<(DiskSnapshotTime, Vec<u64>), DiskSnapshotError> {
     let begin = match unit {
         Unit::Bucket => read_buckets(file)?,
         Unit::Service => {
-            let record = read_record(file, 0)?.ok_or(CopyError::Head)?;
-            let (hashes, _) = record.get(TIME..).ok_or(CopyError::Head)?.as_chunks();
+            let record = read_record(file, 0)?.ok_or(DiskSnapshotError::Head)?;
+            let (hashes, _) = record.get(TIME..).ok_or(DiskSnapshotError::Head)?.as_chunks();
             (
                 time(&record),
                 hashes.iter().copied().map(u64::from_le_bytes).collect(),
@@ -152,10 +153,10 @@ pub(super) fn read_block(
 }
 
 /// Reads the begin of a block of version 1: its time, one bit for each bucket, and a checksum of both.
-fn read_buckets(file: &mut Reader) -> Result<(DiskSnapshotTime, Vec<u64>), CopyError> {
+fn read_buckets(file: &mut Reader) -> Result<(DiskSnapshotTime, Vec<u64>), DiskSnapshotError> {
     let found: [u8; TIME + N_BUCKETS / 8] = bytes(file)?;
     if u64::from_le_bytes(bytes(file)?) != xxh3_64(&found) {
-        return Err(CopyError::Head);
+        return Err(DiskSnapshotError::Head);
     }
     let buckets = (0..N_BUCKETS).filter(|bucket| found[TIME + bucket / 8] >> (bucket % 8) & 1 == 1);
     Ok((time(&found), buckets.map(|bucket| bucket as u64).collect()))
@@ -165,12 +166,12 @@ fn read_buckets(file: &mut Reader) -> Result<(DiskSnapshotTime, Vec<u64>), CopyE
 pub(super) fn write_parts(
     out: &mut impl Write,
     parts: impl Iterator<Item = DiskSnapshotPart>,
-) -> Result<u64, CopyError> {
+) -> Result<u64, DiskSnapshotError> {
     let (mut size, mut n_parts) = (0, 0u64);
     for part in parts {
         size += write_record(out, &encode_part(&part)?)?;
         if size > MAX_FILE / 4 {
-            return Err(CopyError::TooLarge);
+            return Err(DiskSnapshotError::TooLarge);
         }
         n_parts += 1;
     }
@@ -181,18 +182,21 @@ pub(super) fn write_parts(
 }
 
 /// Reads parts up to their end.
-pub(super) fn read_parts(file: &mut Reader, mut take: impl FnMut(DiskSnapshotPart)) -> Result<(), CopyError> {
+pub(super) fn read_parts(
+    file: &mut Reader,
+    mut take: impl FnMut(DiskSnapshotPart),
+) -> Result<(), DiskSnapshotError> {
     let mut n_parts = 0;
     while let Some(record) = read_record(file, n_parts)? {
-        take(decode_part(&record).map_err(|_| CopyError::Record(n_parts))?);
+        take(decode_part(&record).map_err(|_| DiskSnapshotError::Record(n_parts))?);
         n_parts += 1;
     }
     Ok(())
 }
 
 /// Returns the number of bytes that it has written.
-fn write_record(out: &mut impl Write, record: &[u8]) -> Result<u64, CopyError> {
-    let length = u32::try_from(record.len()).map_err(|_| CopyError::TooLarge)?;
+fn write_record(out: &mut impl Write, record: &[u8]) -> Result<u64, DiskSnapshotError> {
+    let length = u32::try_from(record.len()).map_err(|_| DiskSnapshotError::TooLarge)?;
     out.write_all(&length.to_le_bytes())?;
     out.write_all(&xxh3_64(record).to_le_bytes())?;
     out.write_all(record)?;
@@ -200,39 +204,41 @@ fn write_record(out: &mut impl Write, record: &[u8]) -> Result<u64, CopyError> {
 }
 
 /// Reads the record with this number; `None` at the end of the parts.
-fn read_record(file: &mut Reader, number: u64) -> Result<Option<Vec<u8>>, CopyError> {
+fn read_record(file: &mut Reader, number: u64) -> Result<Option<Vec<u8>>, DiskSnapshotError> {
     let length = u32::from_le_bytes(bytes(file)?) as usize;
     let checksum = u64::from_le_bytes(bytes(file)?);
     if length == 0 {
-        return (checksum == number).then_some(None).ok_or(CopyError::CutOff);
+        return (checksum == number)
+            .then_some(None)
+            .ok_or(DiskSnapshotError::CutOff);
     }
     if length > MAX_RECORD {
-        return Err(CopyError::Record(number));
+        return Err(DiskSnapshotError::Record(number));
     }
     let mut record = Vec::new();
     file.by_ref().take(length as u64).read_to_end(&mut record)?;
     if record.len() < length {
-        return Err(CopyError::CutOff);
+        return Err(DiskSnapshotError::CutOff);
     }
     match xxh3_64(&record) == checksum {
         true => Ok(Some(record)),
-        false => Err(CopyError::Record(number)),
+        false => Err(DiskSnapshotError::Record(number)),
     }
 }
 
-pub(super) fn ensure_end(file: &mut Reader) -> Result<(), CopyError> {
+pub(super) fn ensure_end(file: &mut Reader) -> Result<(), DiskSnapshotError> {
     match file.read(&mut [0])? {
         0 => Ok(()),
-        _ => Err(CopyError::Trailing),
+        _ => Err(DiskSnapshotError::Trailing),
     }
 }
 
 /// The next bytes of a file.
-fn bytes<const N: usize>(file: &mut impl Read) -> Result<[u8; N], CopyError> {
+fn bytes<const N: usize>(file: &mut impl Read) -> Result<[u8; N], DiskSnapshotError> {
     let mut bytes = [0; N];
     match file.read_exact(&mut bytes) {
         Ok(()) => Ok(bytes),
-        Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => Err(CopyError::CutOff),
+        Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => Err(DiskSnapshotError::CutOff),
         Err(error) => Err(error.into()),
     }
 }

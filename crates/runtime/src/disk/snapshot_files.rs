@@ -1,14 +1,14 @@
-//! The files of the copy of ephemeral instances. `copy_format` has their bytes.
+//! The files of the disk snapshot of ephemeral instances. `snapshot_format` has their bytes.
 //!
 //! | file | contents |
 //! |---|---|
 //! | `<name>.copy` | all services at one moment |
 //! | `<name>.changes` | blocks, each with the services that have changed since the block before |
 //!
-//! A new `.copy` is written to a third file, which replaces the old copy when it is complete on the disk. It replaces
-//! the changes too, as soon as these are larger than the copy. Of the changes, all blocks before the first incomplete one
-//! count. The head of the changes has the time of their copy, because an earlier version of the program may have written a
-//! newer copy without changes.
+//! A new `.copy` is written to a third file, which replaces the old snapshot when it is complete on the disk. It replaces
+//! the changes too, as soon as these are larger than the snapshot. Of the changes, all blocks before the first incomplete one
+//! count. The head of the changes has the time of their snapshot, because an earlier version of the program may have written a
+//! newer snapshot without changes.
 
 use std::collections::HashMap;
 use std::fs::File;
@@ -20,39 +20,42 @@ use rollcall_distro::disk_format::DiskSnapshotPart;
 use rollcall_distro::{DiskSnapshotPlan, DiskSnapshotTime};
 use rollcall_os::files::{private_options, sync_directory_of};
 
-use crate::disk::copy_format::{
-    BUFFER, COPY, CopyError, FIRST_COPY, HEAD, MAX_REPLACED, Reader, Unit, ensure_end, head, open,
-    read_block, read_parts, write_block, write_parts,
+use crate::disk::snapshot_format::{
+    BUFFER, DiskSnapshotError, FIRST_SNAPSHOT_MAGIC, HEAD, MAX_REPLACED, Reader, SNAPSHOT_MAGIC, Unit,
+    ensure_end, head, open, read_block, read_parts, write_block, write_parts,
 };
 
-/// Changes up to this size stay in their file, also beside a smaller copy.
+/// Changes up to this size stay in their file, also beside a smaller snapshot.
 const MAX_SMALL: u64 = 1 << 20;
 
-/// The files of one copy.
+/// The files of one snapshot.
 #[derive(Debug)]
-pub(super) struct CopyFiles {
-    copy: PathBuf,
-    /// What this process has written; `None` before the first copy and after an error.
+pub(super) struct DiskSnapshotFiles {
+    snapshot: PathBuf,
+    /// What this process has written; `None` before the first snapshot and after an error.
     written: Option<Written>,
 }
 
 /// The files as this process has written them.
 #[derive(Clone, Copy, Debug)]
 struct Written {
-    /// The time in the head of the copy.
+    /// The time in the head of the snapshot.
     time: DiskSnapshotTime,
-    copy_size: u64,
+    snapshot_size: u64,
     changes_size: u64,
 }
 
-impl CopyFiles {
-    /// The files of the copy with this path.
-    pub(super) fn new(copy: PathBuf) -> Self {
-        CopyFiles { copy, written: None }
+impl DiskSnapshotFiles {
+    /// The files of the snapshot with this path.
+    pub(super) fn new(snapshot: PathBuf) -> Self {
+        DiskSnapshotFiles {
+            snapshot,
+            written: None,
+        }
     }
 
     fn changes(&self) -> PathBuf {
-        self.copy.with_extension("changes")
+        self.snapshot.with_extension("changes")
     }
 
     /// Lets the next write replace both files. Returns true if there are changes that it would replace.
@@ -69,10 +72,10 @@ impl CopyFiles {
         begun: &'a DiskSnapshotPlan,
         all: impl Iterator<Item = DiskSnapshotPart>,
         of: impl FnOnce(&'a [ServiceKey]) -> P,
-    ) -> Result<u64, CopyError> {
+    ) -> Result<u64, DiskSnapshotError> {
         // Forget the files until they are complete, so that nothing follows an incomplete block.
         let former = self.written.take();
-        let former = former.filter(|written| written.changes_size <= written.copy_size.max(MAX_SMALL));
+        let former = former.filter(|written| written.changes_size <= written.snapshot_size.max(MAX_SMALL));
         let changed = begun
             .changed
             .as_deref()
@@ -80,18 +83,18 @@ impl CopyFiles {
         let written = match former.zip(changed) {
             Some((written, changed)) => self.add(written, (begun.time, changed), of(changed))?,
             None => {
-                let copy_size = write_file(&self.copy, begun.time, all)?;
-                // The old changes do not belong to the new copy. If they cannot be removed, readers ignore them.
+                let snapshot_size = write_file(&self.snapshot, begun.time, all)?;
+                // The old changes do not belong to the new snapshot. If they cannot be removed, readers ignore them.
                 let _ = std::fs::remove_file(self.changes());
                 Written {
                     time: begun.time,
-                    copy_size,
+                    snapshot_size,
                     changes_size: 0,
                 }
             }
         };
         self.written = Some(written);
-        Ok(written.copy_size + written.changes_size)
+        Ok(written.snapshot_size + written.changes_size)
     }
 
     /// Adds a block to the changes.
@@ -100,7 +103,7 @@ impl CopyFiles {
         mut written: Written,
         replaced: (DiskSnapshotTime, &[ServiceKey]),
         parts: impl Iterator<Item = DiskSnapshotPart>,
-    ) -> Result<Written, CopyError> {
+    ) -> Result<Written, DiskSnapshotError> {
         let path = self.changes();
         let is_new = written.changes_size == 0;
         let file = match is_new {
@@ -127,11 +130,11 @@ impl CopyFiles {
     pub(super) fn read(
         &self,
         mut take: impl FnMut(DiskSnapshotPart),
-    ) -> Result<(DiskSnapshotTime, u64), CopyError> {
-        let (mut copy, copy_time) = open(&self.copy, &[COPY, FIRST_COPY])?;
-        // The number of the newest block of each unit that has one. The copy has the number 0.
-        let (mut newest, mut n_blocks, mut time) = (HashMap::new(), 0, copy_time);
-        let mut changes = self.open_changes(copy_time);
+    ) -> Result<(DiskSnapshotTime, u64), DiskSnapshotError> {
+        let (mut snapshot, snapshot_time) = open(&self.snapshot, &[SNAPSHOT_MAGIC, FIRST_SNAPSHOT_MAGIC])?;
+        // The number of the newest block of each unit that has one. The snapshot has the number 0.
+        let (mut newest, mut n_blocks, mut time) = (HashMap::new(), 0, snapshot_time);
+        let mut changes = self.open_changes(snapshot_time);
         while let Some((file, unit)) = &mut changes
             && let Ok((begun, replaced)) = read_block(file, *unit, |_| {})
         {
@@ -147,9 +150,9 @@ impl CopyFiles {
                 take(part);
             }
         };
-        read_parts(&mut copy, |part| take_from(0, part))?;
-        ensure_end(&mut copy)?;
-        if let Some((mut file, unit)) = self.open_changes(copy_time) {
+        read_parts(&mut snapshot, |part| take_from(0, part))?;
+        ensure_end(&mut snapshot)?;
+        if let Some((mut file, unit)) = self.open_changes(snapshot_time) {
             for block in 1..=n_blocks {
                 read_block(&mut file, unit, |part| take_from(block, part))?;
             }
@@ -157,24 +160,24 @@ impl CopyFiles {
         Ok((time, n_parts))
     }
 
-    /// The blocks of the changes, if there are any for the copy with this time.
-    fn open_changes(&self, copy: DiskSnapshotTime) -> Option<(Reader, Unit)> {
+    /// The blocks of the changes, if there are any for the snapshot with this time.
+    fn open_changes(&self, snapshot: DiskSnapshotTime) -> Option<(Reader, Unit)> {
         [Unit::Service, Unit::Bucket].into_iter().find_map(|unit| {
             let (changes, time) = open(&self.changes(), &[unit.magic()]).ok()?;
-            (time == copy).then_some((changes, unit))
+            (time == snapshot).then_some((changes, unit))
         })
     }
 }
 
-/// Writes a copy with all services, and returns its size.
+/// Writes a snapshot with all services, and returns its size.
 pub(super) fn write_file(
     path: &Path,
     begun: DiskSnapshotTime,
     parts: impl Iterator<Item = DiskSnapshotPart>,
-) -> Result<u64, CopyError> {
+) -> Result<u64, DiskSnapshotError> {
     let unfinished = path.with_extension("new");
     let mut out = BufWriter::with_capacity(BUFFER, create(&unfinished)?);
-    out.write_all(&head(COPY, begun))?;
+    out.write_all(&head(SNAPSHOT_MAGIC, begun))?;
     let size = HEAD as u64 + write_parts(&mut out, parts)?;
     let file = out.into_inner().map_err(io::IntoInnerError::into_error)?;
     file.sync_all()?;
@@ -243,17 +246,17 @@ mod tests {
         }
     }
 
-    fn read(files: &CopyFiles) -> Result<(u64, Vec<DiskSnapshotPart>), CopyError> {
+    fn read(files: &DiskSnapshotFiles) -> Result<(u64, Vec<DiskSnapshotPart>), DiskSnapshotError> {
         let mut parts = Vec::new();
         let (time, n_parts) = files.read(|part| parts.push(part))?;
         assert_eq!(n_parts, parts.len() as u64);
         Ok((time.wall.0, parts))
     }
 
-    /// Files in a new directory, with a copy of the time 5 and changes of the times 6 and 7.
-    fn written() -> (tempfile::TempDir, CopyFiles) {
+    /// Files in a new directory, with a snapshot of the time 5 and changes of the times 6 and 7.
+    fn written() -> (tempfile::TempDir, DiskSnapshotFiles) {
         let dir = tempfile::tempdir().unwrap();
-        let mut files = CopyFiles::new(dir.path().join("a.copy"));
+        let mut files = DiskSnapshotFiles::new(dir.path().join("a.copy"));
         let two = [part(1, 80), part(2, 80)].into_iter();
         files.write(&all(5), two, |_| empty()).unwrap();
         let changed = |services: &[ServiceKey]| {
@@ -276,7 +279,7 @@ mod tests {
         assert_eq!((sizes.len(), sizes.iter().sum()), (2, size));
     }
 
-    /// The copy has one part for all three services, of which the first two share a bucket. Its changes replace the first.
+    /// The snapshot has one part for all three services, of which the first two share a bucket. Its changes replace the first.
     #[test]
     fn the_changes_of_each_version_are_read() {
         let neighbour = (2..)
@@ -290,8 +293,8 @@ mod tests {
             DiskSnapshotPart::Beats { rows: rows.collect() }
         };
         let dir = tempfile::tempdir().unwrap();
-        let files = CopyFiles::new(dir.path().join("a.copy"));
-        write_file(&files.copy, all(5).time, once(joined(&[1, neighbour, 2]))).unwrap();
+        let files = DiskSnapshotFiles::new(dir.path().join("a.copy"));
+        write_file(&files.snapshot, all(5).time, once(joined(&[1, neighbour, 2]))).unwrap();
         for (changes, left) in [
             (include_bytes!("samples/changes.1").as_slice(), joined(&[2])),
             (include_bytes!("samples/changes.2"), joined(&[neighbour, 2])),
@@ -304,7 +307,7 @@ mod tests {
     #[test]
     fn a_new_process_and_many_changes_replace_both_files() {
         let (dir, files) = written();
-        let mut files = CopyFiles::new(files.copy);
+        let mut files = DiskSnapshotFiles::new(files.snapshot);
         let many = || (0..20_000).map(|port| part(1, port));
         files.write(&begun(8, &[1]), many().take(1), |_| empty()).unwrap();
         assert_eq!(read(&files).unwrap(), (8, vec![part(1, 0)]));
@@ -322,25 +325,25 @@ mod tests {
     }
 
     #[test]
-    fn any_damage_of_a_copy_is_found() {
+    fn any_damage_of_a_snapshot_is_found() {
         let (_dir, files) = written();
-        let whole = std::fs::read(&files.copy).unwrap();
+        let whole = std::fs::read(&files.snapshot).unwrap();
         for length in 0..whole.len() {
-            std::fs::write(&files.copy, &whole[..length]).unwrap();
+            std::fs::write(&files.snapshot, &whole[..length]).unwrap();
             assert!(read(&files).is_err(), "cut off after {length} bytes");
         }
         for at in 0..whole.len() {
             let mut bytes = whole.clone();
             bytes[at] ^= 1;
-            std::fs::write(&files.copy, &bytes).unwrap();
+            std::fs::write(&files.snapshot, &bytes).unwrap();
             assert!(read(&files).is_err(), "a bit of byte {at} is wrong");
         }
-        std::fs::write(&files.copy, [whole.as_slice(), b"x"].concat()).unwrap();
-        assert!(matches!(read(&files), Err(CopyError::Trailing)));
+        std::fs::write(&files.snapshot, [whole.as_slice(), b"x"].concat()).unwrap();
+        assert!(matches!(read(&files), Err(DiskSnapshotError::Trailing)));
     }
 
     #[test]
-    fn changes_count_up_to_the_first_damage_and_only_with_their_copy() {
+    fn changes_count_up_to_the_first_damage_and_only_with_their_snapshot() {
         let (_dir, files) = written();
         let (first, second) = (
             (5, vec![part(1, 80), part(2, 80)]),
@@ -361,7 +364,7 @@ mod tests {
             assert_eq!(&read(&files).unwrap(), expected, "a bit of byte {at} is wrong");
         }
         std::fs::write(files.changes(), &whole).unwrap();
-        write_file(&files.copy, all(9).time, once(part(3, 80))).unwrap();
+        write_file(&files.snapshot, all(9).time, once(part(3, 80))).unwrap();
         assert_eq!(read(&files).unwrap(), (9, vec![part(3, 80)]));
     }
 }

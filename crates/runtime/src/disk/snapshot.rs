@@ -1,6 +1,6 @@
-//! The copy of ephemeral instances on disk (setting `ephemeral_copy`): when it is written and read, and its metrics.
+//! The disk snapshot of ephemeral instances (setting `ephemeral_copy`): when it is written and read, and its metrics.
 //!
-//! A separate thread writes and reads the files, so a slow disk delays no request. If the copy cannot be read, the node
+//! A separate thread writes and reads the files, so a slow disk delays no request. If the snapshot cannot be read, the node
 //! starts without it, does not change it, and writes a warning to the log.
 
 use std::io;
@@ -13,21 +13,23 @@ use rollcall_core::{Count, Millis};
 use rollcall_platform::metrics::Sources;
 use tracing::{info, warn};
 
-use crate::disk::copy_files::CopyFiles;
-use crate::disk::copy_format::CopyError;
+use crate::disk::snapshot_files::DiskSnapshotFiles;
+use crate::disk::snapshot_format::DiskSnapshotError;
 use crate::node_driver::NodeDriver;
 
-/// Longest time to write a copy. After this time, the disk hangs or is far too slow.
-const OVERDUE: Millis = Millis::secs(30);
+/// Log filters of operators name this target, so it does not follow the name of the module.
+const LOG_TARGET: &str = "rollcall_runtime::disk::ephemeral_copy";
+/// Longest time to write a snapshot. After this time, the disk hangs or is far too slow.
+const WRITE_TIMEOUT: Millis = Millis::secs(30);
 
 /// The files, and the results of the last writes.
 #[derive(Debug)]
-pub struct EphemeralCopy {
+pub struct DiskSnapshot {
     path: PathBuf,
-    files: Mutex<CopyFiles>,
+    files: Mutex<DiskSnapshotFiles>,
     /// True when the node has never run with this directory before.
     is_first_run: bool,
-    /// Monotonic time of the last copy that was written, in milliseconds; 0 before the first.
+    /// Monotonic time of the last disk snapshot that was written, in milliseconds; 0 before the first.
     written_at: AtomicU64,
     size: AtomicU64,
     failures: Count,
@@ -45,16 +47,16 @@ struct Pace {
 
 impl Pace {
     fn is_failing(&self, now: Millis) -> bool {
-        self.has_failed || self.since.is_some_and(|since| now.since(since) > OVERDUE)
+        self.has_failed || self.since.is_some_and(|since| now.since(since) > WRITE_TIMEOUT)
     }
 }
 
-impl EphemeralCopy {
-    /// The copy in the file `path`, whose directory exists. `is_first_run`: the node has never run with this directory
+impl DiskSnapshot {
+    /// The disk snapshot in the file `path`, whose directory exists. `is_first_run`: the node has never run with this directory
     /// before.
     pub fn new(path: PathBuf, is_first_run: bool) -> Self {
-        EphemeralCopy {
-            files: Mutex::new(CopyFiles::new(path.clone())),
+        DiskSnapshot {
+            files: Mutex::new(DiskSnapshotFiles::new(path.clone())),
             path,
             is_first_run,
             written_at: AtomicU64::new(0),
@@ -64,41 +66,47 @@ impl EphemeralCopy {
         }
     }
 
-    /// Monotonic time of the last copy that this process wrote; `None` before the first.
+    /// Monotonic time of the last disk snapshot that this process wrote; `None` before the first.
     pub fn written_at(&self) -> Option<Millis> {
         Some(Millis(self.written_at.load(Ordering::Relaxed))).filter(|at| at.0 > 0)
     }
 
-    /// Size of the last copy that this process wrote, in bytes.
+    /// Size of the last disk snapshot that this process wrote, in bytes.
     pub fn size(&self) -> u64 {
         self.size.load(Ordering::Relaxed)
     }
 
-    /// True when the last write failed, or when the current write takes longer than [`OVERDUE`].
+    /// True when the last write failed, or when the current write takes longer than [`WRITE_TIMEOUT`].
     pub fn is_failing(&self, now: Millis) -> bool {
         self.pace.lock().is_failing(now)
     }
 
-    /// Brings the copy up to date, unless the node does not hold everything. Blocks the thread.
+    /// Brings the disk snapshot up to date, unless the node does not hold everything. Blocks the thread.
     pub fn write(&self, exec: &impl NodeDriver) {
         let mut files = self.files.lock();
         let now = exec.now();
-        let copies = &exec.node().copies;
-        let Some(begun) = copies.begin(now) else {
-            return copies.end(false);
+        let snapshots = &exec.node().copies;
+        let Some(begun) = snapshots.begin(now) else {
+            return snapshots.end(false);
         };
         self.pace.lock().since = Some(now.mono);
-        let written = files.write(&begun, copies.all_parts(), |services| copies.parts_of(services));
+        let written = files.write(&begun, snapshots.all_parts(), |services| {
+            snapshots.parts_of(services)
+        });
         let ended = Pace {
             since: None,
             has_failed: written.is_err(),
         };
         let had_failed = std::mem::replace(&mut *self.pace.lock(), ended).has_failed;
-        copies.end(written.is_ok());
+        snapshots.end(written.is_ok());
         match written {
             Ok(size) => {
                 if had_failed {
-                    info!(file = %self.path.display(), "the copy of ephemeral instances is written again");
+                    info!(
+                        target: LOG_TARGET,
+                        file = %self.path.display(),
+                        "the copy of ephemeral instances is written again"
+                    );
                 }
                 self.size.store(size, Ordering::Relaxed);
                 self.written_at.store(now.mono.0, Ordering::Relaxed);
@@ -106,14 +114,19 @@ impl EphemeralCopy {
             Err(error) => {
                 self.failures.add();
                 if !had_failed {
-                    warn!(file = %self.path.display(), %error, "the copy of ephemeral instances cannot be written");
+                    warn!(
+                        target: LOG_TARGET,
+                        file = %self.path.display(),
+                        %error,
+                        "the copy of ephemeral instances cannot be written"
+                    );
                 }
             }
         }
     }
 
-    /// Writes the last copy of this process. It ends as one file, because earlier releases skip today's file of changes. The
-    /// changes come first, as the process may not wait for the rest. Blocks the thread.
+    /// Writes the last disk snapshot of this process. It ends as one file, because earlier releases skip today's file
+    /// of changes. The changes come first, as the process may not wait for the rest. Blocks the thread.
     pub fn finish(&self, exec: &impl NodeDriver) {
         self.write(exec);
         if self.files.lock().start_over() {
@@ -121,31 +134,41 @@ impl EphemeralCopy {
         }
     }
 
-    /// Passes the copy to the node if the copy is complete and young enough. Blocks the thread.
+    /// Passes the disk snapshot to the node if the snapshot is complete and young enough. Blocks the thread.
     pub fn offer(&self, exec: &impl NodeDriver) {
         let file = self.path.display();
         match self.hand_in(exec) {
             Ok(n_parts) => {
-                info!(%file, n_parts, "cold start: offering the instances of the copy until their clients return")
+                info!(
+                    target: LOG_TARGET,
+                    %file,
+                    n_parts,
+                    "cold start: offering the instances of the copy until their clients return"
+                )
             }
-            Err(CopyError::Io(error)) if error.kind() == io::ErrorKind::NotFound => {
-                info!(%file, "cold start without a copy of ephemeral instances");
+            Err(DiskSnapshotError::Io(error)) if error.kind() == io::ErrorKind::NotFound => {
+                info!(target: LOG_TARGET, %file, "cold start without a copy of ephemeral instances");
                 if self.is_first_run {
                     return exec.with_node(|node, turn| node.copies.has_never_run(turn));
                 }
             }
-            Err(error) => warn!(%file, %error, "cold start: the copy of ephemeral instances is not used"),
+            Err(error) => warn!(
+                target: LOG_TARGET,
+                %file,
+                %error,
+                "cold start: the copy of ephemeral instances is not used"
+            ),
         }
         exec.with_node(|node, turn| node.copies.taken(turn));
     }
 
-    fn hand_in(&self, exec: &impl NodeDriver) -> Result<u64, CopyError> {
+    fn hand_in(&self, exec: &impl NodeDriver) -> Result<u64, DiskSnapshotError> {
         let files = self.files.lock();
         // Check everything before the node uses any part.
         let (begun, _) = files.read(|_| {})?;
         let now = exec.now();
         if !exec.node().copies.open(begun, now) {
-            return Err(CopyError::Old(now.wall.since(begun.wall).0));
+            return Err(DiskSnapshotError::Old(now.wall.since(begun.wall).0));
         }
         let (_, n_parts) = files.read(|part| {
             exec.with_node(|node, turn| node.copies.take(part, turn));
@@ -154,12 +177,12 @@ impl EphemeralCopy {
     }
 }
 
-impl EphemeralCopy {
-    /// Adds the metrics of the copy to those of the process.
+impl DiskSnapshot {
+    /// Adds the metrics of the disk snapshot to those of the process.
     pub fn add_metrics(self: &Arc<Self>, sources: &Sources) {
-        let copy = self.clone();
+        let snapshot = self.clone();
         sources.add(move |now, out| {
-            if let Some(at) = copy.written_at() {
+            if let Some(at) = snapshot.written_at() {
                 out.gauge(
                     "rollcall_copy_age_seconds",
                     "Age of the last copy of ephemeral instances that this process wrote",
@@ -169,17 +192,17 @@ impl EphemeralCopy {
             out.gauge(
                 "rollcall_copy_bytes",
                 "Size of the last copy of ephemeral instances that this process wrote",
-                copy.size() as usize,
+                snapshot.size() as usize,
             );
             out.flag(
                 "rollcall_copy_failing",
                 "1 after a copy of ephemeral instances failed or is late, until the next copy is written",
-                copy.is_failing(now.mono),
+                snapshot.is_failing(now.mono),
             );
             out.counter(
                 "rollcall_copy_failures",
                 "Copies of ephemeral instances that could not be written",
-                &copy.failures,
+                &snapshot.failures,
             );
         });
     }
@@ -190,7 +213,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn writing_fails_from_an_error_or_a_long_wait_until_a_copy_is_written() {
+    fn writing_fails_from_an_error_or_a_long_wait_until_a_snapshot_is_written() {
         let since = |ms| Some(Millis(ms));
         for (since, has_failed, is_failing) in [
             (None, false, false),
