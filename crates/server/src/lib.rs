@@ -1,5 +1,7 @@
 //! The Rollcall process: puts the parts of a node together, starts them and ends them.
 
+#[cfg(test)]
+mod former_names_tests;
 pub mod log;
 #[cfg(test)]
 mod metrics_tests;

@@ -1,0 +1,54 @@
+//! Renamed items of the library crates still compile under the names and paths of release 0.4.0.
+
+use std::any::type_name;
+
+use rollcall_consensus::Store;
+use rollcall_core::registry;
+use rollcall_distro::{Engine, disk_format};
+use rollcall_node::Node;
+use rollcall_node::operators::switches::Switches;
+use rollcall_runtime::disk;
+use rollcall_runtime::executor::Executor;
+
+#[track_caller]
+fn assert_same<Former: ?Sized, Present: ?Sized>() {
+    assert_eq!(type_name::<Former>(), type_name::<Present>());
+}
+
+#[test]
+fn former_names_lead_to_the_renamed_items() {
+    assert_same::<rollcall_consensus::Listed, rollcall_consensus::ConfiguredMembers>();
+    assert_same::<rollcall_distro::Basis, rollcall_distro::ServingSource>();
+    assert_same::<rollcall_distro::CopyBegun, rollcall_distro::DiskSnapshotPlan>();
+    assert_same::<rollcall_distro::CopyTime, rollcall_distro::DiskSnapshotTime>();
+    assert_same::<disk_format::CopyPart, disk_format::DiskSnapshotPart>();
+    assert_same::<rollcall_node::Basis, rollcall_node::ServingSource>();
+    assert_same::<rollcall_node::Heeded, rollcall_node::EffectiveSwitches>();
+    assert_same::<rollcall_node::Ticket, rollcall_node::CorrelationId>();
+    assert_same::<rollcall_node::Who, rollcall_node::CallChannel>();
+    assert_same::<rollcall_node::action::Ticket, rollcall_node::CorrelationId>();
+    assert_same::<rollcall_node::call::Who, rollcall_node::CallChannel>();
+    assert_same::<rollcall_node::door::Door, rollcall_node::admission::Admission>();
+    assert_same::<rollcall_node::ephemeral_copy::Copies, rollcall_node::disk_snapshots::DiskSnapshots>();
+    assert_same::<rollcall_node::operators::switches::Heeded, rollcall_node::EffectiveSwitches>();
+    assert_same::<dyn registry::Journal, dyn registry::ReplicationLog>();
+    assert_same::<disk::ephemeral_copy::EphemeralCopy, disk::snapshot::DiskSnapshot>();
+    assert_eq!(rollcall_distro::COPY_LIFE, rollcall_distro::DISK_SNAPSHOT_MAX_AGE);
+    assert_eq!(rollcall_node::Ticket(7), rollcall_node::CorrelationId(7));
+
+    // Two methods fit into one array only if their signatures are equal.
+    let _ = [Store::step_aside, Store::step_down];
+    let _ = [Engine::basis, Engine::serving_source];
+    let _ = [Engine::begin_copy, Engine::begin_disk_snapshot];
+    let _ = [Engine::end_copy, Engine::end_disk_snapshot];
+    let _ = [Engine::open_copy, Engine::open_disk_snapshot];
+    let _ = [Engine::take_copy, Engine::load_disk_snapshot_part];
+    let _ = [Engine::copy_taken, Engine::disk_snapshot_loaded];
+    let _ = [Node::basis, Node::serving_source];
+    let _ = [Switches::heeded, Switches::effective];
+    let _ = [Executor::set_copy, Executor::set_disk_snapshot];
+    let _ = [Executor::copy, Executor::disk_snapshot];
+    let _ = |engine: &Engine| -> Vec<disk_format::CopyPart> {
+        engine.copy_all().chain(engine.copy_services(&[])).collect()
+    };
+}
