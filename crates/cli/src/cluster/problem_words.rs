@@ -66,9 +66,7 @@ pub(crate) fn finding(problem: &Problem) -> String {
         Kind::ProductionBorrows => {
             format!("{name} in the production namespace {namespace} borrows instances from {message}")
         }
-        Kind::ProductionLinked => {
-            format!("the fallback {message} has only one end in production")
-        }
+        Kind::ProductionLinked => format!("the fallback rule {message} has only one end in production"),
         Kind::MemoryShort => format!("{node} is short of memory"),
         Kind::UnconfirmedLists => {
             format!("the cluster has not confirmed the lists of {node}, which lacks the data of most members")
