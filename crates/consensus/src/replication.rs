@@ -135,6 +135,11 @@ fn without_entries(previous: Option<Position>, heartbeat: Response) -> Result<Re
     }
 }
 
+fn size_in_kib(request: &Request) -> u32 {
+    let size: usize = request.entries.iter().map(size_of).sum();
+    u32::try_from(size >> 10).unwrap_or(u32::MAX)
+}
+
 /// Entries that are under way. Dropping this ends the attempt.
 struct Transfer {
     previous: Option<Position>,
@@ -178,6 +183,18 @@ impl Peer {
         let earlier = self.transfer.take();
         let earlier = earlier.filter(|sent| sent.previous == previous && sent.last <= last);
         let is_new = earlier.is_none();
+        // A new leader searches for the end of a member's log by sending hundreds of entries from the middle of its own, and
+        // commits nothing meanwhile. The member usually has them.
+        if is_new && last.leader_id < request.vote.leader_id && size_in_kib(&request) >= LARGE_KIB {
+            let probe = Request {
+                prev_log_id: Some(last),
+                ..heartbeat.clone()
+            };
+            match self.link.append(probe, limit).await? {
+                Response::Conflict => {}
+                response => return without_entries(Some(last), response),
+            }
+        }
         let transfer = earlier.unwrap_or_else(|| self.begin(request, last, limit));
         let (transfer, link) = (self.transfer.insert(transfer), &self.link);
         let meanwhile = async {
@@ -203,8 +220,7 @@ impl Peer {
     }
 
     fn begin(&self, request: Request, last: Position, limit: Duration) -> Transfer {
-        let size: usize = request.entries.iter().map(size_of).sum();
-        let n_kib = u32::try_from(size >> 10).unwrap_or(u32::MAX);
+        let n_kib = size_in_kib(&request);
         let (link, previous, mut task) = (self.link.clone(), request.prev_log_id, JoinSet::new());
         let limit = limit + self.per_kib * n_kib;
         task.spawn(async move { link.append(request, limit).await });

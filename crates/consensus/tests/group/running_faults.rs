@@ -182,6 +182,30 @@ async fn a_member_behind_a_slow_link_catches_up_under_the_same_leader() {
     }
 }
 
+#[tokio::test(start_paused = true)]
+async fn a_new_leader_takes_writes_without_sending_the_log_again() {
+    let cluster = Cluster::seeded(3, 1).await;
+    cluster.settled(&[0, 1, 2]).await;
+    let leader = cluster.leader().unwrap();
+    for round in 0..60 {
+        put(&cluster.store(leader), "large", &vec![round; 200 << 10]).await;
+    }
+    let other = cluster.store((leader + 1) % 3);
+    cluster
+        .until(|| (0..3).all(|node| cluster.status(node).applied == cluster.status(leader).applied))
+        .await;
+    // At 8 Mbit/s, half of the log takes 6 s.
+    *cluster.net.slowness.lock() = Duration::from_millis(1);
+    cluster.kill(leader).await;
+    let killed = Instant::now();
+    put(&other, "small", b"").await;
+    assert!(
+        killed.elapsed() < Duration::from_secs(4),
+        "{:?}",
+        killed.elapsed()
+    );
+}
+
 /// Each query for something that is missing asks the leader, which then asks a majority whether it still leads.
 #[tokio::test(start_paused = true)]
 async fn a_leader_that_leaves_under_queries_is_replaced_sooner_than_a_dead_one() {
