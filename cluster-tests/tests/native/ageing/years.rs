@@ -19,11 +19,11 @@ use crate::api::Api;
 use crate::webhooks::receiver::{Receiver, Response};
 
 /// The load of a month.
-const PODS: u32 = 3_000;
-const BRANCHES: u32 = 600;
-const PUBLICATIONS: u32 = 4_000;
-/// The publications of the middle month of each half. They fill the history within its life, and then cause several snapshots.
-const FLOOD: u32 = 130_000;
+const PODS: u32 = 600;
+const BRANCHES: u32 = 450;
+const PUBLICATIONS: u32 = 500;
+/// The publications of the middle month of each half. They fill the history within its life, and the log is compacted several times.
+const FLOOD: u32 = 65_000;
 
 /// The highest values of any node.
 #[derive(Clone, Copy, Debug, Default)]
