@@ -78,6 +78,14 @@ count() {
     } END { print p + 0, f + 0 }'
 }
 
+# failures TIER: prints the first reasons, or else the end of the output; then each failed test and step
+failures() {
+  local names='. FAILED$|^ ?(FAIL|FAILED) |^failed step: '
+  plain_log "$1" | grep -a -E '^ ?(Error|error): |panicked at' | sed -n 1,20p ||
+    plain_log "$1" | sed -E "/$names/d" | tail -n 5
+  plain_log "$1" | sed -n -E "/$names/p"
+}
+
 summary='' n_passed=0 n_failed=0
 for tier in $(tr ' ' '\n' <<<"${named:-default}$added" | awk 'NF && !seen[$0]++'); do
   say "$tier"
@@ -87,8 +95,7 @@ for tier in $(tr ' ' '\n' <<<"${named:-default}$added" | awk 'NF && !seen[$0]++'
   if [ "$status" -ne 0 ]; then
     # A build or a linter fails without a failed test. CI may show only the end of the output, so repeat the reasons.
     [ "$failed" -gt 0 ] || failed=1
-    summary+=$({ plain_log "$tier" | grep -a -E '. FAILED$|^ ?(FAIL|FAILED|Error:) |panicked at' || plain_log "$tier" | tail -n 5; } |
-      cut -c 1-300 | sed -n "1,20s/^/failed in $tier: /p")$'\n'
+    summary+=$(failures "$tier" | cut -c 1-300 | sed "s/^/failed in $tier: /")$'\n'
   fi
   summary+=$(plain_log "$tier" | sed -n "s/^skipped: /$tier has skipped tests: /p; \$s/.*/$tier: $passed passed, $failed failed, $((SECONDS - began)) s/p")$'\n'
   n_passed=$((n_passed + passed)) n_failed=$((n_failed + failed))

@@ -1,7 +1,9 @@
 #!/usr/bin/env bash
 # What each tier of scripts/test.sh runs. That script calls this one with the name of a tier.
+# A tier goes on after a failed `step`. All other commands are set-up, and their failure ends it.
 # shellcheck source=scripts/lib.sh
 source "$(dirname "$0")/lib.sh"
+source scripts/steps.sh
 
 # An fsync can take seconds on a busy disk, so tests keep their files in memory if there is room.
 work=$(mktemp -d)
@@ -10,12 +12,12 @@ if read -r free options < <(findmnt -bnf -o AVAIL,OPTIONS /dev/shm) && ((free > 
   work=$(mktemp -d -p /dev/shm)
 fi
 on_disk=$(mktemp -d)
-trap 'rm -rf "$work" "$on_disk"' EXIT
+trap 'rm -rf "$work" "$on_disk"; report_steps' EXIT
 
-# cargo_test ARGUMENT...: runs tests. Most of them wait for nodes, so two run for each core. A part of the workspace would have
-# other features, and compile its dependencies again.
+# cargo_test ARGUMENT...: a step that runs tests. Most of them wait for nodes, so two run for each core. A part of the workspace
+# would have other features, and compile its dependencies again.
 cargo_test() {
-  TMPDIR=$work RUST_TEST_THREADS=${RUST_TEST_THREADS:-$((2 * $(nproc)))} cargo test --workspace --locked --no-fail-fast "$@"
+  TMPDIR=$work RUST_TEST_THREADS=${RUST_TEST_THREADS:-$((2 * $(nproc)))} step cargo test --workspace --locked --no-fail-fast "$@"
 }
 
 # all_tests ARGUMENT...: as cargo_test, with the tests of all tiers
@@ -23,6 +25,12 @@ all_tests() { cargo_test --features cluster-tests/all "$@"; }
 
 # ignored_tests ARGUMENT... -- FILTER...: as all_tests, for ignored tests, one at a time and with their output
 ignored_tests() { RUST_TEST_THREADS=${RUST_TEST_THREADS:-1} all_tests "$@" --ignored --nocapture; }
+
+# counted COMMAND...: runs a check that prints no number of tests, and counts it as one
+counted() {
+  "$@"
+  echo "check: 1 passed, 0 failed"
+}
 
 # with_program [ARGUMENT...]: with these arguments for cargo
 with_program() {
@@ -53,21 +61,20 @@ needs_root() {
 # === Without root ===
 
 # The only default feature is jemalloc, which is slow to build. The default tests do without it.
-tier_compile() { cargo_test --no-default-features --no-run; }
+tier_compile() { cargo test --workspace --locked --no-default-features --no-run; }
 
 # The Python client and the replay of recordings wait for minutes, so they run beside the other tests.
 tier_default() {
-  local replay=every_recorded_case_is_answered_as_recorded_or_as_listed status=0
+  local replay=every_recorded_case_is_answered_as_recorded_or_as_listed
   local waiting=(--no-default-features --features cluster-tests/python --test clients --test golden)
   scripts/clients.sh python-grpc >/dev/null
   tier_compile
   cargo_test "${waiting[@]}" --no-run
   with_program --no-default-features
   cargo_test "${waiting[@]}" -- --exact the_python_sdk_finds_its_way_over_grpc $replay >"$work/waiting.log" 2>&1 &
-  cargo_test --no-default-features -- --skip $replay || status=$?
-  wait $! || status=$?
+  cargo_test --no-default-features -- --skip $replay
+  wait $!
   cat "$work/waiting.log"
-  return $status
 }
 
 # The default tests that start no node.
@@ -80,10 +87,14 @@ tier_unit() {
   cargo_test --no-default-features --lib --bins "${programs[@]}"
 }
 
+test_scripts() {
+  "$(venv pytest scripts/requirements/pytest.txt)/bin/python" -B -m pytest -q -p no:cacheprovider \
+    bench/test_compare.py scripts/test_tiers.py | sed -E 's/^([0-9]+ (passed|failed))/scripts: \1/'
+}
+
 tier_lint() {
-  scripts/check
-  "$(venv pytest scripts/requirements/pytest.txt)/bin/python" -B -m pytest -q -p no:cacheprovider bench/test_compare.py |
-    sed -E 's/^([0-9]+ (passed|failed))/bench: \1/'
+  step scripts/check
+  step test_scripts
 }
 
 tier_full() {
@@ -101,20 +112,20 @@ tier_interop() {
   with_program
   all_tests --test native -- balancers:: dns:: logins:: rollouts::python:: rollouts::layouts:: webhooks::events:: cli::recipes::
   ignored_tests --test native -- rollouts::python::
+  RUST_TEST_THREADS=$(nproc) all_tests --test clients -- --include-ignored
+  step scripts/monitoring.sh "$ROLLCALL_BIN"
+  step scripts/api-schema.sh "$ROLLCALL_BIN"
   if unshare --mount true 2>/dev/null; then
     scripts/identity-providers.sh samba >/dev/null
     ignored_tests --test native -- logins::active_directory::
   else
     echo "skipped: Samba needs root and a mount namespace"
   fi
-  RUST_TEST_THREADS=$(nproc) all_tests --test clients -- --include-ignored
-  scripts/monitoring.sh "$ROLLCALL_BIN"
-  scripts/api-schema.sh "$ROLLCALL_BIN"
 }
 
 tier_console() {
   with_program
-  scripts/console-test.sh
+  step scripts/console-test.sh
 }
 
 tier_ecosystem() {
@@ -123,7 +134,7 @@ tier_ecosystem() {
   with_program
   ignored_tests --test long -- ecosystem:: --skip migration::
   ignored_tests --test native -- logins::keycloak::
-  python3 -B cluster-tests/ecosystem/recipes/run.py OrdersTest "$(scripts/ecosystem.sh)" "$ROLLCALL_BIN"
+  step python3 -B cluster-tests/ecosystem/recipes/run.py OrdersTest "$(scripts/ecosystem.sh)" "$ROLLCALL_BIN"
 }
 
 # 9fd9bf0 is the oldest release whose members work beside today's.
@@ -141,7 +152,7 @@ tier_upgrade() {
   export AGEING_TOMBSTONES=${AGEING_TOMBSTONES:-30000}
   ignored_tests --test native -- ageing::old_tombstones
   # Members of this version and of a test-only next one replace each other, forwards and back.
-  ROLLCALL_SEEDS=60 cargo test --locked -p rollcall-distro --features next-format --test replication --test formats
+  ROLLCALL_SEEDS=60 step cargo test --locked -p rollcall-distro --features next-format --test replication --test formats
 }
 
 tier_rnacos() {
@@ -165,24 +176,22 @@ tier_migration() {
 
 # The library cluster-tests sends signals, so Windows does not have it.
 tier_platforms() {
-  scripts/cross.sh check aarch64-apple-darwin cluster-tests
-  scripts/cross.sh check x86_64-pc-windows-msvc
-  echo "platforms: 2 passed, 0 failed"
+  step counted scripts/cross.sh check aarch64-apple-darwin cluster-tests
+  step counted scripts/cross.sh check x86_64-pc-windows-msvc
 }
 
 # These programs use our crates, but have workspaces of their own.
 tier_standalone() {
   needs c++ g++
   cp Cargo.lock fuzz/Cargo.lock
-  cargo check --manifest-path fuzz/Cargo.toml --target-dir "$target/standalone"
-  cargo check --locked --manifest-path bench/client/Cargo.toml --target-dir "$target/standalone"
-  echo "standalone: 2 passed, 0 failed"
+  step counted cargo check --manifest-path fuzz/Cargo.toml --target-dir "$target/standalone"
+  step counted cargo check --locked --manifest-path bench/client/Cargo.toml --target-dir "$target/standalone"
 }
 
 # The simulation of whole nodes reads its range of seeds from SIM_PART. The shorter ones are dealt out to the parts.
 tier_sim() {
   local part=${SIM_PART:-1/1} number=0
-  simulate() { cargo test --locked --profile sim -p "rollcall-$1" --test "$2" -- --nocapture "${@:3}"; }
+  simulate() { step cargo test --locked --profile sim -p "rollcall-$1" --test "$2" -- --nocapture "${@:3}"; }
   deal() { ((number++ % ${part#*/} + 1 != ${part%/*})) || simulate "$@"; }
   ROLLCALL_SIM_THOROUGH=1 deal node simulation
   deal node features --ignored million
@@ -195,7 +204,6 @@ tier_sim() {
   ROLLOUT_SEEDS=20000 deal rollout simulation no_fault
   ROLLOUT_SEEDS=20000 deal rollout simulation a_good_content
   ROLLCALL_FUZZ_RUNS=1000000 deal fuzz mutate
-  # Last, because a seed that is known to fail ends the tier.
   simulate node simulation --ignored
 }
 
@@ -230,7 +238,7 @@ tier_soak() {
   CLUSTER_TESTS_FLAGS=$(with_many_threads) RUST_TEST_THREADS=6 ignored_tests --test long -- soak::
   ignored_tests --test timed --test cluster -- many_clients:: overload:: memory:: tls::
   # Optimise the clients too. Otherwise these tests measure the clients instead of the nodes.
-  cargo test --locked --release -p cluster-tests --features all --test timed -- --ignored --nocapture --test-threads 1 _load::
+  step cargo test --locked --release -p cluster-tests --features all --test timed -- --ignored --nocapture --test-threads 1 _load::
   ignored_tests --test native -- configurations::scale cli::folders::cost events::cost rollouts::cost ai::cost logins::cost bridge::cost secrets::cost callers::cost fallbacks::cost
   ignored_tests --test native -- ageing::years
   if unshare --mount true 2>/dev/null; then
@@ -240,22 +248,22 @@ tier_soak() {
   fi
   # Twenty rounds of all crashes instead of two, and ten times the power cuts.
   STORE_ROUNDS=20 STORE_CUTS=400 cargo_test --test processes --test disk_faults
-  cargo test --locked --profile sim -p rollcall-journal --lib -- --ignored --nocapture
+  step cargo test --locked --profile sim -p rollcall-journal --lib -- --ignored --nocapture
 }
 
 tier_console-scale() {
   with_optimised_program
-  scripts/console-test.sh --long
+  step scripts/console-test.sh --long
 }
 
 # === As root ===
 
-# in_docker PROGRAM NEXT GROUP...: runs these groups of cluster-tests/deploy/run.py, with images that have these programs
+# in_docker PROGRAM NEXT GROUP...: a step that runs these groups of cluster-tests/deploy/run.py, with images that have these programs
 in_docker() {
   local python
   needs curl curl
   python=$(venv client-grpc cluster-tests/clients/python/requirements-grpc.txt)/bin/python
-  scripts/docker-engine.sh "$1" "$2" "$python" cluster-tests/deploy/run.py "${@:3}"
+  step scripts/docker-engine.sh "$1" "$2" "$python" cluster-tests/deploy/run.py "${@:3}"
 }
 
 # test_package PROGRAM: installs the Debian package with this program in a container with systemd
@@ -271,7 +279,7 @@ tier_smoke() {
   needs_root
   with_program
   in_docker "$ROLLCALL_BIN" - compose
-  scripts/console-test.sh -g 'task 9:'
+  step scripts/console-test.sh -g 'task 9:'
 }
 
 tier_deploy() {
@@ -279,34 +287,37 @@ tier_deploy() {
   HELM=$(helm_program)
   export HELM
   python=$(venv chart cluster-tests/deploy/requirements-chart.txt)/bin/python
-  "$python" -B cluster-tests/deploy/chart_guards.py
+  step "$python" -B cluster-tests/deploy/chart_guards.py
   needs_root
   needs ip iproute2
   with_optimised_program
-  unshare --net --mount "$python" -B cluster-tests/deploy/chart.py "$ROLLCALL_BIN"
+  step unshare --net --mount "$python" -B cluster-tests/deploy/chart.py "$ROLLCALL_BIN"
   ignored_tests --test native -- dns::resolvers:: dns::member_names::
   DPKG_DEB_COMPRESSOR_TYPE=none scripts/release.sh --program "$ROLLCALL_BIN" --into "$on_disk/dist"
   RELEASE_FILES=$on_disk/dist in_docker "$ROLLCALL_BIN" - compose image release manifests recreation
-  scripts/docker-engine.sh "$ROLLCALL_BIN" - python3 -B cluster-tests/ecosystem/recipes/run.py OrdersContainerTest "$(scripts/ecosystem.sh)"
-  test_package "$ROLLCALL_BIN"
+  step scripts/docker-engine.sh "$ROLLCALL_BIN" - python3 -B cluster-tests/ecosystem/recipes/run.py OrdersContainerTest "$(scripts/ecosystem.sh)"
+  step test_package "$ROLLCALL_BIN"
 }
 
-tier_chaos() {
+checker_finds_nodes_that_serve_too_early() {
   local log=$cache/logs/chaos-without-gate.log
-  needs_root
-  with_optimised_program
-  scripts/chaos.sh
-  scripts/chaos.sh --gray
   if scripts/chaos.sh --quick --without-gate --scenario slow-start >"$log" 2>&1 || ! grep -q '^slow-start: short lists: ' "$log"; then
     die "nodes served too early, and the checker did not find it"
   fi
-  echo "chaos: 1 passed, 0 failed; nodes served too early, and the checker found it"
+}
+
+tier_chaos() {
+  needs_root
+  with_optimised_program
+  step scripts/chaos.sh
+  step scripts/chaos.sh --gray
+  step counted checker_finds_nodes_that_serve_too_early
 }
 
 tier_kubernetes() {
   needs_root
   skip_for "$(scripts/mini-cluster.sh lack)"
-  scripts/kubernetes.sh
+  step scripts/kubernetes.sh
 }
 
 # The tests of the image, but the Dockerfile builds the program from a clone. Also updates a cluster to a test-only version
@@ -326,12 +337,12 @@ tier_release() {
   needs_root
   scripts/release.sh --into "$on_disk"
   (cd "$on_disk" && sha256sum --check --quiet SHA256SUMS && tar -xzf rollcall-[0-9]*-linux-*.tar.gz --strip-components 1)
-  unshare --net python3 cluster-tests/deploy/archive.py "$on_disk/rollcall"
-  test_package "$on_disk/rollcall"
+  step unshare --net python3 cluster-tests/deploy/archive.py "$on_disk/rollcall"
+  step test_package "$on_disk/rollcall"
   RELEASE_FILES=$on_disk in_docker "$on_disk/rollcall" - release
   # Installs the last commit from outside, and lets it serve.
   (cd / && cargo install --locked --git "$url" --root "$on_disk/installed" rollcall-server)
-  unshare --net python3 cluster-tests/deploy/installed.py "$on_disk/installed/bin/rollcall" "$(git rev-parse --short=7 HEAD)"
+  step unshare --net python3 cluster-tests/deploy/installed.py "$on_disk/installed/bin/rollcall" "$(git rev-parse --short=7 HEAD)"
 }
 
 # The files of a release for ARM64, with an unoptimised program, under qemu.
@@ -342,10 +353,10 @@ tier_arm64() {
   qemu=$(arm64_emulator)
   program=$(scripts/cross.sh build aarch64-unknown-linux-musl)
   DPKG_DEB_COMPRESSOR_TYPE=none scripts/release.sh --program "$program" --into "$on_disk"
-  [ "$(dpkg-deb --field "$on_disk"/rollcall_*_arm64.deb Architecture)" = arm64 ] || die "the package is not for arm64"
+  step [ "$(dpkg-deb --field "$on_disk"/rollcall_*_arm64.deb Architecture)" = arm64 ]
   tar -C "$on_disk" -xzf "$on_disk"/rollcall-[0-9]*-linux-aarch64.tar.gz --strip-components 1
-  unshare --net python3 cluster-tests/deploy/archive.py "$on_disk/rollcall" "$qemu"
-  unshare --net python3 cluster-tests/deploy/emulated_image.py "$on_disk"/rollcall-image-*-linux-aarch64.tar.gz "$qemu"
+  step unshare --net python3 cluster-tests/deploy/archive.py "$on_disk/rollcall" "$qemu"
+  step unshare --net python3 cluster-tests/deploy/emulated_image.py "$on_disk"/rollcall-image-*-linux-aarch64.tar.gz "$qemu"
   printf '#!/usr/bin/env bash\nexec %q %q "$@"\n' "$qemu" "$on_disk/rollcall" >"$on_disk/emulated"
   chmod +x "$on_disk/emulated"
   SCENARIOS_ONE_AT_A_TIME=1 ROLLCALL_BIN=$on_disk/emulated all_tests --test clients -- --exact the_python_sdk_finds_its_way_over_grpc

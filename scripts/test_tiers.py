@@ -1,0 +1,64 @@
+"""How scripts/test.sh goes on after a failure, with a stand-in for cargo."""
+
+import os
+import shutil
+import subprocess
+from pathlib import Path
+
+import pytest
+
+CARGO = """#!/usr/bin/env bash
+echo "$*" | tee -a calls >&2
+[[ ! $* =~ $FAILING ]] || { echo "error: as planned"; exit 101; }
+"""
+
+
+@pytest.fixture
+def run(tmp_path):
+    scripts = shutil.copytree(Path(__file__).parent, tmp_path / "scripts")
+    (scripts / "clients.sh").write_text("#!/bin/sh\n")
+    (tmp_path / "cargo").write_text(CARGO)
+    (tmp_path / "cargo").chmod(0o755)
+
+    def run_script(script, *arguments, failing):
+        """Returns the exit code, the last paragraph of the output, and the calls of cargo."""
+        variables = {"PATH": f"{tmp_path}:{os.environ['PATH']}", "FAILING": failing}
+        ended = subprocess.run([scripts / script, *arguments], env=variables, capture_output=True, text=True, check=False)
+        return ended.returncode, ended.stdout.rpartition("\n\n")[2], (tmp_path / "calls").read_text().splitlines()
+
+    return run_script
+
+
+def test_a_tier_without_a_failure_passes(run):
+    code, summary, _ = run("test.sh", "full", failing="nothing")
+    assert code == 0 and "failed in" not in summary
+
+
+def test_a_tier_goes_on_and_names_each_failed_step(run):
+    code, summary, calls = run("test.sh", "sim", failing="detection|mutate")
+    assert code == 1
+    assert "rollcall-node --test simulation" in calls[-1]
+    first, second = (line for line in summary.splitlines() if "failed step" in line)
+    assert "detection" in first and "mutate" in second
+
+
+def test_a_failed_set_up_ends_only_its_tier(run):
+    code, summary, calls = run("test.sh", "full", "compile", failing="^build")
+    assert code == 1 and "the program cannot be built" in summary
+    assert len(calls) == 2 and "--no-run" in calls[1]
+
+
+def test_no_default_test_runs_after_a_failed_build(run):
+    code, _, calls = run("test.sh", failing="--no-run")
+    assert code == 1 and len(calls) == 1
+
+
+def test_a_step_in_the_background_fails_its_tier(run):
+    code, summary, _ = run("test.sh", failing="--test golden -- ")
+    assert code == 1 and "--test golden" in summary
+
+
+def test_a_check_ends_at_its_first_error_and_the_next_one_runs(run):
+    code, summary, calls = run("check", "fmt", "clippy", failing="^fmt --all")
+    assert code == 1 and "failed step: fmt" in summary
+    assert [call.split()[0] for call in calls] == ["fmt", "clippy"]
