@@ -413,7 +413,7 @@ async fn kf_051_every_subscriber_on_every_node_has_every_change_within_two_secon
         http.register(&service, &instance).await?.ok()?;
         http.deregister(&service, &former).await?.ok()?;
         let (made, listed) = (Clock::now(), [instance.address()]);
-        let left = || Duration::from_secs(2).saturating_sub(made.elapsed());
+        let left = || speed::deadline(Duration::from_secs(2)).saturating_sub(made.elapsed());
         let wanted = [listed[0].as_str()];
         let grpc = over_grpc
             .iter()

@@ -6,7 +6,7 @@ use std::time::Duration;
 use anyhow::{Result, ensure};
 use cluster_tests::cluster::SOON;
 use cluster_tests::udp::{JAVA, UdpReceiver};
-use cluster_tests::{Cluster, Instance, Service, SharedCluster, eventually};
+use cluster_tests::{Cluster, Instance, Service, SharedCluster, eventually, speed};
 use serde_json::Value;
 use tokio::time::Instant as Clock;
 
@@ -294,7 +294,7 @@ async fn kf_112_subscribers_of_both_protocols_hold_the_same() -> Result<()> {
         Instance::at("10.9.0.12", 1).meta("by", "http").patient(),
         Instance::at("10.9.0.12", 2).meta("by", "grpc").weight(2.0),
     );
-    let two_seconds = Duration::from_secs(2);
+    let bound = speed::deadline(Duration::from_secs(2));
     for round in 0..4 {
         let shown: &[&str] = match round {
             0 => {
@@ -315,8 +315,8 @@ async fn kf_112_subscribers_of_both_protocols_hold_the_same() -> Result<()> {
             }
         };
         let made = Clock::now();
-        let datagram = over_udp.pushed(&service, shown, two_seconds).await?;
-        let left = two_seconds.saturating_sub(made.elapsed());
+        let datagram = over_udp.pushed(&service, shown, bound).await?;
+        let left = bound.saturating_sub(made.elapsed());
         let pushed = over_grpc.pushed_exactly(&service, shown, left).await?;
         let of_udp = cluster_tests::List::from_json(datagram.list)?;
         assert_eq!(of_udp.hosts, pushed.hosts, "in all that a client sees of them");

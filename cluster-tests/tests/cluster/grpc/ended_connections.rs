@@ -17,6 +17,12 @@ fn instance() -> Instance {
     Instance::at("10.61.0.1", 80)
 }
 
+/// A raw connection answers no detection request, so a node would close it during a slow test.
+async fn without_idle_timeout() -> Cluster {
+    let builder = Cluster::builder(1).flag("--detect-after", "10m");
+    builder.flag("--drop-after", "11m").start().await
+}
+
 async fn is_listed(node: &Node, service: &Service) -> Result<()> {
     node.http().list(service).await?.expect(&[instance().address()])
 }
@@ -33,7 +39,7 @@ async fn during_a_pause(node: &Node, connection: &mut RawConnection, frames: &[u
 #[cfg(feature = "full")]
 #[tokio::test]
 async fn a_client_may_cancel_all_its_calls_again_and_again() -> Result<()> {
-    let (cluster, service) = (Cluster::start(1).await, Service::unique("cancelling"));
+    let (cluster, service) = (without_idle_timeout().await, Service::unique("cancelling"));
     let node = cluster.node(0);
     let mut client = RawConnection::provider(node, &service, &instance()).await?;
     for n_calls in [21, 255, 2_000, 2_000] {
@@ -69,7 +75,7 @@ async fn the_peer_port_takes_cancelled_calls_and_ends_a_flood_of_them() -> Resul
 /// A client may begin more calls than it may have open, before it has read the node's settings.
 #[tokio::test]
 async fn refused_calls_do_not_add_up_over_the_life_of_a_connection() -> Result<()> {
-    let (cluster, service) = (Cluster::start(1).await, Service::unique("refused"));
+    let (cluster, service) = (without_idle_timeout().await, Service::unique("refused"));
     let node = cluster.node(0);
     let mut client = RawConnection::provider(node, &service, &instance()).await?;
     for _ in 0..10 {
@@ -82,7 +88,7 @@ async fn refused_calls_do_not_add_up_over_the_life_of_a_connection() -> Result<(
 
 #[tokio::test]
 async fn thousands_of_acknowledgements_may_arrive_at_once() -> Result<()> {
-    let (cluster, service) = (Cluster::start(1).await, Service::unique("acknowledging"));
+    let (cluster, service) = (without_idle_timeout().await, Service::unique("acknowledging"));
     let node = cluster.node(0);
     let mut client = RawConnection::provider(node, &service, &instance()).await?;
     let ack = message(

@@ -88,6 +88,7 @@ async fn an_override_ends_by_itself_and_leaves_the_others() -> Result<()> {
     )
     .await?;
     client.subscribe(&service, "").await?;
+    cluster_tests::wait::subscriptions_settled().await;
     patch(&api, &at, json!({"action": "disable", "duration": "2s"})).await?;
     client.pushed_exactly(&service, &[], SOON).await?;
     client.pushed_exactly(&service, &["10.28.7.1:80"], SOON).await?;
