@@ -66,6 +66,8 @@ pub(crate) struct Case {
     pub(crate) captured: Vec<(String, String)>,
     /// True when the number of messages depends on time, so that the whole time must pass.
     pub(crate) is_heard_whole: bool,
+    /// True when the list of differences has this case, so that a recorded message may never come.
+    pub(crate) may_differ: bool,
 }
 
 impl Case {
@@ -169,6 +171,7 @@ pub(crate) fn parse(raw: &Value, has_headers: bool) -> Result<Case> {
         wait: millis(raw, "wait_ms"),
         captured: captured.collect(),
         is_heard_whole: raw["note"] == NUMBER_VARIES,
+        may_differ: false,
     })
 }
 
@@ -310,6 +313,7 @@ pub(crate) fn answered(answer: Value) -> Case {
         wait: Duration::ZERO,
         captured: Vec::new(),
         is_heard_whole: false,
+        may_differ: false,
     }
 }
 

@@ -20,7 +20,7 @@ use crate::answers::Answering;
 use crate::case::{Case, numbered};
 use crate::compare::has_all_messages;
 use crate::placeholders::shortened;
-use crate::pushes::without_superseded;
+use crate::pushes::{overtime, without_superseded};
 
 /// Longest wait for an answer.
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -227,7 +227,9 @@ impl Connection {
         let mut messages: Vec<Value> = Vec::new();
         let mut deadline = Instant::now() + waited;
         let mut is_lingering = false;
-        while let Ok(Some(message)) = timeout_at(deadline.into(), stream.inbox.recv()).await {
+        while let Ok(Some(message)) =
+            timeout_at((deadline + overtime(case, &messages)).into(), stream.inbox.recv()).await
+        {
             messages.push(message);
             if !is_lingering && !is_open_end && recorded > 0 && has_all_messages(case, &messages) {
                 is_lingering = true;

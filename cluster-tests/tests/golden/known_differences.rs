@@ -166,6 +166,11 @@ impl KnownDifferences {
         }
     }
 
+    /// True for a case that need not be answered as recorded.
+    pub(crate) fn covers(&self, key: &Key) -> bool {
+        self.entries.contains_key(key) || self.is_whole(&key.0)
+    }
+
     /// Entries for cases that do not exist.
     pub(crate) fn unknown(&self, known: &BTreeSet<Key>) -> Vec<Key> {
         self.entries

@@ -53,7 +53,7 @@ fn every_recorded_case_is_answered_as_recorded_or_as_listed() {
             .into_iter()
             .filter(|file| only.is_empty() || only.split(',').any(|name| name == *file))
     };
-    let replayed = schedule::replay_all(files()).unwrap();
+    let replayed = schedule::replay_all(files(), &differences).unwrap();
 
     let (mut wrong, mut counts, mut n_mutations) = (Vec::new(), BTreeMap::new(), 0);
     let mut missing: BTreeMap<&str, usize> = BTreeMap::new();

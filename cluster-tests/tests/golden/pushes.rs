@@ -1,10 +1,13 @@
 //! Decides which pushes are compared, over gRPC and over UDP.
 
+use std::time::Duration;
+
 use anyhow::{Result, ensure};
+use cluster_tests::speed;
 use serde_json::{Value, json};
 
 use crate::case::Case;
-use crate::compare::recorded_among;
+use crate::compare::{has_all_messages, recorded_among};
 
 /// The list in a push. `None` for other messages.
 fn list(message: &Value) -> Option<&Value> {
@@ -45,6 +48,17 @@ pub(crate) fn without_superseded(case: &Case, messages: Vec<Value>) -> Vec<Value
         .enumerate()
         .filter(|(i, m)| is_recorded.contains(i) || !is_superseded(*i, m));
     kept.map(|(_, message)| message.clone()).collect()
+}
+
+/// Time to listen beyond that of the recorder. It is above zero only while a message that must come is missing, and speed is
+/// not judged.
+pub(crate) fn overtime(case: &Case, messages: &[Value]) -> Duration {
+    let may_vary = case.is_heard_whole || case.volatile.iter().any(|place| place == "/received");
+    if case.may_differ || may_vary || case.answer["received"].is_null() || has_all_messages(case, messages) {
+        Duration::ZERO
+    } else {
+        speed::deadline(Duration::ZERO)
+    }
 }
 
 /// Checks the last push, for cases in which the number of pushes may vary.

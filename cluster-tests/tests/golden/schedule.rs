@@ -14,6 +14,7 @@ use anyhow::{Result, anyhow};
 use crate::case::Case;
 use crate::compare::Comparison;
 use crate::files;
+use crate::known_differences::KnownDifferences;
 use crate::replay::replay;
 
 /// The cases of a file with our answers, or why the file could not be finished.
@@ -25,13 +26,17 @@ type Replayed = Result<Vec<(Case, Comparison)>>;
 /// The recordings cannot be read.
 pub(crate) fn replay_all(
     names: impl Iterator<Item = &'static str>,
+    differences: &KnownDifferences,
 ) -> Result<BTreeMap<&'static str, Replayed>> {
     let loaded = names.map(|file| Ok((file, files::load(file)?)));
     let mut recordings: Vec<_> = loaded.collect::<Result<_>>()?;
     recordings.sort_by_key(|(_, cases)| Reverse(cases.iter().map(Case::waiting_time).sum::<Duration>()));
 
     let mut threads = Vec::new();
-    for (file, cases) in recordings {
+    for (file, mut cases) in recordings {
+        for case in &mut cases {
+            case.may_differ = differences.covers(&(file.to_owned(), case.name.clone()));
+        }
         let (waits, turn_end) = mpsc::channel();
         // Starting and killing a node block the thread, so files share none.
         let thread = thread::spawn(move || {

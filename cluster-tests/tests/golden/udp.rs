@@ -21,7 +21,7 @@ use tokio::time::{Instant, timeout, timeout_at};
 use crate::case::{Case, numbered};
 use crate::compare::{has_all_messages, recorded_among};
 use crate::http::Replayer;
-use crate::pushes::without_superseded;
+use crate::pushes::{overtime, without_superseded};
 
 /// Largest datagram.
 const LARGEST: usize = 1 << 16;
@@ -201,7 +201,9 @@ impl Ports {
         let names = services(case);
         let mut datagrams = std::mem::take(&mut self.early);
         let mut deadline = Instant::now() + listened;
-        while let Ok(Some(datagram)) = timeout_at(deadline, self.came.recv()).await {
+        while let Ok(Some(datagram)) =
+            timeout_at(deadline + overtime(case, &datagrams), self.came.recv()).await
+        {
             if names.contains(&datagram["json"]["data"]["name"]) {
                 datagrams.push(datagram);
             }
