@@ -28,8 +28,10 @@ PUBLIC = "public"
 SOON = 10
 # Seconds in which a client must have found another node. The clients wait some seconds between their attempts.
 RECONNECTED = 40
+# Shortest deadline where a slow machine must fail no test, as in `cluster_tests::speed`.
+HANG = 60 if os.environ.get("CLUSTER_TESTS_JUDGE_SPEED") == "false" else 0
 # Longest time of a scenario, in seconds.
-PATIENCE = 120
+PATIENCE = 120 + HANG
 
 ODD_GROUP = "G_1-a.b:c"
 OTHER_NAMESPACE = "7b0b4c1e-blue"
@@ -96,7 +98,8 @@ def until(what, within, attempt):
 
 
 async def until_async(what, within, attempt):
-    """As `until`, for coroutines."""
+    """As `until`, for coroutines. They share one thread, so each waits for at least `HANG`."""
+    within = max(within, HANG)
     deadline = time.monotonic() + within
     while True:
         try:

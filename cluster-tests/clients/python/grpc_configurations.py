@@ -24,6 +24,8 @@ from grpc_connections import CLIENT, close_clients, configuration_client
 LISTENING = SOON + 5
 # Number of configurations of one client in `config_many`.
 MANY = 200
+# Publications that are open at once. The timeout of each includes its wait behind the others.
+AT_ONCE = 20
 
 
 async def publish(client, data_id, text, **more):
@@ -117,10 +119,14 @@ async def config_many():
     publishers, listening = [await configuration_client(node) for node in (0, 2)], await configuration_client(1)
     data_ids = [f"{CLIENT}-many-{number}" for number in range(MANY)]
 
+    places = asyncio.Semaphore(AT_ONCE)
+
+    async def publish_one(number, text):
+        async with places:
+            await publish(publishers[number % 2], data_ids[number], f"{text} {data_ids[number]}")
+
     async def publish_all(text):
-        await asyncio.gather(
-            *(publish(publishers[n % 2], data_id, f"{text} {data_id}") for n, data_id in enumerate(data_ids))
-        )
+        await asyncio.gather(*(publish_one(number, text) for number in range(MANY)))
 
     await publish_all("old")
     heard = [await Heard.by(listening, data_id) for data_id in data_ids]
@@ -190,9 +196,8 @@ async def config_restart():
 SCENARIOS = {
     "config_publish": config_publish,
     "config_listen": config_listen,
-    "config_many": config_many,
     "config_compare_and_swap": config_compare_and_swap,
     "config_namespace": config_namespace,
 }
-# Scenarios that kill a node.
-ALONE = {"config_restart": config_restart}
+# Scenarios that kill a node, or whose burst would delay the calls of all others.
+ALONE = {"config_many": config_many, "config_restart": config_restart}

@@ -258,6 +258,7 @@ async fn pass(name: &'static str, wanted: &[&str]) {
         Err(error) => panic!("{error}"),
     };
     let cluster = Cluster::start(3).await;
+    cluster.all_vote().await;
     match scenarios(name, &command, &cluster).await {
         Ok(passed) => {
             println!("{name}: {} scenarios passed", passed.len());
