@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
 # Runs the tests. CONTRIBUTING.md says what each tier has and needs.
 #
-#   scripts/test.sh            the default run: `cargo test --workspace`, and the official Python client. Needs no root
+#   scripts/test.sh            the default run: unit tests, and the main paths of all features. Needs no root
 #   scripts/test.sh TIER...    these tiers instead. Each passes by itself
 #
-#   without root:  unit lint full interop console ecosystem upgrade rnacos migration platforms standalone,
+#   without root:  unit extended lint full interop console ecosystem upgrade rnacos migration platforms standalone,
 #                  and `sim K/N` for the K-th of N parts
 #   optimised:     build performance hostile soak console-scale
 #   as root:       smoke deploy chaos kubernetes image release arm64
@@ -14,9 +14,9 @@
 # ROLLCALL_BIN names the program under test. .cache/logs has the output of each tier. The last line is `N passed, N failed`.
 source "$(dirname "$0")/lib.sh"
 
-all=(default lint full interop console ecosystem upgrade rnacos sim performance hostile soak console-scale deploy chaos
+all=(extended lint full interop console ecosystem upgrade rnacos sim performance hostile soak console-scale deploy chaos
   kubernetes image release platforms standalone arm64)
-others=(unit compile build smoke migration renew-instructions)
+others=(default unit compile build smoke migration renew-instructions)
 
 # tier_named NAME: prints the tier with this name, or the one that has the tests of a layer of 0.2.0
 tier_named() {
@@ -24,7 +24,7 @@ tier_named() {
     tools) echo compile ;;
     check) echo lint ;;
     simulation) echo unit ;;
-    golden | library) echo default ;;
+    golden | library) echo extended ;;
     cluster | native) echo full ;;
     clients | other-clients | monitoring | outside) echo interop ;;
     timed) echo performance ;;
@@ -60,6 +60,10 @@ while [ $# -gt 0 ]; do
   shift
 done
 
+tiers=${named:-default}$added
+# `extended` has all tests of the default run.
+[[ $tiers != *extended* ]] || tiers=${tiers//default/extended}
+
 logs=$cache/logs
 mkdir -p "$logs"
 # The memory allocator and a part of the TLS library are written in C.
@@ -87,7 +91,7 @@ failures() {
 }
 
 summary='' n_passed=0 n_failed=0
-for tier in $(tr ' ' '\n' <<<"${named:-default}$added" | awk 'NF && !seen[$0]++'); do
+for tier in $(tr ' ' '\n' <<<"$tiers" | awk 'NF && !seen[$0]++'); do
   say "$tier"
   began=$SECONDS status=0
   scripts/tiers.sh "$tier" 2>&1 </dev/null | tee "$logs/$tier.log" || status=$?

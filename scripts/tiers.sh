@@ -60,24 +60,45 @@ needs_root() {
 
 # === Without root ===
 
-# The only default feature is jemalloc, which is slow to build. The default tests do without it.
-tier_compile() { cargo test --workspace --locked --no-default-features --no-run; }
+# compile_tests FEATURE: with this feature of cluster-tests, and without jemalloc, which is slow to build
+compile_tests() { cargo test --workspace --locked --no-default-features --features "cluster-tests/$1" --no-run; }
 
-# The Python client and the replay of recordings wait for minutes, so they run beside the other tests.
-tier_default() {
-  local replay=every_recorded_case_is_answered_as_recorded_or_as_listed
-  local waiting=(--no-default-features --features cluster-tests/python --test clients --test golden)
+# workspace_tests FEATURE [FILTER...]: runs what compile_tests builds. The Python client and the replay of recordings wait for
+# minutes, so they run beside the other tests.
+workspace_tests() {
+  local features=(--no-default-features --features "cluster-tests/$1")
+  local waiting=(the_python_sdk_finds_its_way_over_grpc every_recorded_case_is_answered_as_recorded_or_as_listed)
   scripts/clients.sh python-grpc >/dev/null
-  tier_compile
-  cargo_test "${waiting[@]}" --no-run
+  compile_tests "$1"
   with_program --no-default-features
-  cargo_test "${waiting[@]}" -- --exact the_python_sdk_finds_its_way_over_grpc $replay >"$work/waiting.log" 2>&1 &
-  cargo_test --no-default-features -- --skip $replay
+  cargo_test "${features[@]}" --test clients --test golden -- --exact "${waiting[@]}" >"$work/waiting.log" 2>&1 &
+  cargo_test "${features[@]}" -- "${waiting[@]/#/--skip=}" "${@:2}"
   wait $!
   cat "$work/waiting.log"
 }
 
-# The default tests that start no node.
+tier_compile() { compile_tests python; }
+
+# One seed of each simulation, and none of the long cases. Outside cluster-tests these are skipped by name: a feature of a low
+# crate would compile all crates above it again for the next tier.
+tier_default() {
+  export ROLLCALL_SEEDS=1 MIRROR_SEEDS=1 STORE_SEED=1 STORE_ROUNDS=1 ROLLCALL_FUZZ_RUNS=5000
+  workspace_tests python \
+    --skip invariants_hold_while_ --skip invariants_hold_when_ --skip invariants_hold_in_a_partition --skip partition_scripts:: \
+    --skip the_same_seed_gives_the_same_trace --skip every_planted_fault_is_caught --skip each_planted_fault_is_found \
+    --skip a_good_content_arrives_unaided --skip large_rows:: --skip unreached_leader::a_leader_that_ \
+    --skip fleet::a_member_that_dials --skip ageing::kf_103 --skip fuzzy::services_that_come_and_go \
+    --skip interleaving::a_tick_races --skip interleaving::changes_race_with_each_other \
+    --skip moving::nobody_is_asked --skip moving::clients_that_come_back --skip pushing::kf_054 --skip pushing::an_answer_to \
+    --skip udp::a_port_gets_no --skip udp::kf_060 --skip udp::subscriptions_are_bounded --skip udp::an_empty_service \
+    --skip hostile::calls_to_a_server_that_hangs --skip applications::two_applications
+}
+
+tier_extended() {
+  workspace_tests extended
+}
+
+# The tests of `extended` that start no node.
 tier_unit() {
   local path name programs=()
   for path in crates/*/tests/*.rs crates/*/tests/*/main.rs; do

@@ -5,14 +5,24 @@
 //! `scripts/clients.sh` builds and installs the programs. If a client cannot be installed, its test fails.
 //! `scripts/test.sh` runs the Python client over gRPC, and its tier `interop` all clients.
 
+// Tests of other tiers use the rest. `scripts/check` lints with all features.
+#![cfg_attr(not(feature = "all"), allow(dead_code, unused_imports))]
+
+#[cfg(feature = "all")]
 mod ai;
+#[cfg(feature = "all")]
 mod dns;
+#[cfg(feature = "all")]
 mod fallbacks;
+#[cfg(feature = "all")]
 mod login;
 #[cfg(feature = "all")]
 mod races;
+#[cfg(feature = "all")]
 mod rolling_restart;
+#[cfg(feature = "all")]
 mod secrets;
+#[cfg(feature = "all")]
 mod tls;
 
 use std::collections::BTreeSet;
@@ -79,17 +89,20 @@ async fn the_python_sdk_finds_its_way_over_grpc() {
     run("python-grpc", &GRPC).await;
 }
 
+#[cfg(feature = "all")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_python_sdk_finds_its_way_over_http() {
     let without = [&HTTP[..], &["service_pages", "udp_push"]].concat();
     run("python-http", &without).await;
 }
 
+#[cfg(feature = "all")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_python_sdk_of_the_second_generation_finds_its_way() {
     run("python-2", &GRPC).await;
 }
 
+#[cfg(feature = "all")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn parsers_of_others_read_metrics_and_the_description() {
     pass(

@@ -47,6 +47,7 @@ async fn an_abandoned_publication_is_not_stored() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn an_abandoned_deregistration_removes_the_instance_and_its_override() -> Result<()> {
     let cluster = Cluster::start(1).await;

@@ -75,6 +75,7 @@ async fn declines(
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn kf_038_an_instance_declines_by_its_own_times_on_every_node() -> Result<()> {
     let cluster = CLUSTER.get().await;

@@ -151,6 +151,7 @@ async fn an_advertised_address_that_is_no_member_is_refused() -> Result<()> {
     refused(&["--bind", &bind, "--advertise", &own, "--members", &other], &own).await
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn an_address_that_leads_to_no_single_machine_is_refused() -> Result<()> {
     for wrong in ["0.0.0.0:8848", "[::]:8848", "224.0.0.1:8848", "[ff02::1]:8848"] {
@@ -328,6 +329,7 @@ async fn an_advertised_address_that_leads_nowhere_is_told_by_name() -> Result<()
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn an_address_server_that_does_not_list_the_node_or_does_not_answer_is_named() -> Result<()> {
     let block = Block::claim(1);

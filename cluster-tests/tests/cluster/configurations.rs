@@ -151,6 +151,7 @@ async fn a_name_that_no_configuration_can_have_hides_no_change_of_others() -> Re
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_removed_configuration_is_missing_at_every_node_at_once() -> Result<()> {
     let cluster = CLUSTER.get().await;
@@ -402,6 +403,7 @@ async fn whatever_fails_every_listener_ends_with_the_newest_text() -> Result<()>
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn nobody_hears_that_a_text_is_missing_before_the_former_server_is_taken_over() -> Result<()> {
     // Other tests must not change the former server during an import.
@@ -678,6 +680,7 @@ async fn the_command_line_replaces_no_encrypted_text() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn an_export_keeps_the_keys_of_encrypted_texts() -> Result<()> {
     let cluster = strict_node().await;

@@ -32,6 +32,7 @@ async fn further_connections_from_an_address_are_refused_without_a_word() -> Res
 
 /// KF-062: the limit is 100 and 130 clients connect. The first 100 work undisturbed. The others are refused cleanly:
 /// their stream ends and their calls get 301.
+#[cfg(feature = "extended")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn kf_062_at_the_limit_some_work_undisturbed_and_the_rest_are_refused_cleanly() -> Result<()> {
     let cluster = Cluster::builder(1)

@@ -188,6 +188,7 @@ async fn a_full_disk_stops_a_first_start_only_and_is_told() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_member_with_a_full_disk_says_that_its_data_are_old_and_the_leader_reports_it() -> Result<()> {
     const PATIENCE: Duration = Duration::from_secs(90);

@@ -61,6 +61,7 @@ async fn a_service_made_for_persistent_instances_refuses_others_at_every_node() 
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_service_with_ephemeral_instances_refuses_persistent_ones_at_every_node() -> Result<()> {
     let cluster = CLUSTER.get().await;

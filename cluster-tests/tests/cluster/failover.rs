@@ -173,6 +173,7 @@ async fn a_killed_node_leaves_no_gap_in_any_list() -> Result<()> {
 }
 
 /// So few clients return within the grace on any machine.
+#[cfg(feature = "extended")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_killed_node_with_few_clients_leaves_no_gap_in_any_list() -> Result<()> {
     kill_a_node(3).await
@@ -486,6 +487,7 @@ async fn a_terminated_node_stops_in_good_order() -> Result<()> {
 }
 
 /// KF-079: when clients die together with their node, their instances are removed after a timeout.
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn clients_that_die_with_their_node_are_gone_after_the_grace() -> Result<()> {
     let cluster = Cluster::start(3).await;
@@ -673,6 +675,7 @@ async fn a_client_deregisters_at_another_node_when_its_node_hangs() -> Result<()
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test(flavor = "multi_thread")]
 async fn a_client_deregisters_at_another_node_while_its_node_stops() -> Result<()> {
     let (cluster, service) = (with_long_grace().await, Service::unique("left"));

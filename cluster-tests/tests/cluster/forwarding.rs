@@ -106,6 +106,7 @@ async fn a_registration_is_accepted_by_the_owner_through_every_node() -> Result<
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn writes_of_the_later_generations_reach_the_owner_through_every_node() -> Result<()> {
     let cluster = CLUSTER.get().await;
@@ -147,6 +148,7 @@ async fn writes_of_the_later_generations_reach_the_owner_through_every_node() ->
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_deregistration_reaches_the_owner_through_every_node() -> Result<()> {
     let cluster = CLUSTER.get().await;
@@ -170,6 +172,7 @@ async fn a_deregistration_reaches_the_owner_through_every_node() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn an_update_reaches_the_owner_through_every_node() -> Result<()> {
     let cluster = CLUSTER.get().await;
@@ -246,6 +249,7 @@ async fn a_beat_through_every_node_keeps_the_instance_alive() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_beat_of_an_unknown_instance_is_answered_by_the_owner() -> Result<()> {
     let cluster = CLUSTER.get().await;

@@ -68,6 +68,7 @@ fn is_done(reply: &Reply) -> bool {
 
 /// KF-013: the first registration of a new address succeeds through each API version at a node that is not the owner,
 /// and is listed there at once.
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn kf_013_a_first_registration_through_each_generation_is_listed_at_once() -> Result<()> {
     let cluster = CLUSTER.get().await;
@@ -85,6 +86,7 @@ async fn kf_013_a_first_registration_through_each_generation_is_listed_at_once()
 }
 
 /// KF-014: each API version refuses an update of an unknown instance and stores nothing of it.
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn kf_014_updates_and_patches_of_unknown_instances_are_refused_in_each_generation() -> Result<()> {
     let cluster = CLUSTER.get().await;
@@ -547,6 +549,7 @@ async fn kf_108_odd_methods_and_paths_get_the_answers_of_http() -> Result<()> {
 
 /// KF-109: a registration by query, by form and by half of each, with each content type that a form may have, stores
 /// the same instance. JSON is not read as parameters.
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn kf_109_a_form_is_read_whatever_its_content_type_is_called() -> Result<()> {
     let cluster = CLUSTER.get().await;

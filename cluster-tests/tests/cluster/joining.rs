@@ -72,6 +72,7 @@ async fn each_holds_what_any_took(host: &str) -> Result<()> {
 }
 
 /// KF-076: members may be host names. The others recognise a member that starts again.
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn members_may_be_host_names() -> Result<()> {
     each_holds_what_any_took("localhost").await

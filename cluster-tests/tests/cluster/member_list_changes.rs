@@ -259,6 +259,7 @@ async fn a_member_that_is_down_is_left_alone_once_it_is_out() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_file_that_will_not_do_changes_nothing_and_is_named_with_its_line() -> Result<()> {
     let cluster = Cluster::builder(2).member_file().start().await;
@@ -298,6 +299,7 @@ async fn a_file_that_will_not_do_changes_nothing_and_is_named_with_its_line() ->
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn an_address_server_drives_a_cluster() -> Result<()> {
     let server = AddressServer::start().await?;

@@ -15,6 +15,7 @@ fn is(wanted: &Instance) -> impl Fn(&List) -> Result<()> {
     move |list| list.expect_only(&wanted)
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn kf_029_a_deregistration_ends_what_the_operator_set() -> Result<()> {
     let cluster = CLUSTER.get().await;
@@ -71,6 +72,7 @@ async fn kf_029_a_registration_without_a_deregistration_keeps_what_the_operator_
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn an_update_of_an_instance_registered_over_grpc_lasts_until_it_deregisters() -> Result<()> {
     let cluster = CLUSTER.get().await;
@@ -103,6 +105,7 @@ async fn an_update_of_an_instance_registered_over_grpc_lasts_until_it_deregister
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn kf_030_any_text_comes_back_as_it_was_sent() -> Result<()> {
     let cluster = CLUSTER.get().await;
@@ -241,6 +244,7 @@ async fn an_update_shows_in_detail_and_can_disable() -> Result<()> {
         .refused(404, "no matched ip found!")
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn of_changes_at_one_moment_through_different_nodes_none_is_lost() -> Result<()> {
     let cluster = CLUSTER.get().await;

@@ -253,6 +253,7 @@ async fn metrics_tell_what_has_happened() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_node_describes_its_http_surface() -> Result<()> {
     let cluster = CLUSTER.get().await;

@@ -106,6 +106,7 @@ async fn connections_even_out_by_themselves() -> Result<()> {
 }
 
 /// A node that is cut off from the others moves its clients to them, serves clients that stay, and shows its state.
+#[cfg(feature = "extended")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_in_a_minority_sends_its_clients_to_the_others() -> Result<()> {
     let cluster = Cluster::builder(3).proxied().start().await;

@@ -80,6 +80,7 @@ async fn operators_see_the_load_and_even_it_out() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn in_v3_changes_are_posted_and_answered_in_a_result() -> Result<()> {
     let cluster = Cluster::start(2).await;

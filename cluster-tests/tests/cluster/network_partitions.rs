@@ -117,6 +117,7 @@ async fn a_stream_that_breaks_again_and_again_loses_nothing() -> Result<()> {
 }
 
 /// KF-068: a frozen node delays nobody.
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_write_whose_owner_cannot_be_reached_is_taken_by_another_in_time() -> Result<()> {
     let cluster = Cluster::builder(3).proxied().start().await;
@@ -141,6 +142,7 @@ async fn a_write_whose_owner_cannot_be_reached_is_taken_by_another_in_time() -> 
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn an_instance_that_beats_on_one_side_is_on_both_after_healing() -> Result<()> {
     let cluster = Cluster::builder(3).proxied().start().await;
@@ -197,6 +199,7 @@ async fn an_instance_that_beats_on_one_side_is_on_both_after_healing() -> Result
 }
 
 /// KF-078: both sides of a cut serve, and afterwards all nodes have the same data.
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn what_was_removed_on_one_side_does_not_come_back() -> Result<()> {
     let cluster = Cluster::builder(3).proxied().start().await;

@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 static CLUSTER: SharedCluster = SharedCluster::while_used(3);
 
 /// KF-094: each of three nodes has a subscriber. Each node lists all three, also in pages, and only its own on request.
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn kf_094_each_node_lists_the_subscribers_of_all() -> Result<()> {
     let cluster = CLUSTER.get().await;
@@ -168,6 +169,7 @@ async fn services_are_found_by_expressions_and_by_words_with_stars() -> Result<(
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn every_node_tells_the_addresses_of_all_members() -> Result<()> {
     let cluster = CLUSTER.get().await;

@@ -62,6 +62,7 @@ async fn namespaces(http: &Http) -> Result<[Vec<String>; 3]> {
 }
 
 /// KF-026: a namespace that nobody created accepts registrations, has only these, and is listed as long as it has any.
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn kf_026_a_namespace_that_nobody_made_is_listed_while_it_holds_data() -> Result<()> {
     let cluster = CLUSTER.get().await;
@@ -112,6 +113,7 @@ async fn kf_026_a_namespace_that_nobody_made_is_listed_while_it_holds_data() -> 
 
 /// KF-033: one call sets metadata for two of three instances. The answer names both, all nodes agree, and subscribers
 /// get the change. The same when a key is removed.
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn kf_033_metadata_of_many_rows_are_set_and_removed_everywhere() -> Result<()> {
     let cluster = CLUSTER.get().await;
@@ -269,6 +271,7 @@ async fn kf_046_protection_is_for_clients_and_operators_see_how_it_is() -> Resul
 
 /// KF-092: an instance that an operator disabled stays disabled when its client reconnects through another node, until
 /// the client deregisters it.
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn kf_092_a_disabled_instance_stays_so_when_its_client_reconnects_elsewhere() -> Result<()> {
     let cluster = CLUSTER.get().await;
@@ -317,6 +320,7 @@ async fn kf_092_a_disabled_instance_stays_so_when_its_client_reconnects_elsewher
 
 /// KF-099: an instance that an operator disables disappears from all lists at once, and neither beats nor registrations
 /// bring it back. A deletion lasts until the next full beat, and does not affect an instance of a gRPC connection.
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn kf_099_live_instances_can_be_disabled_but_not_deleted() -> Result<()> {
     let cluster = CLUSTER.get().await;

@@ -96,6 +96,7 @@ async fn an_instance_that_is_registered_again_moves_to_its_new_cluster() -> Resu
 }
 
 /// KF-087.
+#[cfg(feature = "extended")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn health_follows_the_port_of_the_instance_and_stays_when_its_judge_dies() -> Result<()> {
     let cluster = Cluster::start(3).await;
@@ -139,6 +140,7 @@ async fn health_follows_the_port_of_the_instance_and_stays_when_its_judge_dies()
 }
 
 /// KF-086.
+#[cfg(feature = "extended")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn no_list_is_short_after_all_nodes_were_killed() -> Result<()> {
     let cluster = Cluster::start(3).await;

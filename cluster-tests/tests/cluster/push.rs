@@ -172,6 +172,7 @@ async fn kf_054_subscribers_that_never_acknowledge_cost_others_nothing_in_time()
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_push_without_an_acknowledgement_is_sent_again() -> Result<()> {
     let cluster = CLUSTER.get().await;
@@ -428,6 +429,7 @@ async fn kf_051_every_subscriber_on_every_node_has_every_change_within_two_secon
 }
 
 /// Other tests rely on this note to show that no subscriber has got a short list.
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_reconnecting_client_notes_the_instances_that_its_lists_lose() -> Result<()> {
     let cluster = Cluster::start(1).await;

@@ -83,6 +83,7 @@ async fn kf_049_pages_are_cut_from_the_whole_count() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn kf_050_namespaces_and_groups_are_apart() -> Result<()> {
     let cluster = CLUSTER.get().await;

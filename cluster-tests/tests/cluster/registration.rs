@@ -32,6 +32,7 @@ fn with(instance: &Instance, key: &str, value: Value) -> Value {
     merged(instance.to_json(), json!({key: value}))
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn kf_001_a_list_of_clusters_is_no_cluster() -> Result<()> {
     let cluster = CLUSTER.get().await;
@@ -59,6 +60,7 @@ async fn kf_001_a_list_of_clusters_is_no_cluster() -> Result<()> {
     http.list(&service).await?.expect(&["10.4.0.1:80", "10.4.0.1:81"])
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn kf_002_ports_are_0_to_65535() -> Result<()> {
     let cluster = CLUSTER.get().await;
@@ -436,6 +438,7 @@ async fn kf_015_a_connection_that_is_not_set_up_gets_301() -> Result<()> {
     cluster.node(0).http().list(&service).await?.expect(&NOBODY)
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn kf_015_a_connection_that_the_node_dropped_gets_301() -> Result<()> {
     let cluster = Cluster::builder(1)

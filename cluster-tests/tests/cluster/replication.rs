@@ -60,6 +60,7 @@ async fn a_deregistration_on_one_node_is_listed_and_pushed_on_all() -> Result<()
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_batch_grows_and_shrinks_on_all_nodes() -> Result<()> {
     let cluster = CLUSTER.get().await;
@@ -120,6 +121,7 @@ async fn a_client_that_is_killed_is_gone_everywhere() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn an_acknowledged_write_is_in_the_next_read_of_that_node() -> Result<()> {
     let cluster = CLUSTER.get().await;

@@ -251,6 +251,7 @@ async fn churn_http(http: Http, service: Service, ip: String, (stop, n_writes): 
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_started_while_writes_go_on_becomes_equal() -> Result<()> {
     let cluster = Cluster::start(3).await;
@@ -376,6 +377,7 @@ async fn a_restarted_node_takes_over_20_megabytes() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_an_operator_set_survives_the_restart_of_every_node() -> Result<()> {
     let cluster = Cluster::start(3).await;
@@ -457,6 +459,7 @@ async fn a_node_that_crashes_again_and_again_ends_equal() -> Result<()> {
 }
 
 /// A closed terminal ends a node in good order. A node that was started to ignore this continues.
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_hangup_ends_a_node_in_good_order_or_not_at_all() -> Result<()> {
     let (block, dir) = (Block::claim(2), tempfile::tempdir()?);

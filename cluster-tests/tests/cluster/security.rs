@@ -196,6 +196,7 @@ async fn a_foreign_web_page_changes_nothing_and_runs_nothing() -> Result<()> {
 }
 
 /// The warning about a wrong syntax quotes the content, and so stands for every line with text of a client.
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn text_of_clients_forges_no_line_of_the_log_and_steers_no_terminal() -> Result<()> {
     for format in ["text", "json"] {

@@ -82,6 +82,7 @@ async fn kf_021_case_of_letters_counts() -> Result<()> {
         .expect(&NOBODY)
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn kf_018_slashes_are_letters_like_others() -> Result<()> {
     let name = unique("orders.v1");

@@ -171,6 +171,7 @@ async fn a_store_grows_from_one_node_to_three_and_back_by_member_files() -> Resu
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn an_operator_removes_a_member_that_is_gone_for_ever() -> Result<()> {
     let cluster = Cluster::start(3).await;
@@ -347,6 +348,7 @@ async fn nodes_that_ran_alone_share_one_store_and_lose_nothing() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn with_two_stores_in_a_cluster_nobody_hears_that_a_text_is_missing() -> Result<()> {
     let cluster = single_nodes_become_a_cluster(&[0, 1]).await?;

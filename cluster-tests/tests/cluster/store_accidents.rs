@@ -179,6 +179,7 @@ mod previous_release {
 }
 
 /// GF-8, and the clone as a fourth node of UR-51.
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_copy_in_the_member_list_gets_no_vote_until_its_folder_is_moved_away() -> Result<()> {
     let cluster = production(with_spare_nodes(1)).await;
@@ -310,6 +311,7 @@ async fn three_copies_of_a_prepared_node_refuse_writes_until_one_is_left() -> Re
 }
 
 /// UR-52
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn all_disks_may_be_wiped_if_each_node_is_ready_before_the_next() -> Result<()> {
     let cluster = production(with_spare_nodes(0)).await;
@@ -326,6 +328,7 @@ async fn all_disks_may_be_wiped_if_each_node_is_ready_before_the_next() -> Resul
     are_unharmed(&cluster, &PRODUCTION).await
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_node_whose_data_are_deleted_while_it_runs_refuses_writes_and_gives_a_backup() -> Result<()> {
     let cluster = Cluster::start(1).await;
@@ -397,6 +400,7 @@ async fn all_addresses_may_change_or_be_swapped_and_a_dead_node_may_get_a_new_on
 }
 
 /// GF-1. An address server may know only the nodes that run, as a DNS name does.
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn an_empty_node_that_finds_only_itself_waits_and_joins_the_old_store() -> Result<()> {
     let server = AddressServer::start().await?;
@@ -437,6 +441,7 @@ async fn without_an_expected_number_a_lone_empty_node_is_unready_beyond_the_gate
 }
 
 /// GF-2
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn one_truncated_member_file_expels_nobody() -> Result<()> {
     let cluster = production(with_spare_nodes(0)).await;

@@ -48,6 +48,7 @@ async fn heeded(cluster: &Cluster, field: &str, value: Value) {
     .await;
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_status_set_at_one_node_refuses_clients_at_all_until_it_is_taken_back() -> Result<()> {
     const REFUSED: &str = "server is DOWNnow, please try again later!";
@@ -216,6 +217,7 @@ async fn nobody_is_judged_by_beats_while_checks_are_off() -> Result<()> {
     cluster.check()
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_that_comes_back_heeds_what_was_set_before() -> Result<()> {
     let cluster = Cluster::start(3).await;
@@ -257,6 +259,7 @@ async fn a_value_that_is_neither_true_nor_false_changes_no_switch() -> Result<()
 }
 
 /// A quarantine applies to instances whenever they register: before it, after it, and at a node that has restarted.
+#[cfg(feature = "extended")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_quarantine_holds_for_rows_that_come_later_and_through_restarts() -> Result<()> {
     let cluster = Cluster::start(3).await;
@@ -303,6 +306,7 @@ async fn a_quarantine_holds_for_rows_that_come_later_and_through_restarts() -> R
     cluster.check()
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_level_of_the_log_is_set_over_http_and_has_an_effect_at_once() -> Result<()> {
     let cluster = Cluster::start(1).await;

@@ -65,6 +65,7 @@ async fn a_poll_is_followed_by_one_push_and_every_change_on_any_node_by_another(
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_grpc_provider_that_dies_leaves_the_list_of_a_udp_subscriber() -> Result<()> {
     let cluster = CLUSTER.get().await;
@@ -80,6 +81,7 @@ async fn a_grpc_provider_that_dies_leaves_the_list_of_a_udp_subscriber() -> Resu
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn clusters_are_filtered_and_part_of_the_key() -> Result<()> {
     let cluster = CLUSTER.get().await;
@@ -184,6 +186,7 @@ async fn only_clients_that_take_pushes_are_pushed_to() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn who_does_not_acknowledge_gets_the_same_bytes_once_more() -> Result<()> {
     let cluster = Cluster::start(1).await;

@@ -77,6 +77,7 @@ async fn confirms(node: &Node) {
     .await;
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test(flavor = "multi_thread")]
 async fn only_the_majority_expires_instances_and_the_other_node_says_so() -> Result<()> {
     let cut = cut("1h").await?;
@@ -118,6 +119,7 @@ async fn only_the_majority_expires_instances_and_the_other_node_says_so() -> Res
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test(flavor = "multi_thread")]
 async fn after_its_limit_the_node_hides_silent_instances_but_empties_no_list() -> Result<()> {
     let cut = cut("3s").await?;
@@ -139,6 +141,7 @@ async fn after_its_limit_the_node_hides_silent_instances_but_empties_no_list() -
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test(flavor = "multi_thread")]
 async fn the_node_counts_heartbeats_and_refuses_those_of_clients_that_fail_over() -> Result<()> {
     let cut = cut("1h").await?;

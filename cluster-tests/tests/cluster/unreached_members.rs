@@ -70,6 +70,7 @@ async fn nodes_that_reach_nobody_serve_their_snapshots_until_they_do() -> Result
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_without_a_snapshot_refuses_empty_lists_and_loads_when_a_member_answers() -> Result<()> {
     let cluster = three_with_short_times().await;
@@ -191,6 +192,7 @@ async fn members_find_each_other_although_their_names_lead_astray() -> Result<()
 }
 
 /// Connections to any loopback address come from 127.0.0.1, as if that were a gateway.
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn members_behind_address_translation_say_that_they_need_a_secret() -> Result<()> {
     const REASON: &str = "no cluster secret is set, so a connection from 127.0.0.1 is refused";

@@ -158,6 +158,7 @@ async fn the_audit_log_has_the_changes_at_all_nodes_in_pages_and_no_secret() -> 
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_downloaded_backup_can_be_restored() -> Result<()> {
     let (source, target) = (Cluster::start(1).await, Cluster::start(1).await);
@@ -191,6 +192,7 @@ async fn a_downloaded_backup_can_be_restored() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_namespace_is_found_by_id_or_name_and_marked_as_production_at_each_node() -> Result<()> {
     let (cluster, name) = (OPEN.get().await, unique("live"));

@@ -72,6 +72,7 @@ async fn only_a_short_quarantine_ends(cluster: &Cluster, service: &Service) -> R
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_short_jump_ahead_of_all_clocks_ends_nothing_and_leaves_no_wrong_date() -> Result<()> {
     let (cluster, clock) = start(3, 0).await?;

@@ -170,6 +170,7 @@ async fn a_drained_node_has_no_clients_until_it_is_the_last_one() -> Result<()> 
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn clients_of_any_node_move_on_request() -> Result<()> {
     let cluster = Cluster::start(2).await;

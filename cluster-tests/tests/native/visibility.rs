@@ -223,6 +223,7 @@ fn assert_same(before: &BTreeMap<String, String>, after: &BTreeMap<String, Strin
     assert!(changed.is_empty(), "{}", changed.join("\n"));
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn nothing_that_happens_elsewhere_changes_a_response_to_a_user() -> Result<()> {
     let cluster = Cluster::builder(2).with_login().start().await;

@@ -117,6 +117,7 @@ async fn with_documented_settings() -> Result<Cluster> {
     Ok(builder.start().await)
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_plain_restore_names_the_webhooks_that_it_switches_on() -> Result<()> {
     let production = Production::saved_by("rollcall backup --with-hashes FILE").await?;
@@ -128,6 +129,7 @@ async fn a_plain_restore_names_the_webhooks_that_it_switches_on() -> Result<()> 
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_drill_reaches_nothing_of_production() -> Result<()> {
     let commands = recipe(PAGE, "A restore drill")?;

@@ -186,6 +186,7 @@ async fn the_log_a_metric_and_why_tell_of_connections_that_the_node_has_ended() 
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_python_client_that_reconnects_twice_in_a_row_stays_listed() -> Result<()> {
     let (cluster, service) = (Cluster::start(2).await, Service::unique("twice"));

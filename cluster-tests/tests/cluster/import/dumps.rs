@@ -144,6 +144,7 @@ async fn a_dump_that_leaves_something_out_fails_and_is_not_declared_complete() -
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_dump_opens_no_cluster_silently() -> Result<()> {
     let cluster = start(&[]).await;
@@ -211,6 +212,7 @@ async fn a_dump_grants_nothing_that_may_have_been_void_at_nacos() -> Result<()> 
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_dump_of_nacos_3_brings_its_permissions_and_names_what_stays_behind() -> Result<()> {
     let cluster = start(&[]).await;

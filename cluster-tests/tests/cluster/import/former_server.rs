@@ -72,6 +72,7 @@ async fn an_import_that_cannot_search_all_namespaces_is_not_declared_complete() 
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn an_encrypted_content_is_never_stored_decrypted() -> Result<()> {
     let mut decrypted = row("", "cipher-aes-db", "hunter2");
@@ -141,6 +142,7 @@ async fn names_that_old_servers_allow_are_named_and_keep_nothing_else_out() -> R
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn changes_between_two_pages_drop_no_configuration() -> Result<()> {
     // With an addition beside the removal, even the total stays the same.
@@ -161,6 +163,7 @@ async fn changes_between_two_pages_drop_no_configuration() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_list_that_never_rests_is_not_declared_complete() -> Result<()> {
     let mut state = State::with(numbered(201));
@@ -176,6 +179,7 @@ async fn a_list_that_never_rests_is_not_declared_complete() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn the_context_path_may_be_a_slash_and_errors_name_address_and_status() -> Result<()> {
     let (cluster, mock) = (start(&[]).await, Mock::start(State::with(Vec::new())).await?);
@@ -198,6 +202,7 @@ async fn the_context_path_may_be_a_slash_and_errors_name_address_and_status() ->
         .refused(&format!("{wrong} answers 404"))
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_server_with_logins_is_told_of_and_takes_a_password_as_people_save_it() -> Result<()> {
     let state = State {

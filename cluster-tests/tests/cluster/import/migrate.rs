@@ -150,6 +150,7 @@ async fn who_can_read(node: &Node, namespace: &str) -> Result<String> {
     )
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_check_counts_all_and_names_what_cannot_come() -> Result<()> {
     let mut state = nacos();
@@ -252,6 +253,7 @@ async fn an_import_brings_all_although_its_token_ends_and_can_be_repeated() -> R
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_service_whose_name_nacos_refuses_is_named_and_keeps_no_other_out() -> Result<()> {
     let mut state = nacos();
@@ -273,6 +275,7 @@ async fn a_service_whose_name_nacos_refuses_is_named_and_keeps_no_other_out() ->
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn nobody_gains_a_right_by_an_import() -> Result<()> {
     let mut state = nacos();

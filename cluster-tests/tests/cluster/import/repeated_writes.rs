@@ -104,6 +104,7 @@ async fn a_command_that_meets_its_own_write_says_so() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_write_that_would_take_effect_twice_is_sent_once() -> Result<()> {
     let cluster = start(&[]).await;

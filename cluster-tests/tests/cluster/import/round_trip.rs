@@ -74,6 +74,7 @@ async fn ensure_equal(node: &Node, names: &BTreeSet<[String; 2]>, copy: &str, fi
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn export_then_import_gives_the_same_data() -> Result<()> {
     let cluster = start(&[("--configuration-syntax", "off")]).await;

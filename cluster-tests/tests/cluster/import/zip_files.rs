@@ -91,6 +91,7 @@ async fn an_entry_that_breaks_a_rule_is_named_and_keeps_no_other_one_out() -> Re
         .refused(400, named[0])
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn an_import_that_understands_nothing_fails() -> Result<()> {
     let cluster = start(&[]).await;
@@ -140,6 +141,7 @@ async fn an_encrypted_name_without_a_key_gets_a_warning() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_repetition_goes_on_where_the_import_has_stopped() -> Result<()> {
     let cluster = start(&[]).await;
@@ -181,6 +183,7 @@ async fn batches_fit_into_a_small_message_limit() -> Result<()> {
     )
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_user_imports_only_what_the_rights_allow() -> Result<()> {
     let cluster = Cluster::builder(1).with_login().start().await;

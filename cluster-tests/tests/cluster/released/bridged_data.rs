@@ -64,6 +64,7 @@ async fn relay(listener: TcpListener) -> Result<()> {
 }
 
 /// A node stands in for Nacos. Its history has the removal, so a bridge that had forgotten the holds would copy it.
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_bridge_still_holds_back_the_same_removals() -> Result<()> {
     let _claim = claim_address_of_nacos().await;

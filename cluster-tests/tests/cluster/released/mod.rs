@@ -48,9 +48,10 @@ const RELEASES: [&str; 10] = [
     WITH_LEVEL_7,
 ];
 
-/// This release and all later ones.
+/// This release and all later ones. The default run has only the newest.
 fn since(first: &'static str) -> impl Iterator<Item = &'static str> {
-    RELEASES.into_iter().skip_while(move |release| *release != first)
+    let later = RELEASES.into_iter().skip_while(move |release| *release != first);
+    later.filter(|release| cfg!(feature = "extended") || Some(release) == RELEASES.last())
 }
 
 fn recorded(release: &str, file: &str) -> PathBuf {

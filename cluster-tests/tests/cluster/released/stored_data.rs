@@ -395,6 +395,7 @@ async fn restart(node: &Node) {
     node.ready().await;
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn the_data_dir_of_the_first_release_is_converted_once() -> Result<()> {
     let cluster = upgraded(FIRST, Cluster::builder(1)).await?;

@@ -9,7 +9,7 @@ use cluster_tests::cluster::SOON;
 use cluster_tests::{Cluster, Instance, Service, SharedCluster, binary, eventually};
 
 use crate::released::stored_data::upgraded;
-use crate::released::{RELEASES, WITH_STORE, recorded};
+use crate::released::{FIRST, RELEASES, WITH_STORE, recorded, since};
 
 /// The lines of one kind in a release, as words without the kind.
 fn lines(release: &str, kind: &str) -> Result<Vec<Vec<String>>> {
@@ -76,7 +76,7 @@ async fn all_routes_and_their_parameters_exist() -> Result<()> {
 #[tokio::test]
 async fn all_commands_take_their_flags() -> Result<()> {
     let mut calls = BTreeSet::new();
-    for release in RELEASES {
+    for release in since(FIRST) {
         let commands = lines(release, "command")?;
         for command in &commands {
             let expanded = command.iter().flat_map(|word| match word.as_str() {

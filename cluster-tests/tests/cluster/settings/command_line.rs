@@ -4,6 +4,7 @@ use anyhow::{Context, Result, ensure};
 
 use crate::settings::{Dir, NONE, refused};
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_slip_prints_no_part_of_a_secret() -> Result<()> {
     let dir = Dir::new()?;

@@ -38,6 +38,7 @@ async fn the_address_server_of_nacos_is_taken_over() -> Result<()> {
     )
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_node_starts_with_its_last_list_while_the_address_server_is_down() -> Result<()> {
     let server = AddressServer::start().await?;

@@ -24,6 +24,7 @@ pub(crate) async fn settings(home: &Dir, variables: Variables<'_>) -> Result<Pri
         .await
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn each_spelling_of_a_variable_asks_for_a_login_against_the_file() -> Result<()> {
     let file = format!("{OFF}nacos.core.auth.admin.enabled=false\nnacos.core.auth.console.enabled=false\n");
@@ -57,6 +58,7 @@ async fn each_spelling_of_a_variable_asks_for_a_login_against_the_file() -> Resu
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_login_is_off_only_where_every_image_would_have_it_off() -> Result<()> {
     let (on, off) = (("NACOS_AUTH_ENABLE", "true"), ("NACOS_AUTH_ENABLE", "false"));
@@ -130,6 +132,7 @@ async fn only_the_variables_of_placeholders_lose_against_the_file() -> Result<()
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn properties_ask_for_a_login_however_they_are_saved() -> Result<()> {
     let mut forms = saved_forms(&format!("# logins\n{ON}"));
@@ -170,6 +173,7 @@ async fn a_placeholder_is_filled_as_spring_does() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_property_that_cannot_be_read_is_no_absent_one() -> Result<()> {
     let mixed: Vec<u8> = b"a=1\n"
@@ -264,6 +268,7 @@ async fn the_user_agent_bypass_stops_only_a_node_with_logins() -> Result<()> {
     )
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn only_a_database_that_nacos_would_use_is_awaited() -> Result<()> {
     let home = home(

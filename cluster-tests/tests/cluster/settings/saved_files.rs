@@ -99,6 +99,7 @@ async fn members_and_commands_share_secrets_that_were_saved_in_different_ways() 
     elsewhere.refused("/data/operator.token: No such file")
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn the_check_of_settings_refuses_each_file_that_a_start_refuses_and_writes_nothing() -> Result<()> {
     let (authority, foreign) = (Authority::new()?, Authority::new()?);
@@ -144,6 +145,7 @@ async fn the_check_of_settings_refuses_each_file_that_a_start_refuses_and_writes
 }
 
 /// The certificate of a member passes only if its CA was read, whichever place that has in the bundle.
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn no_certificate_of_a_bundle_is_skipped() -> Result<()> {
     let (authority, foreign) = (Authority::new()?, Authority::new()?);
@@ -172,6 +174,7 @@ async fn no_certificate_of_a_bundle_is_skipped() -> Result<()> {
     refused(&damaged.settings(flags).await?, "has no whole certificate")
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_self_signed_ca_certificate_is_trusted_under_its_name_until_it_ends() -> Result<()> {
     let (block, dir) = (Block::claim(1), Dir::new()?);

@@ -21,6 +21,7 @@ async fn publish(tls: &TlsCluster) -> Result<String> {
     Ok(text)
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn commands_beside_a_node_need_only_its_settings_even_where_clients_need_certificates() -> Result<()> {
     let clients = Authority::new()?;
@@ -69,6 +70,7 @@ async fn configurations_are_imported_only_from_a_trusted_server_under_its_name()
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn nodes_that_want_certificates_are_compared_by_the_command_and_by_each_other() -> Result<()> {
     let clients = Authority::new()?;

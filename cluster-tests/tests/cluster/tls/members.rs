@@ -152,6 +152,7 @@ async fn members_prove_themselves_by_certificates_of_their_authority_only() -> R
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_node_that_does_not_fit_says_why_and_serves_no_empty_lists() -> Result<()> {
     let case = async |mode, misfit: String, reason| {

@@ -116,6 +116,7 @@ async fn a_web_page_cannot_act_as_a_grpc_client() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_broken_file_changes_nothing_and_a_new_certificate_is_used_without_a_restart() -> Result<()> {
     let tls = TlsCluster::start(1, &[]).await?;
@@ -181,6 +182,7 @@ async fn only_valid_certificates_of_the_authority_of_clients_are_accepted() -> R
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_certificate_names_a_user_who_needs_no_password() -> Result<()> {
     let clients = Authority::new()?;
@@ -258,6 +260,7 @@ async fn unfinished_handshakes_give_way_to_clients() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_node_with_unusable_files_names_the_key_and_the_reason() -> Result<()> {
     let (authority, foreign) = (Authority::new()?, Authority::new()?);

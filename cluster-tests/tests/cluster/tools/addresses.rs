@@ -14,6 +14,7 @@ use crate::tools::CLUSTER;
 
 const UNUSABLE: [&str; 3] = ["http://h", "10.0.0.1:80", "999.1.1.1"];
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn an_address_that_nobody_can_call_is_listed_with_one_warning_for_each_service() -> Result<()> {
     let cluster = Cluster::start(2).await;
@@ -61,6 +62,7 @@ async fn an_address_that_nobody_can_call_is_listed_with_one_warning_for_each_ser
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_persistent_instance_that_nobody_can_call_becomes_unhealthy() -> Result<()> {
     let cluster = CLUSTER.get().await;

@@ -26,6 +26,7 @@ async fn eventually_metric(http: &Http, name: &str, is_wanted: impl Fn(f64) -> b
     .await;
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn prometheus_logs_in_with_basic_for_its_targets_only() -> Result<()> {
     let cluster = Cluster::builder(1).with_login().start().await;
@@ -150,6 +151,7 @@ async fn dashboards_of_nacos_get_the_metrics_of_configurations() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn what_clients_do_not_read_and_polls_under_a_host_name_are_counted() -> Result<()> {
     let cluster = Cluster::start(1).await;

@@ -186,6 +186,7 @@ async fn a_health_check_that_cannot_be_read_is_refused_and_not_switched_off() ->
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn unreadable_credentials_and_forwarded_addresses_do_not_give_way_to_others() -> Result<()> {
     let builder = Cluster::builder(1).with_login();

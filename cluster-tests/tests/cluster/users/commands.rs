@@ -244,6 +244,7 @@ async fn search_for_secrets(node: &Node, machine_token: &str) -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn an_administrator_manages_users_and_no_secret_is_written_anywhere() -> Result<()> {
     let cluster = Cluster::builder(1)

@@ -111,6 +111,7 @@ async fn operations(http: &Http) -> Result<Vec<String>> {
     Ok(all)
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn no_path_shows_or_changes_data_beyond_the_rights_of_a_user() -> Result<()> {
     let cluster = Cluster::builder(1).with_login().start().await;

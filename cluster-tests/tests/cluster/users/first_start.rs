@@ -36,6 +36,7 @@ async fn only_the_reader_of_the_log_creates_the_first_administrator_and_only_onc
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn with_warn_clients_are_served_and_named_and_operators_still_need_their_role() -> Result<()> {
     let cluster = Cluster::builder(1)

@@ -82,6 +82,7 @@ async fn lists_are_pushed_only_while_the_right_lasts() -> Result<()> {
     datagrams_until(&udp, "10.0.0.6").await.map(drop)
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn listeners_hear_only_of_configurations_that_they_may_read() -> Result<()> {
     let (cluster, admin, token) = start().await?;
@@ -119,6 +120,7 @@ async fn listeners_hear_only_of_configurations_that_they_may_read() -> Result<()
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_second_token_on_a_connection_saves_no_instance_of_a_locked_user() -> Result<()> {
     let (cluster, admin, token) = start().await?;
@@ -134,6 +136,7 @@ async fn a_second_token_on_a_connection_saves_no_instance_of_a_locked_user() -> 
     lock_ends_connection(&admin, &client).await
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_watch_by_a_pattern_follows_the_rights() -> Result<()> {
     let (cluster, admin, token) = start().await?;
@@ -154,6 +157,7 @@ async fn a_watch_by_a_pattern_follows_the_rights() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn instances_outlive_a_new_password_but_not_a_lock() -> Result<()> {
     let (cluster, admin, token) = start().await?;

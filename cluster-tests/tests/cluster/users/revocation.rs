@@ -20,6 +20,7 @@ async fn first_status(node: &Node, token: &str) -> u16 {
 }
 
 /// KF-089: each node checks the callers that reach it, whoever owns the service.
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_revocation_reaches_all_nodes_and_outlasts_cuts_and_restarts() -> Result<()> {
     let cluster = Cluster::builder(3).with_login().proxied().start().await;

@@ -109,6 +109,7 @@ async fn a_password_file_is_read_as_people_save_it() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn the_password_that_nacos_gives_to_users_of_ldap_never_logs_in() -> Result<()> {
     let cluster = start().await;
@@ -160,6 +161,7 @@ async fn the_password_that_nacos_gives_to_users_of_ldap_never_logs_in() -> Resul
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn text_of_clients_is_printed_as_text() -> Result<()> {
     let to_output = Cluster::builder(1).with_login().flag("--audit-log", "stdout");

@@ -19,6 +19,7 @@ fn has_message(body: &str) -> bool {
     serde_json::from_str::<Value>(body).is_ok_and(|body| body["message"].is_string())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_node_without_lists_refuses_the_logins_of_clients_but_not_of_operators() -> Result<()> {
     let builder = Cluster::builder(3).proxied().with_login();
@@ -46,6 +47,7 @@ async fn a_node_without_lists_refuses_the_logins_of_clients_but_not_of_operators
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_login_that_comes_too_early_gets_a_json_object() {
     let cluster = Cluster::builder(1).with_login().start().await;

@@ -4,6 +4,7 @@ use anyhow::ensure;
 
 use super::*;
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_deregistration_finds_its_address_in_each_version_and_why_explains_it() -> Result<()> {
     let caller = Caller::new().await?;
@@ -59,6 +60,7 @@ async fn a_deregistration_finds_its_address_in_each_version_and_why_explains_it(
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_running_server_outlasts_its_version_but_an_empty_service_does_not() -> Result<()> {
     let caller = Caller::new().await?;

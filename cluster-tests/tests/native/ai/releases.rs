@@ -5,6 +5,7 @@ use futures_util::future::try_join_all;
 
 use super::*;
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn ten_replicas_that_release_one_name_at_once_get_one_id() -> Result<()> {
     let caller = Caller::new().await?;
@@ -39,6 +40,7 @@ async fn ten_replicas_that_release_one_name_at_once_get_one_id() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_reader_sees_a_version_only_with_its_fixed_address_and_never_that_of_a_refused_replica()
 -> Result<()> {
@@ -80,6 +82,7 @@ async fn a_reader_sees_a_version_only_with_its_fixed_address_and_never_that_of_a
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_release_that_a_rule_forbids_changes_no_address_and_leaves_no_service() -> Result<()> {
     let cluster = Cluster::builder(1).with_login().start().await;
@@ -116,6 +119,7 @@ async fn a_release_that_a_rule_forbids_changes_no_address_and_leaves_no_service(
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_removed_version_leaves_nothing_behind_and_keeps_the_others() -> Result<()> {
     let (caller, name) = (Caller::new().await?, &"a/b.".repeat(32));
@@ -233,6 +237,7 @@ async fn a_bad_specification_is_refused_with_its_rule_and_stores_nothing() -> Re
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn imported_configurations_count_and_a_broken_manifest_hides_no_other() -> Result<()> {
     let caller = Caller::new().await?;

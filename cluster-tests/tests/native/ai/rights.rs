@@ -4,6 +4,7 @@ use anyhow::ensure;
 
 use super::*;
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn rights_follow_the_true_name_and_cover_no_other_service() -> Result<()> {
     let mut caller = Caller::new().await?;
@@ -89,6 +90,7 @@ async fn rights_follow_the_true_name_and_cover_no_other_service() -> Result<()> 
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_stored_reference_to_another_namespace_shows_addresses_only_to_its_readers() -> Result<()> {
     let (mut caller, live) = (Caller::new().await?, unique("live"));

@@ -84,6 +84,7 @@ fn header_for(client: &str) -> String {
     format!("PROXY TCP4 {client} {PROXY} 4000 8848\r\n")
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn http_headers_count_only_at_the_main_port_unless_others_are_named() -> Result<()> {
     let site = Site::start(&[]).await?;
@@ -130,6 +131,7 @@ async fn a_proxy_header_is_required_of_proxies_refused_of_others_and_final() -> 
     rollcall(node, &["health"]).await?.ok().map(drop)
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn each_client_of_a_proxy_has_its_own_limit_of_sockets() -> Result<()> {
     const LIMIT: usize = 20;

@@ -40,6 +40,7 @@ fn fill(nacos: &FakeNacos) {
         .insert("database".into(), [1, 2].map(persistent_row).into());
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_nacos_that_has_lost_its_data_erases_nothing_and_a_push_repairs_it() -> Result<()> {
     let (mut nacos, cluster) = both_sides(1).await?;
@@ -82,6 +83,7 @@ async fn a_nacos_that_has_lost_its_data_erases_nothing_and_a_push_repairs_it() -
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_nacos_that_is_set_back_takes_nothing_back_until_an_operator_decides() -> Result<()> {
     let (mut nacos, cluster) = both_sides(1).await?;
@@ -176,6 +178,7 @@ async fn a_node_of_nacos_that_hangs_stops_no_write() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_backup_has_what_the_bridge_has_brought_and_can_be_restored() -> Result<()> {
     let (nacos, cluster) = both_sides(1).await?;

@@ -72,6 +72,7 @@ async fn writers_on_both_sides_lose_nothing() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn writes_pass_through_and_a_failing_nacos_never_reads_as_empty() -> Result<()> {
     let (mut nacos, cluster) = both_sides(1).await?;
@@ -156,6 +157,7 @@ async fn writes_pass_through_and_a_failing_nacos_never_reads_as_empty() -> Resul
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn removals_add_up_until_they_are_held_and_what_was_only_here_stays() -> Result<()> {
     let (nacos, cluster) = both_sides(1).await?;

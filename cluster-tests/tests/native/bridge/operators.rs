@@ -8,6 +8,7 @@ use serde_json::json;
 use super::fake_nacos::persistent_row;
 use super::{PATIENCE, all_callers_get, both_sides, finds, start, weights_here, write_persistent};
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn offline_and_weights_reach_all_callers_from_either_side() -> Result<()> {
     let (nacos, cluster) = both_sides(1).await?;

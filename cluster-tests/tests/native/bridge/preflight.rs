@@ -11,6 +11,7 @@ use super::fake_nacos::{Database, FakeNacos, Fault, PASSWORD, persistent_row};
 use super::{GROUP, PATIENCE, becomes, both_sides, finds, publish, read, start, try_start};
 use crate::api::{Api, with_logins};
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn each_obstacle_has_its_error_and_changes_nothing() -> Result<()> {
     let (nacos, cluster) = both_sides(1).await?;

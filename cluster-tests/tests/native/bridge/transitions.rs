@@ -93,6 +93,7 @@ async fn count_up(node: &Node, data_id: &str, is_over: &Cell<bool>) -> Result<u3
     Ok(acknowledged)
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn writes_on_both_sides_during_the_finish_stay() -> Result<()> {
     let (nacos, cluster) = both_sides(2).await?;
@@ -173,6 +174,7 @@ async fn persistent_instances_are_in_backups_and_their_last_writes_outlive_the_f
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_service_whose_name_nacos_refuses_is_named_and_costs_no_other_its_settings() -> Result<()> {
     let (nacos, cluster) = both_sides(1).await?;
@@ -195,6 +197,7 @@ async fn a_service_whose_name_nacos_refuses_is_named_and_costs_no_other_its_sett
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_data_id_that_nacos_refuses_does_not_read_as_a_failing_nacos() -> Result<()> {
     let (nacos, cluster) = both_sides(1).await?;
@@ -205,6 +208,7 @@ async fn a_data_id_that_nacos_refuses_does_not_read_as_a_failing_nacos() -> Resu
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn accounts_that_differ_are_named_and_stop_nothing() -> Result<()> {
     let (nacos, cluster) = (
@@ -235,6 +239,7 @@ async fn accounts_that_differ_are_named_and_stop_nothing() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn the_history_tells_of_beta_releases_where_nacos_fails_to() -> Result<()> {
     let (nacos, cluster) = both_sides(1).await?;

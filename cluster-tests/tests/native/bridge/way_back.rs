@@ -23,6 +23,7 @@ async fn settings(node: &Node, service: &str) -> Result<Value> {
         .await
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_setting_follows_nacos_unless_it_was_changed_here() -> Result<()> {
     let (nacos, cluster) = both_sides(1).await?;
@@ -50,6 +51,7 @@ async fn a_setting_follows_nacos_unless_it_was_changed_here() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn the_way_back_undoes_nothing_here() -> Result<()> {
     let (nacos, cluster) = both_sides(1).await?;
@@ -105,6 +107,7 @@ async fn the_way_back_undoes_nothing_here() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_push_leaves_an_override_only_where_nacos_has_one() -> Result<()> {
     let (nacos, cluster) = both_sides(1).await?;
@@ -153,6 +156,7 @@ async fn a_push_leaves_an_override_only_where_nacos_has_one() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn attributes_that_nacos_3_does_not_return_neither_differ_nor_vanish() -> Result<()> {
     let (nacos, cluster) = both_sides(1).await?;

@@ -17,6 +17,7 @@ async fn machine_token(admin: &Api, name: &str, role: &str) -> Result<String> {
     Ok(made["token"].as_str().context("no token")?.to_owned())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn the_reads_of_one_token_are_listed_among_those_of_100_clients() -> Result<()> {
     let cluster = Cluster::builder(2).with_login().start().await;

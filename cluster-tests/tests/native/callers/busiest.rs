@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 use super::{READ, SUBJECT, columns, files, publish, rollcall};
 use crate::api::Api;
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn the_loops_stand_out_among_100_clients_behind_one_address() -> Result<()> {
     let cluster = Cluster::start(2).await;

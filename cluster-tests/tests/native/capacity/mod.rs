@@ -78,6 +78,7 @@ async fn histories_agree(cluster: &Cluster, most: usize) {
     .await;
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_busy_writer_leaves_the_history_of_others_and_status_warns_of_the_limits() -> Result<()> {
     let builder = Cluster::builder(3).flag("--history-size", "64KiB");

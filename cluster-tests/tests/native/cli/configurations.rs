@@ -7,6 +7,7 @@ use cluster_tests::users::TOKEN_FILE;
 use super::shell::Shell;
 use crate::api::{OPEN, with_logins};
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn namespaces_and_files_are_compared_with_an_exit_code() -> Result<()> {
     let cluster = OPEN.get().await;
@@ -92,6 +93,7 @@ async fn namespaces_and_files_are_compared_with_an_exit_code() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_watch_sees_a_configuration_come_change_and_go() -> Result<()> {
     let cluster = OPEN.get().await;
@@ -120,6 +122,7 @@ async fn a_watch_sees_a_configuration_come_change_and_go() -> Result<()> {
         .await
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn history_and_audit_log_name_the_same_author() -> Result<()> {
     let node = with_logins().await.node(0);

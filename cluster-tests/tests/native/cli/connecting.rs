@@ -202,6 +202,7 @@ async fn a_profile_is_private_has_no_password_and_serves_only_its_own_nodes() ->
         .await
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn credentials_may_come_with_a_single_command() -> Result<()> {
     let node = with_logins().await.node(0);
@@ -307,6 +308,7 @@ async fn tokens_are_renewed_also_for_a_running_command_until_the_user_is_revoked
         .map(drop)
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_profile_keeps_the_ca_for_all_commands_and_for_the_client_library() -> Result<()> {
     let (tls, shell) = (TlsCluster::start(1, &[]).await?, Shell::new()?);
@@ -323,6 +325,7 @@ async fn a_profile_keeps_the_ca_for_all_commands_and_for_the_client_library() ->
         .await
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn verify_finds_stores_with_other_configurations() -> Result<()> {
     let (one, other) = tokio::join!(Cluster::start(1), Cluster::start(1));

@@ -108,6 +108,7 @@ async fn a_name_that_promises_encryption_is_warned_of() -> Result<()> {
         .await
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn who_may_only_write_is_told_that_commands_read() -> Result<()> {
     let node = with_logins().await.node(0);
@@ -213,6 +214,7 @@ async fn names_are_taken_as_nodes_and_clients_print_them() -> Result<()> {
         .await
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_name_that_matches_nothing_fails_with_a_hint() -> Result<()> {
     let cluster = OPEN.get().await;

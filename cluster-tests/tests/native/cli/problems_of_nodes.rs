@@ -8,6 +8,7 @@ use cluster_tests::{Cluster, eventually};
 
 use super::shell::Shell;
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_wrong_clock_is_named_from_both_sides() -> Result<()> {
     let clock = WallClock::prepare()?;
@@ -41,6 +42,7 @@ async fn a_wrong_clock_is_named_from_both_sides() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn an_expired_certificate_is_a_problem_until_it_is_replaced() -> Result<()> {
     let tls = TlsCluster::start(1, &[]).await?;

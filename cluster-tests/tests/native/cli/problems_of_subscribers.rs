@@ -20,6 +20,7 @@ async fn problems_are(shell: &Shell, wanted: &[&str]) {
     .await;
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn dubbo_has_one_problem_for_a_missing_provider_and_none_for_a_running_one() -> Result<()> {
     let cluster = Cluster::start(1).await;
@@ -64,6 +65,7 @@ async fn dubbo_has_one_problem_for_a_missing_provider_and_none_for_a_running_one
         .await
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_polling_subscriber_counts_once_and_a_name_with_only_subscribers_can_be_dismissed() -> Result<()> {
     let cluster = Cluster::start(2).await;

@@ -22,6 +22,7 @@ async fn serve(stream: TcpStream) -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_watch_says_that_it_may_not_listen() -> Result<()> {
     let listener = TcpListener::bind("127.0.0.1:0").await?;

@@ -19,6 +19,7 @@ echo running
 while kill -0 $PPID; do sleep 0.1; done
 "#;
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_program_gets_its_signal_after_the_deregistration_and_sets_the_exit_code() -> Result<()> {
     let cluster = OPEN.get().await;
@@ -52,6 +53,7 @@ async fn a_second_signal_does_not_wait_for_the_grace() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn however_a_program_ends_its_instance_is_gone() -> Result<()> {
     let cluster = OPEN.get().await;

@@ -159,6 +159,7 @@ async fn another_node_tells_who_subscribes_and_why_an_instance_has_gone() -> Res
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_service_that_nobody_has_registered_is_told_from_one_that_is_down() -> Result<()> {
     let cluster = OPEN.get().await;

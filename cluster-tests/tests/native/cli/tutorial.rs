@@ -11,6 +11,7 @@ const TUTORIAL: &str = "docs/start/tutorial.md";
 const SHOWN_NODES: [&str; 3] = ["127.0.0.1:8848", "127.0.0.1:8858", "127.0.0.1:8868"];
 const SHOWN_KILL: &str = "kill -9 4101";
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn the_commands_of_the_tutorial_print_what_it_shows() -> Result<()> {
     let block = Block::claim_on("127.0.0.1", SHOWN_NODES.len());

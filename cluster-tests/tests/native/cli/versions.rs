@@ -18,6 +18,7 @@ fn text(value: &Value) -> Result<&str> {
     value.as_str().with_context(|| format!("{value} is no text"))
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn the_history_has_the_versions_authors_and_notes_of_the_console() -> Result<()> {
     let cluster = OPEN.get().await;

@@ -128,6 +128,7 @@ async fn the_weight_0_is_of_no_use_and_a_reached_threshold_is_named() -> Result<
         .await
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_refused_registration_is_named_to_those_who_may_read_the_service_until_one_succeeds() -> Result<()>
 {
@@ -204,6 +205,7 @@ async fn a_registration_above_a_limit_is_named() -> Result<()> {
     shell.shows("rollcall why orders", &told).await
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn refused_heartbeats_have_not_stopped() -> Result<()> {
     let (cluster, service, _, token) = user_with("r").await?;

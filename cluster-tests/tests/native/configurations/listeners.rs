@@ -13,6 +13,7 @@ fn counts([current, told, behind, gray]: [u32; 4]) -> Value {
     json!({"current": current, "told": told, "behind": behind, "gray": gray})
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn listeners_at_all_nodes_are_counted_and_writes_go_on_while_a_node_is_dead() -> Result<()> {
     let cluster = Cluster::start(3).await;

@@ -7,6 +7,7 @@ use serde_json::json;
 use super::{applied, callers, each, invalid, publish, version};
 use crate::api::OPEN;
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_cursor_works_at_another_node_while_the_list_changes() -> Result<()> {
     let cluster = OPEN.get().await;

@@ -7,6 +7,7 @@ use serde_json::json;
 use super::{applied, callers, each, publish};
 use crate::api::with_logins;
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_user_sees_and_copies_only_what_the_rights_cover() -> Result<()> {
     let cluster = with_logins().await;

@@ -42,6 +42,7 @@ async fn lacks(node: &Node, names: &[&str]) {
     }
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_borrowed_name_and_its_parents_exist_while_the_rule_does() -> Result<()> {
     let cluster = with_dns(1).start().await;

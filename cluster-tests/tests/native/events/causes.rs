@@ -178,6 +178,7 @@ async fn loss(cluster: &Cluster) -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn another_node_explains_each_cause_also_after_all_nodes_have_restarted() -> Result<()> {
     let cluster = Cluster::builder(3)

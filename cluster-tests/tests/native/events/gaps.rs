@@ -33,6 +33,7 @@ fn each<'a>(list: &'a Value, field: &str) -> Vec<&'a Value> {
         .collect()
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn other_members_fill_the_time_in_which_a_node_was_down_or_did_not_exist() -> Result<()> {
     let cluster = Cluster::builder(3).flag("--drain-time", "200ms").start().await;

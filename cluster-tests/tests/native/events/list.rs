@@ -111,6 +111,7 @@ async fn bad_input_gets_an_error_that_names_its_parameter() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_flapping_instance_takes_few_events_and_keeps_its_last_state() -> Result<()> {
     let cluster = OPEN.get().await;
@@ -138,6 +139,7 @@ async fn a_flapping_instance_takes_few_events_and_keeps_its_last_state() -> Resu
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_caller_sees_only_the_events_of_what_it_may_read_and_never_the_content_of_a_configuration()
 -> Result<()> {

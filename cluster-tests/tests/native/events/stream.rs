@@ -107,6 +107,7 @@ async fn a_reader_that_loses_its_connection_before_a_reset_still_gets_one() -> R
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn streams_resume_are_limited_leave_slow_readers_behind_and_end_with_the_node() -> Result<()> {
     let cluster = Cluster::builder(1).flag("--data-dir", "none").start().await;
@@ -143,6 +144,7 @@ async fn streams_resume_are_limited_leave_slow_readers_behind_and_end_with_the_n
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_stream_shows_what_its_caller_may_read_and_ends_with_the_account() -> Result<()> {
     let cluster = with_logins().await;
@@ -167,6 +169,7 @@ async fn a_stream_shows_what_its_caller_may_read_and_ends_with_the_account() -> 
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn callers_that_share_events_get_the_same_text_of_only_their_own() -> Result<()> {
     let cluster = with_logins().await;
@@ -203,6 +206,7 @@ async fn callers_that_share_events_get_the_same_text_of_only_their_own() -> Resu
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_stream_ends_when_its_token_expires() -> Result<()> {
     let cluster = Cluster::builder(1)

@@ -46,6 +46,7 @@ async fn problems_are(api: &Api, wanted: Value) {
     .await;
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_reader_of_the_borrowing_namespace_sees_what_a_name_without_a_service_borrows() -> Result<()> {
     let cluster = Cluster::builder(1).with_login().start().await;
@@ -108,6 +109,7 @@ async fn a_reader_of_the_borrowing_namespace_sees_what_a_name_without_a_service_
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_subscriber_with_borrowed_instances_does_not_wait_but_a_lost_service_is_a_problem() -> Result<()> {
     let cluster = Cluster::start(1).await;
@@ -147,6 +149,7 @@ async fn a_subscriber_with_borrowed_instances_does_not_wait_but_a_lost_service_i
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn operators_hear_where_calls_go_and_who_else_gets_a_service() -> Result<()> {
     let cluster = Cluster::start(1).await;

@@ -107,6 +107,7 @@ async fn the_commands_show_whose_lists_change_and_a_dry_run_changes_none() -> Re
         .await
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_bad_rule_is_refused_with_its_cause_and_changes_nothing() -> Result<()> {
     let cluster = OPEN.get().await;
@@ -228,6 +229,7 @@ async fn only_administrators_change_rules_and_the_audit_log_has_each_change() ->
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_backup_has_the_rules_and_a_restore_checks_them() -> Result<()> {
     let source = Cluster::start(1).await;

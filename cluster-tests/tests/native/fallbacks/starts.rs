@@ -96,6 +96,7 @@ async fn waits_for_own_providers(n_nodes: usize) -> Result<()> {
     caller.next_push(SOON).await?.list()?.expect(&[OWN])
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_single_node_without_a_snapshot_waits_for_the_own_providers() -> Result<()> {
     waits_for_own_providers(1).await

@@ -116,6 +116,7 @@ async fn an_unknown_key_is_fetched_and_ends_the_old_one() -> Result<()> {
     list(cluster.node(0), &old).await?.with_status(403).map(drop)
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn known_keys_outlast_bad_responses_but_not_their_withdrawal() -> Result<()> {
     let mut provider = FakeProvider::start().await?;
@@ -153,6 +154,7 @@ async fn known_keys_outlast_bad_responses_but_not_their_withdrawal() -> Result<(
     check_fails(&admin, "", "discovery", "unlike oidc_issuer").await
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_user_is_a_subject_and_not_a_name() -> Result<()> {
     let provider = FakeProvider::start().await?;

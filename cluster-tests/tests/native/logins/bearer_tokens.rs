@@ -20,6 +20,7 @@ async fn log_in(node: &Node, provider: &FakeProvider, claims: &Value) -> Result<
     Ok(progress["token"].as_str().context("no token")?.into())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_token_has_the_roles_of_its_own_groups_and_changes_no_other_session() -> Result<()> {
     let provider = FakeProvider::start().await?;

@@ -7,6 +7,7 @@ use super::fake_provider::{DEVICE, DEVICE_POLL, FakeProvider};
 use super::oidc::with_oidc;
 use super::steps::{check_fails, shell_at, start};
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn the_secret_goes_into_the_form_and_a_final_error_ends_the_command() -> Result<()> {
     let provider = FakeProvider::start().await?;

@@ -58,6 +58,7 @@ async fn a_user_is_an_entry_and_not_a_name() -> Result<()> {
         .map(drop)
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn the_first_login_takes_over_an_imported_user_or_a_lock() -> Result<()> {
     let directory = FakeDirectory::start().await?;
@@ -123,6 +124,7 @@ async fn the_first_login_takes_over_an_imported_user_or_a_lock() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_repeated_wrong_password_is_not_sent_and_groups_without_roles_stop_nobody() -> Result<()> {
     let directory = FakeDirectory::start().await?;

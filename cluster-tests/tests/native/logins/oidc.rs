@@ -140,6 +140,7 @@ async fn the_callback_of_nacos_needs_no_setting_and_the_provider_refuses_a_forei
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_provider_with_a_private_ca_counts_only_with_that_ca_and_only_over_tls() -> Result<()> {
     let authority = Authority::new()?;

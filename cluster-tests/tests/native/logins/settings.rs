@@ -77,6 +77,7 @@ async fn variables_of_the_image_count_and_their_secrets_are_hidden() -> Result<(
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn settings_that_cannot_work_are_refused_with_their_rule() -> Result<()> {
     let ldap = |flags| format!("rollcall settings --ldap-urls ldap://127.0.0.1 --ldap-base-dn dc=a {flags}");
@@ -108,6 +109,7 @@ async fn settings_that_cannot_work_are_refused_with_their_rule() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn the_usual_variables_of_nacos_3_cause_a_warning_until_somebody_decides() -> Result<()> {
     let shell = Shell::new()?.with("MODE", "standalone");

@@ -10,6 +10,7 @@ use serde_json::json;
 use super::tools::{all_list, check_list, lines, named, of_application, subscriber};
 use crate::api::{Api, OPEN};
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn every_node_lists_all_subscribers_with_their_last_push() -> Result<()> {
     let (cluster, service) = (OPEN.get().await, Service::unique("pushed"));

@@ -102,6 +102,7 @@ async fn instances_are_filtered_and_hidden_ones_are_shown_as_hidden() -> Result<
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn each_page_may_come_from_another_node() -> Result<()> {
     let (cluster, namespace) = (OPEN.get().await, unique("pages"));

@@ -24,6 +24,7 @@ async fn check_missing(api: &Api, path: &str, wanted: &[String]) -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_hanging_or_dead_member_is_named_and_overrides_outlive_every_process() -> Result<()> {
     let (cluster, service) = (Cluster::start(3).await, Service::unique("orders"));

@@ -70,6 +70,7 @@ async fn all_on_one_ip_are_changed_in_one_call_and_shown_with_author_and_reason(
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn an_override_ends_by_itself_and_leaves_the_others() -> Result<()> {
     let (cluster, service) = (OPEN.get().await, Service::unique("timed"));
@@ -118,6 +119,7 @@ async fn an_override_ends_by_itself_and_leaves_the_others() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_later_call_of_the_nacos_api_has_neither_the_former_author_nor_the_former_end() -> Result<()> {
     let (cluster, service) = (OPEN.get().await, Service::unique("replaced"));
@@ -148,6 +150,7 @@ async fn a_later_call_of_the_nacos_api_has_neither_the_former_author_nor_the_for
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_guard_keeps_the_last_list_until_an_operator_ends_that() -> Result<()> {
     let (cluster, service) = (OPEN.get().await, Service::unique("guarded"));

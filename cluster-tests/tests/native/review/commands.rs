@@ -21,6 +21,7 @@ pub(super) async fn shell(node: &Node, name: &str, password: &str) -> Result<She
     Ok(shell)
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn each_command_names_the_next_one_from_a_refusal_to_the_approval() -> Result<()> {
     let (cluster, api) = start(Cluster::builder(1)).await?;
@@ -104,6 +105,7 @@ async fn each_command_names_the_next_one_from_a_refusal_to_the_approval() -> Res
     ann.ok("rollcall config put c.yaml FILE").await.map(drop)
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_backup_brings_back_rules_and_proposals_also_past_a_rule() -> Result<()> {
     let ((old, api), (new, restored)) =

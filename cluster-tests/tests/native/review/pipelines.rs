@@ -10,6 +10,7 @@ use super::{CONFIGURATION, responds, start, user};
 
 const PROPOSAL: &str = "rollcall config proposal";
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_pipeline_awaits_a_rejection_revises_its_proposal_and_may_run_again() -> Result<()> {
     let (cluster, api) = start(Cluster::builder(1)).await?;
@@ -86,6 +87,7 @@ async fn a_pipeline_awaits_a_rejection_revises_its_proposal_and_may_run_again() 
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_pattern_takes_the_name_of_a_namespace_and_lists_say_what_it_matches() -> Result<()> {
     let (cluster, api) = start(Cluster::builder(1)).await?;

@@ -169,6 +169,7 @@ async fn only_a_second_user_publishes_a_proposal_and_only_what_that_user_has_see
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn an_approval_starts_the_rollout_that_a_rule_asks_for() -> Result<()> {
     let (cluster, admin) = start(Cluster::builder(1)).await?;

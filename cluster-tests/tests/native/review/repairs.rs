@@ -10,6 +10,7 @@ use super::commands::shell;
 use super::proposals::{PROPOSAL, approve, query};
 use super::{CONFIGURATION, RULE, change, listener, lists, responds, start, user};
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn neither_the_role_of_an_approver_nor_the_author_nor_a_second_undo_passes_a_rule() -> Result<()> {
     let (cluster, admin) = start(Cluster::builder(1)).await?;
@@ -69,6 +70,7 @@ async fn neither_the_role_of_an_approver_nor_the_author_nor_a_second_undo_passes
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn an_enforced_plan_is_weakened_only_by_an_override() -> Result<()> {
     let (cluster, api) = start(Cluster::builder(1)).await?;

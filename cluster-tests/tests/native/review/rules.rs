@@ -105,6 +105,7 @@ async fn only_an_exempt_role_a_revert_and_an_override_pass_a_rule_and_they_leave
         .map(drop)
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn an_exempt_role_writes_in_the_moment_in_which_the_first_rule_is_set() -> Result<()> {
     let (cluster, admin) = start(Cluster::builder(1)).await?;

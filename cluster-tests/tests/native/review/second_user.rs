@@ -22,6 +22,7 @@ async fn token(maker: &Api, name: &str) -> Result<String> {
     Ok(made["token"].as_str().context("no token")?.to_owned())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn nobody_approves_the_proposal_of_an_own_token_also_through_a_chain_or_a_backup() -> Result<()> {
     let ((old, _), (new, _)) = tokio::try_join!(start(Cluster::builder(1)), start(Cluster::builder(1)))?;
@@ -57,6 +58,7 @@ async fn nobody_approves_the_proposal_of_an_own_token_also_through_a_chain_or_a_
     approve(&user(new.node(0), "bob", "rw").await?, &latest, 200, "version").await
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_local_user_and_that_of_a_provider_with_the_same_name_are_one_person() -> Result<()> {
     let (cluster, _) = start(Cluster::builder(1)).await?;

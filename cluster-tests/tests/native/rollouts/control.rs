@@ -249,6 +249,7 @@ async fn a_deregistration_holds_the_step_and_an_ordinary_publication_ends_the_ro
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn an_undo_aborts_a_rollout_at_a_later_step_and_under_a_rule() -> Result<()> {
     let (cluster, api) = nodes(Cluster::builder(1)).await?;

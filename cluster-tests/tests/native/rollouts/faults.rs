@@ -8,6 +8,7 @@ use super::application::Application;
 use super::{CONFIGURATION, act, have_signals, leader, nodes, start, stops_as, until};
 use crate::api::Api;
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_crash_during_the_loss_of_the_quorum_is_found_by_the_next_leader() -> Result<()> {
     let (cluster, _) = nodes(Cluster::builder(3)).await?;

@@ -116,6 +116,7 @@ async fn check_routes(admin: &Http, version: &str) -> Result<usize> {
     Ok(n_relevant)
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn no_route_file_log_or_webhook_has_a_value() -> Result<()> {
     let world = World::empty(1, |builder| builder.flag("--log-level", "trace")).await?;

@@ -235,6 +235,7 @@ async fn a_wrong_reference_and_an_unfit_configuration_are_refused() -> Result<()
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_reference_goes_through_a_folder_a_proposal_and_a_rollout() -> Result<()> {
     let (world, token) = World::filled().await?;

@@ -75,6 +75,7 @@ async fn a_node_does_not_start_with_keys_that_protect_nothing() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_member_with_a_wrong_key_serves_only_when_no_other_has_the_right_one() -> Result<()> {
     let world = World::empty(2, |builder| builder).await?;
@@ -159,6 +160,7 @@ async fn a_member_with_a_wrong_key_serves_only_when_no_other_has_the_right_one()
         .map(drop)
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_restored_cluster_serves_equal_bytes_once_it_has_the_key() -> Result<()> {
     let ((first, token), second) = tokio::try_join!(World::filled(), World::empty(1, |builder| builder))?;

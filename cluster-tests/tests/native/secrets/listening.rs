@@ -92,6 +92,7 @@ async fn a_listener_without_the_permission_learns_nothing_and_is_told_once_it_ha
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_refused_query_is_no_fetch_so_a_rollout_holds() -> Result<()> {
     let world = World::empty(1, |builder| builder).await?;

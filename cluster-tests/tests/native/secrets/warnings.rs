@@ -4,6 +4,7 @@ use anyhow::{Result, ensure};
 
 use super::*;
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_client_that_is_cut_off_is_named_before_and_also_after_it_has_gone() -> Result<()> {
     let (world, token) = World::filled().await?;

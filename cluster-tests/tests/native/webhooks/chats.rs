@@ -9,6 +9,7 @@ use serde_json::json;
 use super::receiver::{Receiver, Response};
 use super::{add, listed, quick, start, test_error};
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn each_chat_gets_digests_in_its_form_in_which_names_stay_text() -> Result<()> {
     let (cluster, api) = start(quick(1)).await;

@@ -42,6 +42,7 @@ fn taken_once(receiver: &Receiver) -> Result<Vec<Received>> {
     Ok(requests)
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn all_events_and_the_last_state_arrive_although_receivers_fail_and_the_leader_dies() -> Result<()> {
     let (cluster, _) = start(quick(3).flag("--webhook-timeout", "20s")).await;
@@ -136,6 +137,7 @@ async fn all_events_and_the_last_state_arrive_although_receivers_fail_and_the_le
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn without_a_quorum_nothing_is_sent() -> Result<()> {
     let (cluster, api) = start(quick(3)).await;

@@ -12,6 +12,7 @@ use super::receiver::{Receiver, Response};
 use super::{add, quick, start, test_error};
 use crate::api::Api;
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_node_sends_only_to_its_networks_whatever_another_member_has_accepted() -> Result<()> {
     let (cluster, api) = start(quick(2).node_flag(1, "--webhook-networks", "127.0.0.2")).await;

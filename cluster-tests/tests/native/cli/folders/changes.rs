@@ -47,6 +47,7 @@ async fn a_dry_run_shows_differences_and_listeners_and_finds_drift() -> Result<(
         .await
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn changes_by_others_stay_also_after_the_history_has_dropped_them() -> Result<()> {
     let (_cluster, shell, api) = start(Cluster::builder(1).flag("--history-size", "1KiB")).await?;
@@ -108,6 +109,7 @@ async fn changes_by_others_stay_also_after_the_history_has_dropped_them() -> Res
         .map(drop)
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn pruning_removes_only_what_was_applied_in_the_groups_of_the_folder() -> Result<()> {
     let (_cluster, shell, api) = start(Cluster::builder(1)).await?;
@@ -164,6 +166,7 @@ async fn pruning_removes_only_what_was_applied_in_the_groups_of_the_folder() -> 
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn one_bad_file_among_500_is_named_and_nothing_is_published() -> Result<()> {
     let (_cluster, shell, api) = start(Cluster::builder(1).flag("--message-limit", "64KiB")).await?;
@@ -187,6 +190,7 @@ async fn one_bad_file_among_500_is_named_and_nothing_is_published() -> Result<()
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn baselines_are_checked_limited_and_restored_from_a_backup() -> Result<()> {
     let limited = Cluster::builder(1).flag("--configuration-limit", "3");

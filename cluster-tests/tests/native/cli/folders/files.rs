@@ -76,6 +76,7 @@ async fn each_bad_file_is_named_with_its_cause() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn accidents_of_a_checkout_are_mistakes_and_similar_contents_are_none() -> Result<()> {
     let shell = Shell::new()?;

@@ -7,6 +7,7 @@ use serde_json::json;
 use super::{Shell, applies, get, write, write_many};
 use crate::api::Api;
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn members_serve_the_folder_from_their_first_moment_and_read_it_once() -> Result<()> {
     let shell = Shell::new()?;

@@ -54,6 +54,7 @@ impl Turnstile {
     }
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_killed_run_is_completed_by_the_next_even_if_its_files_have_changed() -> Result<()> {
     let (cluster, shell, api) = start(Cluster::builder(1)).await?;
@@ -81,6 +82,7 @@ async fn a_killed_run_is_completed_by_the_next_even_if_its_files_have_changed() 
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_change_after_the_comparison_is_not_replaced() -> Result<()> {
     let (cluster, shell, api) = start(Cluster::builder(1)).await?;

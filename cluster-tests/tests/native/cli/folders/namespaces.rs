@@ -6,6 +6,7 @@ use serde_json::json;
 
 use super::{applies, get, start, warns, write};
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn neither_a_stray_client_nor_a_new_display_name_moves_a_folder() -> Result<()> {
     let (_cluster, shell, api) = start(Cluster::builder(1)).await?;

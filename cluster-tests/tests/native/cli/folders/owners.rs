@@ -7,6 +7,7 @@ use serde_json::json;
 
 use super::{applies, get, start, warns, write};
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_source_prunes_only_its_own_and_never_goes_back() -> Result<()> {
     let (_cluster, shell, api) = start(Cluster::builder(1)).await?;
@@ -88,6 +89,7 @@ async fn a_source_prunes_only_its_own_and_never_goes_back() -> Result<()> {
         .await
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn each_conflict_is_kept_discarded_or_forgotten_by_its_name() -> Result<()> {
     let (_cluster, shell, api) = start(Cluster::builder(1)).await?;
@@ -125,6 +127,7 @@ async fn each_conflict_is_kept_discarded_or_forgotten_by_its_name() -> Result<()
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn gray_releases_and_groups_without_a_folder_are_named() -> Result<()> {
     let (_cluster, shell, _) = start(Cluster::builder(1)).await?;

@@ -7,6 +7,7 @@ use serde_json::json;
 use super::rules::review;
 use super::{applies, get, listen, start, warns, write, writer};
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_revert_aborts_the_rollout_of_a_run_but_not_that_of_a_person() -> Result<()> {
     let (_cluster, shell, api) = start(Cluster::builder(1)).await?;
@@ -53,6 +54,7 @@ async fn a_revert_aborts_the_rollout_of_a_run_but_not_that_of_a_person() -> Resu
     applies(&shell, "", 1, json!({"a": "conflict"})).await.map(drop)
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_revert_closes_the_proposal_and_a_rename_waits_for_it() -> Result<()> {
     let (cluster, _, admin) = start(Cluster::builder(1).with_login()).await?;

@@ -64,6 +64,7 @@ async fn export_apply_to_an_empty_cluster_and_export_give_equal_bytes() -> Resul
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn line_ends_and_a_byte_order_mark_are_no_change_and_are_not_published() -> Result<()> {
     let (_cluster, shell, api) = start(Cluster::builder(1)).await?;
@@ -100,6 +101,7 @@ async fn line_ends_and_a_byte_order_mark_are_no_change_and_are_not_published() -
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn an_export_into_a_checkout_keeps_its_names_and_writes_through_no_link() -> Result<()> {
     let (cluster, shell, api) = start(Cluster::builder(1)).await?;
@@ -160,6 +162,7 @@ async fn an_export_and_an_import_name_a_content_with_a_wrong_syntax() -> Result<
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn a_flat_folder_is_applied_as_editors_have_saved_it() -> Result<()> {
     let (_cluster, shell, api) = start(Cluster::builder(1)).await?;
@@ -196,6 +199,7 @@ async fn a_flat_folder_is_applied_as_editors_have_saved_it() -> Result<()> {
         .await
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn an_export_keeps_new_edits_renews_an_old_copy_and_leaves_out_mcp_servers() -> Result<()> {
     let (_cluster, shell, _) = start(Cluster::builder(1)).await?;

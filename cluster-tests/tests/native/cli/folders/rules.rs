@@ -35,6 +35,7 @@ fn proposal(report: Value) -> Value {
     report["items"][0]["proposal"].clone()
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn under_a_review_each_change_is_proposed_once() -> Result<()> {
     let (cluster, _, admin) = start(Cluster::builder(1).with_login()).await?;
@@ -98,6 +99,7 @@ async fn under_a_review_each_change_is_proposed_once() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "extended")]
 #[tokio::test]
 async fn under_a_rollout_rule_a_content_that_was_taken_back_is_not_rolled_out_again() -> Result<()> {
     let (_cluster, shell, api) = start(Cluster::builder(1)).await?;
