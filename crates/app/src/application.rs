@@ -338,7 +338,8 @@ fn add_slow_requests(sources: &Sources, scans: Scans, configurations: Arc<Config
     sources.add(move |_, out| {
         out.labelled(
             "rollcall_slow_requests_waiting",
-            "HTTP requests that wait because enough requests of their kind run",
+            "HTTP requests that wait because enough requests of their kind run, by kind: report, page, \
+             search, export",
             "kind",
             [
                 scans.places().waiting("report"),

@@ -77,7 +77,9 @@ impl Capacity {
         let share = |&(name, used, max): &Usage| (name.into(), Value::Gauge(used as f64 / max as f64));
         out.labelled(
             "rollcall_limit_used_ratio",
-            "Share of a limit on stored data that is used",
+            "Share of a limit on stored data that is used, by limit: of services, namespaces, cluster \
+             settings, quarantines, persistent instances, configurations, accounts, secrets, rules, \
+             fallback rules and webhooks",
             "limit",
             self.limits.iter().map(share),
         );
@@ -89,7 +91,8 @@ impl Capacity {
             ),
             Family::single(
                 "rollcall_disk_lacking_bytes",
-                "Estimated space that the disk lacks for a snapshot of the replicated store",
+                "Estimated space that the disk lacks for a snapshot of the replicated store. Always 0 on \
+                 Windows",
                 Value::Gauge(self.lacking_bytes as f64),
             ),
         ]);

@@ -273,7 +273,8 @@ impl Lifecycle {
     pub(crate) fn metrics(&self, out: &mut Metrics) {
         out.counter(
             "rollcall_stalls",
-            "Times this node stopped for a while and had to load changes before it served again",
+            "Times this node stopped for a while (for example a frozen process) and had to load changes \
+             before it served again",
             &self.stalls,
         );
         out.flag(

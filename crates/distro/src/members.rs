@@ -462,12 +462,14 @@ impl Members {
         );
         out.gauge(
             "rollcall_strangers",
-            "Nodes that talked to this node in the last 10 s although no member lists them",
+            "Nodes with the secret of this cluster that talked to this node in the last 10 s although no \
+             member lists them. If this stays above 0, some nodes may run as a separate cluster",
             self.strangers(now).len(),
         );
         out.flag(
             "rollcall_impaired",
-            "1 while the disk for operator settings hangs and other members own this node's services",
+            "1 while the disk for settings of operators hangs and other members own the services of this \
+             node. For disk snapshots see rollcall_copy_failing; they have no effect on clients",
             self.is_impaired(),
         );
         out.flag("rollcall_held_down", "1 while this node is cut off or its store is behind, and for 30 s more; other members own its services", self.is_held_down());

@@ -118,7 +118,8 @@ impl Log {
         );
         out.counter(
             "rollcall_log_gaps",
-            "Times a member was so far behind that the log no longer had its next change",
+            "Times a member was so far behind that the log of changes no longer had its next change \
+             (log_capacity)",
             &self.gaps,
         );
     }

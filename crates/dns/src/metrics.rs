@@ -72,7 +72,8 @@ impl DnsMetrics {
         };
         out.extend([Family {
             name: "rollcall_dns_responses",
-            help: "Responses to DNS queries",
+            help: "DNS responses, by transport (udp, tcp) and result (noerror, nodata, nxdomain, servfail, \
+             refused, formerr, notimp, badvers)",
             samples: TRANSPORTS
                 .into_iter()
                 .zip(&self.responses)
@@ -87,7 +88,8 @@ impl DnsMetrics {
         let dropped = REASONS.into_iter().zip(&self.dropped);
         out.labelled(
             "rollcall_dns_dropped",
-            "DNS messages and connections without a response",
+            "DNS messages and connections without a response, by reason: network (outside dns_networks), \
+             malformed, or failed to send",
             "reason",
             dropped.map(|(reason, count)| (reason.into(), Value::Counter(count.get()))),
         );

@@ -91,7 +91,7 @@ impl Component for Overload {
         let wait = Micros(self.wait.load(Ordering::Relaxed));
         out.extend([Family::single(
             "rollcall_task_wait_seconds",
-            "Last measured time that a ready task waited before it ran",
+            "Time that a ready task waited before it ran, the last of 20 measurements a second",
             Value::Gauge(wait.as_secs()),
         )]);
         out.gauge(

@@ -35,7 +35,7 @@ counters! {
         bad_messages = "rollcall_peer_bad_messages",
         /// Links closed because nothing could be written for too long.
         links_stalled = "rollcall_peer_links_stalled",
-        /// Bytes of probes, and of answers to probes, sent to other members.
+        /// Bytes of probes, and of responses to probes, sent to other members.
         probe_bytes_sent = "rollcall_peer_probe_bytes_sent",
         /// Probes answered by other members.
         probes_answered = "rollcall_peer_probes_answered",
@@ -49,11 +49,11 @@ counters! {
         namesakes = "rollcall_peer_namesakes",
         /// Writes sent to the owner of their service.
         forwards_sent = "rollcall_peer_forwards_sent",
-        /// Requests that carried the writes sent to owners.
+        /// Requests that carried the writes sent to owners; under load, fewer than the writes.
         forward_requests = "rollcall_peer_forward_requests",
         /// Writes received from other members.
         forwards_received = "rollcall_peer_forwards_received",
-        /// Writes sent to the owner of their service without an answer.
+        /// Writes sent to the owner of their service without a response.
         forwards_failed = "rollcall_peer_forwards_failed",
         /// Messages of the replicated store received from other members.
         store_messages_received = "rollcall_peer_store_messages_received",

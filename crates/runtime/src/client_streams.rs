@@ -22,7 +22,7 @@ pub struct ClientStreams {
 counters! {
     /// Counters of client streams.
     struct Counts {
-        /// Connections closed because their client did not read
+        /// Connections closed because their client did not read: its queue was full (queue_length) or its stream accepted nothing for 60 s
         cut_off = "rollcall_queue_overflows",
     }
 }

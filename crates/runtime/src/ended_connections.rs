@@ -24,7 +24,7 @@ impl EndedConnections {
             let counts = CloseReason::ALL.iter().zip(&counted.0);
             out.labelled(
                 "rollcall_connections_ended",
-                "Connections that this node has ended, by reason",
+                "Connections in use that this node has ended, on all ports, by reason",
                 "reason",
                 counts.map(|(reason, (count, _))| (reason.name().into(), Value::Counter(count.get()))),
             );

@@ -49,7 +49,7 @@ counters! {
         too_large = "rollcall_udp_too_large",
         /// Received datagrams that are not an acknowledgement
         bad_acks = "rollcall_udp_bad_acks",
-        /// Polls that got no subscription over UDP because they name a host instead of an IP address
+        /// Polls that got no subscription over UDP because they name a host instead of an IP address. The node looks up no such name
         lookups_refused = "rollcall_udp_lookups_refused",
     }
 }

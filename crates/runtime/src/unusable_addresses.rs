@@ -15,7 +15,7 @@ const WARNED: usize = 10_000;
 
 counters! {
     struct Counts {
-        /// Registrations and full beats with an address that is neither an IP address nor a host name
+        /// Registrations and full heartbeats with an address that is neither an IP address nor a host name. The log names each service once
         unusable = "rollcall_unusable_addresses",
     }
 }

@@ -40,7 +40,8 @@ impl LostLines {
         sources.add(move |_, out| {
             out.counter(
                 "rollcall_log_lines_lost",
-                "Log lines that were lost because the reader of the log was too slow",
+                "Log lines that were lost because the reader of the log was too slow and 16,384 lines \
+                 were waiting",
                 &Count::of(lost.dropped_lines()),
             );
         });

@@ -11,13 +11,13 @@ use smol_str::format_smolstr;
 counters! {
     /// Counters of answers by the class of their status.
     struct Counts {
-        /// HTTP answers with a status of 2xx
+        /// HTTP responses with a status of 2xx
         success = "rollcall_http_responses_2xx",
-        /// HTTP answers with a status of 3xx
+        /// HTTP responses with a status of 3xx
         redirection = "rollcall_http_responses_3xx",
-        /// HTTP answers with a status of 4xx
+        /// HTTP responses with a status of 4xx
         client_error = "rollcall_http_responses_4xx",
-        /// HTTP answers with a status of 5xx
+        /// HTTP responses with a status of 5xx
         server_error = "rollcall_http_responses_5xx",
     }
 }

@@ -31,7 +31,7 @@ counters! {
     struct Counts {
         /// Stored manifests of MCP servers and agents that did not parse
         unreadable = "rollcall_ai_manifests_unreadable",
-        /// Changes of MCP servers and agents that met a concurrent change
+        /// Changes of MCP servers and agents that met a concurrent change. Each is tried up to 32 times
         conflicts = "rollcall_ai_write_conflicts",
     }
 }

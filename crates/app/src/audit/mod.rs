@@ -94,7 +94,8 @@ impl Audit {
             );
             out.counter(
                 "rollcall_audit_diverted",
-                "Entries that went to the log of the process, because the audit log failed or was too slow",
+                "Entries that went to the log of the process, because the audit log failed or was too \
+                 slow. Alert when it grows",
                 &counts.diverted,
             );
         });

@@ -30,7 +30,8 @@ impl ExpiringTokens {
             let seconds = earliest.map_or(u32::MAX.into(), |end| end.0 / 1_000);
             out.gauge(
                 "rollcall_token_expiry_timestamp_seconds",
-                "Earliest end of a valid machine token that was used at this node, in seconds since 1970",
+                "Earliest end of a valid machine token that was used at this node, in seconds since 1970. \
+                 In the year 2106 without one",
                 usize::try_from(seconds).unwrap_or(usize::MAX),
             );
         });

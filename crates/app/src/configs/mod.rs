@@ -143,7 +143,7 @@ counters! {
     struct Counts {
         /// Published configurations that are not what their type says.
         malformed = "rollcall_configurations_malformed",
-        /// Publications without a key whose data id begins with cipher-.
+        /// Publications without a key whose data id begins with cipher-: probably clear text.
         without_key = "rollcall_configurations_without_key",
         /// Changes of configurations that a rule has refused.
         forbidden = "rollcall_configuration_rule_refusals",
@@ -289,7 +289,8 @@ impl Configurations {
         );
         out.labelled(
             "rollcall_configuration_requests_waiting",
-            "Requests about configurations that wait because enough work of their kind runs",
+            "Requests about configurations that wait because enough work of their kind runs, by kind: \
+             text, history, syntax, import",
             "kind",
             [
                 self.texts.reads().waiting("text"),

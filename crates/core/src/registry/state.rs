@@ -286,7 +286,7 @@ impl Registry {
         );
         out.gauge(
             "rollcall_tombstone_bytes",
-            "Memory for the remembered removals of instances",
+            "Memory for the remembered removals of instances, 32 MiB at most",
             self.tombstone_bytes(),
         );
         out.counter(
@@ -301,7 +301,7 @@ impl Registry {
         );
         out.gauge(
             "rollcall_answer_bytes",
-            "Memory for encoded answers (answer_budget)",
+            "Memory for encoded responses (answer_budget)",
             self.answer_bytes(),
         );
     }

@@ -197,7 +197,7 @@ impl Peers {
     pub(crate) fn metrics(&self, out: &mut Metrics, members: &[Member], head: u64) {
         out.counter(
             "rollcall_beats_dropped",
-            "Beats not sent to another member because the link was full",
+            "Heartbeats not sent to another member because the link was full",
             &self.beats_dropped,
         );
         let peers = self.all();
@@ -284,12 +284,12 @@ const GAUGES: [Gauge; 7] = [
     ),
     (
         "rollcall_peer_questions_waiting",
-        "Questions of the member that wait for an answer",
+        "Questions of the member that wait for a response",
         |s| s.n_questions as u64,
     ),
     (
         "rollcall_peer_beats_waiting",
-        "Beats that wait to be sent to the member",
+        "Heartbeats that wait to be sent to the member",
         |s| s.n_beats as u64,
     ),
     (

@@ -142,7 +142,8 @@ impl InFlight {
             let (shared, all) = (&in_flight.0, in_flight.connections());
             out.gauge(
                 "rollcall_answers_unread_bytes",
-                "Bytes of answers that their clients have not read yet; what several answers share counts several times",
+                "Bytes of responses that their clients have not read yet. What several responses share \
+                 counts several times",
                 all.iter().map(|held| held.unread_answers.get()).sum(),
             );
             out.gauge(
@@ -152,7 +153,7 @@ impl InFlight {
             );
             out.gauge(
                 "rollcall_in_flight_bytes",
-                "Bytes of requests, answers and pushes that count in the budget of all connections",
+                "Bytes of requests, responses and pushes that count in the budget of all connections",
                 shared.n_bytes.get(),
             );
             out.counter(

@@ -128,12 +128,12 @@ impl Tls {
             );
             add(
                 "rollcall_tls_handshakes_failed",
-                "Handshakes that failed or took too long",
+                "Handshakes that failed or took longer than 10 s",
                 |side| Value::Counter(side.handshakes.failed.get()),
             );
             add(
                 "rollcall_tls_clear_text_connections",
-                "Connections without TLS to a port that has TLS",
+                "Connections without TLS to a port that has TLS, served or refused",
                 |side| Value::Counter(side.handshakes.clear_text.get()),
             );
             add(
@@ -143,12 +143,14 @@ impl Tls {
             );
             add(
                 "rollcall_tls_files_broken",
-                "1 while the files cannot be used, and their former contents are in use",
+                "1 while the files cannot be used, and their former contents are in use. Alert after a \
+                 minute: the node would not start again",
                 |side| Value::Gauge(f64::from(side.files.is_broken())),
             );
             add(
                 "rollcall_tls_certificate_expiry_timestamp_seconds",
-                "Time at which the certificate in use ends, in seconds since 1970",
+                "Earliest end of the certificate in use and of its chain, in seconds since 1970. In the \
+                 year 2106 for members without peer_certificate. Alert when it is near",
                 |side| Value::Gauge(side.files.end().map_or(f64::from(u32::MAX), |end| end as f64)),
             );
         });

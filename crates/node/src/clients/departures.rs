@@ -405,18 +405,21 @@ impl Component for Departures {
         let n_moving = staying.clients.iter().filter(moves).count();
         out.gauge(
             "rollcall_clients_moving",
-            "Clients that move, reconnect or were cut off, with instances not yet registered again",
+            "Clients that were asked to move, change their connection or were cut off, and whose \
+             instances are kept until they are registered again",
             n_moving,
         );
         out.gauge(
             "rollcall_clients_dropped",
-            "Clients whose connections ended together, with instances that wait for their return",
+            "Clients whose connections ended together, and whose instances are kept until they are \
+             registered again: for 3 to 15 s",
             staying.clients.len() - n_moving,
         );
         drop(staying);
         out.gauge(
             "rollcall_clients_closing",
-            "Clients whose connections have ended and whose instances will be removed soon",
+            "Clients whose connections have ended and whose instances will be removed soon, a few clients \
+             at a time, or when an unlisted node is listed again",
             self.leaving.lock().len(),
         );
     }

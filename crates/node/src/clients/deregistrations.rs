@@ -286,7 +286,7 @@ impl Component for Deregistrations {
         );
         out.counter(
             "rollcall_rows_evicted",
-            "Deregistered instances removed without an answer from the member of their connection",
+            "Deregistered instances removed without a response from the member of their connection",
             &self.evictions,
         );
     }

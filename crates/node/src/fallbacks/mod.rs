@@ -204,7 +204,7 @@ impl Component for Fallbacks {
         );
         out.gauge(
             "rollcall_fallback_views",
-            "Lists that this node keeps for services that have borrowed instances",
+            "Lists that this node keeps for services that have borrowed instances; 100,000 at most",
             self.n_views.load(Ordering::Relaxed),
         );
     }

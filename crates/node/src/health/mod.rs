@@ -125,7 +125,7 @@ impl Component for Health {
         );
         out.counter(
             "rollcall_beat_rows_expired",
-            "Instances removed because their beats were missing",
+            "Instances removed because their heartbeats were missing",
             &self.instances_removed,
         );
         let n_brakes = Count::default();
@@ -134,23 +134,25 @@ impl Component for Health {
         }
         out.counter(
             "rollcall_expiry_brakes",
-            "Times that so many clients fell silent at once that their expiry was delayed",
+            "Times that so many clients fell silent at once that their expiry was delayed (expiry_brake)",
             &n_brakes,
         );
         let (beats, connections) = (self.context.registry.beat_silence(), self.idle.silence());
         out.gauge(
             "rollcall_beats_silent",
-            "Instances that beat regularly before and are about to count as silent",
+            "Instances watched by this node that sent heartbeats regularly before and are about to count \
+             as silent",
             beats.n_silent,
         );
         out.gauge(
             "rollcall_connections_silent",
-            "Connections that were active regularly before and are asked whether their client lives",
+            "Connections that were active regularly before and are being asked whether their client lives",
             connections.n_silent,
         );
         out.gauge(
             "rollcall_verdicts_held",
-            "Instances and connections kept after their timeout because many fell silent at once",
+            "Instances and connections whose timeout is over and that are kept because many fell silent \
+             at once",
             beats.n_held + connections.n_held,
         );
     }

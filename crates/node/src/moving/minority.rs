@@ -108,7 +108,8 @@ impl Component for Minority {
         );
         out.flag(
             "rollcall_in_minority",
-            "1 while this node is cut off with the smaller part of the cluster and moves its clients",
+            "1 while this node is cut off with the smaller part of the cluster and moves its clients to \
+             the other part",
             self.is_here(),
         );
     }

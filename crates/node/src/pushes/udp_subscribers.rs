@@ -95,7 +95,7 @@ impl UdpCounts {
         );
         out.counter(
             "rollcall_udp_subscriptions_refused",
-            "Polls that got no subscription over UDP because there were too many",
+            "Polls that got no subscription over UDP because there were too many (udp_subscriptions)",
             &self.refused,
         );
     }

@@ -183,22 +183,22 @@ impl Rights {
         );
         out.counter(
             "rollcall_operator_calls_refused",
-            "Calls refused because the token of operators was missing or wrong",
+            "Calls refused because the operator token was missing or wrong",
             &self.not_operators,
         );
         out.flag(
             "rollcall_auth_enabled",
-            "1 when clients must log in",
+            "1 when clients must log in. Alert when the nodes of a cluster differ",
             self.login == Login::On,
         );
         out.flag(
             "rollcall_auth_has_rights",
-            "1 when this node has a copy of the users and their rights",
+            "1 when this node has a copy of the users and their permissions",
             self.has_accounts(),
         );
         out.counter(
             "rollcall_auth_refused",
-            "Calls refused because of missing credentials or rights",
+            "Calls refused because of missing credentials or permissions",
             &self.refused,
         );
         out.counter(

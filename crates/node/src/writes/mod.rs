@@ -190,7 +190,7 @@ impl Component for Writes {
         );
         out.counter(
             "rollcall_forwards_failed",
-            "Forwarded writes without a usable answer",
+            "Forwarded writes without a usable response",
             &self.forwards_failed,
         );
         out.counter(
@@ -210,7 +210,7 @@ impl Component for Writes {
         );
         out.gauge(
             "rollcall_writes_waiting",
-            "Writes that wait for their answer",
+            "Writes that wait for their response",
             self.pending.len(),
         );
     }

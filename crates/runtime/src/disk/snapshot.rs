@@ -185,23 +185,24 @@ impl DiskSnapshot {
             if let Some(at) = snapshot.written_at() {
                 out.gauge(
                     "rollcall_copy_age_seconds",
-                    "Age of the last copy of ephemeral instances that this process wrote",
+                    "Age of the last disk snapshot that this process wrote. Missing before the first one, \
+                     and without ephemeral_copy",
                     (now.mono.since(at).0 / 1000) as usize,
                 );
             }
             out.gauge(
                 "rollcall_copy_bytes",
-                "Size of the last copy of ephemeral instances that this process wrote",
+                "Size of the last disk snapshot that this process wrote",
                 snapshot.size() as usize,
             );
             out.flag(
                 "rollcall_copy_failing",
-                "1 after a copy of ephemeral instances failed or is late, until the next copy is written",
+                "1 after a disk snapshot failed or takes longer than 30 s, until the next one is written",
                 snapshot.is_failing(now.mono),
             );
             out.counter(
                 "rollcall_copy_failures",
-                "Copies of ephemeral instances that could not be written",
+                "Disk snapshots that could not be written",
                 &snapshot.failures,
             );
         });
