@@ -154,7 +154,7 @@ pub(crate) struct Put {
     pub md5: Option<String>,
     #[command(flatten)]
     pub how: Publishing,
-    /// only check the syntax, and exit with 1 for a mistake
+    /// only check syntax and secrets, and name listeners it would cut off
     #[arg(long)]
     pub dry_run: bool,
 }
