@@ -22,6 +22,7 @@ mod grpc;
 mod http_requests;
 mod import;
 mod joining;
+mod manual;
 mod member_list_changes;
 mod metadata;
 mod monitoring;

@@ -48,6 +48,12 @@ fn is_address(text: &str) -> bool {
     port.parse::<u16>().is_ok() && (is_plain || in_brackets.is_some_and(|host| host.contains(':')))
 }
 
+/// The names of the labels in the line of a sample.
+pub(crate) fn label_names(line: &str) -> impl Iterator<Item = &str> {
+    line.match_indices("=\"")
+        .filter_map(move |(at, _)| line[..at].rsplit(['{', ',']).next())
+}
+
 /// True for a label name that Prometheus accepts.
 fn is_label(name: &str) -> bool {
     !name.starts_with(|c: char| c.is_ascii_digit())

@@ -227,15 +227,10 @@ mod tests {
     }
 
     #[test]
-    fn the_overview_and_the_manual_name_each_command() {
-        let manual = include_str!("../../../docs/reference/cli.md");
+    fn the_overview_names_each_command() {
         let words: Vec<_> = OVERVIEW.split([' ', ',', '\n']).collect();
         for path in paths(&for_completion()).iter().skip(1) {
             assert!(words.contains(&path[0]), "{path:?}");
-            assert!(
-                manual.contains(&format!("`{}", path.join(" "))),
-                "docs/reference/cli.md lacks {path:?}"
-            );
         }
     }
 

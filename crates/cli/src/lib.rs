@@ -30,6 +30,8 @@ mod invocation;
 mod journal;
 mod library;
 mod login;
+#[cfg(test)]
+mod manual_tests;
 mod migrate;
 mod naming;
 mod output;

@@ -8,6 +8,7 @@ use anyhow::{Result, ensure};
 use cluster_tests::cluster::SOON;
 use cluster_tests::{Cluster, Instance, Service, SharedCluster, binary, eventually};
 
+use crate::monitoring::label_names;
 use crate::released::stored_data::upgraded;
 use crate::released::{FIRST, RELEASES, WITH_STORE, recorded, since};
 
@@ -137,10 +138,7 @@ fn labels_by_metric(page: &str) -> BTreeMap<&str, BTreeSet<&str>> {
     let mut metrics = BTreeMap::<_, BTreeSet<_>>::new();
     for line in page.lines().filter(|line| !line.starts_with('#')) {
         let name = line.split(['{', ' ']).next().unwrap_or_default();
-        let labels = line
-            .match_indices("=\"")
-            .filter_map(|(at, _)| line[..at].rsplit(['{', ',']).next());
-        metrics.entry(name).or_default().extend(labels);
+        metrics.entry(name).or_default().extend(label_names(line));
     }
     metrics
 }

@@ -1,6 +1,7 @@
 //! Tests of the rows, and the generator of their tables in the manual.
 
-use std::path::Path;
+#[path = "../../../../cluster-tests/tests/cluster/manual/generated_tables.rs"]
+mod generated_tables;
 
 use rollcall_core::limit_table::LIMITS;
 
@@ -90,11 +91,7 @@ fn help_has_the_words_of_links() {
 
 #[test]
 fn the_tables_of_the_manual_are_those_of_the_keys() {
-    const BEGIN: &str = "<!-- Generated from crates/settings/src/keys. -->\n";
-    const END: &str = "\n<!-- End of the generated tables. -->";
-    let path = &Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/reference/settings.md");
-    let page = std::fs::read_to_string(path).unwrap();
-    let mut text = page.split_once(BEGIN).unwrap().0.to_owned() + BEGIN;
+    let mut text = String::new();
     for keys in KEYS.chunk_by(|a, b| a.topic == b.topic) {
         text += &format!("\n### {}\n\n", keys[0].topic);
         text += "| key | unit or form | default | meaning |\n| --- | --- | --- | --- |\n";
@@ -105,12 +102,5 @@ fn the_tables_of_the_manual_are_those_of_the_keys() {
             );
         }
     }
-    text += &page[page.find(END).unwrap()..];
-    if std::env::var_os("UPDATE_SETTINGS").is_some() {
-        std::fs::write(path, &text).unwrap();
-    }
-    assert!(
-        std::fs::read_to_string(path).unwrap() == text,
-        "docs/reference/settings.md is stale: run UPDATE_SETTINGS=1 cargo test --workspace --lib keys::"
-    );
+    generated_tables::check("../../docs/reference/settings.md", |_| text.clone()).unwrap();
 }
