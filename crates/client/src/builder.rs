@@ -22,6 +22,7 @@ use crate::transport::network::Network;
 const MAX_TIME: Duration = Duration::from_secs(24 * 3600);
 
 /// The settings of a [`Client`]. [`ClientBuilder::build`] checks them.
+/// The client reads no environment variables of its own.
 ///
 /// ```
 /// # #[tokio::main] async fn main() -> rollcall_client::Result<()> {
@@ -111,6 +112,9 @@ impl ClientBuilder {
     }
 
     /// Logs in as a user, and renews the token after half of its life. Replaces [`ClientBuilder::token`].
+    ///
+    /// The client also logs in again when a server refuses the token. A login uses the main port and may take 30 s, even if the
+    /// call that began it has timed out.
     pub fn login(mut self, username: &str, password: &str) -> Self {
         self.credentials = Credentials::Password {
             username: username.into(),
@@ -138,6 +142,10 @@ impl ClientBuilder {
     }
 
     /// Keeps a snapshot of each list and configuration in this folder, for times when no server responds. Default: none.
+    ///
+    /// Files are written atomically, and only their user can read them. The client uses them when all servers have failed or a
+    /// call times out, also at the start of the application. A damaged file is logged, ignored and later replaced. Snapshots are
+    /// not encrypted, and never deleted.
     pub fn snapshot_dir(mut self, dir: impl AsRef<Path>) -> Self {
         self.snapshot_dir = Some(dir.as_ref().into());
         self
@@ -145,13 +153,23 @@ impl ClientBuilder {
 
     /// Lets the files in this folder override the server. The folder is scanned every 2 s. Default: none.
     ///
-    /// A list is in `NAMESPACE/services/GROUP@@NAME.json`, a configuration in `NAMESPACE/configs/GROUP@@DATA_ID`.
+    /// | file | content |
+    /// | --- | --- |
+    /// | `NAMESPACE/services/GROUP@@NAME.json` | `{"hosts": [{"ip": "10.0.0.7", "port": 8080}]}`. Further fields are `weight`, `healthy`, `clusterName` and `metadata`. You can use a snapshot file, or the response of `/nacos/v1/ns/instance/list` |
+    /// | `NAMESPACE/configs/GROUP@@DATA_ID` | the content |
+    ///
+    /// In file names, characters other than ASCII letters, digits and `._-@` are percent-encoded: `a:b` is `a%3Ab`. A name above 200 bytes
+    /// is cut and gets a hash, so take it from the snapshot folder.
+    ///
+    /// Files may be UTF-8 or UTF-16, with or without a byte order mark. A damaged or empty file is logged, and changes nothing.
+    /// If a read then fails for lack of a server, its error names the file and the fault, as for a damaged snapshot.
     pub fn failover_dir(mut self, dir: impl AsRef<Path>) -> Self {
         self.failover_dir = Some(dir.as_ref().into());
         self
     }
 
     /// What watches do with empty lists. Default: hold them back for 30 s after a reconnect.
+    /// [`Client::instances`] always returns what the server says.
     pub fn empty_protection(mut self, protection: EmptyProtection) -> Self {
         self.empty_protection = protection;
         self
@@ -170,6 +188,7 @@ impl ClientBuilder {
     }
 
     /// The size of the largest response or push, from 1 KiB to 512 MiB. Default: 16 MiB.
+    /// A larger response is an error, and a larger push is skipped.
     pub fn max_response_bytes(mut self, n_bytes: usize) -> Self {
         self.max_response_bytes = n_bytes;
         self

@@ -22,6 +22,18 @@ use crate::service_watch::ServiceWatch;
 ///
 /// A call retries and fails over by itself until its [timeout](crate::ClientBuilder::call_timeout). All calls are cancel
 /// safe, but a write that was sent may be applied. The client shuts down when its last clone, guard and watch are dropped.
+/// It handles 4,096 calls at a time; further calls wait.
+///
+/// # When servers fail
+///
+/// The client begins at a random server. It fails over to the next one when the connection breaks, when a health check after 5 s of
+/// silence fails, when a registration or subscription times out, and when the server keeps saying that it is unavailable. It follows
+/// a redirect only to a server of its own list. After a round without success it pauses for 0.1 s, doubling to 5 s.
+///
+/// At the new server it repeats all registrations, subscriptions and listeners. A former gRPC connection that is still open is closed
+/// 2 s after that, so the instances stay listed. Meanwhile watches keep their values, and reads get the last value from memory or
+/// from the snapshot. `origin()` of a list or a configuration says where it comes from. If a server denies access, the client returns
+/// the error instead of a cached value.
 #[derive(Clone, Debug)]
 pub struct Client {
     pub(crate) handle: Arc<Handle>,
@@ -200,6 +212,7 @@ impl Client {
     }
 
     /// Creates or replaces a configuration. One with a condition is sent only once.
+    /// At Nacos, a read just after a write may still have the former content.
     ///
     /// # Errors
     /// [`Error::Conflict`] if the condition is not met. Or an argument breaks a rule, the server refuses, or none has responded.
@@ -222,6 +235,9 @@ impl Client {
     }
 
     /// Follows a configuration, which need not exist yet. Returns when its state is known.
+    ///
+    /// A server may refuse listening to a user who may read: Nacos requires a permission for the whole namespace. The client then logs a
+    /// warning, counts `refused_listens`, and polls its configurations at intervals that double up to 60 s.
     ///
     /// # Errors
     /// As [`Client::config`].

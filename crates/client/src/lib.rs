@@ -53,6 +53,27 @@
 //! | `reqwest` | `Resolver`, for URLs such as `http://orders/path` |
 //! | `tower` | `InstanceDiscover`, for the balancers of tower |
 //! | `toml`, `yaml` | these formats in [`Client::watch_config_as`] |
+//!
+//! The client logs through `tracing`, with targets below `rollcall_client`.
+//!
+//! # Coming from `nacos-sdk`
+//!
+//! | `nacos-sdk` | `rollcall-client` |
+//! | --- | --- |
+//! | `ClientProps`, `NamingServiceBuilder`, `ConfigServiceBuilder` | one `Client::builder(servers)` |
+//! | `auth_username`, `auth_password`, `enable_auth_plugin_http` | `login(user, password)` |
+//! | `register_instance`, `batch_register_instance` | `register`, `register_all`. **Keep the guard**, or `detach()` it |
+//! | `deregister_instance` | `guard.end()`, or drop the guard |
+//! | `get_all_instances` | `instances`, or `watch.latest()` |
+//! | `select_instances` | `list.select(&filter)` |
+//! | `select_one_healthy_instance` | `watch.choose()`, `watch.choose_with(&filter)` |
+//! | `subscribe` with a listener, `unsubscribe` | `watch` and its stream; drop the watch |
+//! | `get_service_list` | `services` |
+//! | `get_config` | `config`. A missing configuration is `None` |
+//! | `publish_config`, `publish_config_cas` | `publish_config`, with `Publication::if_md5` |
+//! | `add_listener`, `remove_listener` | `watch_config`, which also tells of the first content and of a removal; drop the watch |
+//! | `naming_push_empty_protection(true)` | `EmptyProtection::Always` |
+//! | the group as an argument | `"GROUP@@name"`, or `ServiceName::new(group, name)` |
 
 mod builder;
 mod client;

@@ -17,6 +17,8 @@ const MAX_INSTANCES: usize = 10_000;
 ///
 /// Dropping it deregisters in the background. Before the process exits, call [`Registration::end`] or
 /// [`Client::shutdown`](crate::Client::shutdown), which wait for the server.
+/// Otherwise the server removes a gRPC instance when the connection closes and an HTTP instance 30 s after its last heartbeat,
+/// and keeps a persistent instance.
 #[derive(Debug)]
 #[must_use = "dropping a registration deregisters its instances"]
 pub struct Registration {

@@ -121,8 +121,14 @@ impl Publication {
 
     /// Publishes only if the present content has this MD5, or if the configuration does not exist (compare-and-swap).
     ///
-    /// Nacos before 2.3 would ignore the condition over HTTP, so the call then fails with [`Error::Rejected`]. At a server
-    /// that does not say what it is, the client reads and compares first, which misses a write in between.
+    /// | server | the condition |
+    /// | --- | --- |
+    /// | Rollcall, Nacos 2.3 and later | is checked by the server |
+    /// | Nacos before 2.3 over HTTP | would be ignored, so the call fails with [`Error::Rejected`], and nothing is sent |
+    /// | Nacos 2.0 to 2.2 over gRPC | is checked by the client and by the server |
+    /// | one that does not say what it is | is checked by the client, which reads first and logs a warning. If the server ignores conditions, a write between the two requests is lost |
+    ///
+    /// Over HTTP the client asks `/v1/console/server/state` for the version.
     #[must_use]
     pub fn if_md5(mut self, md5: &str) -> Self {
         self.expected_md5 = Some(md5.to_ascii_lowercase());

@@ -3,6 +3,17 @@
 use std::time::Duration;
 
 /// The protocol between client and server.
+///
+/// | | gRPC | HTTP |
+/// | --- | --- | --- |
+/// | an instance lives | with the connection | by heartbeats every 5 s, or as the server says. After the first, they are light heartbeats without the instance's data. The code 20404 leads to a new registration |
+/// | changes of lists | pushed | pushed over UDP, with acknowledgement and gzip |
+/// | checks for missed pushes | after 1 s, then 6 s, doubling to 60 s or six times the server's `cacheMillis`. After finding a missed push, the interval returns to 6 s | after 1 s, then every `cacheMillis` (10 s), or 6 s if the server names none |
+/// | changes of configurations | pushed, with the same checks | long polling |
+///
+/// Failed checks back off to 60 s. The client trusts a UDP push only if it comes from the server's address and TLS is off. Any other
+/// datagram with a watched service only prompts a poll. Servers send datagrams only to clients that they know, so the `User-Agent`
+/// begins with `Nacos-Java-Client`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Transport {
