@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Puts three real nodes under load and breaks them in turn, cuts the links between five, and checks every list that they return.
-# docs/internals/reliability.md has the rules and the results.
+# cluster-tests/src/bin/chaos/README.md has the rules and the scenarios.
 #
 #   scripts/chaos.sh                        all but --gray: 2,000 gRPC and 500 HTTP providers; about 25 minutes.
 #                                           Needs root, because the nodes run in network namespaces

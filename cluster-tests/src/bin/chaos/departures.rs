@@ -1,4 +1,4 @@
-//! Knows when and how each provider has left, and until when a list may have its instance. `docs/internals/reliability.md` has the
+//! Knows when and how each provider has left, and until when a list may have its instance. `chaos/README.md` has the
 //! rules.
 
 use std::collections::{BTreeMap, BTreeSet};

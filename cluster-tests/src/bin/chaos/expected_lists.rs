@@ -1,5 +1,5 @@
 //! Knows which instances each node must list: all instances of the load, when and at which node each was seen alive,
-//! and which nodes reach each other. `docs/internals/reliability.md` has the rules.
+//! and which nodes reach each other. `chaos/README.md` has the rules.
 
 use std::net::Ipv4Addr;
 use std::time::Duration;

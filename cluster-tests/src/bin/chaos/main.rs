@@ -1,5 +1,5 @@
 //! Puts three real nodes under load and breaks them, cuts the links between five, and checks the lists of every node all
-//! the time. `scripts/chaos.sh` starts this program. `docs/internals/reliability.md` has the rules and the results.
+//! the time. `scripts/chaos.sh` starts this program. `chaos/README.md` has the rules and the scenarios.
 //!
 //! - `chaos [--quick | --partitions | --gray] [--scenario NAME]... [--providers GRPC HTTP] [--namespaces NAME=A.B.C] [--without-gate]
 //!   [--consumer NAME=PROGRAM...]... [--fleet NAME=PROGRAM...]... [--table FILE]`

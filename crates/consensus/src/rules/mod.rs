@@ -1,4 +1,4 @@
-//! The five rules that keep a cluster on one store, as `docs/operate/members.md` states them. Pure: no I/O and no clock.
+//! The five rules that keep a cluster on one store, as `docs/internals/store.md` states them. Pure: no I/O and no clock.
 
 pub(crate) mod admission;
 pub(crate) mod bootstrap_quorum;

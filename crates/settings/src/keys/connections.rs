@@ -24,8 +24,8 @@ topic! {
     connection_limit: usize = value "0", "connections", count(0, 1 << 24),
         "largest number of gRPC connections of clients. Further connections are refused. 0 for no limit";
     connection_limit_per_ip: usize = value "0", "connections", count(0, 1 << 24),
-        "largest number of gRPC connections from one address, as the socket shows it. Not above `connection_limit`. 0 for \
-         no limit";
+        "largest number of gRPC connections from one address, as the socket or a PROXY header shows it. Not above \
+         `connection_limit`. 0 for no limit";
     balance_per_minute: u32 = value "10", "percent", balance_per_minute,
         "largest share of its gRPC connections that a member moves to other members in one minute, when it has more than \
          the average. At most 60; 0 switches balancing off";

@@ -1,4 +1,4 @@
-//! The scenarios of gray failures. `docs/internals/reliability.md` describes them.
+//! The scenarios of gray failures. `chaos/README.md` describes them.
 
 use std::cell::Cell;
 use std::time::Duration;
