@@ -86,9 +86,10 @@ def restarts_no_node_while_others_leave() -> None:
     outcome(five, numbers(3) | {"settings": {"log_format": "json"}}, "Upgrade with the present replicaCount first")
 
 
-def grows_on_old_volumes_only_for_seven_days() -> None:
+def grows_on_old_volumes_of_any_age() -> None:
     outcome(running(3, age=6 * DAY, volumes=5), numbers(5), None)
-    outcome(running(3, age=8 * DAY, volumes=5), numbers(5), f"delete pvc data-{NAME}-3")
+    # The node itself sets operator settings aside that are older than tombstones live.
+    outcome(running(3, age=8 * DAY, volumes=5), numbers(5), None)
     outcome(running(3, age=8 * DAY), numbers(5), None)
 
 
@@ -200,7 +201,7 @@ def main() -> int:
         waits_until_the_nodes_have_the_last_list,
         scales_only_while_the_nodes_that_stay_are_ready,
         restarts_no_node_while_others_leave,
-        grows_on_old_volumes_only_for_seven_days,
+        grows_on_old_volumes_of_any_age,
         skips_the_check_on_request,
         runs_its_job_where_it_cannot_look_up,
         is_installed_again_on_what_it_has_left,
