@@ -28,6 +28,16 @@ async fn status_is(node: &Node, is_problem: bool, text: &str) -> Result<()> {
     Ok(())
 }
 
+/// Sends a header from a loopback address, and waits for the refusal.
+async fn send_from(host: u8, node: &Node, header: &[u8]) -> Result<()> {
+    let socket = TcpSocket::new_v4()?;
+    socket.bind(([127, 0, 0, host], 0).into())?;
+    let mut stream = socket.connect(node.http_address()).await?;
+    stream.write_all(header).await?;
+    timeout(deadline(SOON), stream.read_u8()).await??;
+    Ok(())
+}
+
 /// Sets a client up on a new stream, and waits until that has ended.
 async fn set_up(connection: &Connection, module: &str) -> Result<()> {
     let mut setup = ClientOptions::default().setup;
@@ -78,12 +88,20 @@ async fn refused_headers_of_one_stranger_are_a_note_and_of_several_a_problem() -
     let cluster = builder.flag("--proxy-protocol", "main").start().await;
     let node = cluster.node(0);
     for (host, is_problem) in [(60, false), (60, false), (60, false), (61, true)] {
-        let socket = TcpSocket::new_v4()?;
-        socket.bind(([127, 0, 0, host], 0).into())?;
-        let mut stream = socket.connect(node.http_address()).await?;
-        stream.write_all(b"PROXY UNKNOWN\r\n").await?;
-        timeout(deadline(SOON), stream.read_u8()).await??;
+        send_from(host, node, b"PROXY UNKNOWN\r\n").await?;
         status_is(node, is_problem, &format!("from 127.0.0.{host}")).await?;
     }
     status_is(node, true, "is not in trusted_proxies").await
+}
+
+#[tokio::test]
+async fn a_header_at_a_port_without_the_proxy_protocol_is_named() -> Result<()> {
+    let cluster = Cluster::start(1).await;
+    let node = cluster.node(0);
+    let headers = [&b"PROXY UNKNOWN\r\n"[..], b"\r\n\r\n\0\r\nQUIT\n\x20\0\0\0"];
+    for (host, header) in (60..).zip(headers) {
+        send_from(host, node, header).await?;
+        status_is(node, false, &format!("from 127.0.0.{host}")).await?;
+    }
+    status_is(node, false, "that the port does not expect").await
 }

@@ -126,7 +126,7 @@ async fn a_proxy_header_is_required_of_proxies_refused_of_others_and_final() -> 
         node.http()
             .metric("rollcall_proxy_protocol_refused_total")
             .await?,
-        6.0
+        9.0
     );
     rollcall(node, &["health"]).await?.ok().map(drop)
 }

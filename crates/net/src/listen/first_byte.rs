@@ -8,10 +8,13 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, ReadBuf};
 
 use crate::sockets::{Dialed, Duplex};
 
-/// Returns the first byte, and a stream that still begins with this byte.
-pub(super) async fn peek(mut stream: impl Duplex) -> io::Result<(u8, Dialed)> {
-    let byte = stream.read_u8().await?;
-    Ok((byte, rewind(vec![byte], stream)))
+/// Returns the first `N` bytes, and a stream that still begins with them. Waits only for one; zeros stand for those that have not come.
+pub(super) async fn peek<const N: usize>(mut stream: impl Duplex) -> io::Result<([u8; N], Dialed)> {
+    let mut bytes = [0; N];
+    match stream.read(&mut bytes).await? {
+        0 => Err(io::ErrorKind::UnexpectedEof.into()),
+        length => Ok((bytes, rewind(bytes[..length].to_vec(), stream))),
+    }
 }
 
 /// A stream that begins with bytes that were read from it before.

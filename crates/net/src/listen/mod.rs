@@ -262,13 +262,15 @@ async fn connection(stream: impl Duplex, remote: SocketAddr, local: SocketAddr, 
     };
     drop(place);
     // Checks of load balancers connect and leave. That is no failure.
-    if let Some(((first, stream), place)) = peeked {
+    if let Some(((start, stream), place)) = peeked {
         let accepted = Accepted {
             stream,
             remote,
             local,
         };
-        handshake_and_requests(first, accepted, place, port).await;
+        port.refused_headers
+            .note_unexpected(start, &accepted, &port.proxies, &port.clock);
+        handshake_and_requests(start[0], accepted, place, port).await;
     }
 }
 

@@ -37,6 +37,8 @@ enum HeaderError {
     Missing,
     #[error("this address sends a PROXY header, but is not in trusted_proxies")]
     Untrusted,
+    #[error("this address sends a PROXY header that the port does not expect (proxy_protocol)")]
+    Unexpected,
     #[error("the PROXY header has more than {MAX_BYTES} bytes")]
     TooLong,
     #[error("the PROXY header is not complete within {TIME_LIMIT:?}")]
@@ -140,13 +142,26 @@ impl RefusedHeaders {
         }
     }
 
+    /// Notes a header at the `start` of what must be HTTP or TLS. Both will refuse it, without knowing what it is.
+    pub(super) fn note_unexpected(
+        &self,
+        start: [u8; 6],
+        accepted: &Accepted<Dialed>,
+        proxies: &TrustedProxies,
+        clock: &Clock,
+    ) {
+        if start == *b"PROXY " || V2_LOCAL.starts_with(&start) {
+            self.note(accepted, proxies, HeaderError::Unexpected, clock.now().mono);
+        }
+    }
+
     fn note(&self, accepted: &Accepted<Dialed>, proxies: &TrustedProxies, reason: HeaderError, now: Millis) {
         let Accepted { remote, local, .. } = accepted;
         self.count.add();
         let from = remote.ip().to_canonical();
         let is_trusted = proxies.has(from);
         // The few bytes of a port scanner say nothing about a proxy.
-        if is_trusted || reason == HeaderError::Untrusted {
+        if is_trusted || matches!(reason, HeaderError::Untrusted | HeaderError::Unexpected) {
             self.faults
                 .headers
                 .note(from, is_trusted, reason.to_string(), now);
