@@ -24,7 +24,7 @@ use crate::query::MAX_QUERY;
 use crate::responder::{Responder, Scratch};
 
 /// Longest time until the next query is complete, and longest time for the client to take a response.
-const PATIENCE: Duration = Duration::from_secs(10);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Pause after a failed accept. The usual cause is that there are no free file descriptors.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 /// Memory in the kernel for the responses that a client has not taken, in bytes.
@@ -74,10 +74,13 @@ impl TcpServer {
     /// Answers queries until the connection must end. Nobody needs the reason.
     async fn exchange(&self, stream: &mut TcpStream, source: IpAddr) -> Option<()> {
         loop {
-            let reading = timeout(PATIENCE, self.read_query(stream));
+            let reading = timeout(IDLE_TIMEOUT, self.read_query(stream));
             let query = self.stop.run_until_cancelled(reading).await?.ok()?.ok()??;
             let framed = self.framed_response(&query, source)?;
-            timeout(PATIENCE, stream.write_all(&framed)).await.ok()?.ok()?;
+            timeout(IDLE_TIMEOUT, stream.write_all(&framed))
+                .await
+                .ok()?
+                .ok()?;
             // The largest response takes about a millisecond, so queries that come together must not run in a row.
             tokio::task::yield_now().await;
         }

@@ -18,7 +18,7 @@ const RECONNECT: Millis = Millis(250);
 /// Pause of a link after a request that Nacos could not serve.
 const PAUSE: Millis = Millis::secs(1);
 /// Time without a served request after which subscriptions move to the next node.
-const PATIENCE: Millis = Millis::secs(10);
+const RESPONSE_TIMEOUT: Millis = Millis::secs(10);
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Purpose {
@@ -266,7 +266,10 @@ impl Links {
             return;
         };
         link.paused_until = now + PAUSE;
-        if link.fail(reason.clone(), now) >= PATIENCE && link.purpose == Purpose::Import && self.n_nodes > 1 {
+        if link.fail(reason.clone(), now) >= RESPONSE_TIMEOUT
+            && link.purpose == Purpose::Import
+            && self.n_nodes > 1
+        {
             self.retire(id);
         }
     }

@@ -17,7 +17,7 @@ use crate::troubles::{Clocks, HostTroubles, Severity, Source, Trouble, Troubles}
 /// Failures of a check in a row that make a bad sign.
 pub(crate) const FAILURES: u8 = 3;
 /// Time for which a process may be away or behind before a person is asked.
-pub(crate) const PATIENCE: u64 = 60_000;
+pub(crate) const ABSENCE_TIMEOUT: u64 = 60_000;
 /// Time after the end of a listener in which a deregistration or a failure of its instance may still arrive.
 const DEREGISTRATION_DELAY: u64 = 500;
 /// Time for which a process may still listen after its deregistration.
@@ -266,7 +266,7 @@ impl Signs {
                 .get(entry)
                 .is_some_and(|history| history.ended > fetched)
             || self.deregistered.get(host).is_some_and(|time| *time > fetched)
-            || now.wall.0 >= fetched.0 + PATIENCE.max(rollout.plan.wait.0)
+            || now.wall.0 >= fetched.0 + ABSENCE_TIMEOUT.max(rollout.plan.wait.0)
     }
 
     /// A departure that counts, and for which it is time to pause. A process that starts gets its own time.
@@ -275,7 +275,7 @@ impl Signs {
             let is_late = |trouble: &Trouble| {
                 trouble.counts
                     && trouble.severity == Severity::Departure
-                    && now.mono >= trouble.noticed + PATIENCE
+                    && now.mono >= trouble.noticed + ABSENCE_TIMEOUT
             };
             let late = troubles.iter().find(|(_, trouble)| is_late(trouble))?;
             let is_starting = address_at(rollout, host)

@@ -11,7 +11,7 @@ use smol_str::SmolStr;
 
 use crate::rollout::{Chosen, Rollout};
 use crate::sign::{Sign, Trace};
-use crate::signs::{FAILURES, PATIENCE, Signs, has_content, is_connection, is_present};
+use crate::signs::{ABSENCE_TIMEOUT, FAILURES, Signs, has_content, is_connection, is_present};
 use crate::survey::Survey;
 use crate::troubles::{Clocks, Severity, Source};
 use crate::watched_services::WatchedServices;
@@ -173,7 +173,7 @@ impl Watch {
         }
         if self
             .behind_since
-            .is_some_and(|since| now.mono >= since + PATIENCE)
+            .is_some_and(|since| now.mono >= since + ABSENCE_TIMEOUT)
         {
             return Some(rollout.turned(State::Paused, self.hold.clone(), now.wall));
         }
@@ -204,7 +204,7 @@ impl Watch {
             return Some(next);
         }
         let absent = finding(Cause::Absent, Some(address_of(entry)), now.wall);
-        (now.mono >= missed + PATIENCE).then(|| rollout.held_back(absent, now.wall))
+        (now.mono >= missed + ABSENCE_TIMEOUT).then(|| rollout.held_back(absent, now.wall))
     }
 
     /// The rollout after its step, if that has passed.
@@ -220,7 +220,9 @@ impl Watch {
         passed.tolerate(findings, &gone);
         let next = match passed.blind_unit(survey) {
             // The connection that ties an instance to its listener may be on its way to another node.
-            Some(unit) if unit.had_signal && !self.is_due(rollout, survey.began.saturating_sub(PATIENCE)) => {
+            Some(unit)
+                if unit.had_signal && !self.is_due(rollout, survey.began.saturating_sub(ABSENCE_TIMEOUT)) =>
+            {
                 return None;
             }
             Some(unit) => {

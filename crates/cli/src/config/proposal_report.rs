@@ -29,7 +29,7 @@ use crate::output::{Output, note};
 /// Time between two looks at an open proposal.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Time without a response after which the command stops waiting.
-const PATIENCE: Duration = Duration::from_secs(300);
+const OUTAGE_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// The open and the closed proposals for a configuration, the oldest first.
 pub(super) async fn all_of(call: &Invocation, name: &Name) -> Result<Vec<Proposal>, Refusal> {
@@ -278,7 +278,7 @@ pub(super) async fn follow(call: &Invocation, mut proposal: Proposal) -> Result<
                 None => drop(read(call, &proposal).await?),
             },
             Err(refusal)
-                if heard.elapsed() < PATIENCE
+                if heard.elapsed() < OUTAGE_TIMEOUT
                     && refusal.status.is_none_or(|status| status.is_server_error()) => {}
             Err(refusal) => return Err(refusal.into()),
         }

@@ -30,7 +30,7 @@ use crate::output::{Output, note};
 /// Time between two looks at a rollout.
 const PERIOD: Duration = Duration::from_millis(500);
 /// Time without a response after which the command gives up. The rollout goes on without it.
-const PATIENCE: Duration = Duration::from_secs(300);
+const OUTAGE_TIMEOUT: Duration = Duration::from_secs(300);
 /// A shorter hold is not worth a line.
 const SHORT_HOLD: Duration = Duration::from_secs(3);
 
@@ -230,7 +230,7 @@ async fn follow_until(
                 )));
             }
             Err(refusal)
-                if heard.elapsed() < PATIENCE
+                if heard.elapsed() < OUTAGE_TIMEOUT
                     && refusal.status.is_none_or(|status| status.is_server_error()) =>
             {
                 Some(refusal.text)

@@ -28,7 +28,7 @@ const PART: usize = 16 << 10;
 /// Length of a period. The time without progress is counted in periods.
 pub const PERIOD: Duration = Duration::from_secs(5);
 /// Number of periods without progress after which an answer counts as unread.
-const PATIENCE: usize = 6;
+const MAX_STALLED_PERIODS: usize = 6;
 
 /// Marks a response that lasts as long as its connection. Other code checks whether the client reads it.
 #[derive(Clone, Copy, Debug)]
@@ -52,7 +52,7 @@ struct Count {
 }
 
 /// Number of periods in the table.
-const PERIODS: usize = PATIENCE + 2;
+const PERIODS: usize = MAX_STALLED_PERIODS + 2;
 
 impl Count {
     fn of(&self, period: usize) -> &AtomicUsize {
@@ -180,7 +180,7 @@ impl Unread {
             }
             tokio::time::sleep(PERIOD).await;
             let now = self.count.period.fetch_add(1, Ordering::Relaxed) + 1;
-            if self.count.has_rested(now, PATIENCE) {
+            if self.count.has_rested(now, MAX_STALLED_PERIODS) {
                 return;
             }
         }

@@ -20,7 +20,7 @@ handlers! {
 }
 
 /// Longest wait for the answers of clients.
-const PATIENCE: Duration = Duration::from_secs(3);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(3);
 /// Largest number of clients that one request asks.
 const CLIENTS: usize = 100;
 
@@ -42,7 +42,7 @@ async fn at_address(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure
             Outgoing::ConfigurationMetrics(Box::new((client, key.clone()))),
         );
     }
-    let (until, mut held) = (Instant::now() + PATIENCE, Map::new());
+    let (until, mut held) = (Instant::now() + RESPONSE_TIMEOUT, Map::new());
     for question in questions {
         held.extend(question.answer(until).await.into_iter().flatten());
     }
