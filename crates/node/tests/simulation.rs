@@ -95,7 +95,7 @@ fn run_plan(plan: Plan) -> Option<Report> {
 const MANY_SEEDS: u64 = 4_000;
 
 /// Seeds that break an invariant, with their plans. The long run fails for any other seed, and for one of these that passes.
-const KNOWN_FAILURES: &[(&str, u64)] = &[("stormy", 463), ("stormy", 944)];
+const KNOWN_FAILURES: &[(&str, u64)] = &[];
 
 /// Takes long; `ROLLCALL_SIM_SEEDS` sets another number of seeds of each kind.
 #[test]
