@@ -28,12 +28,13 @@ async fn status_is(node: &Node, is_problem: bool, text: &str) -> Result<()> {
     Ok(())
 }
 
-/// Sends a header from a loopback address, and waits for the refusal.
+/// Sends a header and a request from a loopback address, and waits for the refusal.
 async fn send_from(host: u8, node: &Node, header: &[u8]) -> Result<()> {
     let socket = TcpSocket::new_v4()?;
     socket.bind(([127, 0, 0, host], 0).into())?;
     let mut stream = socket.connect(node.http_address()).await?;
-    stream.write_all(header).await?;
+    let request = [header, b"GET / HTTP/1.1\r\nHost: node\r\n\r\n"].concat();
+    stream.write_all(&request).await?;
     timeout(deadline(SOON), stream.read_u8()).await??;
     Ok(())
 }
