@@ -6,7 +6,9 @@ use std::net::SocketAddr;
 use std::pin::Pin;
 use std::time::Duration;
 
-use rollcall_os::sockets::{allow_dual_stack, allow_restart, raise_n_open_files, set_user_timeout};
+use rollcall_os::sockets::{
+    allow_dual_stack, allow_restart, ensure_port_is_free, raise_n_open_files, set_user_timeout,
+};
 use socket2::{SockRef, TcpKeepalive};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream, lookup_host};
@@ -85,6 +87,7 @@ impl Listener for TcpListener {
 /// # Errors
 /// The error of the operating system.
 pub fn bind(address: SocketAddr) -> io::Result<TcpListener> {
+    ensure_port_is_free(address)?;
     let socket = if address.is_ipv4() {
         tokio::net::TcpSocket::new_v4()?
     } else {

@@ -1,11 +1,37 @@
 //! Options of sockets, a pair of connected sockets, and the limit of open files.
 
 use std::io;
-use std::net::{IpAddr, SocketAddr, UdpSocket};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
 use std::time::Duration;
 
 use socket2::{Domain, Socket, Type};
 use tokio::net::{TcpSocket, TcpStream};
+
+/// Time for a listener of this machine to accept a connection. Windows would report a closed port only after 2 s.
+const LOCAL_CONNECT_TIMEOUT: Duration = Duration::from_millis(100);
+
+/// Fails with `AddrInUse` if a listener at this address would share its port with another one. macOS and Windows allow a
+/// listener on one address beside one on all addresses. Linux refuses that in `bind`, so nothing is checked there.
+pub fn ensure_port_is_free(address: SocketAddr) -> io::Result<()> {
+    match !cfg!(target_os = "linux") && has_listener(address) {
+        true => Err(io::ErrorKind::AddrInUse.into()),
+        false => Ok(()),
+    }
+}
+
+/// True if this machine accepts a connection at the address. Loopback stands for "all addresses".
+fn has_listener(address: SocketAddr) -> bool {
+    let ips = match address.ip() {
+        IpAddr::V4(Ipv4Addr::UNSPECIFIED) => vec![Ipv4Addr::LOCALHOST.into()],
+        IpAddr::V6(Ipv6Addr::UNSPECIFIED) => vec![Ipv4Addr::LOCALHOST.into(), Ipv6Addr::LOCALHOST.into()],
+        ip => vec![ip],
+    };
+    let accepts = |ip| {
+        std::net::TcpStream::connect_timeout(&SocketAddr::new(ip, address.port()), LOCAL_CONNECT_TIMEOUT)
+            .is_ok()
+    };
+    address.port() != 0 && ips.into_iter().any(|ip| is_own_address(ip) && accepts(ip))
+}
 
 /// Lets a socket take a port while connections of a former process time out there. Windows allows that anyway, and with
 /// `SO_REUSEADDR` it would let two nodes listen on one port.
@@ -108,6 +134,24 @@ mod tests {
     use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
     use super::*;
+
+    #[test]
+    fn a_listener_is_found_through_each_address_that_overlaps_with_its_own() {
+        let (all, loopback) = (IpAddr::from([0; 4]), IpAddr::from([127, 0, 0, 1]));
+        for bound in [all, loopback] {
+            let socket = Socket::new(Domain::IPV4, Type::STREAM, None).unwrap();
+            socket.bind(&SocketAddr::new(bound, 0).into()).unwrap();
+            let port = socket.local_addr().unwrap().as_socket().unwrap().port();
+            assert!(!has_listener(SocketAddr::new(loopback, port)));
+            socket.listen(8).unwrap();
+            for wanted in [all, loopback, Ipv6Addr::UNSPECIFIED.into()] {
+                assert!(
+                    has_listener(SocketAddr::new(wanted, port)),
+                    "{wanted} beside {bound}"
+                );
+            }
+        }
+    }
 
     #[tokio::test]
     async fn a_pair_carries_bytes_both_ways_and_ends() {
