@@ -12,4 +12,5 @@ pub mod memory_use;
 pub mod service_manager;
 pub mod signals;
 pub mod sockets;
+pub mod terminal;
 pub mod udp_socket;

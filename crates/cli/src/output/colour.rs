@@ -2,6 +2,8 @@
 
 use std::io::IsTerminal;
 
+use rollcall_os::terminal::enable_escape_sequences;
+
 /// What a colour says.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) enum Tone {
@@ -29,7 +31,7 @@ impl Tone {
 
 /// True for a terminal that understands escape sequences.
 pub(crate) fn is_smart_terminal(stream: &impl IsTerminal) -> bool {
-    stream.is_terminal() && std::env::var_os("TERM").is_none_or(|term| term != "dumb")
+    stream.is_terminal() && enable_escape_sequences()
 }
 
 /// True for such a terminal, unless `NO_COLOR` is set.
