@@ -8,9 +8,12 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, ReadBuf};
 
 use crate::sockets::{Dialed, Duplex};
 
-/// Returns the first `N` bytes, and a stream that still begins with them. Waits only for one; zeros stand for those that have not come.
-pub(super) async fn peek<const N: usize>(mut stream: impl Duplex) -> io::Result<([u8; N], Dialed)> {
-    let mut bytes = [0; N];
+/// Enough bytes to tell the protocols apart.
+pub(super) type Prefix = [u8; 6];
+
+/// Returns the first bytes, and a stream that still begins with them. Waits only for one; zeros stand for those that have not come.
+pub(super) async fn peek(mut stream: impl Duplex) -> io::Result<(Prefix, Dialed)> {
+    let mut bytes = Prefix::default();
     match stream.read(&mut bytes).await? {
         0 => Err(io::ErrorKind::UnexpectedEof.into()),
         length => Ok((bytes, rewind(bytes[..length].to_vec(), stream))),

@@ -145,7 +145,7 @@ impl RefusedHeaders {
     /// Notes a header at the `start` of what must be HTTP or TLS. Both will refuse it, without knowing what it is.
     pub(super) fn note_unexpected(
         &self,
-        start: [u8; 6],
+        start: first_byte::Prefix,
         accepted: &Accepted<Dialed>,
         proxies: &TrustedProxies,
         clock: &Clock,
