@@ -40,6 +40,12 @@ done
 [[ "$nodes" =~ ^[1-9]$ ]] || { echo "--nodes takes 1 to 9" >&2; exit 64; }
 [[ "$first" =~ ^[1-9][0-9]{0,4}$ && "$first" -le 64000 ]] || { echo "--port takes 1 to 64000" >&2; exit 64; }
 
+case "$(uname -s)" in
+    MINGW* | MSYS* | CYGWIN*)
+        [ -n "${ROLLCALL_BIN:-}" ] || command -v cc >/dev/null ||
+            { echo "On Windows, run this script in WSL, or start rollcall.exe: see docs/reference/platforms.md" >&2; exit 1; } ;;
+esac
+
 binary="${ROLLCALL_BIN:-}"
 [[ -z "$binary" || "$binary" == /* ]] || binary="$PWD/$binary"
 root="$(cd "$(dirname "$0")/.." && pwd)"
@@ -149,6 +155,39 @@ for ((i = 0; i < nodes; i++)); do
     done
 done
 
+# setting KEY: prints the value that the nodes have
+setting() {
+    "$binary" settings --port "$first" --members "$members" ${flags[@]+"${flags[@]}"} 2>/dev/null | sed -n "s/^$1 = \"\([^\"]*\)\".*/\1/p"
+}
+
+# store [--json]: prints the state of the replicated store at the first node
+store() {
+    "$binary" store "$@" --port "$first" --members "$members" ${flags[@]+"${flags[@]}"} 2>/dev/null
+}
+
+# A node serves reads without a leader, for example with the data of a larger cluster.
+lacks_leader() {
+    local state
+    state="$(store --json | tr -d ' ')"
+    [[ "$state" == *'"leader":null'* && "$state" != *'"role":"off"'* ]]
+}
+
+# wait_for_leader SECONDS
+wait_for_leader() {
+    local deadline=$((SECONDS + $1))
+    while lacks_leader; do
+        [ "$SECONDS" -lt "$deadline" ] || return 1
+        sleep 0.2
+    done
+}
+
+if ! wait_for_leader 5; then
+    data="$(setting data_dir)"
+    echo "The nodes have elected no leader yet, and so take no writes. If an earlier run had other nodes or ports, use its" >&2
+    echo "--nodes and --port again, or delete ${data:-$root/data}/ to start without its configurations." >&2
+    wait_for_leader 55 || { store >&2; exit 1; }
+fi
+
 if $wants_demo; then
     "$binary" demo --port "$first" --members "$members" ${flags[@]+"${flags[@]}"} >"$logs/demo.out" 2>"$logs/demo.log" &
     demo=$!
@@ -163,10 +202,6 @@ if $wants_demo; then
     done
 fi
 
-# setting KEY: prints the value that the nodes have
-setting() {
-    "$binary" settings --port "$first" --members "$members" ${flags[@]+"${flags[@]}"} 2>/dev/null | sed -n "s/^$1 = \"\([^\"]*\)\".*/\1/p"
-}
 context="$(setting context_path)"
 context="${context%/}"
 response="$(status "$first" "$context/v1/ns/instance/list?serviceName=demo")"

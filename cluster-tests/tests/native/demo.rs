@@ -1,87 +1,22 @@
 //! `scripts/run-cluster.sh --demo`: what its shop has, that it ends with the script, and that it can run twice.
 
 use std::collections::BTreeSet;
-use std::path::Path;
-use std::process::{Child, Stdio};
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
+use cluster_tests::Service;
 use cluster_tests::http::Http;
-use cluster_tests::ports::{Block, Place};
+use cluster_tests::ports::Block;
 use cluster_tests::wait::try_eventually;
-use cluster_tests::{Service, binary, reaper};
-use rustix::process::{Pid, Signal, kill_process, test_kill_process};
+use rustix::process::{Pid, test_kill_process};
 use serde_json::Value;
+
+use crate::run_cluster::Script;
 
 const PATIENCE: Duration = Duration::from_secs(120);
 const GROUP: &str = "DEMO";
 const STAGING: &str = "demo-staging";
 const DOCUMENTATION_NETWORKS: [&str; 3] = ["192.0.2.", "198.51.100.", "203.0.113."];
-
-/// The running script. Dropping it ends the script, and waits for that.
-pub(crate) struct Script {
-    process: Child,
-    output: String,
-}
-
-impl Script {
-    /// Runs `n_nodes` from the port of `place` on. Returns when the script has printed its last line.
-    pub(crate) async fn start(place: &Place, n_nodes: usize, dir: &Path) -> Result<Self> {
-        let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("../scripts/run-cluster.sh");
-        let (path, mut command) = (dir.join("output"), binary::command_of(&script));
-        let file = std::fs::File::create(&path)?;
-        command
-            .args([
-                "--demo",
-                "--nodes",
-                &n_nodes.to_string(),
-                "--port",
-                &place.port.to_string(),
-                "--",
-                "--data-dir",
-            ])
-            .arg(dir.join("data"))
-            .env("ROLLCALL_BIN", binary::rollcall())
-            .env("TMPDIR", dir)
-            .stdin(Stdio::null())
-            .stdout(file.try_clone()?)
-            .stderr(file);
-        let mut script = Script {
-            process: binary::spawn(&mut command)?,
-            output: String::new(),
-        };
-        reaper::watch_pid(script.process.id());
-        script.output = try_eventually(PATIENCE, || async {
-            let output = std::fs::read_to_string(&path)?;
-            ensure!(
-                output.contains("Ctrl-C") || output.contains("has ended"),
-                "so far: {output}"
-            );
-            Ok(output)
-        })
-        .await?;
-        script.children().into_iter().for_each(reaper::watch_pid);
-        ensure!(script.output.contains("Ctrl-C"), "{}", script.output);
-        Ok(script)
-    }
-
-    /// The process ids that the script has printed.
-    pub(crate) fn children(&self) -> Vec<u32> {
-        let lines = self.output.lines();
-        lines
-            .filter_map(|line| line.rsplit_once("pid ")?.1.parse().ok())
-            .collect()
-    }
-}
-
-impl Drop for Script {
-    fn drop(&mut self) {
-        kill_process(Pid::from_child(&self.process), Signal::TERM).ok();
-        self.process.wait().ok();
-        reaper::forget_pid(self.process.id());
-        self.children().into_iter().for_each(reaper::forget_pid);
-    }
-}
 
 async fn hosts(http: &Http, namespace: &str, name: &str) -> Result<Vec<Value>> {
     let list = http

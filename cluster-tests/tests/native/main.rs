@@ -25,6 +25,7 @@ mod naming;
 mod nodes;
 mod review;
 mod rollouts;
+mod run_cluster;
 mod secrets;
 mod session;
 mod visibility;

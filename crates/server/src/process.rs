@@ -458,7 +458,7 @@ fn file_names<'a>(config: &'a Config, dir: &'a Path) -> FileNames<'a> {
     FileNames::new(dir, config.address(config.port)).advertised_as(&config.node.self_address)
 }
 
-/// Warns about data in the directory that belong to no member. Probably this node had another port before.
+/// Warns about data in the directory that belong to no member. There were more nodes, or this one had another port.
 fn warn_of_strange_data(config: &Config, members: &[SmolStr]) {
     let found = config
         .data_dir
@@ -467,8 +467,9 @@ fn warn_of_strange_data(config: &Config, members: &[SmolStr]) {
     for StrangeData { path, own } in found {
         warn!(
             path = %path.display(),
-            "data_dir has data that no member reads. If this node had another port before, it starts without them: to use \
-             them, stop the node, move {own} away if it exists, and rename this path to {own}",
+            "data_dir has data that no member reads. If they are of other nodes that the cluster still needs, start those too. \
+             If this node had another port before, it starts without them: to use them, \
+             stop the node, move {own} away if it exists, and rename this path to {own}",
             own = own.display()
         );
     }

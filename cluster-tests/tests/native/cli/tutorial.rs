@@ -5,7 +5,7 @@ use cluster_tests::ports::Block;
 
 use super::manual::{blocks, run_session};
 use super::shell::Shell;
-use crate::demo::Script;
+use crate::run_cluster::Script;
 
 const TUTORIAL: &str = "docs/start/tutorial.md";
 const SHOWN_NODES: [&str; 3] = ["127.0.0.1:8848", "127.0.0.1:8858", "127.0.0.1:8868"];
