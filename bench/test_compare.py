@@ -103,3 +103,9 @@ def test_a_warm_up_lasts_while_the_server_gets_faster_but_not_for_ever():
     rates = [10, 20, 19, 20, 30, 31, 28, 30]
     assert [has_settled(rates[:n]) for n in range(9)] == [False] * 8 + [True]
     assert [has_settled([2**run for run in range(n)]) for n in (19, 20)] == [False, True]
+
+
+def test_a_given_cluster_takes_only_the_loads_of_three_nodes():
+    member = servers.Server("other", "", forms_cluster=True, runs_alone=False)
+    taken = [(load.step, load.nodes) for load in loads(1, 1, quick=True) if member.takes(load)]
+    assert taken == [("cluster", 3)] * 4

@@ -26,7 +26,8 @@
 #   --program NAME=PATH      also measures another build of Rollcall (repeatable)
 #   --server NAME=COMMAND    also measures any server (repeatable). The shell runs the command in an empty directory. The
 #                            server must listen on 127.0.0.1, for HTTP on $PORT and for gRPC 1000 above
-#   --warm                   keeps the servers of --server running, and first repeats each load until they get no faster: for a JVM
+#   --cluster NAME=COMMAND   as --server, for each of three members in the step `cluster`. $ROLLCALL_MEMBERS has their addresses
+#   --warm                   keeps the servers of both running, and first repeats each load until they get no faster: for a JVM
 #   --docs                   writes the tables and the chart into docs/reference/performance.md
 #
 # It measures the program of build-release.sh, on ports from BENCH_PORT (23848) on. ROLLCALL_BIN, RNACOS_BIN, ETCD_BIN and

@@ -9,6 +9,7 @@ import re
 import shutil
 import subprocess
 import sys
+from collections.abc import Iterator
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any, TextIO
@@ -53,6 +54,7 @@ def parse() -> argparse.Namespace:
         parser.add_argument(path, type=lambda text: Path(text).absolute())
     parser.add_argument("--program", type=named, action="append", default=[])
     parser.add_argument("--server", type=named, action="append", default=[])
+    parser.add_argument("--cluster", type=named, action="append", default=[])
     parser.add_argument("--rounds", type=round_count)
     parser.add_argument("--seconds", type=positive)
     parser.add_argument("--warmup", type=positive)
@@ -64,7 +66,7 @@ def parse() -> argparse.Namespace:
         if step not in STEPS:
             parser.error(f"unknown step {step}, there are: {' '.join(STEPS)}")
     names = [servers.ROLLCALL, servers.BASELINE, servers.WITH_LOGINS, servers.ETCD, "r-nacos"]
-    for name, _ in options.program + options.server:
+    for name, _ in options.program + options.server + options.cluster:
         if name in names:
             parser.error(f"two servers have the name {name}")
         names.append(name)
@@ -79,26 +81,41 @@ def contenders(options: argparse.Namespace) -> list[Server]:
         *([servers.rnacos(options.rnacos)] if options.rnacos else []),
         *([servers.etcd(options.etcd)] if options.etcd else []),
         *(servers.rollcall(name, Path(program).absolute()) for name, program in options.program),
-        *(given(name, command, options.warm) for name, command in options.server),
+        *given(options),
     ]
 
 
-def given(name: str, command: str, is_warm: bool) -> Server:
-    """A server of `--server`. The memory of one that stays says nothing about a single load."""
-    return Server(name, command, frozenset({Kind.RATE, Kind.PUSH})) if is_warm else Server(name, command)
+def given(options: argparse.Namespace) -> list[Server]:
+    """The servers of `--server` and `--cluster`. The memory of one that stays says nothing about a single load."""
+    kinds = frozenset({Kind.RATE, Kind.PUSH}) if options.warm else Server.kinds
+    return [
+        *(Server(name, command, kinds) for name, command in options.server),
+        *(Server(name, command, kinds, forms_cluster=True, runs_alone=False) for name, command in options.cluster),
+    ]
 
 
 def warm_up(options: argparse.Namespace, chosen: list[Load], stack: contextlib.ExitStack) -> None:
-    """Starts each server of `--server` for the whole run, and repeats each load until the server gets no faster."""
-    for number, (name, command) in enumerate(options.server, FIRST_WARM):
-        server = given(name, command, is_warm=True)
-        options.staying[name] = stack.enter_context(servers.running(server, options.scratch, first=number))
+    """Starts each given server for the whole run, and repeats each load until the server gets no faster."""
+    first = FIRST_WARM
+    for server in given(options):
         for load in filter(server.takes, chosen):
+            if server.name not in options.staying:
+                options.staying[server.name] = stack.enter_context(start(options, load, server, first))
+                first += load.nodes
             rates: list[float] = []
             with contextlib.suppress(subprocess.SubprocessError):
                 while not has_settled(rates):
-                    print(f"warm-up {len(rates) + 1}: {load.name}: {name}", file=sys.stderr)
+                    print(f"warm-up {len(rates) + 1}: {load.name}: {server.name}", file=sys.stderr)
                     rates.append(sum(row.get(Kind.RATE.value, 0) for row in run_load(options, load, server)["rows"]))
+
+
+@contextlib.contextmanager
+def start(options: argparse.Namespace, load: Load, server: Server, first: int = 0) -> Iterator[list[str]]:
+    """Runs fresh servers for a load, and yields the arguments by which `regload` finds them."""
+    with servers.running(server, options.scratch, load.nodes, first, load.settings) as target:
+        if load.step == "cluster":
+            servers.wait_until_replicating(load.nodes, first)
+        yield target
 
 
 def run_load(options: argparse.Namespace, load: Load, server: Server) -> dict[str, Any]:
@@ -110,10 +127,7 @@ def run_load(options: argparse.Namespace, load: Load, server: Server) -> dict[st
     extra = ["--verify", "0"] if server.name == servers.BASELINE and load.step in ("register", "hold") else []
     extra += ["--etcd"] if server.name == servers.ETCD else []
     staying = options.staying.get(server.name)
-    fresh = servers.running(server, options.scratch, load.nodes, settings=load.settings)
-    with contextlib.nullcontext(staying) if staying else fresh as target:
-        if load.step == "cluster":
-            servers.wait_until_replicating(load.nodes)
+    with contextlib.nullcontext(staying) if staying else start(options, load, server) as target:
         command = [options.regload, "--json", f"--label={server.name}", *target, *load.arguments.split(), *extra]
         run = subprocess.run(command, capture_output=True, text=True, timeout=LOAD_SECONDS, check=True)
     return dict(json.loads(run.stdout))

@@ -19,7 +19,7 @@ from pathlib import Path
 from .loads import Kind, Load
 
 PORT = int(os.environ.get("BENCH_PORT", "23848"))
-START_SECONDS = 120
+START_SECONDS = 300
 PASSWORD = "only-for-a-benchmark"
 HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
@@ -43,9 +43,13 @@ class Server:
     forms_cluster: bool = False
     joins_first_node: bool = False
     """Each node must serve before the next one starts."""
+    runs_alone: bool = True
+    """False for a command that starts only a member of a cluster."""
 
     def takes(self, load: Load) -> bool:
         if load.step == "cluster" and not self.forms_cluster:
+            return False
+        if not self.runs_alone and (load.step != "cluster" or load.nodes == 1):
             return False
         return load.kinds <= self.kinds and not (load.step == "aged" and self.name == ETCD)
 
@@ -157,7 +161,7 @@ def cluster(
     server: Server, size: int, scratch: Path, first: int = 0, settings: Iterable[tuple[str, str]] = ()
 ) -> Iterator[list[Process]]:
     """Runs fresh servers that know each other. `first` is the number of the first port."""
-    ports = _ports(first + size)[first:]
+    ports = _ports(size, first)
     members = {"ROLLCALL_MEMBERS": ",".join(f"127.0.0.1:{port}" for port in ports)} if size > 1 else {}
     log = scratch / "bench-server.log"
     log.write_bytes(b"")
@@ -190,9 +194,9 @@ def running(
         yield targets(processes) + token
 
 
-def wait_until_replicating(size: int) -> None:
+def wait_until_replicating(size: int, first: int = 0) -> None:
     """Waits until each node lists what each other one has registered. A node may serve before it has joined."""
-    ports = _ports(size)
+    ports = _ports(size, first)
     names = (f"joined-{number}" for number in itertools.count())
 
     def replicates() -> bool:
@@ -212,8 +216,8 @@ def wait_until_replicating(size: int) -> None:
         raise ServerError(f"the {size} nodes do not list the same instances")
 
 
-def _ports(count: int) -> list[int]:
-    return [PORT + 10 * number for number in range(count)]
+def _ports(count: int, first: int = 0) -> list[int]:
+    return [PORT + 10 * number for number in range(first, first + count)]
 
 
 def _listens(port: int) -> bool:
