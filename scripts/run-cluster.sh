@@ -111,9 +111,14 @@ for ((i = 0; i < nodes; i++)); do
     start "$i"
 done
 
-# is_ready PORT: asks the node with its own flags, which may change the address, the paths and TLS
+# ask COMMAND PORT [FLAG...]: runs a command with the flags of that node, which may change the address, the paths and TLS
+ask() {
+    "$binary" "$1" --port "$2" --members "$members" ${flags[@]+"${flags[@]}"} "${@:3}"
+}
+
+# is_ready PORT
 is_ready() {
-    "$binary" health --port "$1" --members "$members" ${flags[@]+"${flags[@]}"} >/dev/null 2>&1
+    ask health "$1" >/dev/null 2>&1
 }
 
 # Prints the status of a GET on 127.0.0.1, or nothing without an answer.
@@ -130,62 +135,61 @@ status() {
     fi
 }
 
-# Waits a moment: if a node cannot start because another program uses its port, that program must not pass for the node.
-sleep 0.5
-for ((i = 0; i < nodes; i++)); do
-    port=$((first + 10 * i))
-    tries=0
-    if ! kill -0 "${pids[$i]}" 2>/dev/null; then
-        echo "the node on port $port has ended:" >&2
-        tail -n 20 "$logs/node-$port.log" >&2
-        exit 1
-    fi
-    until is_ready "$port"; do
-        if ! kill -0 "${pids[$i]}" 2>/dev/null; then
-            echo "the node on port $port has ended:" >&2
-            tail -n 20 "$logs/node-$port.log" >&2
-            exit 1
-        fi
-        tries=$((tries + 1))
-        if [ "$tries" -gt 300 ]; then
-            echo "the node on port $port is not ready after 60 s, see $logs/node-$port.log" >&2
-            exit 1
-        fi
-        sleep 0.2
-    done
-done
-
 # setting KEY: prints the value that the nodes have
 setting() {
-    "$binary" settings --port "$first" --members "$members" ${flags[@]+"${flags[@]}"} 2>/dev/null | sed -n "s/^$1 = \"\([^\"]*\)\".*/\1/p"
-}
-
-# store [--json]: prints the state of the replicated store at the first node
-store() {
-    "$binary" store "$@" --port "$first" --members "$members" ${flags[@]+"${flags[@]}"} 2>/dev/null
+    ask settings "$first" 2>/dev/null | sed -n "s/^$1 = \"\([^\"]*\)\".*/\1/p"
 }
 
 # A node serves reads without a leader, for example with the data of a larger cluster.
 lacks_leader() {
     local state
-    state="$(store --json | tr -d ' ')"
+    state="$(ask store "$first" --json 2>/dev/null | tr -d ' ')"
     [[ "$state" == *'"leader":null'* && "$state" != *'"role":"off"'* ]]
 }
 
-# wait_for_leader SECONDS
-wait_for_leader() {
+takes_writes() {
+    local i
+    for ((i = 0; i < nodes; i++)); do
+        is_ready $((first + 10 * i)) || return
+    done
+    ! lacks_leader
+}
+
+exit_if_a_node_has_ended() {
+    local i port
+    for ((i = 0; i < nodes; i++)); do
+        port=$((first + 10 * i))
+        if ! kill -0 "${pids[$i]}" 2>/dev/null; then
+            echo "the node on port $port has ended:" >&2
+            tail -n 20 "$logs/node-$port.log" >&2
+            exit 1
+        fi
+    done
+}
+
+# wait_for_writes SECONDS
+wait_for_writes() {
     local deadline=$((SECONDS + $1))
-    while lacks_leader; do
+    until exit_if_a_node_has_ended && takes_writes; do
         [ "$SECONDS" -lt "$deadline" ] || return 1
         sleep 0.2
     done
 }
 
-if ! wait_for_leader 5; then
+# Waits a moment: if a node cannot start because another program uses its port, that program must not pass for the node.
+sleep 0.5
+if ! wait_for_writes 8; then
     data="$(setting data_dir)"
-    echo "The nodes have elected no leader yet, and so take no writes. If an earlier run had other nodes or ports, use its" >&2
+    echo "The nodes take no writes yet. If an earlier run had other nodes or ports, use its" >&2
     echo "--nodes and --port again, or delete ${data:-$root/data}/ to start without its configurations." >&2
-    wait_for_leader 55 || { store >&2; exit 1; }
+    if ! wait_for_writes 82; then
+        echo "the nodes are not ready after 90 s, see $logs" >&2
+        for ((i = 0; i < nodes; i++)); do
+            ask health $((first + 10 * i)) >&2 || true
+        done
+        ask store "$first" >&2 || true
+        exit 1
+    fi
 fi
 
 if $wants_demo; then

@@ -89,7 +89,7 @@ impl Drop for Script {
 
 #[cfg(feature = "extended")]
 #[tokio::test]
-async fn one_node_with_the_data_of_three_is_not_ready_and_both_ways_out_work() -> Result<()> {
+async fn other_nodes_with_the_data_of_three_are_not_ready_and_both_ways_out_work() -> Result<()> {
     let (block, dir) = (Block::claim_on("127.0.0.1", 3), tempfile::tempdir()?);
     let (place, data) = (block.place(0), dir.path().join("data"));
     let takes_writes = async |n_nodes| {
@@ -104,11 +104,12 @@ async fn one_node_with_the_data_of_three_is_not_ready_and_both_ways_out_work() -
     takes_writes(3).await?;
 
     let advice = format!("--nodes and --port again, or delete {}/", data.display());
-    let alone = Script::spawn(&[], place, 1, dir.path())?
-        .wait_for(&advice)
-        .await?;
-    assert!(!alone.output.contains("ready:"), "{}", alone.output);
-    drop(alone);
+    let other_ports = Block::claim_on("127.0.0.1", 3);
+    for (place, n_nodes) in [(place, 1), (other_ports.place(0), 3)] {
+        let script = Script::spawn(&[], place, n_nodes, dir.path())?;
+        let script = script.wait_for(&advice).await?;
+        assert!(!script.output.contains("ready:"), "{}", script.output);
+    }
 
     takes_writes(3).await?;
     std::fs::remove_dir_all(data)?;
