@@ -95,7 +95,7 @@ fn blocking_pair() -> io::Result<(std::net::TcpStream, std::net::TcpStream)> {
 
 #[cfg(windows)]
 fn blocking_pair() -> io::Result<(std::net::TcpStream, std::net::TcpStream)> {
-    let listener = std::net::TcpListener::bind((std::net::Ipv4Addr::LOCALHOST, 0))?;
+    let listener = std::net::TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
     let near = std::net::TcpStream::connect(listener.local_addr()?)?;
     let (far, caller) = listener.accept()?;
     if caller != near.local_addr()? {
