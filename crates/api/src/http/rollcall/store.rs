@@ -26,8 +26,9 @@ fn get(app: &HttpApp, _params: &Params) -> Result<Reply, HttpFailure> {
 async fn remove(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let id = params.required("id")?;
     let id = u64::from_str_radix(id, 16);
-    let id =
-        id.map_err(|_| HttpFailure::invalid("Param 'id' is illegal, it must be an id as GET shows it."))?;
+    let id = id.map_err(|_| {
+        HttpFailure::invalid("Param 'id' is illegal, it must be an id as GET or `rollcall store` shows it.")
+    })?;
     let removed = app.application().store().remove(id).await;
     removed.map_err(|reason| HttpFailure::text(StatusCode::CONFLICT, reason.to_string()))?;
     Ok(Reply::done(params.api()))
