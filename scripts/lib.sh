@@ -16,7 +16,7 @@ die() {
 }
 
 # Prints the comment at the top of the calling script.
-print_help() { sed -n '2,/^source/{/^source/d;/^# shellcheck/d;s/^# \{0,1\}//;p}' "scripts/${0##*/}"; }
+print_help() { sed -n '2,/^source/{/^source/d;/^# shellcheck/d;s/^# \{0,1\}//;p;}' "scripts/${0##*/}"; }
 
 # as_root COMMAND...: runs a command as root, with sudo if necessary
 as_root() {
@@ -26,6 +26,7 @@ as_root() {
 # install_packages PACKAGE...: installs Debian packages. Scripts that run at the same time wait for each other, because
 # apt-get fails while another one runs.
 install_packages() {
+  command -v apt-get >/dev/null || return
   mkdir -p "$cache"
   as_root flock --close "$cache/apt-get.lock" \
     sh -c 'apt-get update && apt-get install -y -o DPkg::Lock::Timeout=300 "$@"' install "$@"
@@ -71,6 +72,8 @@ needs_c_toolchain() {
   needs cc gcc libc6-dev
   needs make make
 }
+
+needs_mingw() { needs x86_64-w64-mingw32-gcc gcc-mingw-w64-x86-64-win32; }
 
 # Prints CLUSTER_TESTS_FLAGS for nodes with more threads than cores. Some races show only then.
 with_many_threads() { printf '%s\n' "--worker-threads 32 ${CLUSTER_TESTS_FLAGS:-}"; }

@@ -4,17 +4,19 @@
 #
 #   scripts/release.sh                      runs build-release.sh, and writes all files to dist/
 #   scripts/release.sh --processor NAME     builds for x86_64 or aarch64. The files of both can share a directory
-#   scripts/release.sh --program PROGRAM    packs this program instead, for its processor
+#   scripts/release.sh --system windows     makes only the archive for Windows on x86_64. It can share that directory too
+#   scripts/release.sh --program PROGRAM    packs this program instead, for its system and processor
 #   scripts/release.sh --version VERSION    gives the files another version than that of the workspace
 #   scripts/release.sh --into DIR           writes the files to this directory
 #
-# Needs what the tests need, dpkg-deb, buildah and mmdebstrap. It needs no Docker engine, and pulls no image.
+# Needs what the tests need, dpkg-deb, buildah and mmdebstrap; for Windows, MinGW-w64 and zip instead. It needs no Docker
+# engine, and pulls no image.
 source "$(dirname "$0")/lib.sh"
 
-program="" processor="" into=dist version=$(sed -n '/^\[workspace.package\]/,/^$/s/^version = "\(.*\)"$/\1/p' Cargo.toml)
+program="" system="" processor="" into=dist version=$(sed -n '/^\[workspace.package\]/,/^$/s/^version = "\(.*\)"$/\1/p' Cargo.toml)
 while [ $# -gt 0 ]; do
   case $1 in
-    --program | --processor | --version | --into)
+    --program | --system | --processor | --version | --into)
       [ $# -gt 1 ] || die "$1 needs a value"
       printf -v "${1#--}" %s "$2"
       shift 2
@@ -61,12 +63,18 @@ END
   dpkg-deb --root-owner-group --build "$root" "$into/rollcall_${version}_$architecture.deb" >/dev/null
 }
 
+# archive_folder NAME PROGRAM_NAME: what the archives of all systems have
+archive_folder() {
+  install -D -m 755 "$program" "$work/$1/$2"
+  install -m 644 README*.md "$work/$1"
+  documents "$work/$1/docs"
+  mv "$work/$1/docs/LICENSE" "$work/$1"
+}
+
 archive() {
   local name=rollcall-$version-linux-$processor
-  install -D -m 755 "$program" "$work/$name/rollcall"
-  install -m 644 README*.md deploy/debian/rollcall.{toml,service} "$work/$name"
-  documents "$work/$name/docs"
-  mv "$work/$name/docs/LICENSE" "$work/$name"
+  archive_folder "$name" rollcall
+  install -m 644 deploy/debian/rollcall.{toml,service} "$work/$name"
   pack "$name" "$work" "$into/$name.tar.gz"
 }
 
@@ -95,34 +103,71 @@ pack() {
   tar -C "$2" --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_DATE_EPOCH" -c "$1" | gzip -n >"$3"
 }
 
-needs dpkg-deb dpkg
-needs buildah buildah ca-certificates
-needs mmdebstrap mmdebstrap debian-archive-keyring
-needs readelf binutils
+linux_files() {
+  if [ "$processor" != "$(uname -m)" ] && head -c 4096 "$program" | grep -a '/ld-linux' >/dev/null; then
+    die "$program is for another processor, and so must be linked statically: build it with scripts/cross.sh"
+  fi
+  needs dpkg-deb dpkg
+  needs buildah buildah ca-certificates
+  needs mmdebstrap mmdebstrap debian-archive-keyring
+  needs readelf binutils
+  scripts/third-party "$processor-unknown-linux-musl" >"$work/third-party.txt"
+  debian_package
+  archive
+  image
+  chart
+}
+
+windows_files() {
+  local name=rollcall-$version-windows-$processor
+  needs zip zip
+  needs_mingw
+  scripts/third-party x86_64-pc-windows-gnu >"$work/third-party.txt"
+  archive_folder "$name" rollcall.exe
+  # The start-up code of MinGW-w64 is part of the program.
+  cp /usr/share/doc/mingw-w64-common/copyright "$work/$name/docs/third-party-mingw.txt"
+  find "$work/$name" -exec touch --date="@$SOURCE_DATE_EPOCH" {} +
+  (cd "$work" && find "$name" -type f | LC_ALL=C sort | TZ=UTC zip -q -X -@ "$name.zip")
+  mv "$work/$name.zip" "$into"
+}
+
+# bytes_at OFFSET N: prints these bytes of the program in hexadecimal
+bytes_at() { od -An -tx1 -j"$1" -N"$2" "$program" 2>/dev/null | tr -d ' '; }
+
+# Prints the format of the program, and the code of its processor from the header.
+program_kind() {
+  case $(bytes_at 0 4) in
+    7f454c46) echo "ELF $(bytes_at 18 2)" ;;
+    4d5a*) echo "PE $(bytes_at $(($(od -An -tu4 -j60 -N4 "$program") + 4)) 2)" ;;
+  esac
+}
+
+case $system/$processor in
+  /* | linux/* | windows/ | windows/x86_64) ;;
+  windows/*) die "--system windows has only the processor x86_64" ;;
+  *) die "--system needs linux or windows" ;;
+esac
 work=$(mktemp -d "${TMPDIR:-/tmp}/rollcall-release.XXXXXX")
 trap 'rm -rf "$work"' EXIT
 umask 022
 SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct)}
 export SOURCE_DATE_EPOCH
 mkdir -p "$into"
-if [ -z "$program" ]; then
+if [ -z "$program" ] && [ "$system" = windows ]; then
+  program=$(scripts/cross.sh build x86_64-pc-windows-gnu release)
+elif [ -z "$program" ]; then
   program=$(scripts/build-release.sh ${processor:+--processor "$processor"})
 fi
 [ -f "$program" ] || die "$program is no file"
-# The field e_machine of the ELF header. Debian and images have their own names for the processors.
-case $(od -An -tx1 -j18 -N2 "$program") in
-  ' 3e 00') found=x86_64 architecture=amd64 ;;
-  ' b7 00') found=aarch64 architecture=arm64 ;;
-  *) die "$program is no program for Linux on x86_64 or aarch64" ;;
+# Debian and images have their own names for the processors.
+case $(program_kind) in
+  'ELF 3e00') found_system=linux found=x86_64 architecture=amd64 ;;
+  'ELF b700') found_system=linux found=aarch64 architecture=arm64 ;;
+  'PE 6486') found_system=windows found=x86_64 ;;
+  *) die "$program is no program for Linux on x86_64 or aarch64, or for Windows on x86_64" ;;
 esac
+[ "${system:=$found_system}" = "$found_system" ] || die "$program is for $found_system, not for $system"
 [ "${processor:=$found}" = "$found" ] || die "$program is for $found, not for $processor"
-if [ "$processor" != "$(uname -m)" ] && head -c 4096 "$program" | grep -a '/ld-linux' >/dev/null; then
-  die "$program is for another processor, and so must be linked statically: build it with scripts/cross.sh"
-fi
-scripts/third-party "$processor-unknown-linux-musl" >"$work/third-party.txt"
-debian_package
-archive
-image
-chart
+"${system}_files"
 (cd "$into" && sha256sum ./*"$version"* | sed 's| \./| |' >SHA256SUMS)
 ls -l "$into" >&2

@@ -60,6 +60,8 @@ while [ $# -gt 0 ]; do
   shift
 done
 
+[ "$(uname -s)" = Linux ] || die "the tests need Linux: use WSL on Windows, and a virtual machine or a container on macOS"
+
 tiers=${named:-default}$added
 # `extended` has all tests of the default run.
 [[ $tiers != *extended* ]] || tiers=${tiers//default/extended}
