@@ -67,5 +67,5 @@ def test_a_check_ends_at_its_first_error_and_the_next_one_runs(run):
 def test_extended_replaces_the_default_run_and_has_one_set_of_features(run):
     code, _, calls = run("test.sh", "--extended", failing="nothing")
     tests = [call for call in calls if call.startswith("test")]
-    assert code == 0 and len(tests) == 3
+    assert code == 0 and len(tests) == 4 and tests[-1].endswith("--doc")
     assert all("--features cluster-tests/extended " in call for call in tests)

@@ -72,7 +72,7 @@ workspace_tests() {
   compile_tests "$1"
   with_program --no-default-features
   cargo_test "${features[@]}" --test clients --test golden -- --exact "${waiting[@]}" >"$work/waiting.log" 2>&1 &
-  cargo_test "${features[@]}" -- "${waiting[@]/#/--skip=}" "${@:2}"
+  cargo_test "${features[@]}" --tests -- "${waiting[@]/#/--skip=}" "${@:2}"
   wait $!
   cat "$work/waiting.log"
 }
@@ -91,11 +91,12 @@ tier_default() {
     --skip interleaving::a_tick_races --skip interleaving::changes_race_with_each_other \
     --skip moving::nobody_is_asked --skip moving::clients_that_come_back --skip pushing::kf_054 --skip pushing::an_answer_to \
     --skip udp::a_port_gets_no --skip udp::kf_060 --skip udp::subscriptions_are_bounded --skip udp::an_empty_service \
-    --skip hostile::calls_to_a_server_that_hangs --skip applications::two_applications
+    --skip hostile::calls_to_a_server_that_hangs --skip applications::two_applications --skip a_recorded_answer_is_as_recorded
 }
 
 tier_extended() {
   workspace_tests extended
+  cargo_test --no-default-features --features cluster-tests/extended --doc
 }
 
 # The tests of `extended` that start no node.
@@ -110,7 +111,7 @@ tier_unit() {
 
 test_scripts() {
   "$(venv pytest scripts/requirements/pytest.txt)/bin/python" -B -m pytest -q -p no:cacheprovider \
-    bench/test_compare.py scripts/test_tiers.py | sed -E 's/^([0-9]+ (passed|failed))/scripts: \1/'
+    bench/test_compare.py scripts/test_*.py | sed -E 's/^([0-9]+ (passed|failed))/scripts: \1/'
 }
 
 tier_lint() {
@@ -195,10 +196,21 @@ tier_migration() {
   ignored_tests --test long -- ecosystem::migration:: mirror:: "${skipped[@]}"
 }
 
+# The archive has an unoptimised program.
+test_windows_archive() {
+  local program python
+  program=$(scripts/cross.sh build x86_64-pc-windows-gnu dev)
+  python=$(venv client-grpc cluster-tests/clients/python/requirements-grpc.txt)/bin/python
+  scripts/release.sh --program "$program" --into "$on_disk"
+  TMPDIR=$work scripts/wine.sh "$python" -B cluster-tests/windows/run.py "$on_disk"/rollcall-*-windows-x86_64.zip
+}
+
 # The library cluster-tests sends signals, so Windows does not have it.
 tier_platforms() {
   step counted scripts/cross.sh check aarch64-apple-darwin cluster-tests
   step counted scripts/cross.sh check x86_64-pc-windows-msvc
+  needs_root
+  step test_windows_archive
 }
 
 # These programs use our crates, but have workspaces of their own.
