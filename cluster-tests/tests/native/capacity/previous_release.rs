@@ -4,7 +4,7 @@ use std::cell::Cell;
 use std::path::Path;
 use std::time::Duration;
 
-use anyhow::Result;
+use anyhow::{Result, bail};
 use cluster_tests::earlier_release::EarlierRelease;
 use cluster_tests::{Cluster, binary};
 
@@ -36,6 +36,27 @@ async fn roll(cluster: &Cluster, program: &Path) -> Result<()> {
     Ok(())
 }
 
+/// Publishes until each node has a snapshot marker, which the previous release must replace. The entries that stay in the log are
+/// small: a new leader of 0.4.0 sends them again before it takes writes, and a slow machine needs too long for large ones.
+async fn compact_logs(cluster: &Cluster) -> Result<()> {
+    const SHORTLY_BEFORE_COMPACTION: f64 = 62.0 * 1024.0 * 1024.0;
+    let mut was_full = false;
+    for _ in 0..1_000 {
+        let mut largest = 0.0_f64;
+        for node in cluster.nodes() {
+            largest = largest.max(node.http().metric("rollcall_replicated_log_bytes").await?);
+        }
+        let is_full = largest >= SHORTLY_BEFORE_COMPACTION;
+        if was_full && !is_full {
+            return Ok(());
+        }
+        was_full = is_full;
+        let (count, size) = if is_full { (100, 1_000) } else { (20, 50_000) };
+        publish(cluster.node(0), 0..count, size).await?;
+    }
+    bail!("the logs were not compacted")
+}
+
 #[tokio::test]
 #[ignore = "run by scripts/test.sh upgrade"]
 async fn an_upgrade_and_its_rollback_refuse_no_publication_and_keep_the_histories_equal() -> Result<()> {
@@ -49,8 +70,7 @@ async fn an_upgrade_and_its_rollback_refuse_no_publication_and_keep_the_historie
     cluster.ready().await;
     cluster.all_vote().await;
     roll(&cluster, binary::rollcall()).await?;
-    // Enough for a snapshot marker, which the previous release must replace.
-    publish(cluster.node(0), 0..1_400, 50_000).await?;
+    compact_logs(&cluster).await?;
     publish(cluster.node(0), 0..100, 1_000).await?;
     histories_agree(&cluster, 65).await;
     make_quiet_changes(cluster.node(0)).await?;
