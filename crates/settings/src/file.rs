@@ -3,11 +3,14 @@
 use std::path::Path;
 
 use rollcall_platform::files::saved_file;
-use rollcall_platform::files::toml_error::syntax_error;
+use rollcall_platform::files::toml_error::{line_of, syntax_error};
 use toml::{Table, Value};
 
 use crate::error::{ConfigError, ValueError};
 use crate::keys::{Setting, is_secret};
+
+const BACKSLASH_RULE: &str =
+    r"in double quotes a backslash begins an escape, so put a path in single quotes: 'D:\rollcall'";
 
 /// Reads the file at `path`.
 ///
@@ -23,9 +26,17 @@ pub(crate) fn read(path: &str) -> Result<Vec<Setting>, ConfigError> {
 fn parse(text: &str, path: &str) -> Result<Vec<Setting>, ConfigError> {
     let source_name = format!("file {path}");
     let table: Table = text.parse().map_err(|error: toml::de::Error| {
-        ConfigError::new("config", &source_name, syntax_error(text, &error))
+        let mut rule = syntax_error(text, &error);
+        let line = line_of(text, &error).and_then(|number| text.lines().nth(number - 1));
+        if line.is_some_and(|line| line.contains('"') && line.contains('\\')) {
+            rule = format!("{rule}; {BACKSLASH_RULE}");
+        }
+        ConfigError::new("config", &source_name, rule)
     })?;
     let setting = |(key, value): (String, Value)| match text_of(&value) {
+        Ok(text) if is_path_with_escape(&text) && !is_secret(&key) => {
+            Err(ConfigError::new(key, &source_name, BACKSLASH_RULE))
+        }
         Ok(text) => Ok(Setting {
             key,
             text,
@@ -50,6 +61,11 @@ fn parse(text: &str, path: &str) -> Result<Vec<Setting>, ConfigError> {
         .into_iter()
         .map(|(key, value)| setting((spelled(&key), value)))
         .collect()
+}
+
+/// True for what TOML makes of `"D:\rollcall"`, where `\r` is a carriage return.
+fn is_path_with_escape(text: &str) -> bool {
+    matches!(text.as_bytes(), [drive, b':', next, ..] if drive.is_ascii_alphabetic() && next.is_ascii_control())
 }
 
 /// The text of a value. Accepts fractions, because the rule of the key refuses them with a better message.
@@ -101,6 +117,19 @@ mod tests {
                 .to_string(),
             "grpc_port (file f): is given twice, also as grpc-port"
         );
+    }
+
+    #[test]
+    fn a_windows_path_in_double_quotes_is_refused_with_the_remedy() {
+        let value = |quoted: &str| parse(&format!("port = 1\r\ndata_dir = {quoted}\r\n"), "f");
+        for quoted in [r#""D:\rollcall""#, r#""C:\Users\me""#, r#"".\data""#] {
+            let rule = value(quoted).unwrap_err().rule;
+            assert!(rule.contains("put a path in single quotes"), "{quoted}: {rule}");
+        }
+        for quoted in [r"'D:\rollcall'", r#""D:\\rollcall""#] {
+            assert_eq!(value(quoted).unwrap()[0].text, r"D:\rollcall");
+        }
+        assert!(!value("\"open").unwrap_err().rule.contains("backslash"));
     }
 
     #[test]
