@@ -45,6 +45,7 @@ struct Shared {
     shrinks: AtomicU64,
     last_end: Mutex<Option<String>>,
     pause: Duration,
+    health_timeout: Duration,
 }
 
 #[derive(Debug, Default)]
@@ -69,6 +70,21 @@ impl SdkClient {
     /// As [`SdkClient::start`], with a pause before it connects to the next server. Official SDKs need up to some
     /// seconds until they have registered again.
     pub async fn with_pause(servers: Vec<SocketAddr>, first: usize, pause: Duration) -> Self {
+        Self::connect(servers, first, pause, HEALTH_CHECK).await
+    }
+
+    /// As [`SdkClient::start`], for tests in which no server hangs. A slow machine does not make this client close its
+    /// connection, which would end its instances.
+    pub async fn patient(servers: Vec<SocketAddr>, first: usize) -> Self {
+        Self::connect(servers, first, Duration::ZERO, speed::deadline(HEALTH_CHECK)).await
+    }
+
+    async fn connect(
+        servers: Vec<SocketAddr>,
+        first: usize,
+        pause: Duration,
+        health_timeout: Duration,
+    ) -> Self {
         let shared = Arc::new(Shared {
             servers,
             wanted: Mutex::default(),
@@ -81,6 +97,7 @@ impl SdkClient {
             shrinks: AtomicU64::new(0),
             last_end: Mutex::default(),
             pause,
+            health_timeout,
         });
         let task = tokio::spawn(Arc::clone(&shared).run(first));
         let client = SdkClient { shared, task };
@@ -266,7 +283,7 @@ impl Shared {
                 Err(_) => {
                     let nothing = json!({});
                     let alive = client.send("HealthCheckRequest", &nothing);
-                    timeout(HEALTH_CHECK, alive).await??.accepted()?;
+                    timeout(self.health_timeout, alive).await??.accepted()?;
                 }
             }
         }

@@ -37,7 +37,7 @@ async fn each_holds_what_any_took(host: &str) -> Result<()> {
     let mut services = Vec::new();
     for (i, node) in cluster.nodes().iter().enumerate() {
         let over_grpc = Service::unique("addressed");
-        let client = SdkClient::start(servers.clone(), i).await;
+        let client = SdkClient::patient(servers.clone(), i).await;
         client
             .register(&over_grpc, &Instance::at("10.12.0.5", 80))
             .await?;

@@ -31,7 +31,7 @@ impl Providers {
         let mut beating = Vec::new();
         for (n, _) in nodes.iter().enumerate() {
             let service = Service::unique("held");
-            let client = SdkClient::start(servers.clone(), n).await;
+            let client = SdkClient::patient(servers.clone(), n).await;
             client.register(&service, &Instance::at("10.13.0.1", 80)).await?;
             sdk.push(client);
             live.push((service, vec!["10.13.0.1:80".to_owned()]));
@@ -53,9 +53,14 @@ impl Providers {
 }
 
 /// Checks that no living instance was ever missing or unhealthy.
-fn unbroken(watch: &Watch) -> Result<()> {
+fn unbroken(watch: &Watch, providers: &Providers) -> Result<()> {
     let seen = watch.seen();
-    ensure!(seen.answers > 0 && seen.gaps.is_empty(), "{:?}", seen.gaps);
+    let ends: Vec<_> = providers.sdk.iter().filter_map(SdkClient::last_end).collect();
+    ensure!(
+        seen.answers > 0 && seen.gaps.is_empty(),
+        "ended connections: {ends:?}, gaps: {:?}",
+        seen.gaps
+    );
     Ok(())
 }
 
@@ -96,7 +101,7 @@ async fn a_fourth_node_joins_by_edited_files_and_nothing_flaps() -> Result<()> {
     for (service, addresses) in &providers.live {
         cluster.node(3).http().list(service).await?.expect(addresses)?;
     }
-    unbroken(&watch)?;
+    unbroken(&watch, &providers)?;
     for i in 0..4 {
         // A node learns the lists of the others from its next probes.
         let http = cluster.node(i).http();
@@ -169,7 +174,7 @@ async fn a_node_that_all_files_drop_sends_its_clients_on_and_may_come_back() -> 
     fs::write(cluster.member_file(1), cluster.member_text(&[0, 1, 2]))?;
     cluster.agree_on(&[0, 1, 2], AGREED).await;
     cluster.equal(Duration::from_secs(10)).await;
-    unbroken(&watch)
+    unbroken(&watch, &providers)
 }
 
 /// Two members that are removed together still list each other. They must not go on as a separate cluster with a part
@@ -218,7 +223,7 @@ async fn members_that_are_dropped_together_do_not_go_on_by_themselves() -> Resul
         })
         .await;
     }
-    unbroken(&watch)
+    unbroken(&watch, &providers)
 }
 
 /// KF-081: the others connect to a member that is down until it is removed from the list, and then no more.

@@ -24,7 +24,7 @@ impl Fleet {
         let clients = try_join_all((0..n).map(|n| {
             let (servers, service) = (servers.clone(), &services[usize::from(n) % SERVICES]);
             async move {
-                let client = SdkClient::start(servers, usize::from(n) % n_nodes).await;
+                let client = SdkClient::patient(servers, usize::from(n) % n_nodes).await;
                 client
                     .register(service, &Instance::at("10.17.0.1", n + 1))
                     .await?;

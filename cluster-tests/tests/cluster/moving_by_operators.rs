@@ -130,7 +130,7 @@ async fn kf_061_connections_even_out_and_no_instance_is_missing_meanwhile() -> R
         let (servers, service) = (servers.clone(), &services[usize::from(n) % 6]);
         async move {
             // Clients connect to the first two members only.
-            let client = SdkClient::start(servers, usize::from(n) % 2).await;
+            let client = SdkClient::patient(servers, usize::from(n) % 2).await;
             client
                 .register(service, &Instance::at("10.16.0.61", n + 1))
                 .await?;
