@@ -155,6 +155,15 @@ takes_writes() {
     ! lacks_leader
 }
 
+# has_other_stores DIR: succeeds if DIR has the store of a port that no node of this run has
+has_other_stores() {
+    local store
+    for store in "$1"/store-*; do
+        [[ ! -d "$store" || "$members," == *":${store##*_},"* ]] || return 0
+    done
+    return 1
+}
+
 exit_if_a_node_has_ended() {
     local i port
     for ((i = 0; i < nodes; i++)); do
@@ -180,8 +189,12 @@ wait_for_writes() {
 sleep 0.5
 if ! wait_for_writes 8; then
     data="$(setting data_dir)"
-    echo "The nodes take no writes yet. If an earlier run had other nodes or ports, use its" >&2
-    echo "--nodes and --port again, or delete ${data:-$root/data}/ to start without its configurations." >&2
+    data="${data:-$root/data}"
+    echo "The nodes take no writes yet." >&2
+    if has_other_stores "$data"; then
+        echo "An earlier run had other nodes or ports. Use its" >&2
+        echo "--nodes and --port again, or delete $data/ to start without its configurations." >&2
+    fi
     if ! wait_for_writes 82; then
         echo "the nodes are not ready after 90 s, see $logs" >&2
         for ((i = 0; i < nodes; i++)); do
