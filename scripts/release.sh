@@ -103,14 +103,17 @@ pack() {
   tar -C "$2" --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_DATE_EPOCH" -c "$1" | gzip -n >"$3"
 }
 
-linux_files() {
-  if [ "$processor" != "$(uname -m)" ] && head -c 4096 "$program" | grep -a '/ld-linux' >/dev/null; then
-    die "$program is for another processor, and so must be linked statically: build it with scripts/cross.sh"
-  fi
+linux_tools() {
   needs dpkg-deb dpkg
   needs buildah buildah ca-certificates
   needs mmdebstrap mmdebstrap debian-archive-keyring
   needs readelf binutils
+}
+
+linux_files() {
+  if [ "$processor" != "$(uname -m)" ] && head -c 4096 "$program" | grep -a '/ld-linux' >/dev/null; then
+    die "$program is for another processor, and so must be linked statically: build it with scripts/cross.sh"
+  fi
   scripts/third-party "$processor-unknown-linux-musl" >"$work/third-party.txt"
   debian_package
   archive
@@ -118,10 +121,13 @@ linux_files() {
   chart
 }
 
-windows_files() {
-  local name=rollcall-$version-windows-$processor
+windows_tools() {
   needs zip zip
   needs_mingw
+}
+
+windows_files() {
+  local name=rollcall-$version-windows-$processor
   scripts/third-party x86_64-pc-windows-gnu >"$work/third-party.txt"
   archive_folder "$name" rollcall.exe
   # The start-up code of MinGW-w64 is part of the program.
@@ -153,6 +159,8 @@ umask 022
 SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct)}
 export SOURCE_DATE_EPOCH
 mkdir -p "$into"
+# A missing tool must not wait for the end of a long build.
+[ -n "$program" ] || "${system:-linux}_tools"
 if [ -z "$program" ] && [ "$system" = windows ]; then
   program=$(scripts/cross.sh build x86_64-pc-windows-gnu release)
 elif [ -z "$program" ]; then
@@ -168,6 +176,7 @@ case $(program_kind) in
 esac
 [ "${system:=$found_system}" = "$found_system" ] || die "$program is for $found_system, not for $system"
 [ "${processor:=$found}" = "$found" ] || die "$program is for $found, not for $processor"
+"${system}_tools"
 "${system}_files"
 (cd "$into" && sha256sum ./*"$version"* | sed 's| \./| |' >SHA256SUMS)
 ls -l "$into" >&2
