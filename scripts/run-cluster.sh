@@ -158,8 +158,8 @@ takes_writes() {
 # has_other_stores DIR: succeeds if DIR has the store of a port that no node of this run has
 has_other_stores() {
     local store
-    for store in "$1"/store-*; do
-        [[ ! -d "$store" || "$members," == *":${store##*_},"* ]] || return 0
+    for store in "$1"/store-*[0-9]; do
+        [[ ! -d "$store" || "$members," == *":${store##*[-_]},"* ]] || return 0
     done
     return 1
 }
