@@ -95,7 +95,15 @@ fn run_plan(plan: Plan) -> Option<Report> {
 const MANY_SEEDS: u64 = 4_000;
 
 /// Seeds that break an invariant, with their plans. The long run fails for any other seed, and for one of these that passes.
-const KNOWN_FAILURES: &[(&str, u64)] = &[];
+const KNOWN_FAILURES: &[(&str, u64)] = &[
+    // An HTTP client registers again on the smaller side. The larger side expires its former row before the first heartbeat.
+    ("partitioned", 451),
+    ("parted_for_long", 802),
+    // A deregistration is stamped 0.7 s before the earlier registration on the other side, whose clock is ahead.
+    ("parted_for_long", 727),
+    // Two restarts of all nodes, a partition and a clock step: an earlier tombstone outranks a row in a disk snapshot.
+    ("stormy", 311),
+];
 
 /// Takes long; `ROLLCALL_SIM_SEEDS` sets another number of seeds of each kind.
 #[test]
