@@ -59,6 +59,8 @@ INSTALLATIONS = {
 }
 COLUMNS = ["step", "s", "lists read", "refused", "empty or short", "lists pushed", "empty or short"]
 COLUMNS += ["writes acknowledged", "refused", "lost"]
+# A Java client ends if it cannot connect within seconds, and the clients of all series together take the CPU for longer.
+starting_clients = threading.Lock()
 passed: set[str] = set()
 rows: dict[str, list[object]] = {}
 
@@ -104,7 +106,8 @@ def run_series(steps: list[Step]) -> None:
         release.apply(f"replicaCount={first.nodes}")
     release.wait_until_well(first.nodes)
     with Load(release) as load:
-        load.start(LOGS / first.name)
+        with starting_clients:
+            load.start(LOGS / first.name)
         for step in steps:
             note(f"{release.namespace}: {step.title}")
             attempt(step.name, take, step, load)
