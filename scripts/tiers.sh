@@ -304,6 +304,7 @@ test_package() {
   local system
   system=$(debian_system)
   needs systemd-nspawn systemd-container
+  needs ip iproute2
   python3 cluster-tests/deploy/package.py "$system" "$1"
 }
 

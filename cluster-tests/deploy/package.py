@@ -202,8 +202,11 @@ def removes_all_when_purged(container):
 
 
 def forms_a_cluster_of_three(first):
-    """Follows "Set up three nodes" of the manual. Addresses of loopback stand for the machines."""
-    addresses = [f"127.0.5.{number}" for number in (1, 2, 3)]
+    """Follows "Set up three nodes" of the manual. The machines share one network, with an address for each."""
+    # At another address of loopback, a node would not read the store that it has created at its installation.
+    addresses = [f"192.0.2.{number}" for number in (1, 2, 3)]
+    for address in addresses:
+        run("nsenter", f"--target={first.first}", "--net", "ip", "address", "add", address, "dev", "lo")
     with contextlib.ExitStack() as stack:
         machines = [first]
         for number in (2, 3):
