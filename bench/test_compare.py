@@ -1,11 +1,13 @@
 """Tests of the statistics and the tables of scripts/bench.sh, and of how it runs servers."""
 
+import importlib
 import shlex
 import socket
 import sys
+from types import SimpleNamespace
 
 import pytest
-from compare import servers, tables
+from compare import machine, servers, tables
 from compare.loads import NEW_NODES, OLD_NODES, STEPS, Figure, Kind, Load, loads
 from compare.results import Results, Spread, has_settled
 
@@ -103,6 +105,24 @@ def test_a_warm_up_lasts_while_the_server_gets_faster_but_not_for_ever():
     rates = [10, 20, 19, 20, 30, 31, 28, 30]
     assert [has_settled(rates[:n]) for n in range(9)] == [False] * 8 + [True]
     assert [has_settled([2**run for run in range(n)]) for n in (19, 20)] == [False, True]
+
+
+@pytest.mark.parametrize(("busy_for", "outcome"), [(0, (True, 5)), (30, (True, 35)), (1000, (False, 120))])
+def test_a_load_waits_for_the_work_that_the_last_one_left(monkeypatch, busy_for, outcome):
+    slept = []
+    monkeypatch.setattr(machine.time, "sleep", slept.append)
+    monkeypatch.setattr(machine, "busy_seconds", lambda: min(sum(slept), busy_for) + 0.2 * sum(slept))
+    assert (machine.wait_until_idle(), sum(slept)) == outcome
+
+
+def test_nodes_that_form_no_cluster_fail_only_their_round(port, monkeypatch):
+    monkeypatch.setitem(sys.modules, "compare.plot", SimpleNamespace())  # It needs matplotlib.
+    main = importlib.import_module("compare.__main__")
+    monkeypatch.setattr(servers, "START_SECONDS", 0)
+    monkeypatch.setattr(main, "run_load", lambda *_: servers.wait_until_replicating(3))
+    results = Results(["other"])
+    main.measure(SimpleNamespace(staying={}), QUERY, servers.Server("other", ""), 2, results, sys.stdout)
+    assert results.failures == ["other, query, round 2: the 3 nodes do not list the same instances"]
 
 
 def test_a_given_cluster_takes_only_the_loads_of_three_nodes():

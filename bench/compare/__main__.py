@@ -14,10 +14,10 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any, TextIO
 
-from . import plot, restart, servers, tables
+from . import machine, plot, restart, servers, tables
 from .loads import DEFAULT_STEPS, STEPS, Kind, Load, loads
 from .results import Results, has_settled
-from .servers import Server, ServerError
+from .servers import JoinError, Server, ServerError
 
 PAGE = Path("docs/reference/performance.md")
 PAGE_CHART = Path("docs/images/performance.svg")
@@ -135,8 +135,12 @@ def run_load(options: argparse.Namespace, load: Load, server: Server) -> dict[st
 
 def measure(options: argparse.Namespace, load: Load, server: Server, number: int, results: Results, raw: TextIO) -> None:
     print(f"round {number}: {load.name}: {server.name}", file=sys.stderr)
+    if options.staying and not machine.wait_until_idle():
+        results.fail(load, server.name, number, "the machine was busy before the load")
     try:
         result = run_load(options, load, server)
+    except JoinError as error:
+        results.fail(load, server.name, number, str(error))
     except subprocess.TimeoutExpired:
         results.fail(load, server.name, number, f"not done after {LOAD_SECONDS} s")
     except subprocess.CalledProcessError as failed:

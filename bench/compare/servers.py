@@ -33,6 +33,10 @@ class ServerError(Exception):
     """A server did not start."""
 
 
+class JoinError(ServerError):
+    """Nodes have started, but form no cluster."""
+
+
 @dataclass(frozen=True)
 class Server:
     name: str
@@ -213,7 +217,7 @@ def wait_until_replicating(size: int, first: int = 0) -> None:
         return False
 
     if not wait_until(replicates, START_SECONDS, 0.1):
-        raise ServerError(f"the {size} nodes do not list the same instances")
+        raise JoinError(f"the {size} nodes do not list the same instances")
 
 
 def _ports(count: int, first: int = 0) -> list[int]:
