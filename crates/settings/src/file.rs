@@ -7,7 +7,7 @@ use rollcall_platform::files::toml_error::{line_of, syntax_error};
 use toml::{Table, Value};
 
 use crate::error::{ConfigError, ValueError};
-use crate::keys::{Setting, is_secret};
+use crate::keys::{Key, Setting, is_secret};
 
 const BACKSLASH_RULE: &str =
     r"in double quotes a backslash begins an escape, so put a path in single quotes: 'D:\rollcall'";
@@ -33,8 +33,9 @@ fn parse(text: &str, path: &str) -> Result<Vec<Setting>, ConfigError> {
         }
         ConfigError::new("config", &source_name, rule)
     })?;
+    let has_escapes = text.contains('\\');
     let setting = |(key, value): (String, Value)| match text_of(&value) {
-        Ok(text) if is_path_with_escape(&text) && !is_secret(&key) => {
+        Ok(text) if has_escapes && is_path_with_escape(&key, &text) => {
             Err(ConfigError::new(key, &source_name, BACKSLASH_RULE))
         }
         Ok(text) => Ok(Setting {
@@ -64,8 +65,9 @@ fn parse(text: &str, path: &str) -> Result<Vec<Setting>, ConfigError> {
 }
 
 /// True for what TOML makes of `"D:\rollcall"`, where `\r` is a carriage return.
-fn is_path_with_escape(text: &str) -> bool {
-    matches!(text.as_bytes(), [drive, b':', next, ..] if drive.is_ascii_alphabetic() && next.is_ascii_control())
+fn is_path_with_escape(key: &str, text: &str) -> bool {
+    // A text in triple quotes may end with a line break.
+    Key::named(key).is_some_and(|key| key.unit == "path") && text.trim_end().contains(char::is_control)
 }
 
 /// The text of a value. Accepts fractions, because the rule of the key refuses them with a better message.
@@ -122,7 +124,14 @@ mod tests {
     #[test]
     fn a_windows_path_in_double_quotes_is_refused_with_the_remedy() {
         let value = |quoted: &str| parse(&format!("port = 1\r\ndata_dir = {quoted}\r\n"), "f");
-        for quoted in [r#""D:\rollcall""#, r#""C:\Users\me""#, r#"".\data""#] {
+        for quoted in [
+            r#""D:\rollcall""#,
+            r#""C:\Users\me""#,
+            r#"".\data""#,
+            r#"".\temp""#,
+            r#""\rollcall""#,
+            r#""D:/apps\new""#,
+        ] {
             let rule = value(quoted).unwrap_err().rule;
             assert!(rule.contains("put a path in single quotes"), "{quoted}: {rule}");
         }
@@ -130,6 +139,17 @@ mod tests {
             assert_eq!(value(quoted).unwrap()[0].text, r"D:\rollcall");
         }
         assert!(!value("\"open").unwrap_err().rule.contains("backslash"));
+    }
+
+    #[test]
+    fn line_breaks_around_a_path_and_in_other_values_are_accepted() {
+        for line in [
+            r#"data_dir = "data\n""#,
+            "data_dir = \"\"\"\n\tdata\n\"\"\"",
+            r#"members = "a:1,\nb:2""#,
+        ] {
+            assert!(parse(line, "f").is_ok(), "{line}");
+        }
     }
 
     #[test]
