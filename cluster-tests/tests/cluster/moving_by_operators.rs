@@ -208,3 +208,44 @@ async fn a_node_that_ends_sends_its_clients_to_members_that_answer() -> Result<(
     cluster.node(1).thaw();
     Ok(())
 }
+
+/// A request that cannot be followed makes the Java client reconnect twice.
+#[tokio::test]
+async fn a_single_node_ends_without_asking_its_clients_to_move() -> Result<()> {
+    let cluster = Cluster::start(1).await;
+    let node = cluster.node(0);
+    let client = node.client().await?;
+    let service = Service::new("stays");
+    let instance = Instance::at("10.16.0.1", 80);
+    client.register(&service, &instance).await?;
+    node.terminate();
+    ensure!(node.wait_exit(SOON).await.success());
+    assert_eq!(asked(&[client]).await?, [""; 0]);
+    node.start();
+    node.ready().await;
+    node.http().list(&service).await?.expect_only(&instance)
+}
+
+#[cfg(feature = "extended")]
+#[tokio::test]
+async fn no_further_client_is_asked_to_move_once_all_members_stop() -> Result<()> {
+    // The first node asks one of its clients every second.
+    let cluster = Cluster::builder(2).flag("--drain-time", "40s").start().await;
+    let of_first = try_join_all((0..20).map(|_| cluster.node(0).client())).await?;
+    let of_last = [cluster.node(1).client().await?];
+    cluster.node(0).terminate();
+    let n_early = eventually("the first client is asked", SOON, || async {
+        let named = asked(&of_first).await?;
+        ensure!(!named.is_empty());
+        Ok(named.len())
+    })
+    .await;
+    cluster.node(1).terminate();
+    for node in cluster.nodes() {
+        ensure!(node.wait_exit(6 * SOON).await.success());
+    }
+    let n_asked = n_early + asked(&of_first).await?.len();
+    ensure!(n_asked < of_first.len(), "all were sent to a member that stops");
+    assert_eq!(asked(&of_last).await?, [""; 0]);
+    Ok(())
+}

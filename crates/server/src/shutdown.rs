@@ -15,7 +15,7 @@ const FAREWELL: Duration = Duration::from_millis(200);
 const ANSWERS: Duration = Duration::from_millis(100);
 
 /// Tells the members that this node leaves, and asks its clients to move, spread over `time`. Returns early when no
-/// client is left.
+/// client is left, or no member could take one.
 pub async fn drain(exec: &Executor, time: Duration) {
     let (answers, farewell) = match exec.node().peers.all().is_empty() {
         true => (Duration::ZERO, Duration::ZERO),
@@ -36,14 +36,16 @@ pub async fn drain(exec: &Executor, time: Duration) {
     // Use half of the time to ask clients, and half to wait for the last ones.
     let step = time / (2 * DRAIN_STEPS);
     let per_step = resets.len().div_ceil(DRAIN_STEPS as usize).max(1);
-    while !resets.is_empty() {
+    // When all members stop, some get their signal later than this one.
+    let can_move = || exec.node().moves.has_destination();
+    while !resets.is_empty() && can_move() {
         let later = resets.split_off(per_step.min(resets.len()));
         exec.run(Actions(resets));
         resets = later;
         tokio::time::sleep(step).await;
     }
     for _ in 0..DRAIN_STEPS {
-        if exec.streams().is_empty() {
+        if exec.streams().is_empty() || !can_move() {
             break;
         }
         tokio::time::sleep(step).await;

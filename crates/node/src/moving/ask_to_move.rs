@@ -319,18 +319,26 @@ impl MoveRequests {
         self.ask_more(turn);
     }
 
+    /// True while another member takes clients.
+    pub fn has_destination(&self) -> bool {
+        self.context.engine.members().iter().any(Member::takes_clients)
+    }
+
     /// Asks all SDK clients to move because this node is about to end. Prefers members that have answered since
     /// `heard_since`. Returns the number of requests. The server spreads the messages over time.
+    ///
+    /// Asks nobody if no member serves. The Java client would still be reconnecting when its stream closes, queue a second
+    /// reconnection, and could lose what it has registered or listened to between the two.
     pub fn ask_all(&self, heard_since: Millis, turn: &mut Turn<'_>) -> usize {
         let serving = self.serving_members(heard_since);
         let mut n_asked = 0;
-        for connection in self.connections.all().into_iter().filter(|c| c.info.is_sdk) {
-            let to = serving.get(n_asked % serving.len().max(1)).cloned();
+        let clients = self.connections.all().into_iter().filter(|c| c.info.is_sdk);
+        for (connection, to) in clients.zip(serving.iter().cycle()) {
             if let Some(request_id) = self.connections.expect(connection.id, Awaited::Move) {
                 turn.ask(Action::Reset {
                     connection: connection.id,
                     request_id,
-                    to,
+                    to: Some(to.clone()),
                 });
                 n_asked += 1;
             }
