@@ -216,6 +216,28 @@ async fn kf_055_after_an_unsubscription_nothing_is_pushed() -> Result<()> {
     is_left_alone(&leaver, &service).await
 }
 
+/// After a reconnection, the Java client discards the responses and relies on these pushes.
+#[tokio::test]
+async fn each_cluster_filter_of_a_connection_gets_a_first_push() -> Result<()> {
+    let cluster = CLUSTER.get().await;
+    let node = cluster.node(0);
+    let service = Service::unique("two-filters");
+    let instance = Instance::at("10.8.0.6", 1);
+    let provider = node.client().await?;
+    provider.register(&service, &instance).await?;
+    for filters in [["", "DEFAULT"], ["DEFAULT", ""]] {
+        let subscriber = node.client().await?;
+        for clusters in filters {
+            subscriber.subscribe(&service, clusters).await?;
+            let list = subscriber
+                .pushed(&service, SOON, |list| list.expect_only(&instance))
+                .await?;
+            assert_eq!(list.clusters().unwrap_or_default(), clusters);
+        }
+    }
+    Ok(())
+}
+
 #[tokio::test]
 async fn kf_056_an_unsubscription_ends_only_the_one_with_its_clusters() -> Result<()> {
     let cluster = CLUSTER.get().await;

@@ -11,12 +11,12 @@ use crate::pushes::subscriber_progress::Progress;
 use crate::request::ConnectionId;
 use crate::turn::Turn;
 
-/// Time between the answer to a first subscription and the push that follows it, so that the answer arrives first.
+/// Time between the answer to a new subscription and the push that follows it, so that the answer arrives first.
 pub(super) const FIRST_PUSH_DELAY: Millis = Millis(10);
 
 impl Pushes {
-    /// Subscribes a client to a service, and returns the current list. After the first subscription of a connection to
-    /// a service, the client also gets one push. Changes are held back from a new subscription until it has settled.
+    /// Subscribes a client to a service, and returns the current list. Each new subscription also gets one push, because
+    /// SDKs discard the response after a reconnection. Changes are held back from it until it has settled.
     ///
     /// # Errors
     /// [`NodeError::UnknownConnection`], [`NodeError::NotNaming`], [`NodeError::AboveLimit`]. After an error of
@@ -50,18 +50,13 @@ impl Pushes {
                 progress.responded(answer.view.version(), now);
             }
         };
-        let mut own = topic
-            .subscribers
-            .iter_mut()
-            .filter(|s| s.connection == id)
-            .peekable();
-        let needs_push = own.peek().is_none() || answer.is_err();
+        let mut own = topic.subscribers.iter_mut().filter(|s| s.connection == id);
         if let Some(repeating) = own.find(|s| s.clusters == clusters) {
             respond(&mut repeating.progress);
             return answer;
         }
         connection.add_subscription(service, &self.context.limits)?;
-        let mut progress = Progress::new(needs_push);
+        let mut progress = Progress::new();
         respond(&mut progress);
         topic.subscribers.push(Subscriber {
             connection: id,
@@ -69,11 +64,9 @@ impl Pushes {
             progress,
             outstanding: None,
         });
-        if needs_push {
-            let at = now + FIRST_PUSH_DELAY;
-            self.topics.schedule(service, &mut topic, at);
-            turn.wake_at(at);
-        }
+        let at = now + FIRST_PUSH_DELAY;
+        self.topics.schedule(service, &mut topic, at);
+        turn.wake_at(at);
         answer
     }
 

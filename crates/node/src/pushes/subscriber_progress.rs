@@ -72,13 +72,13 @@ pub(super) enum Due {
 }
 
 impl Progress {
-    /// Progress of a new subscriber. With `is_first_due`, the subscriber gets one push in any case.
-    pub(super) fn new(is_first_due: bool) -> Self {
+    /// Progress of a new subscriber, which gets one push in any case.
+    pub(super) fn new() -> Self {
         Progress {
             version: None,
             settled_at: Millis(0),
             behind_since: None,
-            is_first_due,
+            is_first_due: true,
             failures: 0,
             not_before: Millis(0),
             sent_at: None,

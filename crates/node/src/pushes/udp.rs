@@ -29,7 +29,7 @@ const STAMPS_PER_MS: u64 = 1_000_000;
 
 impl Pushes {
     /// Takes the poll of a 1.x client that names a port for pushes. Subscribes the client, or prolongs its
-    /// subscription. After the first poll, the client gets one push, as after the first subscription of a connection.
+    /// subscription. After the first poll, the client gets one push, as after a new subscription of a connection.
     /// A new clusters text replaces the old one without a push, because the answer to the poll has the new list.
     /// `view` is the list in that answer.
     pub fn udp_served(&self, target: &UdpTarget, poll: Poll<'_>, view: &ServiceView, turn: &mut Turn<'_>) {
@@ -70,7 +70,7 @@ impl Pushes {
             }
             return;
         }
-        let mut progress = Progress::new(true);
+        let mut progress = Progress::new();
         progress.responded(view.version(), turn.now.mono);
         let subscriber = UdpSubscriber {
             clusters,

@@ -45,7 +45,7 @@ fn ports(push: &Push) -> Vec<u16> {
 }
 
 #[test]
-fn the_first_subscription_is_followed_by_one_push_and_a_repeated_one_by_none() {
+fn each_new_subscription_is_followed_by_one_push_and_a_repeated_one_by_none() {
     let mut alone = Alone::new();
     let (provider, subscriber) = (alone.connect_sdk(), alone.connect_sdk());
     alone.publish(provider, &service(), &[1]);
@@ -54,8 +54,11 @@ fn the_first_subscription_is_followed_by_one_push_and_a_repeated_one_by_none() {
     assert_eq!(first.iter().map(ports).collect::<Vec<_>>(), [[1]]);
     alone.ack(&first[0], true);
     alone.subscribe(subscriber, "");
-    alone.subscribe(subscriber, "c1");
     assert!(alone.pushes(1_000).is_empty());
+    alone.subscribe(subscriber, "c1");
+    let second = alone.pushes(1_000);
+    assert_eq!(second.len(), 1);
+    assert_eq!(second[0].clusters.as_ref().unwrap().as_str(), "c1");
 }
 
 #[test]
