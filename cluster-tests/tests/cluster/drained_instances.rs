@@ -23,6 +23,12 @@ async fn only_an_override_of_the_command_line_waits_for_the_next_process() -> Re
     let provider = start().await?;
     let printed = rollcall(node, &["disable", "by-operator", "10.64.0.1:80"]).await?;
     ensure!(printed.code == 0, "{printed:?}");
+    // The script also writes the weight 1, which does not make its change that of the operator.
+    for weight in ["0", "1"] {
+        rollcall(node, &["weight", "by-script", "10.64.0.1:80", weight])
+            .await?
+            .ok()?;
+    }
     http.update(
         &by_script,
         &Instance {

@@ -124,10 +124,14 @@ fn end_overrides(exec: &Executor, round: usize) {
 }
 
 /// True when somebody has set a part of an override through the native API. A bridge only repeats calls of the Nacos API.
+/// If the override disables its instance, only the call that has done so counts: it would hide the next process.
 fn is_native(node: &Node, service: &ServiceKey, row: &RowKey, over: &Override) -> bool {
     Aspect::ALL.into_iter().any(|aspect| {
         let note = Note::stored(node, &Target::Row(service.clone(), row.clone(), aspect));
-        note.is_some_and(|note| note.fits_row(aspect, over) && note.intent.by != followed_values::AUTHOR)
+        note.is_some_and(|note| {
+            let decides = over.enabled || aspect == Aspect::Disabled || note.is_all_of(over);
+            decides && note.fits_row(aspect, over) && note.intent.by != followed_values::AUTHOR
+        })
     })
 }
 
