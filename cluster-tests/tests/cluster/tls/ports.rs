@@ -78,6 +78,20 @@ async fn one_port_serves_tls_and_clear_text_while_clients_move() -> Result<()> {
 }
 
 #[tokio::test]
+async fn a_gauge_counts_the_clients_that_stay_connected_in_clear_text() -> Result<()> {
+    const OPEN: &str = "rollcall_tls_clear_text_open";
+    let tls = TlsCluster::start(1, &[("--tls", "off"), ("--grpc-tls", "optional")]).await?;
+    let node = tls.node(0);
+    let caller = Caller::new(&tls.authority, None)?;
+    let _encrypted = Client::connect(caller.tunnel(node.grpc_address()).await?).await?;
+    let forgotten = [node.client().await?, node.client().await?];
+    assert_eq!(node.http().metric(OPEN).await?, 2.0);
+    drop(forgotten);
+    becomes(&node.http(), OPEN, 0.0).await;
+    Ok(())
+}
+
+#[tokio::test]
 async fn the_grpc_port_can_require_tls_alone_and_only_its_newest_version() -> Result<()> {
     let flags = [
         ("--tls", "off"),

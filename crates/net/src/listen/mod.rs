@@ -298,6 +298,10 @@ fn handshake_and_requests(
             },
         };
         if let Some((stream, protection)) = opened {
+            let _counted = port
+                .tls
+                .as_ref()
+                .and_then(|tls| tls.count_clear_text(&protection));
             let transport = Transport::new(remote, local, port.clock.now().wall).protected_by(protection);
             let proxies = port.proxies.has(remote.ip()).then(|| port.proxies.clone());
             requests(stream, Arc::new(transport.through(proxies)), place, port).await;

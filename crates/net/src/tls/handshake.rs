@@ -5,6 +5,7 @@
 
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use rollcall_core::Count;
@@ -42,6 +43,7 @@ pub(super) struct Handshakes {
     pub(super) done: Count,
     pub(super) failed: Count,
     pub(super) clear_text: Count,
+    clear_text_open: AtomicU32,
     clock: Clock,
     pause: LogPause,
 }
@@ -52,9 +54,14 @@ impl Handshakes {
             done: Count::default(),
             failed: Count::default(),
             clear_text: Count::default(),
+            clear_text_open: AtomicU32::new(0),
             clock,
             pause: LogPause::default(),
         }
+    }
+
+    pub(super) fn n_clear_text_open(&self) -> u32 {
+        self.clear_text_open.load(Ordering::Relaxed)
     }
 
     fn log(&self, remote: SocketAddr, reason: &str) {
@@ -62,6 +69,15 @@ impl Handshakes {
             true => warn!(%remote, reason, "TLS handshake failed"),
             false => debug!(%remote, reason, "TLS handshake failed"),
         }
+    }
+}
+
+/// Counts a connection without TLS as open until it is dropped.
+pub(crate) struct ClearTextGuard(Arc<Handshakes>);
+
+impl Drop for ClearTextGuard {
+    fn drop(&mut self) {
+        self.0.clear_text_open.fetch_sub(1, Ordering::Relaxed);
     }
 }
 
@@ -84,6 +100,14 @@ impl PortTls {
             takes_clear_text,
             handshakes,
         }
+    }
+
+    /// Counts an open connection, unless it has TLS.
+    pub(crate) fn count_clear_text(&self, protection: &Protection) -> Option<ClearTextGuard> {
+        (*protection == Protection::ClearText).then(|| {
+            self.handshakes.clear_text_open.fetch_add(1, Ordering::Relaxed);
+            ClearTextGuard(self.handshakes.clone())
+        })
     }
 
     /// Returns the stream for requests, or `None` when the connection must end. `first` is the first byte of `stream`.

@@ -137,6 +137,11 @@ impl Tls {
                 |side| Value::Counter(side.handshakes.clear_text.get()),
             );
             add(
+                "rollcall_tls_clear_text_open",
+                "Open connections without TLS at a port that has TLS. Requiring TLS would lock them out",
+                |side| Value::Gauge(f64::from(side.handshakes.n_clear_text_open())),
+            );
+            add(
                 "rollcall_tls_renewals",
                 "Times that changed files were taken into use",
                 |side| Value::Counter(side.files.reloads.get()),
