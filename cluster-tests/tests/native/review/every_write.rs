@@ -283,6 +283,7 @@ async fn every_route_and_request_type_that_writes_a_configuration_meets_the_rule
     );
     admin.put("rule?pattern=*", json!({"review": true})).await?;
     let (before, mut faults) = (admin.all("configurations").await?, Vec::new());
+    let changes = admin.all("audit?verdict=done").await?;
     for (results, at_least) in [
         (nacos_routes(node, &planted).await?, 26),
         (native_routes(&writer, &planted).await?, 9),
@@ -302,5 +303,15 @@ async fn every_route_and_request_type_that_writes_a_configuration_meets_the_rule
     }
     assert!(faults.is_empty(), "{}", faults.join("\n"));
     assert_eq!(admin.all("configurations").await?, before);
+    // Only as refusals do the attempts stay out of the files with the changes.
+    assert_eq!(admin.all("audit?verdict=failed").await?, Vec::<Value>::new());
+    let mut done = admin.all("audit?verdict=done").await?;
+    done.retain(|entry| !changes.contains(entry));
+    assert_eq!(done, Vec::<Value>::new());
+    let refused = admin.all("audit?verdict=refused&who=writer").await?;
+    assert!(
+        refused.iter().any(|entry| entry["reason"] == "forbidden"),
+        "{refused:?}"
+    );
     Ok(())
 }

@@ -1,7 +1,7 @@
 //! Which HTTP requests stand in the audit log, and what their entries have.
 
 use rollcall_app::audit::{Entry, Target, short};
-use rollcall_app::audited_change;
+use rollcall_app::audited_change::{self, Failed};
 use rollcall_node::Verb;
 use serde_json::Value;
 
@@ -72,8 +72,16 @@ pub async fn serve(
     audited_change::serve(app.application(), entry, targets, work, |result, entry| {
         entry.changes.append(&mut noted.lock());
         match result {
-            Ok(reply) => failure_in(reply).map(|reason| (None, reason)),
-            Err(failure) => Some((failure.denial, failure.status.to_string())),
+            Ok(reply) => failure_in(reply).map(|status| Failed {
+                denial: None,
+                is_forbidden: false,
+                status,
+            }),
+            Err(failure) => Some(Failed {
+                denial: failure.denial,
+                is_forbidden: failure.status.as_u16() == 403,
+                status: failure.status.to_string(),
+            }),
         }
     })
     .await

@@ -10,7 +10,7 @@ use rollcall_api_types::configurations::AUTHOR;
 use rollcall_api_types::endpoint::PREFIX;
 use rollcall_api_types::{ApiError, ErrorCode};
 use rollcall_app::audit::{Target, Verdict, short};
-use rollcall_app::audited_change;
+use rollcall_app::audited_change::{self, Failed};
 use rollcall_app::callers::request_record::RequestRecord;
 use rollcall_app::sender::Sender;
 use rollcall_core::Limit;
@@ -116,7 +116,11 @@ async fn serve(
         audited_change::serve(app.application(), entry, targets, served, |result, entry| {
             notes.move_to(entry);
             let failure = result.as_ref().err()?;
-            Some((failure.denial, failure.status().to_string()))
+            Some(Failed {
+                denial: failure.denial,
+                is_forbidden: failure.status().as_u16() == 403,
+                status: failure.status().to_string(),
+            })
         })
         .await
     } else {

@@ -18,6 +18,7 @@ use rollcall_runtime::executor::Executor;
 use smol_str::SmolStr;
 
 use crate::audit::{Changed, Target};
+use crate::audited_change::note_forbidden_item;
 use crate::configs::Configurations;
 use crate::namespaces::Namespaces;
 use crate::sender::Sender;
@@ -180,6 +181,7 @@ impl Import<'_> {
             Err(refusal) => return refused(broken_rule(&refusal)),
         };
         if self.sender.check(&key).is_err() {
+            note_forbidden_item();
             return refused("the caller has no right to write it".to_owned());
         }
         let (table, policy) = (self.configurations.table(), self.options.policy);
@@ -249,6 +251,9 @@ impl Import<'_> {
             (self.note)(changed);
             written
         };
+        if matches!(written, Err(Refusal::Rule(_))) {
+            note_forbidden_item();
+        }
         match written {
             Ok(()) => Ok(outcome),
             Err(Refusal::Conflict) if self.options.policy == Policy::Update => Ok(Outcome::ChangedHere),
