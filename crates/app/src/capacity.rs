@@ -15,6 +15,7 @@ use rollcall_os::blocking_work::run_blocking;
 use tokio::time::sleep;
 
 use crate::application::Application;
+use crate::rollouts::limits::{MAX_OPEN, MAX_OPEN_PER_NAMESPACE, OpenRollouts};
 use crate::secrets::administration::used_and_allowed_bytes;
 
 /// Time between two measurements. A scrape must not wait for the disk.
@@ -79,7 +80,7 @@ impl Capacity {
             "rollcall_limit_used_ratio",
             "Share of a limit on stored data that is used, by limit: of services, namespaces, cluster \
              settings, quarantines, persistent instances, configurations, accounts, secrets, rules, \
-             fallback rules and webhooks",
+             fallback rules, open rollouts and webhooks",
             "limit",
             self.limits.iter().map(share),
         );
@@ -117,6 +118,7 @@ fn limits(app: &Application, n_webhooks: usize) -> Vec<Usage> {
         .vault()
         .of_all(|all| all.values().map(|it| it.versions.len()).sum());
     let (secret_bytes, max_secret_bytes) = used_and_allowed_bytes(app);
+    let rollouts = OpenRollouts::count(app.rollouts());
     vec![
         of(Limit::Services, catalog.len()),
         of(
@@ -138,6 +140,12 @@ fn limits(app: &Application, n_webhooks: usize) -> Vec<Usage> {
             "fallback_rules",
             app.fallback_rows().count(|_| true),
             fallbacks::MAX_RULES,
+        ),
+        ("open_rollouts", rollouts.total(), MAX_OPEN),
+        (
+            "open_rollouts_per_namespace",
+            rollouts.in_fullest_namespace(),
+            MAX_OPEN_PER_NAMESPACE,
         ),
         ("webhooks", n_webhooks, webhooks::MAX_WEBHOOKS),
     ]

@@ -9,6 +9,8 @@ mod faults;
 pub(crate) mod fleet;
 #[cfg(feature = "all")]
 mod layouts;
+#[cfg(feature = "extended")]
+mod limits;
 #[cfg(feature = "all")]
 mod python;
 mod sharing;

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `state` | this member's copy of the rows, and the metrics |
 //! | `survey`, `traces` | finds listeners and their instances, and asks health paths; collects fetches and ends of listeners |
+//! | `limits` | how many may be open |
 //! | `transition` | writes the next state |
 //! | `preview`, `start`, `control`, `status`, `backup` | the use cases |
 //! | `driver` | the tasks of the leader |
@@ -11,6 +12,7 @@
 pub(crate) mod backup;
 pub mod control;
 pub mod driver;
+pub(crate) mod limits;
 pub mod preview;
 pub mod start;
 pub(crate) mod state;

@@ -18,6 +18,7 @@ use crate::configs::edit::Editor;
 use crate::configs::request_error::{RequestError, check_readable};
 use crate::configs::write::exemption;
 use crate::documents::Document;
+use crate::rollouts::limits::OpenRollouts;
 use crate::rollouts::state::{StoredRollout, clocks};
 use crate::rollouts::survey::{self, Probing};
 use crate::rollouts::{status, transition};
@@ -25,8 +26,6 @@ use crate::rules::plans::default_plan;
 use crate::rules::rollout_rules;
 use crate::sender::Sender;
 
-/// Largest number of rollouts that have not ended. The leader surveys each one every second.
-const MAX_OPEN: usize = 32;
 /// Largest number of added keys that are named.
 const MAX_ADDED_KEYS: usize = 10;
 
@@ -108,6 +107,10 @@ pub async fn start(
     let edit = app.configurations().check_rules(edit, exemption.clone()).await?;
     rollout_rules::check_plan(app, &key, &plan, &exemption, &mut note)?;
     let start = prepare(app, Edit { note, ..edit }, &plan).await?;
+    let _starting = app.rollouts().starting.lock().await;
+    if let Some(limit) = OpenRollouts::count(app.rollouts()).reached_limit(key.namespace()) {
+        return Err(refusal(&key, limit).into());
+    }
     if !transition::write(app, Command::Start(Box::new(start), exemption)).await? {
         return Err(refusal(&key, "it has just been changed; try again").into());
     }
@@ -236,8 +239,8 @@ pub(super) fn obstacle(app: &Application, key: &ConfigurationKey) -> Option<Stri
         "it has a gray release; withdraw or promote that first".into()
     } else if !app.events().is_on() {
         "a rollout needs the event journal, which the setting events_size switches off".into()
-    } else if rollouts.count(|state| !state.has_ended()) >= MAX_OPEN {
-        format!("{MAX_OPEN} rollouts are open already")
+    } else if let Some(limit) = OpenRollouts::count(rollouts).reached_limit(key.namespace()) {
+        limit
     } else {
         return app
             .configurations()

@@ -70,6 +70,8 @@ pub(crate) struct Rollouts {
     pub(crate) rows: StoreMap<ConfigurationKey, StoredRollout>,
     /// At the leader: what it sees of each rollout, by id.
     pub(super) watches: Mutex<BTreeMap<u64, Arc<Mutex<Watch>>>>,
+    /// Held from the last check of the limits until a start is stored, because `config apply` sends several at once.
+    pub(super) starting: tokio::sync::Mutex<()>,
     pub(super) probes: WorkLimit,
     /// Asks check URLs, with the CA and the proxy of webhooks, and within the networks of health checks.
     pub(super) checker: Option<WebhookClient>,
@@ -85,6 +87,7 @@ impl Rollouts {
         let rollouts = Arc::new(Rollouts {
             rows: StoreMap::default(),
             watches: Mutex::default(),
+            starting: tokio::sync::Mutex::default(),
             probes: WorkLimit::new(MAX_PROBES),
             checker: settings.map(WebhookClient::new),
             counts: Counts::default(),
