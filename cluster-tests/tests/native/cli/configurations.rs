@@ -85,11 +85,15 @@ async fn namespaces_and_files_are_compared_with_an_exit_code() -> Result<()> {
     shell
         .shows("rollcall namespaces", &[&format!("{other} 0 1 测试")])
         .await?;
-    shell
+    let said = shell
         .ok(&format!(
-            "rollcall config remove a.yaml -n {other} && rollcall namespaces remove {other}"
+            "rollcall config remove a.yaml -n {other} && rollcall namespaces remove {other} 2>&1"
         ))
         .await?;
+    ensure!(
+        said.contains(&format!("permissions, history and proposals of {other} stay")),
+        "{said}"
+    );
     Ok(())
 }
 

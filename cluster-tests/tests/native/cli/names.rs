@@ -64,7 +64,9 @@ async fn a_namespace_is_found_by_its_name_while_that_is_unique() -> Result<()> {
             &format!("{id}, {id}-b"),
         )
         .await?;
-    shell.ok(&format!("rollcall namespaces remove {id}-b")).await?;
+    shell
+        .ok(&format!("rollcall namespaces remove {id}-b 2>&1"))
+        .await?;
     shell
         .fails(
             &format!("rollcall namespaces add {name}"),

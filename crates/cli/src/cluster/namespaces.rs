@@ -84,6 +84,10 @@ pub(crate) async fn run(call: &Invocation, arguments: Namespaces) -> Result<Outc
             let done = Output::line(format_args!("removed namespace {id}"));
             let query = NamespaceId { namespace: id };
             connection.call::<RemoveNamespace>(&query, &()).await?;
+            note(format_args!(
+                "the permissions, history and proposals of {} stay, and a new namespace with this id inherits them",
+                query.namespace
+            ));
             Ok(done.into())
         }
         NamespaceAction::List => {
