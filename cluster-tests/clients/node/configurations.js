@@ -21,11 +21,12 @@ const TEXTS = [
 ];
 
 // All clients of a process with the same name are one client, with the servers and the namespace of the first.
+// Processes with the same port share their clients too.
 let clients = 0;
 class Client extends NacosConfigClient {
   get clusterOptions() {
     clients += 1;
-    return { name: `client ${clients}` };
+    return { name: `client ${clients}`, port: 0 };
   }
 }
 
