@@ -249,3 +249,35 @@ async fn the_go_sdk_hears_of_quick_undos() -> Result<()> {
 async fn the_python_sdk_hears_of_quick_undos() -> Result<()> {
     hears_of_quick_undos("python-races").await
 }
+
+/// CR-6. After a reconnection, Java 2.2 discards the responses to its subscriptions, and relies on a push for each.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "run by scripts/test.sh interop"]
+async fn both_cluster_filters_of_the_java_sdk_2_2_catch_up_after_a_reconnection() -> Result<()> {
+    let application = Application::start("java-races@2.2.3", 3).await?;
+    let cluster = &application.cluster;
+    let names: Vec<_> = (0..24).map(|_| unique("filtered")).collect();
+    let all_hold = async |wanted: &str| {
+        let mut sizes = application.run("held", &names).await?;
+        sizes.extend(application.run("held-cluster", &names).await?);
+        let n_stale = sizes.iter().filter(|size| *size != wanted).count();
+        ensure!(
+            n_stale == 0,
+            "{n_stale} of {} lists lack instance {wanted}",
+            sizes.len()
+        );
+        Ok(())
+    };
+    let early = cluster.node(1).client().await?;
+    let late = cluster.node(1).client().await?;
+    application.run("subscribe", &names).await?;
+    application.run("subscribe-cluster", &names).await?;
+    register(&early, &names, 1).await?;
+    in_the_end(async || all_hold("1").await).await?;
+
+    cluster.node(0).kill();
+    register(&late, &names, 2).await?;
+    cluster.node(0).start();
+    cluster.ready().await;
+    in_the_end(async || all_hold("2").await).await
+}

@@ -5,6 +5,7 @@ import com.alibaba.nacos.api.naming.NamingService;
 import com.alibaba.nacos.api.naming.listener.NamingEvent;
 import driver.Driver;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Scanner;
 import java.util.StringJoiner;
@@ -13,6 +14,7 @@ import java.util.concurrent.ConcurrentHashMap;
 /** An application that keeps the last list that it has read or heard. The README has its commands. */
 public final class Holder {
     private final Map<String, Integer> held = new ConcurrentHashMap<>();
+    private final Map<String, Integer> heldOfCluster = new ConcurrentHashMap<>();
     private final NamingService naming;
     private final Deployment deployment;
 
@@ -48,6 +50,11 @@ public final class Holder {
                 naming.subscribe(name, event -> held.put(name, ((NamingEvent) event).getInstances().size()));
                 yield name;
             }
+            case "subscribe-cluster" -> {
+                naming.subscribe(name, List.of("DEFAULT"), event -> heldOfCluster.put(name, ((NamingEvent) event).getInstances().size()));
+                yield name;
+            }
+            case "held-cluster" -> heldOfCluster.getOrDefault(name, 0);
             case "cached" -> naming.selectInstances(name, true).size();
             case "held" -> held.getOrDefault(name, 0);
             case "deploy" -> deployment.replace(name);
