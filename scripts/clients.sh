@@ -7,7 +7,7 @@ source "$(dirname "$0")/lib.sh"
 clients=$PWD/cluster-tests/clients
 default=(python-grpc python-http python-2 python-ai formats)
 other=(rust rust-tls go node java-1 java-2 java-3 java-admin mcp-router java-restart@{1.1.4,1.2.1,1.4.7,2.0.3}
-  java-races@{1.4.7,2.2.3,2.5.1})
+  java-races@{1.4.7,2.2.3,2.5.1} java-2.2-login)
 
 # node_modules NAME FOLDER: installs the exact versions of the lock file in the folder, and prints the new folder.
 # Installs them again when the lock file changes.
@@ -102,6 +102,7 @@ client() {
     python-*-login) client "${1%-login}" | sed 's/=/-login=/; s/_client.py$/_login.py/' ;;
     node-login) client node | sed 's/=/-login=/; s/main.js$/login.js/' ;;
     java-[123]-login) maven "${1%-login}" driver.Login | sed 's/=/-login=/' ;;
+    java-2.2-login) maven java-2@2.2.3 driver.Login -Dnacos.version=2.2.3 | sed "s/^[^=]*/$1/" ;;
     *) die "unknown client $1, there are: ${default[*]} ${other[*]}" ;;
   esac
 }

@@ -4,6 +4,7 @@ package main
 
 import (
 	"bufio"
+	"os"
 	"strings"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/clients"
@@ -50,6 +51,12 @@ func (s *session) run(verb, name string, arguments []string) any {
 	switch verb {
 	case "connect":
 		s.connect(settings(arguments[0], servers[:1]), arguments[1:]...)
+	case "start":
+		param := defaultSettings(arguments[0], servers)
+		if os.Getenv("TLS_AUTHORITY") != "" {
+			switchOnTLS(param)
+		}
+		s.connect(param, arguments[1:]...)
 	case "follow":
 		s.naming = connect(arguments[0], servers...)
 		s.seen = subscribe(s.naming, named(name))

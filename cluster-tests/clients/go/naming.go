@@ -36,19 +36,25 @@ var (
 
 // settings are those of a client for some nodes, with its own cache.
 func settings(namespace string, addresses []string) vo.NacosClientParam {
+	param := defaultSettings(namespace, addresses)
+	param.ClientConfig.TimeoutMs = 5000
+	param.ClientConfig.NotLoadCacheAtStart = true
+	// By default the client ignores a push of an empty list.
+	param.ClientConfig.UpdateCacheWhenEmpty = true
+	// Otherwise the client answers with an old text when a query fails.
+	param.ClientConfig.DisableUseSnapShot = true
+	param.ClientConfig.LogLevel = "warn"
+	return param
+}
+
+// defaultSettings name only the namespace, the nodes and the folders.
+func defaultSettings(namespace string, addresses []string) vo.NacosClientParam {
 	made++
 	dir := filepath.Join(scratch, fmt.Sprintf("go-%d-%d", os.Getpid(), made))
 	config := constant.NewClientConfig(
 		constant.WithNamespaceId(namespace),
-		constant.WithTimeoutMs(5000),
-		constant.WithNotLoadCacheAtStart(true),
-		// By default the client ignores a push of an empty list.
-		constant.WithUpdateCacheWhenEmpty(true),
-		// Otherwise the client answers with an old text when a query fails.
-		constant.WithDisableUseSnapShot(true),
 		constant.WithCacheDir(filepath.Join(dir, "cache")),
 		constant.WithLogDir(filepath.Join(dir, "log")),
-		constant.WithLogLevel("warn"),
 	)
 	nodes := make([]constant.ServerConfig, 0, len(addresses))
 	for _, address := range addresses {

@@ -6,10 +6,16 @@ import (
 	"os"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
+	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 )
 
-// runOverTLS switches TLS on by the variables of the client. It returns the exit code.
+// runOverTLS returns the exit code.
 func runOverTLS() int {
+	return runAll([]scenario{{name: "tls_naming", run: tlsNaming}, {name: "tls_config", run: tlsConfig}})
+}
+
+// switchOnTLS sets the variables of the client. They cover only gRPC, so the login needs settings of its own.
+func switchOnTLS(param vo.NacosClientParam) {
 	for name, value := range map[string]string{
 		"enable":                   "true",
 		"trustCollectionChainPath": os.Getenv("TLS_AUTHORITY"),
@@ -18,17 +24,19 @@ func runOverTLS() int {
 	} {
 		must(os.Setenv("nacos_remote_client_rpc_tls_"+name, value), "setting a variable")
 	}
-	return runAll([]scenario{{name: "tls_naming", run: tlsNaming}, {name: "tls_config", run: tlsConfig}})
-}
-
-// overTLS logs in at one node. The variables cover only gRPC, so the login needs settings of its own.
-func overTLS(node int) (s session) {
-	param := settings("", servers[node:node+1])
-	param.ServerConfigs[0].Scheme = "https"
+	for i := range param.ServerConfigs {
+		param.ServerConfigs[i].Scheme = "https"
+	}
 	param.ClientConfig.TLSCfg = constant.TLSConfig{
 		Enable: true, CaFile: os.Getenv("TLS_AUTHORITY"),
 		CertFile: os.Getenv("TLS_CERTIFICATE"), KeyFile: os.Getenv("TLS_KEY"),
 	}
+}
+
+// overTLS logs in at one node.
+func overTLS(node int) (s session) {
+	param := settings("", servers[node:node+1])
+	switchOnTLS(param)
 	s.connect(param, "nacos", os.Getenv("ADMIN_PASSWORD"))
 	return s
 }

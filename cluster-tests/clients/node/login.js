@@ -15,6 +15,12 @@ class Session {
     this.configurations = client(0, namespace, { username, password });
   }
 
+  async start(namespace, username, password) {
+    const settings = { username, password, ssl: 'TLS_AUTHORITY' in process.env };
+    this.naming = await anywhere(namespace, settings);
+    this.configurations = client(0, namespace, settings);
+  }
+
   async follow(namespace) {
     this.naming = await anywhere(namespace);
     this.subscribe();

@@ -53,8 +53,8 @@ function at(node, namespace, more) {
 }
 
 // A client that uses a random node for each request, and another when this fails.
-function anywhere(namespace) {
-  return connect([...servers], namespace);
+function anywhere(namespace, more) {
+  return connect([...servers], namespace, more);
 }
 
 // A service, with its group, namespace and clusters if given.

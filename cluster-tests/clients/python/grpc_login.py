@@ -1,13 +1,15 @@
 """Runs the commands of the tests of logins with the official Python client over gRPC. `../README.md` lists them."""
 
 import asyncio
+import os
 
-from v2.nacos import NacosConfigService, NacosNamingService
+from v2.nacos import ClientConfigBuilder, NacosConfigService, NacosNamingService
 
-from driver import addresses, obey
+from driver import SERVERS, addresses, obey
 from grpc_client import Seen, register
 from grpc_configurations import Heard, publish, text_of
 from grpc_connections import connected
+from grpc_tls import tls_config
 
 
 class Session:
@@ -17,6 +19,20 @@ class Session:
     async def connect(self, *settings):
         self.naming = await connected(NacosNamingService.create_naming_service, 0, *settings)
         self.configurations = await connected(NacosConfigService.create_config_service, 0, *settings)
+
+    async def start(self, namespace: str, user: str | None = None, password: str | None = None) -> None:
+        builder = ClientConfigBuilder().namespace_id(namespace).username(user).password(password)
+        scheme = ""
+        if "TLS_AUTHORITY" in os.environ:
+            builder.tls_config(tls_config())
+            scheme = "https://"
+        settings = builder.server_address(",".join(scheme + server for server in SERVERS)).build()
+        self.naming = await NacosNamingService.create_naming_service(settings)
+        self.configurations = await NacosConfigService.create_config_service(settings)
+
+    def cancelled(self) -> bool:
+        """Whether the client has cancelled the task that serves all its listeners."""
+        return self.configurations.grpc_client_proxy.listen_task.cancelled()
 
     async def follow(self, namespace: str) -> None:
         self.naming = await connected(NacosNamingService.create_naming_service, None, namespace)

@@ -12,20 +12,23 @@ from grpc_configurations import everywhere, publish
 NAME = "py-tls"
 
 
-def at(node):
-    tls = TLSConfig(
+def tls_config() -> TLSConfig:
+    return TLSConfig(
         enabled=True,
         ca_file=os.environ["TLS_AUTHORITY"],
         cert_file=os.environ["TLS_CERTIFICATE"],
         key_file=os.environ["TLS_KEY"],
     )
+
+
+def at(node):
     return (
         ClientConfigBuilder()
         # Without the scheme the client sends its password in clear text.
         .server_address(f"https://{SERVERS[node]}")
         .username("nacos")
         .password(os.environ["ADMIN_PASSWORD"])
-        .tls_config(tls)
+        .tls_config(tls_config())
         .log_dir(os.path.join(SCRATCH, "log"))
         .cache_dir(tempfile.mkdtemp(prefix="cache-", dir=SCRATCH))
         .grpc_config(GRPCConfig(grpc_timeout=SOON * 1000))

@@ -5,6 +5,7 @@ import com.alibaba.nacos.api.config.ConfigService;
 import com.alibaba.nacos.api.naming.NamingService;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.Properties;
 
 /** Runs the commands of the tests of logins, for all generations. `clients/README.md` lists them. */
 public final class Login {
@@ -31,18 +32,35 @@ public final class Login {
         Runtime.getRuntime().halt(0);
     }
 
+    private static Properties settings(String servers, String[] words) {
+        var settings = Clients.settings(servers, words[2]);
+        if (words.length > 3) {
+            settings.put("username", words[3]);
+            settings.put("password", words[4]);
+        }
+        return settings;
+    }
+
+    private void start(String servers, String[] words) throws Exception {
+        var scheme = "";
+        if (System.getenv("TLS_AUTHORITY") != null) {
+            Tls.switchOn();
+            scheme = "https://";
+        }
+        var settings = settings(scheme + servers.replace(",", "," + scheme), words);
+        naming = NacosFactory.createNamingService(settings);
+        configurations = NacosFactory.createConfigService(settings);
+    }
+
     private Object run(String servers, String[] words) throws Exception {
         var name = words[1];
         switch (words[0]) {
             case "connect" -> {
-                var settings = Clients.settings(servers.split(",")[0], words[2]);
-                if (words.length > 3) {
-                    settings.put("username", words[3]);
-                    settings.put("password", words[4]);
-                }
+                var settings = settings(servers.split(",")[0], words);
                 naming = NacosFactory.createNamingService(settings);
                 configurations = Clients.configurations(settings);
             }
+            case "start" -> start(servers, words);
             case "follow" -> {
                 naming = NacosFactory.createNamingService(Clients.settings(servers, words[2]));
                 Driver.until("the client subscribes", Driver.RECONNECTED, () -> {

@@ -15,14 +15,7 @@ public final class Tls {
 
     public static void main(String[] arguments) {
         System.setProperty("user.home", arguments[1]);
-        System.setProperty("tls.enable", "true");
-        System.setProperty("tls.client.authServer", "true");
-        System.setProperty("tls.client.trustCertPath", System.getenv("TLS_AUTHORITY"));
-        System.setProperty(GRPC + "enable", "true");
-        System.setProperty(GRPC + "mutualAuth", "true");
-        System.setProperty(GRPC + "trustCollectionChainPath", "file:" + System.getenv("TLS_AUTHORITY"));
-        System.setProperty(GRPC + "certChainFile", "file:" + System.getenv("TLS_CERTIFICATE"));
-        System.setProperty(GRPC + "certPrivateKey", "file:" + System.getenv("TLS_KEY"));
+        switchOn();
         String[] servers = arguments[0].split(",");
         try {
             naming(servers);
@@ -34,6 +27,18 @@ public final class Tls {
         }
         // Does not wait for threads of the client.
         Runtime.getRuntime().halt(0);
+    }
+
+    /** Lets all clients of this process speak TLS. */
+    static void switchOn() {
+        System.setProperty("tls.enable", "true");
+        System.setProperty("tls.client.authServer", "true");
+        System.setProperty("tls.client.trustCertPath", System.getenv("TLS_AUTHORITY"));
+        System.setProperty(GRPC + "enable", "true");
+        System.setProperty(GRPC + "mutualAuth", "true");
+        System.setProperty(GRPC + "trustCollectionChainPath", "file:" + System.getenv("TLS_AUTHORITY"));
+        System.setProperty(GRPC + "certChainFile", "file:" + System.getenv("TLS_CERTIFICATE"));
+        System.setProperty(GRPC + "certPrivateKey", "file:" + System.getenv("TLS_KEY"));
     }
 
     private static Properties at(String server) {
