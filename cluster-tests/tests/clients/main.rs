@@ -13,6 +13,8 @@ mod ai;
 #[cfg(feature = "all")]
 mod dns;
 #[cfg(feature = "all")]
+mod drills;
+#[cfg(feature = "all")]
 mod fallbacks;
 #[cfg(feature = "all")]
 mod login;
@@ -195,6 +197,11 @@ impl Program {
     /// Starts a program with the addresses of the nodes and a folder of its own.
     fn start(command: &[String], cluster: &Cluster) -> Result<Self> {
         let servers: Vec<String> = cluster.nodes().iter().map(Node::address).collect();
+        Self::start_at(command, &servers)
+    }
+
+    /// The same with other addresses.
+    fn start_at(command: &[String], servers: &[String]) -> Result<Self> {
         let scratch = tempfile::tempdir()?;
         let (program, args) = command.split_first().context("an empty command")?;
         let mut child = Command::new(program)
