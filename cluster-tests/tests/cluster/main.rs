@@ -9,6 +9,7 @@ mod backup;
 mod bad_input;
 mod beats;
 mod config;
+mod configuration_cache;
 mod configurations;
 mod connection_limits;
 mod console_port;

@@ -138,6 +138,7 @@ impl Document {
     pub fn string(&mut self, text: Bytes) {
         self.push(b'"');
         if text.len() < LONG {
+            self.text.reserve(text.len());
             json::escaped(self, &text);
         } else {
             self.kept.texts.push(text.clone());
@@ -149,6 +150,22 @@ impl Document {
                 Bytes::from(piece)
             });
             self.append_later(Some(n_bytes), pieces);
+        }
+        self.push(b'"');
+    }
+
+    /// As [`Document::string`], for a result of [`json::escaped`] that other documents may have too.
+    pub fn escaped_string(&mut self, escaped: Bytes) {
+        self.push(b'"');
+        let n_bytes = escaped.len();
+        if n_bytes < LONG {
+            self.append_shared(escaped);
+        } else {
+            // So the text counts once in the budget, however many responses have it.
+            self.kept.texts.push(escaped.clone());
+            let piece = move |start: usize| escaped.slice(start..n_bytes.min(start + LONG));
+            self.append_later(Some(n_bytes), (0..n_bytes).step_by(LONG).map(piece));
+            self.text.reserve(256);
         }
         self.push(b'"');
     }
@@ -393,6 +410,21 @@ mod tests {
             let written = document.into_bytes();
             assert_eq!(n_bytes, Some(written.len()));
             assert_eq!(serde_json::from_slice::<String>(&written).unwrap(), text);
+        }
+    }
+
+    #[test]
+    fn an_escaped_text_is_not_copied_and_a_long_one_counts_as_kept() {
+        for n_bytes in [SHARED, LONG - 1, LONG, 2 * LONG + 1] {
+            let text = Bytes::from(vec![b'x'; n_bytes]);
+            let mut document = Document::default();
+            document.escaped_string(text.clone());
+            assert_eq!(document.n_bytes(), Some(n_bytes + 2));
+            assert_eq!(document.is_long(), n_bytes >= LONG);
+            assert_eq!(document.kept.texts.contains(&text), n_bytes >= LONG);
+            let pieces: Vec<_> = document.into_pieces().collect();
+            assert_eq!(pieces[1].as_ptr(), text.as_ptr());
+            assert_eq!(pieces.concat(), [b"\"", &text[..], b"\""].concat());
         }
     }
 

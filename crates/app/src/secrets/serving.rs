@@ -10,6 +10,7 @@ use rollcall_domain::configs::table::Reader;
 use rollcall_domain::secrets::SecretError;
 use rollcall_node::Subject;
 use rollcall_node::rights::{Denial, Identity};
+use rollcall_wire::document::Document;
 use smol_str::SmolStr;
 
 use crate::application::Application;
@@ -28,12 +29,24 @@ pub struct ServedContent {
     /// Its form.
     pub kind: SmolStr,
     md5: [u8; 16],
+    has_secrets: bool,
 }
 
 impl ServedContent {
     /// The MD5 of `text`, as clients know it.
     pub fn md5_text(&self) -> String {
         hex(&self.md5)
+    }
+
+    /// Appends `text` as a JSON string. The values of secrets never enter the cache.
+    pub fn write_text(&self, app: &Application, out: &mut Document) {
+        if !self.has_secrets
+            && let Some(escaped) = app.configurations().texts().escaped(self.release.version)
+        {
+            out.escaped_string(escaped);
+        } else {
+            out.string(self.text.clone());
+        }
     }
 }
 
@@ -59,6 +72,7 @@ impl Query<'_> {
         let ReleaseContent { release, text, kind } = found;
         let mut served = ServedContent {
             md5: release.md5,
+            has_secrets: false,
             release,
             text,
             kind,
@@ -109,6 +123,7 @@ impl Query<'_> {
         })?;
         served.text = expansion.apply(&served.text).into();
         served.md5 = expansion.md5;
+        served.has_secrets = true;
         vault.counts.deliveries.add();
         entry
             .parameters

@@ -96,12 +96,12 @@ async fn get_v1(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 async fn get(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let found = find(app, &as_read(params), &reader(params)?).await?;
     let md5 = found.md5_text();
-    let (release, kind) = (found.release.clone(), found.kind);
+    let release = found.release.clone();
     let (mut response, content_type) = match params.api() {
         Api::V1 => (Response::new(Body::from(found.text)), TEXT_PLAIN),
         Api::V2 | Api::V3 => {
             let mut out = Document::from(b"{\"code\":0,\"message\":\"success\",\"data\":".to_vec());
-            out.string(found.text);
+            found.write_text(app.application(), &mut out);
             out.push(b'}');
             (out.into_response(None), JSON)
         }
@@ -118,7 +118,7 @@ async fn get(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     set(MD5, &md5);
     let modified = std::time::UNIX_EPOCH + std::time::Duration::from_millis(release.modified);
     set(LAST_MODIFIED, &httpdate::fmt_http_date(modified));
-    set(KIND, &kind);
+    set(KIND, &found.kind);
     if let Some(key) = encrypted_key(&release) {
         set(ENCRYPTED_KEY, key);
     }
@@ -166,16 +166,16 @@ async fn get_v3_client(app: &HttpApp, params: &Params) -> Result<Reply, HttpFail
         found => found?,
     };
     let md5 = found.md5_text();
-    let release = found.release;
+    let release = &found.release;
     Ok(Reply::data(Api::V3, |out| {
         out.extend_from_slice(
             b"{\"resultCode\":200,\"errorCode\":0,\"message\":null,\"requestId\":null,\"content\":",
         );
-        out.string(found.text);
+        found.write_text(app.application(), out);
         super::texts(
             out,
             &[
-                ("encryptedDataKey", encrypted_key(&release)),
+                ("encryptedDataKey", encrypted_key(release)),
                 ("contentType", Some(&found.kind)),
                 ("md5", Some(&md5)),
             ],

@@ -1,5 +1,6 @@
 //! `ConfigQueryRequest`: returns a configuration.
 
+use rollcall_app::application::Application;
 use rollcall_app::secrets::listening::Listener;
 use rollcall_app::secrets::serving::{Query, ServedContent};
 use rollcall_consensus::parts::configurations::Audience;
@@ -74,7 +75,7 @@ impl<'a> Request<'a> for ConfigQueryRequest<'a> {
                 identity,
                 from,
             };
-            return Ok(answer(query.serve(&app, found)?).into());
+            return Ok(answer(&app, &query.serve(&app, found)?).into());
         }
         let identity = identity.clone();
         Ok(Reply::Later(Box::pin(async move {
@@ -86,28 +87,27 @@ impl<'a> Request<'a> for ConfigQueryRequest<'a> {
                 from,
             };
             Ok(answer(
-                query.serve(&app, found.ok_or_else(GrpcFailure::no_configuration)?)?,
+                &app,
+                &query.serve(&app, found.ok_or_else(GrpcFailure::no_configuration)?)?,
             ))
         })))
     }
 }
 
-fn answer(found: ServedContent) -> Document {
+fn answer(app: &Application, found: &ServedContent) -> Document {
     let md5 = found.md5_text();
-    let ServedContent {
-        release, text, kind, ..
-    } = found;
+    let ServedContent { release, kind, .. } = found;
     let mut out = Document::default();
-    out.reserve(256 + text.len().min(64 << 10));
+    out.reserve(256);
     out.extend_from_slice(OK_HEAD);
     json::member(&mut out, "content");
-    out.string(text);
-    if let Some(key) = encrypted_key(&release) {
+    found.write_text(app, &mut out);
+    if let Some(key) = encrypted_key(release) {
         json::member(&mut out, "encryptedDataKey");
         json::string(&mut out, key);
     }
     json::member(&mut out, "contentType");
-    json::string(&mut out, &kind);
+    json::string(&mut out, kind);
     json::member(&mut out, "md5");
     json::string(&mut out, &md5);
     json::member(&mut out, "lastModified");
