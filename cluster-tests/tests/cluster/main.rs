@@ -30,6 +30,7 @@ mod monitoring;
 mod moving_by_nodes;
 mod moving_by_operators;
 mod network_partitions;
+mod newer_nacos;
 mod operator_lists;
 mod operators;
 mod ownership;

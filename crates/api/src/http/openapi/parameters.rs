@@ -37,7 +37,7 @@ pub(super) static PARAMS: &[(&str, &str, Kind, &str)] = &[
     ("clientId", "Id of a client, as in the list of clients", Kind::Text, "10.0.0.7:8080#true"),
     ("clientIP", "Ignored, unless it is a loopback address of this machine: pushes over UDP go to the address of the sender", Kind::Text, "10.0.0.7"),
     ("cluster", "Another name for `clusterName`", Kind::Text, "DEFAULT"),
-    ("clusterName", "Cluster. Where it is optional: DEFAULT", Kind::Text, "DEFAULT"),
+    ("clusterName", "Cluster. Where it is optional: DEFAULT, and in lists all clusters", Kind::Text, "DEFAULT"),
     ("clusters", "Clusters, separated by commas. Default: all clusters", Kind::Text, "DEFAULT"),
     ("command", "Command for the consensus store", Kind::Text, "transferLeader"),
     ("connectionId", "Id of a connection", Kind::Text, "1_10.0.0.7_5000"),

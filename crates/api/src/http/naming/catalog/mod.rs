@@ -94,16 +94,19 @@ pub(crate) async fn services(
     Ok(found.await)
 }
 
-/// The instances of one cluster of a service, disabled ones included, sorted by address.
+/// The instances of a service, or of one of its clusters, disabled ones included, sorted by address.
 ///
 /// # Errors
 /// 404 when there is no such service, or no instance in that cluster.
 pub(crate) fn instances(
     app: &HttpApp,
     key: &ServiceKey,
-    cluster: &str,
+    cluster: Option<&str>,
 ) -> Result<Vec<Arc<Instance>>, HttpFailure> {
     let status = service::status(app, key).ok_or_else(|| no_service(key.grouped_name()))?;
+    let Some(cluster) = cluster else {
+        return Ok(status.view.instances().cloned().collect());
+    };
     let instances = status.in_cluster(cluster);
     if instances.is_empty() {
         return Err(HttpFailure::not_found(format!("cluster {cluster} is not found!")));

@@ -130,7 +130,7 @@ fn instances(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let key = checked.require_service()?;
     let cluster = params.required("clusterName")?;
     let (no, size) = page(&params)?;
-    let found = catalog::instances(app, key, cluster)?;
+    let found = catalog::instances(app, key, Some(cluster))?;
     let (page, key) = (paging::slice(&found, no, size).to_vec(), key.clone());
     Ok(Reply::data(Api::V1, |out| {
         out.extend_from_slice(b"{\"list\":");

@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use rollcall_core::model::service_key::DEFAULT_CLUSTER;
 use rollcall_core::registry::OverrideEdit;
 use rollcall_core::{Instance, ServiceKey};
 use rollcall_wire::service_info::write_host;
@@ -40,7 +39,7 @@ async fn patch(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     Ok(Reply::done(params.api()))
 }
 
-/// GET list: the instances of one cluster, disabled ones included.
+/// GET list: the instances of one cluster or of all, disabled ones included.
 ///
 /// # Errors
 /// 400 when no service is named; 404 when there is no such service, or no instance in that cluster.
@@ -67,6 +66,6 @@ fn page(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
 fn in_cluster(app: &HttpApp, params: &Params) -> Result<(ServiceKey, Vec<Arc<Instance>>), HttpFailure> {
     let checked = app.check(params)?;
     let service = checked.require_service()?;
-    let cluster = params.get("clusterName").unwrap_or(DEFAULT_CLUSTER);
+    let cluster = params.get("clusterName");
     Ok((service.clone(), catalog::instances(app, service, cluster)?))
 }

@@ -1,7 +1,6 @@
 //! `/v3/client/ns/instance`: registrations, beats and lists of clients that use HTTP v3.
 
 use rollcall_core::Selection;
-use rollcall_core::model::service_key::DEFAULT_CLUSTER;
 use rollcall_wire::service_info;
 
 use crate::http::app::HttpApp;
@@ -31,7 +30,7 @@ async fn register(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> 
     }
 }
 
-/// GET list: the enabled instances of one cluster, by default `DEFAULT`. `healthyOnly` has no effect.
+/// GET list: the enabled instances of the named clusters, or of all. `healthyOnly` has no effect.
 ///
 /// # Errors
 /// 400 when no service is named.
@@ -40,10 +39,7 @@ fn list(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     params.choice("healthyOnly", false)?;
     let service = checked.require_service()?;
     let view = app.exec().node().lists.serve(service, app.exec().now())?.view;
-    let clusters = match params.get("clusterName") {
-        None => DEFAULT_CLUSTER.into(),
-        Some(_) => instance::clusters(app, params, "clusterName")?,
-    };
+    let clusters = instance::clusters(app, params, "clusterName")?;
     let selection = Selection {
         clusters: Some(&clusters),
         healthy_only: false,
