@@ -235,7 +235,7 @@ async fn a_thousand_copies_of_a_large_text_are_refused() -> Result<()> {
     let copies = vec![serde_json::json!({"configId": shown["id"]}); 1_000];
     attack(node, 128 * MIB, async || {
         let copy = async |_| {
-            let request = http.request(Method::POST, "/nacos/v3/admin/cs/config/clone");
+            let request = http.request(Method::POST, "/nacos/v3/admin/cs/config/clone?namespaceId=public");
             http.send(request.json(&copies))
                 .await?
                 .refused(400, "transfer_bytes")

@@ -133,7 +133,9 @@ fn nacos_request(node: &Node, method: &str, path: &str, planted: &Planted) -> Re
         }
         "/rollcall/configurations/promote" => request.query(&[("beta", true)]),
         _ if path.contains("/ai/") => with_ai_resource(request, if method == "POST" { "new" } else { "old" }),
-        _ if path.contains("clone") => request.json(&json!([{"id": planted.first, "dataId": "copy"}])),
+        _ if path.contains("clone") => request
+            .query(&[("namespaceId", "public")])
+            .json(&json!([{"id": planted.first, "dataId": "copy"}])),
         _ if path.contains("import") => {
             let head = "--bound\r\nContent-Disposition: form-data; name=\"file\"; filename=\"a.zip\"\r\n\r\n";
             let body = [head.as_bytes(), &planted.zip, b"\r\n--bound--\r\n"].concat();

@@ -20,10 +20,10 @@ use crate::http::naming::{catalog, client, instance, prometheus_targets, service
 use crate::http::reply::Reply;
 use crate::http::request::params::Params;
 use crate::http::request::verb_and_subject::{
-    AGENT, AI_RESOURCES, ANY_CONFIGURATIONS, ANY_SERVICES, CLUSTER, CONFIGURATION, CONFIGURATIONS,
-    CUSTOM_NAMESPACE, FIRST_ADMINISTRATOR, LOG_IN, MCP_SERVER, NAMED_NAMESPACE, NAMESPACE, NAMESPACES,
-    ONE_OR_MANY, OPERATE, PASSWORD, PUBLIC, READ, REMOVE, SERVICE, SERVICE_BY_KEY, SERVICE_OR_ALL,
-    SERVICE_OR_NAMESPACE, SERVICES, USERS, WAIT, WRITE,
+    AGENT, AI_RESOURCES, ANY_CONFIGURATIONS, ANY_SERVICES, CLONE_TARGET, CLONED_OR_PUBLISHED, CLUSTER,
+    CONFIGURATION, CONFIGURATIONS, CONSOLE_CLONE_TARGET, CUSTOM_NAMESPACE, FIRST_ADMINISTRATOR, LOG_IN,
+    MCP_SERVER, NAMED_NAMESPACE, NAMESPACE, NAMESPACES, ONE_OR_MANY, OPERATE, PASSWORD, PUBLIC, READ, REMOVE,
+    SERVICE, SERVICE_BY_KEY, SERVICE_OR_ALL, SERVICE_OR_NAMESPACE, SERVICES, USERS, WAIT, WRITE,
 };
 use crate::http::route::{Route, route};
 use crate::http::{ai, auth, configs, namespace, openapi, rollcall};
@@ -94,7 +94,7 @@ pub(crate) static PATHS: &[Route] = &[
     // === v1, configurations ===
     clients!(V1, "/v1/cs/configs",
         GET(READ ONE_OR_MANY) configs::text::GET_V1,
-        POST(WRITE ONE_OR_MANY) configs::text::POST_V1,
+        POST(WRITE CLONED_OR_PUBLISHED) configs::text::POST_V1,
         DELETE(REMOVE ONE_OR_MANY) configs::text::DELETE_V1),
     clients!(V1, "/v1/cs/configs/catalog", GET(READ CONFIGURATION) configs::text::DETAIL_V1),
     clients!(V1, "/v1/cs/configs/listener",
@@ -234,7 +234,7 @@ pub(crate) static PATHS: &[Route] = &[
         DELETE(REMOVE CONFIGURATION) configs::gray::STOP),
     clients!(V3, "/v3/admin/cs/config/export", GET(READ CONFIGURATIONS) configs::transfer::EXPORT),
     clients!(V3, "/v3/admin/cs/config/import", POST(WRITE CONFIGURATIONS) configs::transfer::IMPORT),
-    clients!(V3, "/v3/admin/cs/config/clone", POST(WRITE CONFIGURATIONS) configs::transfer::CLONE),
+    clients!(V3, "/v3/admin/cs/config/clone", POST(WRITE CLONE_TARGET) configs::transfer::CLONE),
     clients!(V3, "/v3/admin/cs/config/listener", GET(READ CONFIGURATION) configs::listeners::OF_CONFIGURATION),
     clients!(V3, "/v3/admin/cs/listener", GET(READ CLUSTER) configs::listeners::OF_ADDRESS),
     clients!(V3, "/v3/admin/cs/metrics/ip", GET(READ CLUSTER) configs::held::AT_ADDRESS),
@@ -325,7 +325,7 @@ pub(crate) static PATHS: &[Route] = &[
     clients!(V3, "/v3/console/cs/config/export", GET(READ CONFIGURATIONS) configs::transfer::EXPORT),
     clients!(V3, "/v3/console/cs/config/export2", GET(READ CONFIGURATIONS) configs::transfer::EXPORT),
     clients!(V3, "/v3/console/cs/config/import", POST(WRITE CONFIGURATIONS) configs::transfer::IMPORT),
-    clients!(V3, "/v3/console/cs/config/clone", POST(WRITE CONFIGURATIONS) configs::transfer::CLONE),
+    clients!(V3, "/v3/console/cs/config/clone", POST(WRITE CONSOLE_CLONE_TARGET) configs::transfer::CLONE_FOR_CONSOLES),
     clients!(V3, "/v3/console/cs/config/listener", GET(READ CONFIGURATION) configs::listeners::OF_CONFIGURATION),
     clients!(V3, "/v3/console/cs/config/listener/ip", GET(READ CLUSTER) configs::listeners::OF_ADDRESS),
     clients!(V3, "/v3/console/cs/history", GET(READ CONFIGURATION) configs::history::ENTRY),

@@ -28,6 +28,7 @@ use http::header::CONTENT_TYPE;
 use http::{HeaderMap, HeaderValue, StatusCode};
 use rollcall_consensus::parts::configurations::{Release, Which};
 use rollcall_core::model::audience::Channel;
+use rollcall_core::model::configuration_key::namespace_of;
 use rollcall_core::{ConfigurationKey, Limit};
 use rollcall_domain::configs::draft;
 use rollcall_domain::configs::refusal::Refusal;
@@ -364,17 +365,31 @@ fn batch<'a>(app: &HttpApp, list: &'a str, separator: char) -> Result<Vec<&'a st
     Ok(items.into_iter().filter(|item| !item.trim().is_empty()).collect())
 }
 
-/// The configurations with these ids, which have commas between them. Leaves out unknown ids.
+/// The namespace to which the parameter `name` confines the ids of a call. Only v3 has such parameters.
+fn namespace_of_ids<'a>(params: &'a Params, name: &str) -> Option<&'a str> {
+    match params.api() {
+        Api::V1 | Api::V2 => None,
+        Api::V3 => params.get(name).map(namespace_of),
+    }
+}
+
+/// The configurations with these ids, which have commas between them. Leaves out unknown ids, and those outside `namespace`.
 ///
 /// # Errors
 /// 400 for an id that is no number, 403 when the sender has no right for one of them.
-fn with_ids(app: &HttpApp, params: &Params, ids: &str) -> Result<Vec<ConfigurationKey>, HttpFailure> {
+fn with_ids(
+    app: &HttpApp,
+    params: &Params,
+    ids: &str,
+    namespace: Option<&str>,
+) -> Result<Vec<ConfigurationKey>, HttpFailure> {
     let table = app.configurations().table();
     let (mut keys, mut seen) = (Vec::new(), BTreeSet::new());
     for id in batch(app, ids, ',')?.into_iter().map(str::trim) {
         let id = id.parse().map_err(|_| HttpFailure::no_number(id))?;
         keys.extend(table.with_id(id).filter(|_| seen.insert(id)));
     }
+    keys.retain(|key: &ConfigurationKey| namespace.is_none_or(|namespace| key.namespace() == namespace));
     keys.iter().try_for_each(|key| params.sender().check(key))?;
     Ok(keys)
 }

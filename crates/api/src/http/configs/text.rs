@@ -15,8 +15,8 @@ use rollcall_wire::json;
 use smol_str::SmolStr;
 
 use super::{
-    Shown, as_read, author, check_store, encrypted_key, key, missing, names, namespace, reader, required,
-    which, with_ids,
+    Shown, as_read, author, check_store, encrypted_key, key, missing, names, namespace, namespace_of_ids,
+    reader, required, which, with_ids,
 };
 use crate::http::app::HttpApp;
 use crate::http::configs::{gray, search, transfer};
@@ -56,7 +56,8 @@ handlers! {
         required "dataId group", optional "tenant namespaceId src_user tag beta delType ids";
     DELETE: waits delete -> Data, "Removes a configuration, or its gray release for a tag",
         required "dataId v2:group v3:groupName", optional "namespaceId srcUser tag beta";
-    DELETE_BY_IDS: waits delete_by_ids -> Data, "Removes configurations by their ids", required "ids", optional "srcUser";
+    DELETE_BY_IDS: waits delete_by_ids -> Data, "Removes configurations by their ids", required "ids",
+        optional "namespaceId srcUser";
 }
 
 const MD5: HeaderName = HeaderName::from_static("content-md5");
@@ -323,14 +324,15 @@ async fn delete(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     Ok(Reply::value(params.api(), &true))
 }
 
-/// DELETE: removes the configurations with these `ids`. Leaves out unknown ids.
+/// DELETE: removes the configurations with these `ids`. Leaves out unknown ids, and in v3 those outside `namespaceId`.
 ///
 /// # Errors
 /// 400 for an id that is no number, and as [`delete_v1`].
 async fn delete_by_ids(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     let (exec, author, ids) = (app.exec(), author(params), required(params, "ids")?);
+    let namespace = namespace_of_ids(params, "namespaceId");
     check_store(app)?;
-    let keys = with_ids(app, params, ids)?;
+    let keys = with_ids(app, params, ids, namespace)?;
     for key in keys {
         let formal = rollcall_consensus::parts::configurations::Which::Formal;
         let removing = app.configurations().remove(&key, formal, author.clone(), exec);

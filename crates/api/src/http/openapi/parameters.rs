@@ -138,6 +138,7 @@ pub(super) static PARAMS: &[(&str, &str, Kind, &str)] = &[
     ("policy", "What to do with configurations that exist: ABORT (default), SKIP or OVERWRITE", Kind::Text, "SKIP"),
     ("schema", "Schema of the text", Kind::Text, "s"),
     ("search", "`accurate` for whole names, `blur` for names with `*`", Kind::Text, "accurate"),
+    ("sourceNamespaceId", "Namespace of the originals. Ids of other namespaces are skipped", Kind::Text, "public"),
     ("srcUser", "User who makes the change", Kind::Text, "me"),
     ("src_user", "User who makes the change", Kind::Text, "me"),
     ("tag", "Tag of a gray release", Kind::Text, "blue"),

@@ -38,6 +38,8 @@ pub enum SubjectRule {
     Services,
     /// Configurations of the namespace in the parameters. Requests with ids may reach any namespace.
     Configurations,
+    /// Configurations of the namespace to which a clone writes, as this function finds it.
+    CloneTarget(fn(&Params) -> Option<&str>),
     /// The MCP server or agent in the parameter with this name, or else those of the namespace. The handler checks the
     /// true name, which may follow from an id or a specification.
     Ai(Option<&'static str>),
@@ -100,6 +102,13 @@ pub const SERVICE_BY_KEY: SubjectRule = SubjectRule::ServiceByKey;
 pub const CONFIGURATION: SubjectRule = SubjectRule::Configuration;
 /// Many configurations when a parameter such as `search` says so, or else one.
 pub const ONE_OR_MANY: SubjectRule = SubjectRule::FirstOf(&[CONFIGURATIONS, CONFIGURATION]);
+/// The target of a clone. The handler must check each original and each copy.
+pub const CLONE_TARGET: SubjectRule = SubjectRule::CloneTarget(configs::transfer::clone_target);
+/// The same at the path for consoles.
+pub const CONSOLE_CLONE_TARGET: SubjectRule =
+    SubjectRule::CloneTarget(configs::transfer::console_clone_target);
+/// [`CLONE_TARGET`] with `clone=true`, or else [`ONE_OR_MANY`].
+pub const CLONED_OR_PUBLISHED: SubjectRule = SubjectRule::FirstOf(&[CLONE_TARGET, ONE_OR_MANY]);
 /// The namespace in `namespaceId`, or the default one.
 pub const NAMESPACE: SubjectRule = SubjectRule::Namespace("namespaceId");
 /// The namespace in `customNamespaceId`.
@@ -136,13 +145,17 @@ impl SubjectRule {
         match self {
             SubjectRule::Always(_, name) => vec![name],
             SubjectRule::Services => vec!["services"],
-            SubjectRule::Configurations => vec!["configurations"],
+            SubjectRule::Configurations | SubjectRule::CloneTarget(_) => vec!["configurations"],
             SubjectRule::Ai(_) => vec!["ai"],
             SubjectRule::Password => vec!["users"],
             SubjectRule::Service | SubjectRule::ServiceByKey => vec!["service"],
             SubjectRule::Configuration => vec!["configuration"],
             SubjectRule::Namespace(_) => vec!["namespace"],
-            SubjectRule::FirstOf(rules) => rules.iter().flat_map(SubjectRule::kinds).collect(),
+            SubjectRule::FirstOf(rules) => {
+                let mut kinds: Vec<_> = rules.iter().flat_map(SubjectRule::kinds).collect();
+                kinds.dedup();
+                kinds
+            }
         }
     }
 
@@ -153,8 +166,11 @@ impl SubjectRule {
             SubjectRule::Always(subject, _) => *subject,
             SubjectRule::Services => Subject::Services(Some(params.namespace())),
             SubjectRule::Configurations => {
-                let namespace = params.first(&["targetNamespaceId", "namespace", "tenant", "namespaceId"]);
+                let namespace = params.first(&["namespace", "tenant", "namespaceId"]);
                 Subject::Configurations(params.get("ids").is_none().then(|| namespace.unwrap_or_default()))
+            }
+            SubjectRule::CloneTarget(target) => {
+                Subject::Configurations(Some(target(params).unwrap_or_default()))
             }
             SubjectRule::Ai(name) => match name.and_then(|name| params.get(name)) {
                 Some(name) => Subject::AiResource {
@@ -195,6 +211,7 @@ impl SubjectRule {
             SubjectRule::Configurations => params
                 .first(&["search", "export", "exportV2", "import", "clone", "delType"])
                 .is_some(),
+            SubjectRule::CloneTarget(_) => matches!(params.choice("clone", false), Ok(true)),
             SubjectRule::Service => params.has("serviceName"),
             SubjectRule::ServiceByKey => params.has("key"),
             SubjectRule::Configuration => params.get("dataId").is_some(),
@@ -257,6 +274,16 @@ mod tests {
             ),
             (ONE_OR_MANY, "tenant=t&dataId=d&search=blur", "t:*:config/*"),
             (ONE_OR_MANY, "tenant=t&delType=ids&ids=1", "*:*:config/*"),
+            (
+                CLONED_OR_PUBLISHED,
+                "clone=true&tenant=t&namespace=n",
+                "t:*:config/*",
+            ),
+            (
+                CLONE_TARGET,
+                "namespaceId=dev&targetNamespaceId=",
+                "dev:*:config/*",
+            ),
         ] {
             assert_eq!(about(rule, query), subject, "{query}");
         }

@@ -17,7 +17,7 @@ use rollcall_wire::timestamp::timestamp;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
-use super::{author, names, namespace, search, with_ids};
+use super::{author, names, namespace, namespace_of_ids, search, with_ids};
 use crate::http::app::HttpApp;
 use crate::http::handler::handlers;
 use crate::http::reply::Reply;
@@ -29,8 +29,11 @@ handlers! {
         optional "namespaceId ids dataId groupName appName";
     IMPORT: waits import -> Data, "Takes the configurations in the zip file `file`",
         optional "namespaceId policy srcUser";
-    CLONE: waits clone -> Data, "Copies the configurations that the body lists",
-        optional "namespaceId targetNamespaceId policy srcUser";
+    CLONE: waits clone -> Data, "Copies the configurations that the body lists. Needs `targetNamespaceId` or `namespaceId`",
+        optional "namespaceId targetNamespaceId sourceNamespaceId policy srcUser";
+    CLONE_FOR_CONSOLES: waits clone_for_consoles -> Data,
+        "Copies the configurations that the body lists. Needs `targetNamespaceId`, which is empty for public, or `namespaceId`",
+        optional "namespaceId targetNamespaceId sourceNamespaceId policy srcUser";
     COMPLETE: waits complete -> Done, "Says that all configurations of a former server are here, or that there are none";
 }
 
@@ -59,11 +62,15 @@ fn refuse(api: Api, code: Code) -> Result<Reply, HttpFailure> {
 
 fn refuse_with(api: Api, code: Code, message: &str) -> Result<Reply, HttpFailure> {
     match api {
-        Api::V1 => Ok(Reply::bare(&json!({
-            "code": code.number, "message": message, "data": {"succCount": 0},
-        }))),
+        Api::V1 => Ok(nothing_written(code, message)),
         _ => Err(HttpFailure::invalid(message).with(code)),
     }
+}
+
+/// A refusal with the status 200.
+fn nothing_written(code: Code, message: &str) -> Reply {
+    let body = json!({"code": code.number, "message": message, "data": {"succCount": 0}});
+    Reply::Failed(code.number, body.to_string().into_bytes().into())
 }
 
 /// GET: a zip file with the configurations with these `ids`, or with all that the other parameters pick.
@@ -76,7 +83,7 @@ pub(crate) async fn export(app: &HttpApp, params: &Params) -> Result<Reply, Http
     let (table, ids) = (app.configurations().table(), params.get("ids"));
     let found = match ids {
         Some(ids) => {
-            let keys = with_ids(app, params, ids)?.into_iter();
+            let keys = with_ids(app, params, ids, namespace_of_ids(params, "namespaceId"))?.into_iter();
             let chosen = keys.filter_map(|key| Some((key.clone(), table.releases(&key).formal()?.clone())));
             chosen.collect()
         }
@@ -160,32 +167,65 @@ impl Copied {
     }
 }
 
+/// The namespace for the copies, if the request names one. An empty `tenant` or `namespaceId` names the default one.
+pub(crate) fn clone_target(params: &Params) -> Option<&str> {
+    let has_namespace = params.has(names(params.api()).namespace) || params.has("namespaceId");
+    params
+        .get("targetNamespaceId")
+        .or_else(|| has_namespace.then(|| namespace(params)))
+}
+
+/// The same for consoles, which send an empty `targetNamespaceId` for the default namespace.
+pub(crate) fn console_clone_target(params: &Params) -> Option<&str> {
+    params
+        .exact("targetNamespaceId")
+        .map(str::trim)
+        .or_else(|| clone_target(params))
+}
+
 /// POST: copies the configurations in the body, a JSON array with their ids and new names, to a namespace. All of them are
 /// checked before the first one is written.
 ///
 /// # Errors
-/// 400 for a name that breaks a rule; 503 as for [`import`].
+/// 400 without a target, and for a name that breaks a rule; 503 as for [`import`].
 pub(crate) async fn clone(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+    clone_to(app, params, clone_target(params)).await
+}
+
+/// POST of consoles: as [`clone`].
+async fn clone_for_consoles(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
+    clone_to(app, params, console_clone_target(params)).await
+}
+
+async fn clone_to(app: &HttpApp, params: &Params, target: Option<&str>) -> Result<Reply, HttpFailure> {
     let (api, note) = (params.api(), |changed: Vec<Changed>| params.note(changed));
     let import = importer(app, params, &note)?;
-    let to = params
-        .get("targetNamespaceId")
-        .unwrap_or_else(|| namespace(params));
+    let source = namespace_of_ids(params, "sourceNamespaceId");
     if params.body().is_empty() {
         return refuse(api, NOTHING);
     }
+    let target =
+        target.ok_or_else(|| HttpFailure::missing(params.missing_text(), "targetNamespaceId", "String"))?;
     let chosen: Vec<Copied> = serde_json::from_slice(params.body()).map_err(|error| {
         HttpFailure::invalid(format!("the body is no list of configurations to copy: {error}"))
     })?;
     if chosen.is_empty() {
-        return refuse(api, NOTHING);
+        return Ok(nothing_written(NOTHING, NOTHING.message));
     }
-    let chosen = chosen.into_iter().map(Copied::into_item).collect();
-    reply(
-        api,
-        import.clone_to(to, chosen).await,
-        "Clone Completed Successfully",
-    )
+    let mut chosen: Vec<_> = chosen.into_iter().map(Copied::into_item).collect();
+    if let Some(source) = source {
+        let table = app.configurations().table();
+        let is_elsewhere = |item: &CloneItem| {
+            table
+                .with_id(item.id)
+                .is_some_and(|key| key.namespace() != source)
+        };
+        chosen.retain(|item| !item.as_ref().is_ok_and(is_elsewhere));
+    }
+    match import.clone_to(target, chosen).await {
+        Err(ImportError::Empty) => Ok(nothing_written(EMPTY, EMPTY.message)),
+        done => reply(api, done, "Clone Completed Successfully"),
+    }
 }
 
 /// POST: says that all configurations of a former server are here, or that there are none to bring. Until then, a node with
