@@ -176,3 +176,33 @@ async fn ids_outside_the_named_namespace_are_skipped() -> Result<()> {
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn calls_for_missing_features_say_what_to_use() -> Result<()> {
+    let cluster = CLUSTER.get().await;
+    let http = cluster.node(0).http();
+    for method in ["GET", "POST", "DELETE"] {
+        for (path, text) in [
+            ("cs/config/gray", "by tag, or a rollout"),
+            ("ai/agents/list", "/ai/a2a"),
+            ("ai/agentspecs/list", "agent specs"),
+        ] {
+            http.call(&format!("{method} /nacos/v3/admin/{path}"))
+                .await?
+                .refused(501, text)?;
+        }
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_console_removes_a_persistent_instance() -> Result<()> {
+    let cluster = CLUSTER.get().await;
+    let http = cluster.node(0).http();
+    http.eventually_publish("G", "store", "takes writes").await;
+    let instance = "ns/instance?serviceName=database&ip=127.0.0.1&port=1&ephemeral=false";
+    call(&http, "POST", &format!("admin/{instance}")).await?;
+    expect_ports(&http, "serviceName=database", &[1]).await?;
+    call(&http, "DELETE", &format!("console/{instance}")).await?;
+    expect_ports(&http, "serviceName=database", &[]).await
+}

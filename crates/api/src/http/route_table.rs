@@ -301,7 +301,7 @@ pub(crate) static PATHS: &[Route] = &[
     process!(V3, "/v3/admin/core/namespace/list", GET(READ CLUSTER) namespace::LIST),
     process!(V3, "/v3/admin/core/namespace/check", GET(READ NAMESPACE) namespace::v3::COUNT),
     // === v3, consoles ===
-    clients!(V3, "/v3/console/ns/instance", PUT(WRITE SERVICE) instance::UPDATE),
+    clients!(V3, "/v3/console/ns/instance", PUT(WRITE SERVICE) instance::UPDATE, DELETE(REMOVE SERVICE) instance::DEREGISTER),
     clients!(V3, "/v3/console/ns/instance/list", GET(READ SERVICE) instance::v3::PAGE),
     clients!(V3, "/v3/console/ns/service",
         GET(READ SERVICE) service::detail::GET,
