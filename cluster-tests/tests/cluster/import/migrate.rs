@@ -16,7 +16,7 @@ const SERVICES: &str = "/v1/ns/catalog/services?public";
 const DATABASES: &str = "/v1/ns/catalog/instances?G@@db";
 const MEMBERS: &str = "/v1/core/cluster/nodes";
 
-fn page(items: &[Value]) -> Value {
+pub(super) fn page(items: &[Value]) -> Value {
     json!({"totalCount": items.len(), "pageItems": items})
 }
 
@@ -116,7 +116,7 @@ async fn migrate(node: &Node, mock: &Mock, words: &[&str]) -> Result<Printed> {
 }
 
 /// Checks the exit code, and the texts whatever the width of their blanks.
-fn says(printed: &Printed, code: i32, texts: &[&str]) -> Result<()> {
+pub(super) fn says(printed: &Printed, code: i32, texts: &[&str]) -> Result<()> {
     let all = Vec::from_iter(
         printed
             .output

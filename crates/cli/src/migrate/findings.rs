@@ -35,6 +35,7 @@ pub(super) enum Kind {
     Unread,
     BrokenRule,
     AboveLimit,
+    AiResource,
     GrayRelease,
     DisabledInstance,
     Selector,
@@ -55,6 +56,9 @@ impl Kind {
                 "These cannot come as they are. Change them at Nacos, and in their applications"
             }
             Kind::AboveLimit => "These are above a default limit. Raise the named setting on all nodes first",
+            Kind::AiResource => {
+                "These AI resources do not come. Register the agents here again, and keep a Nacos for the others"
+            }
             Kind::GrayRelease => "Gray releases do not come. Publish or stop them at Nacos",
             Kind::DisabledInstance => {
                 "These instances are disabled at Nacos, and may get traffic once they register here. Stop them before their application moves, or `rollcall disable` them right after"
@@ -85,6 +89,8 @@ impl Findings {
     /// What an import does not try to bring, or what has another effect here.
     pub(super) fn left_behind(inventory: &Inventory) -> Self {
         let mut found = Findings::default();
+        found.extend(Kind::Unread, &inventory.ai_resources.failures);
+        found.extend(Kind::AiResource, &inventory.ai_resources.left_behind);
         found.extend(Kind::GrayRelease, &inventory.gray_releases);
         for service in &inventory.naming.services {
             let disabled = service.instances.iter().filter(|it| it.ephemeral && !it.enabled);

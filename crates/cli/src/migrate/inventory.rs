@@ -9,6 +9,7 @@ use rollcall_migration::{AT_A_TIME, Accounts, Inventory as Naming};
 use rollcall_outbound::nacos::{AdminClient, ConfigName, NacosError, ServerInfo};
 use serde_json::Value;
 
+use super::ai_resources::AiResources;
 use crate::config::import::ImportError;
 use crate::config::take_over::Former;
 use crate::config::take_over::listing::{self, Listing};
@@ -20,6 +21,7 @@ pub(super) struct Inventory {
     pub configurations: Listing,
     /// Each with the name of its configuration.
     pub gray_releases: Vec<String>,
+    pub ai_resources: AiResources,
     pub accounts: Accounts,
     pub switches: BTreeMap<String, Value>,
 }
@@ -62,6 +64,7 @@ impl Inventory {
             .await?;
         Ok(Inventory {
             naming,
+            ai_resources: AiResources::read(nacos, &namespaces, &configurations.names).await,
             switches: nacos.switches().await?,
             server,
             configurations,

@@ -8,6 +8,7 @@
 //! | `holdings.rs` | reads and writes the settings and persistent instances of this cluster |
 //! | `comparison.rs` | the table with which an import ends |
 
+mod ai_resources;
 mod check;
 mod comparison;
 mod findings;

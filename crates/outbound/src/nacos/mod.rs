@@ -6,11 +6,12 @@
 //! |---|---|
 //! | `admin_client.rs`, `session.rs` | context path, API version, login and its renewal |
 //! | `response.rs`, `pages.rs`, `error.rs` | bounded bodies and their envelopes; whole lists; failures |
-//! | `server.rs`, `naming.rs`, `configurations.rs`, `accounts.rs` | the calls that read, and their types |
+//! | `server.rs`, `naming.rs`, `configurations.rs`, `accounts.rs`, `ai.rs` | the calls that read, and their types |
 //! | `writes.rs` | the calls that change something |
 
 mod accounts;
 mod admin_client;
+mod ai;
 mod configurations;
 mod error;
 mod naming;
@@ -22,6 +23,7 @@ mod writes;
 
 pub use accounts::{Permission, RoleBinding, User};
 pub use admin_client::{AdminClient, Login};
+pub use ai::AiResourceKind;
 pub use configurations::{ALL_NAMESPACES, ConfigName, Configuration};
 pub use error::{ErrorKind, NacosError};
 pub use naming::{Cluster, Instance, Service, ServiceName, Subscriber};
