@@ -129,3 +129,12 @@ def test_a_given_cluster_takes_only_the_loads_of_three_nodes():
     member = servers.Server("other", "", forms_cluster=True, runs_alone=False)
     taken = [(load.step, load.nodes) for load in loads(1, 1, quick=True) if member.takes(load)]
     assert taken == [("cluster", 3)] * 4
+
+
+def test_a_read_over_grpc_is_compared_with_one_of_the_same_size_over_http() -> None:
+    results = Results(["Rollcall"])
+    reads = [load for load in loads(1, 1, quick=True) if load.step == "config-read"]
+    for load, cpu_time in zip(reads, (20, 20, 30, 25, 90, 60), strict=True):
+        results.add(load, "Rollcall", 1, [{"per_s": 1, tables.CPU_TIME: cpu_time}])
+    table = tables.report(results).partition("against HTTP")[2]
+    assert "| gRPC configuration, 10 KB | 1.20 |\n| gRPC configuration, 100 KB | 1.50 |" in table

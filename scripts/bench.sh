@@ -8,6 +8,7 @@
 #
 #   query, register          gRPC queries; registrations and deregistrations
 #   query-http, http         HTTP lists; registrations and heartbeats
+#   config-read              reads of configurations of 1, 10 and 100 KB, over gRPC and HTTP
 #   push, push1000           pushes to 100 and to 1,000 subscribers
 #   hold                     memory of an instance and of a connection
 #   cluster                  registrations and heartbeats spread over three nodes, and the push at another node

@@ -56,7 +56,17 @@ ON_ONE_NODE = {
 }
 """The rates of the step `cluster`, each with the same load on a single node."""
 
-DEFAULT_STEPS = ("query", "register", "query-http", "http", "push", "push1000", "hold")
+READ_KILOBYTES = (1, 10, 100)
+
+
+def read_figure(protocol: str, kilobytes: int) -> Figure:
+    return Figure(f"{protocol} configuration, {kilobytes} KB", Kind.RATE)
+
+
+OVER_HTTP = {read_figure("gRPC", size): read_figure("HTTP", size) for size in READ_KILOBYTES}
+"""The gRPC reads of the step `config-read`, each with the same read over HTTP."""
+
+DEFAULT_STEPS = ("query", "register", "query-http", "http", "config-read", "push", "push1000", "hold")
 STEPS = (*DEFAULT_STEPS, "cluster", "scale", "restart", "idle", "storm", "publish", "aged")
 
 
@@ -142,6 +152,11 @@ def loads(seconds: float, warmup: float, quick: bool) -> list[Load]:
             "http",
             f"http-beat --conns 32 --services 1000 --instances-per 10 {timed}",
             (Figure("HTTP register", Kind.RATE), Figure("HTTP light heartbeat", Kind.RATE, 1)),
+        ),
+        *(
+            Load("config-read", f"config-read {flag} --size {size * 1000} {timed}", (read_figure(protocol, size),))
+            for size in READ_KILOBYTES
+            for protocol, flag in (("gRPC", ""), ("HTTP", "--http"))
         ),
         push("push", 100, 10, 10),
         push("push1000", 1000, 100, 10),

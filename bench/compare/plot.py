@@ -15,7 +15,7 @@ COLOURS = ("#0072b2", "#56b4e9", "#e69f00", "#009e73", "#cc79a7", "#d55e00")
 
 def draw(results: Results, path: Path) -> bool:
     """Draws each rate as a share of the baseline's, and says whether there was one to draw."""
-    figures = results.figures(Kind.RATE)
+    figures = [figure for figure in results.figures(Kind.RATE) if results.spread(figure, BASELINE)]
     servers = results.measured(figures)
     if BASELINE not in servers:
         return False

@@ -53,6 +53,8 @@ class Server:
     def takes(self, load: Load) -> bool:
         if load.step == "cluster" and not self.forms_cluster:
             return False
+        if load.step == "config-read" and self.name == BASELINE:
+            return False
         if not self.runs_alone and (load.step != "cluster" or load.nodes == 1):
             return False
         return load.kinds <= self.kinds and not (load.step == "aged" and self.name == ETCD)

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable
 
-from .loads import FULL_HISTORY, NEW_NODES, OLD_NODES, ON_ONE_NODE, Figure, Kind
+from .loads import FULL_HISTORY, NEW_NODES, OLD_NODES, ON_ONE_NODE, OVER_HTTP, Figure, Kind
 from .results import Results, Spread
 from .servers import BASELINE, ROLLCALL, WITH_LOGINS
 
@@ -38,12 +38,17 @@ def report(results: Results) -> str:
     def against_one_node(server: str) -> Column:
         return server, lambda figure: _cell(results.growth(figure, ON_ONE_NODE[figure], server, CPU_TIME), 2)
 
+    def against_http(server: str) -> Column:
+        return server, lambda figure: _cell(results.growth(figure, OVER_HTTP[figure], server, CPU_TIME), 2)
+
+    reads = [figure for figure in rates if figure in OVER_HTTP]
     clustered = [figure for figure in rates if figure in ON_ONE_NODE]
     aged = [figure for figure in writes if figure in (FULL_HISTORY, OLD_NODES)]
     parts = [
         _table("thousands a second", rates, values(rates, 1, 1000)),
         _table("ratio of rates", rates, ratios(rates)),
         _table("CPU time of a request, µs", rates, values(rates, 1, name=CPU_TIME)),
+        _table("the same, against HTTP", reads, [against_http(server) for server in results.measured(reads)]),
         _table("the same, against one node", clustered, [against_one_node(server) for server in results.measured(clustered)]),
         _table("lists that stay incomplete", clustered, values(clustered, 0, name="verify_bad")),
         _table("from a change to the last push, ms", pushes, values(pushes, 1) + ratios(pushes)),

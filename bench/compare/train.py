@@ -25,7 +25,8 @@ def run_regload(regload: Path, target: list[str], arguments: str) -> None:
     subprocess.run([regload, *target, *arguments.split()], stdout=subprocess.DEVNULL, check=True)
 
 
-def naming(regload: Path, target: list[str], kinds: set[Kind]) -> None:
+def at_one_node(regload: Path, target: list[str], kinds: set[Kind]) -> None:
+    """The loads of the benchmark: naming, and reads of configurations."""
     for load in loads(seconds=1.5, warmup=0, quick=True):
         if load.kinds <= kinds and load.step != "cluster":
             run_regload(regload, target, load.arguments)
@@ -85,7 +86,7 @@ def end_gracefully(node: Process) -> None:
 
 def main(program: Path, regload: Path, scratch: Path) -> None:
     with servers.cluster(servers.rollcall_with_logins(program), 1, scratch) as [node]:
-        naming(regload, [*node.target(), "--token", servers.token_of_a_client(node.port)], {Kind.RATE})
+        at_one_node(regload, [*node.target(), "--token", servers.token_of_a_client(node.port)], {Kind.RATE})
         end_gracefully(node)
     with servers.cluster(servers.rollcall(servers.ROLLCALL, program), 3, scratch) as nodes:
         spread_over(regload, nodes)
@@ -94,7 +95,7 @@ def main(program: Path, regload: Path, scratch: Path) -> None:
     flags = f"--dns-port $((PORT + {DNS_OFFSET})) --dns-rate-limit 100000000"
     with servers.cluster(servers.rollcall(servers.ROLLCALL, program, flags), 3, scratch) as nodes:
         *others, last = nodes
-        naming(regload, last.target(), {Kind.RATE, Kind.PUSH})
+        at_one_node(regload, last.target(), {Kind.RATE, Kind.PUSH})
         run_regload(regload, last.target(), "http-beat --full --duration 1 --warmup 0")
         store(nodes)
         dns(last)
