@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Reads of configurations, by their size.
 
-use crate::cmds::{row, secs, url_escape, Ctx};
+use crate::cmds::{Ctx, row, secs, url_escape};
 use crate::http1::{self, Http};
-use crate::load::{drive, drive_http, until, Check, Fleet, HttpCheck, Make, Outcome, Verdict};
+use crate::load::{Check, Fleet, HttpCheck, Make, Outcome, Verdict, drive, drive_http, until};
 use crate::stats::{Report, Window};
-use anyhow::{ensure, Result};
+use anyhow::{Result, ensure};
 use serde_json::json;
-use std::sync::atomic::Ordering::Relaxed;
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::Instant;
 
 const PATH: &str = "/nacos/v1/cs/configs";
@@ -52,13 +52,7 @@ async fn until_ok(ctx: &Ctx, request: &[u8], what: &str) -> Result<()> {
     }
 }
 
-async fn run(
-    ctx: &Ctx,
-    args: &ConfigReadArgs,
-    fleet: &Fleet,
-    get: Vec<u8>,
-    seconds: f64,
-) -> Arc<Outcome> {
+async fn run(ctx: &Ctx, args: &ConfigReadArgs, fleet: &Fleet, get: Vec<u8>, seconds: f64) -> Arc<Outcome> {
     let size = args.size;
     let next = until(Instant::now() + secs(seconds));
     if args.http {
@@ -72,7 +66,9 @@ async fn run(
             .await
             .0;
     }
-    let request = json!({"dataId": ctx.space.prefix, "group": ctx.space.group, "tenant": "", "module": "config"}).to_string();
+    let request =
+        json!({"dataId": ctx.space.prefix, "group": ctx.space.group, "tenant": "", "module": "config"})
+            .to_string();
     let make: Make = Arc::new(move |_, out| {
         out.clear();
         out.extend_from_slice(request.as_bytes());

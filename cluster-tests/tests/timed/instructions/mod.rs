@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 use anyhow::{Result, ensure};
 use cluster_tests::node::READY_WITHIN;
 use cluster_tests::wait::try_eventually;
-use cluster_tests::{Cluster, binary};
+use cluster_tests::{Cluster, Http, binary};
 use reqwest::Method;
 use serde_json::{Value, json};
 
@@ -46,6 +46,9 @@ enum Path {
     HttpList(usize),
     HttpRegister,
     HttpBeat,
+    /// A read of the configuration with this number of bytes.
+    GrpcRead(usize),
+    HttpRead(usize),
     Push,
 }
 
@@ -58,6 +61,14 @@ const WITHOUT_LOGIN: &[(&str, Path)] = &[
     ("HTTP register", Path::HttpRegister),
     ("HTTP light heartbeat", Path::HttpBeat),
     ("push, 10 hosts", Path::Push),
+];
+const READS: &[(&str, Path)] = &[
+    ("gRPC configuration, 1 KB", Path::GrpcRead(1_000)),
+    ("gRPC configuration, 10 KB", Path::GrpcRead(10_000)),
+    ("gRPC configuration, 100 KB", Path::GrpcRead(100_000)),
+    ("HTTP configuration, 1 KB", Path::HttpRead(1_000)),
+    ("HTTP configuration, 10 KB", Path::HttpRead(10_000)),
+    ("HTTP configuration, 100 KB", Path::HttpRead(100_000)),
 ];
 const WITH_LOGIN: &[(&str, Path)] = &[
     ("gRPC query, 10 hosts, with a token", Path::GrpcQuery(10)),
@@ -109,6 +120,18 @@ async fn fill(provider: &mut Grpc, group: &str, service: &str, n_instances: usiz
     );
     batch["groupName"] = group.into();
     provider.call("BatchInstanceRequest", &batch).await.map(drop)
+}
+
+/// Publishes the configurations that these paths read. Their line breaks need escapes in JSON.
+async fn publish(http: &Http, paths: &[(&str, Path)]) {
+    const LINE: &str = "orders.pool.option=value\n";
+    for (_, path) in paths {
+        if let Path::GrpcRead(n_bytes) | Path::HttpRead(n_bytes) = *path {
+            let content = LINE.repeat(n_bytes / LINE.len());
+            http.eventually_publish("DEFAULT_GROUP", &format!("of-{n_bytes}"), &content)
+                .await;
+        }
+    }
 }
 
 struct Clients {
@@ -165,6 +188,17 @@ impl Clients {
                     .call(&format!("PUT /nacos/v1/ns/instance/beat?{row}"), "")
                     .await?;
                 ensure!(answer.contains("10200"), "{answer}");
+                Ok(())
+            }
+            Path::GrpcRead(n_bytes) => {
+                let query =
+                    json!({"dataId": format!("of-{n_bytes}"), "group": "DEFAULT_GROUP", "tenant": ""});
+                ensure!(self.grpc.call("ConfigQueryRequest", &query).await?.len() > n_bytes);
+                Ok(())
+            }
+            Path::HttpRead(n_bytes) => {
+                let request = format!("GET /nacos/v1/cs/configs?dataId=of-{n_bytes}&group=DEFAULT_GROUP");
+                ensure!(self.http.call(&request, "").await?.len() == n_bytes);
                 Ok(())
             }
             Path::Push if number.is_multiple_of(N_SUBSCRIBERS) => {
@@ -231,6 +265,7 @@ async fn count(paths: &[(&str, Path)], setup: Setup) -> Result<Counts> {
         })
         .await?;
     }
+    publish(&operator, paths).await;
     let connect = || Grpc::connect(node.grpc_address(), token.clone());
     let mut clients = Clients {
         grpc: connect().await?,
@@ -313,6 +348,7 @@ async fn no_hot_path_needs_more_instructions_than_its_baseline() -> Result<()> {
         count(WITH_LOGIN, Setup::Login)
     )?;
     counts.extend(with_login);
+    counts.extend(count(READS, Setup::Plain).await?);
     counts.extend(count(WITH_ACCESS_LOG, Setup::AccessLog).await?);
     counts.extend(count(BORROWED, Setup::Fallback).await?);
     let of_process = whole_process::count(cluster(false)).await?;
