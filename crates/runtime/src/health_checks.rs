@@ -232,7 +232,7 @@ impl Checker {
         pairs.filter(|pair| !pair.trim().is_empty()).map(|pair| {
             let (name, value) = pair.split_once(':')?;
             let name = HeaderName::from_bytes(name.trim().as_bytes()).ok()?;
-            Some((name, HeaderValue::from_str(value.trim()).ok()?))
+            Some((name, HeaderValue::from_bytes(value.trim().as_bytes()).ok()?))
         })
     }
 }

@@ -2,6 +2,8 @@
 
 mod addresses;
 mod admin_paths;
+#[cfg(feature = "extended")]
+mod health_check_headers;
 mod long_queries;
 mod monitoring;
 mod unreadable;

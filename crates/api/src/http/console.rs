@@ -75,7 +75,7 @@ fn down_to(directory: &str) -> Option<Response<Body>> {
 fn redirect(location: String) -> Option<Response<Body>> {
     let head = Response::builder()
         .status(StatusCode::FOUND)
-        .header(LOCATION, location);
+        .header(LOCATION, location.into_bytes());
     head.body(Body::empty()).ok()
 }
 

@@ -112,7 +112,7 @@ async fn get(app: &HttpApp, params: &Params) -> Result<Reply, HttpFailure> {
     headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-cache,no-store"));
     let mut set = |name, value: &str| {
         // Attributes are checked, so a value that does not fit into a header comes from a newer version.
-        if let Ok(value) = HeaderValue::from_str(value) {
+        if let Ok(value) = HeaderValue::from_bytes(value.as_bytes()) {
             headers.insert(name, value);
         }
     };
