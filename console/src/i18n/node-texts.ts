@@ -100,7 +100,10 @@ const CHINESE: [RegExp, string][] = [
   [/^the key (".*") is already in line (\d+)$/, '键 $1 已在第 $2 行出现'],
   [/^a quote is not closed$/, '引号未闭合'],
   [/^(.+) is not closed$/, '$1 未闭合'],
-  [/^Spring Cloud Alibaba accepts comments in JSON.*$/, 'Spring Cloud Alibaba 接受 JSON 注释，但严格的解析器会拒绝'],
+  [
+    /^Spring Cloud Alibaba accepts comments in JSON.*$/,
+    'Spring Cloud Alibaba 自 2.2.10、2021.0.5.0 和 2022.0.0.0 起才接受 JSON 注释；更早的版本、2021.1 和严格的解析器无法读取此内容',
+  ],
   [/^a comma must not come before (.+)$/, '$1 之前不能有逗号'],
   [/^the text ends too early: .*$/, '内容提前结束：有未闭合的引号、括号或元素'],
   [/^expected (.+), found (.+); check the indentation$/, '应为 $1，实际为 $2，请检查缩进'],

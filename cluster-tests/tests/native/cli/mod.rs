@@ -13,6 +13,7 @@ mod problems_of_subscribers;
 mod recipes;
 mod refused_listening;
 mod register;
+mod saved_contents;
 mod services;
 pub(crate) mod shell;
 mod status;

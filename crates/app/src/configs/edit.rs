@@ -9,7 +9,7 @@ use rollcall_consensus::parts::configurations::{Action, Attributes, Edit, Outcom
 use rollcall_core::{ConfigurationKey, Limit};
 use rollcall_domain::configs::draft::{self, Draft, is_encrypted, store_key};
 use rollcall_domain::configs::refusal::Refusal;
-use rollcall_domain::configs::syntax::{self, Mode, SyntaxError};
+use rollcall_domain::configs::syntax::{Mode, SyntaxError};
 use rollcall_domain::configs::table::Releases;
 use rollcall_domain::configs::writer::Writer;
 use rollcall_domain::secrets::SecretError;
@@ -267,12 +267,7 @@ impl Editor<'_> {
         };
         let reference_warning = configurations.reference_warning(&key, draft.text.as_bytes());
         let delivery_warnings = delivery_warnings::of(app, self.sender, &key, draft.text.as_bytes()).await;
-        let (checked, draft) = configurations.syntax_of(kind, draft).await;
-        let warning = configurations
-            .checks
-            .take()
-            .await
-            .run(move || syntax::warning(kind, &draft.text));
+        let (findings, _) = configurations.syntax_of(kind, draft).await;
         let mistake = |error: SyntaxError| SyntaxMistake {
             line: error.place().0,
             column: error.place().1,
@@ -283,8 +278,8 @@ impl Editor<'_> {
             kind: body.kind.unwrap_or_else(|| type_of(kind)),
             refuses: wrong_reference.is_some()
                 || configurations.rules.syntax.of(key.namespace()) == Mode::Refuse,
-            error: wrong_reference.or(checked.err().map(mistake)),
-            warning: reference_warning.or(warning.await.map(mistake)),
+            error: wrong_reference.or(findings.mistake.map(mistake)),
+            warning: reference_warning.or(findings.warning.map(mistake)),
         })
     }
 

@@ -2,13 +2,20 @@
 
 use rollcall_core::model::configuration_key::namespace_of;
 use rollcall_domain::configs::draft::{Draft, is_encrypted};
-use rollcall_domain::configs::syntax::{Mode, SyntaxError};
+use rollcall_domain::configs::syntax::{self, Mode, SyntaxError};
 use tracing::warn;
 
 use super::{Configurations, Refusal};
 
 /// Length of a text whose syntax is checked at once. Longer texts are checked on another thread.
 const QUICK: usize = 4 << 10;
+
+/// What the check of a text has found.
+pub(super) struct SyntaxFindings {
+    pub(super) mistake: Option<SyntaxError>,
+    /// Something that only some applications misread. It never refuses a text.
+    pub(super) warning: Option<SyntaxError>,
+}
 
 impl Configurations {
     /// Refuses a text with a wrong syntax, or warns, as the setting for its namespace says.
@@ -21,8 +28,14 @@ impl Configurations {
         else {
             return Ok(draft);
         };
-        let (checked, draft) = self.syntax_of(kind, draft).await;
-        let Err(reason) = checked else {
+        let (findings, draft) = self.syntax_of(kind, draft).await;
+        let Some(reason) = findings.mistake else {
+            if let Some(reason) = findings.warning {
+                warn!(
+                    namespace = %draft.namespace, group = %draft.group, data_id = %draft.data_id, %reason,
+                    "a configuration is published that some applications misread"
+                );
+            }
             return Ok(draft);
         };
         if mode == Mode::Refuse {
@@ -41,13 +54,15 @@ impl Configurations {
     }
 
     /// Checks the syntax of a text, and gives its draft back.
-    pub(super) async fn syntax_of(
-        &self,
-        kind: &'static str,
-        draft: Draft,
-    ) -> (Result<(), SyntaxError>, Draft) {
+    pub(super) async fn syntax_of(&self, kind: &'static str, draft: Draft) -> (SyntaxFindings, Draft) {
         let is_long = draft.text.len() > QUICK;
-        let check = move || (rollcall_domain::configs::syntax::check(kind, &draft.text), draft);
+        let check = move || {
+            let findings = SyntaxFindings {
+                mistake: syntax::check(kind, &draft.text).err(),
+                warning: syntax::warning(kind, &draft.text),
+            };
+            (findings, draft)
+        };
         match is_long {
             true => self.checks.take().await.run(check).await,
             false => check(),

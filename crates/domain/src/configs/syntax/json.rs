@@ -1,4 +1,4 @@
-//! The syntax of JSON. Comments, numbers of any size and keys that stand twice pass, as in Spring Cloud Alibaba.
+//! The syntax of JSON. Comments, numbers of any size and keys that stand twice pass, as in current Spring Cloud Alibaba.
 
 use serde::de::IgnoredAny;
 
@@ -7,7 +7,8 @@ use super::json_comments;
 
 /// Warns of the first comment.
 pub(super) fn warning(text: &str) -> Option<SyntaxError> {
-    let cause = "Spring Cloud Alibaba accepts comments in JSON, but strict parsers refuse them";
+    let cause = "Spring Cloud Alibaba accepts comments in JSON only since 2.2.10, 2021.0.5.0 and 2022.0.0.0; \
+                 older versions, 2021.1 and strict parsers cannot read this content";
     Some(SyntaxError::at(
         text,
         json_comments::find(text).next()?.start,
