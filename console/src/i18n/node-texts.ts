@@ -104,6 +104,7 @@ const CHINESE: [RegExp, string][] = [
     /^Spring Cloud Alibaba accepts comments in JSON.*$/,
     'Spring Cloud Alibaba 自 2.2.10、2021.0.5.0 和 2022.0.0.0 起才接受 JSON 注释；更早的版本、2021.1 和严格的解析器无法读取此内容',
   ],
+  [/^a byte order mark hides the first key.*$/, 'BOM 会使 Java 读不到第一个键，请将文件保存为不带 BOM 的 UTF-8'],
   [/^a comma must not come before (.+)$/, '$1 之前不能有逗号'],
   [/^the text ends too early: .*$/, '内容提前结束：有未闭合的引号、括号或元素'],
   [/^expected (.+), found (.+); check the indentation$/, '应为 $1，实际为 $2，请检查缩进'],

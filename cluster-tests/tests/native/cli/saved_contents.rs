@@ -46,3 +46,13 @@ async fn a_comment_in_json_gets_a_warning_with_the_versions_that_fail() -> Resul
     let warning = "only since 2.2.10, 2021.0.5.0 and 2022.0.0.0; older versions, 2021.1";
     is_published_with_warning("app.json", "{\n\"pool\": 10 // at most 50\n}\n", warning).await
 }
+
+#[tokio::test]
+async fn a_mark_before_the_first_property_gets_a_warning() -> Result<()> {
+    is_published_with_warning(
+        "app.properties",
+        "\u{feff}server.port=9001\r\n",
+        "hides the first key",
+    )
+    .await
+}

@@ -1,5 +1,7 @@
 //! Configurations in a folder: `config apply`, `config export --dir` and `initial_configurations`.
 
+#[cfg(feature = "extended")]
+mod byte_order_marks;
 mod changes;
 #[cfg(feature = "all")]
 mod cost;

@@ -192,6 +192,22 @@ impl Facts {
         })
     }
 
+    /// Makes a change of a byte order mark that only the published content has. Fingerprints ignore marks, so that content
+    /// stands as its `md5`. As it otherwise equals the file, the change takes back nobody's work.
+    pub(super) fn note_mark_to_remove(&mut self, md5: String) {
+        self.published = Some(md5);
+        let baseline = &mut self.baseline;
+        if baseline.before == self.published {
+            return; // An earlier run has begun the removal.
+        }
+        let awaits_other_content = baseline.after != baseline.before && baseline.after != self.file;
+        if !awaits_other_content {
+            baseline.after.clone_from(&self.published);
+        }
+        baseline.before.clone_from(&self.published);
+        baseline.submitted = false;
+    }
+
     fn is_own_work(&self) -> bool {
         !self.is_undone && [&self.baseline.before, &self.baseline.after].contains(&&self.published)
     }

@@ -172,7 +172,9 @@ fn check(Item { name, target, .. }: &Item) -> Result<(), Fault> {
         None => kind_of(&name.name).to_owned(),
     };
     check_syntax(path, &kind, content)?;
-    if let Some(warning) = syntax::warning(&kind, content) {
+    // Spring goes by the extension, whatever the type is.
+    let hidden_key = syntax::hidden_key(content).filter(|_| kind_of(&name.name) == "properties");
+    if let Some(warning) = hidden_key.or_else(|| syntax::warning(&kind, content)) {
         note(format_args!("warning: {}: {warning}", path.display()));
     }
     Ok(())

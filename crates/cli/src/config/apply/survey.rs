@@ -8,7 +8,9 @@ use rollcall_api_types::Name;
 use rollcall_api_types::configurations::{
     BaselineOwner, Configuration, ConfigurationsQuery, ListConfigurations,
 };
-use rollcall_domain::import::folder::content::{as_bare_as, fingerprint, in_style_of, md5};
+use rollcall_domain::configs::draft::kind_of;
+use rollcall_domain::configs::syntax::hidden_key;
+use rollcall_domain::import::folder::content::{BYTE_ORDER_MARK, as_bare_as, fingerprint, in_style_of, md5};
 use rollcall_domain::import::folder::{Accident, Cause, Fault, Faults, Folder, NamespaceFolder};
 
 use super::decision::{Claim, Facts};
@@ -18,11 +20,13 @@ use crate::config::folder_namespaces::baselines;
 use crate::config::lookup;
 use crate::connection::CONCURRENT_REQUESTS;
 use crate::error::CommandError;
-use crate::invocation::Invocation;
+use crate::invocation::{Invocation, api_name};
 use crate::output::note;
 
 /// Number of configurations that the warning about a group names.
 const MAX_NAMED: usize = 10;
+/// The only type in which a byte order mark changes what applications read.
+const PROPERTIES: &str = "properties";
 
 /// A configuration that has a file, or a baseline that may be of this folder.
 #[derive(Debug, Default)]
@@ -157,8 +161,13 @@ async fn add_published(call: &Invocation, id: &str, targets: &mut Targets) -> Re
             continue;
         }
         let listed_md5 = Some(summary.revision.md5);
-        if facts.file == listed_md5 || content.as_deref().map(md5) == listed_md5 {
+        if facts.file == listed_md5 {
             facts.published.clone_from(&facts.file);
+        } else if content.as_deref().map(md5) == listed_md5 {
+            facts.published.clone_from(&facts.file);
+            if kind_of(&summary.name.name) == PROPERTIES {
+                warn_of_kept_mark(&summary.name, content.as_deref().unwrap_or_default());
+            }
         } else {
             to_read.insert(summary.name);
         }
@@ -180,9 +189,32 @@ async fn read(call: &Invocation, name: &Name, target: &mut Target) -> Result<(),
                 false => as_bare_as(&present.content, &saved),
             };
             target.facts.file = Some(fingerprint(content));
-            target.content = Some(in_style_of(&present.content, content));
+            let styled = in_style_of(&present.content, content);
+            // Spring goes by the extension, and SDKs publish with the type `text` by default.
+            let is_properties =
+                kind_of(&name.name) == PROPERTIES || api_name(&present.attributes.kind) == PROPERTIES;
+            let drops_mark = is_properties && !content.starts_with(BYTE_ORDER_MARK);
+            if is_properties && target.facts.file == target.facts.published {
+                if !drops_mark {
+                    warn_of_kept_mark(name, &present.content);
+                } else if hidden_key(&present.content).is_some() {
+                    target.facts.note_mark_to_remove(md5(&present.content));
+                }
+            }
+            target.content = Some(if drops_mark {
+                styled.trim_start_matches(BYTE_ORDER_MARK).to_owned()
+            } else {
+                styled
+            });
         }
         target.present = Some(Box::new(present));
     }
     Ok(())
+}
+
+/// For properties that stay as they are. The syntax check sees only changed ones.
+fn warn_of_kept_mark(name: &Name, published: &str) {
+    if let Some(warning) = hidden_key(published) {
+        note(format_args!("warning: {name}: {warning}"));
+    }
 }

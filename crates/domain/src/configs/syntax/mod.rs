@@ -3,6 +3,7 @@
 //! The measure is what applications can read: SnakeYAML and Jackson as Spring calls them, `java.util.Properties` and the XML parser
 //! of the JDK. `corpus/` has texts with their verdicts. Each checker gets a text whose lines end with `\n`.
 
+mod byte_order_mark;
 mod error;
 mod json;
 pub(crate) mod json_comments;
@@ -19,6 +20,7 @@ use std::str::FromStr;
 use rollcall_platform::files::saved_file::with_unix_line_ends;
 use smol_str::SmolStr;
 
+pub use self::byte_order_mark::hidden_key;
 pub use self::error::SyntaxError;
 pub(crate) use self::odd_spaces::is_odd_space;
 pub use self::odd_spaces::odd_space;
@@ -131,6 +133,7 @@ pub fn check(kind: &str, text: &str) -> Result<(), SyntaxError> {
 pub fn warning(kind: &str, text: &str) -> Option<SyntaxError> {
     match kind {
         "json" => json::warning(&plain(text)),
+        "properties" => hidden_key(text).or_else(|| odd_space(kind, text)),
         _ => odd_space(kind, text),
     }
 }

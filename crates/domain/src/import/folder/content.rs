@@ -11,7 +11,8 @@ use rollcall_platform::files::saved_file::{TextError, with_unix_line_ends};
 
 use crate::import::saved_content_of;
 
-const BYTE_ORDER_MARK: &str = "\u{feff}";
+/// What some editors of Windows put before a text in UTF-8.
+pub const BYTE_ORDER_MARK: &str = "\u{feff}";
 
 /// Reads a file, but no more of it than any store could take.
 pub(super) fn read(path: &Path) -> Result<String, TextError> {
