@@ -56,3 +56,25 @@ async fn a_mark_before_the_first_property_gets_a_warning() -> Result<()> {
     )
     .await
 }
+
+#[tokio::test]
+async fn a_draft_in_utf_16_is_published_and_one_that_fails_is_kept() -> Result<()> {
+    let (_cluster, shell) = start().await?;
+    let save = |bytes: &[u8]| std::fs::write(shell.home().join("saved"), bytes);
+    let edit = |editor: &str| format!("TMPDIR=$PWD VISUAL='{editor}' rollcall config edit app.yaml");
+    save(&Vec::from_iter(
+        "\u{feff}env: 生产\n".encode_utf16().flat_map(u16::to_le_bytes),
+    ))?;
+    shell.ok(&edit("cp saved")).await?;
+
+    save(b"env: \xb2\xe2\xca\xd4\n")?; // GBK
+    std::fs::write(shell.home().join("crash"), "cp saved \"$1\"; exit 3")?;
+    for editor in ["cp saved", "sh crash"] {
+        shell.fails(&edit(editor), 1, "your text is in").await?;
+        shell.ok("cmp saved .tmp*.yaml && rm .tmp*.yaml").await?;
+    }
+    shell.fails(&edit("false"), 1, "false ended with").await?;
+    shell.ok("test ! -e .tmp*.yaml").await?;
+    assert_eq!(shell.ok("rollcall config get app.yaml").await?, "env: 生产\n");
+    Ok(())
+}

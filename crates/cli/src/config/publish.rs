@@ -199,21 +199,29 @@ pub(super) async fn edit(
     // On Windows, an editor cannot save a file that is open here.
     let draft = draft.map_err(CommandError::NoDraft)?.into_temp_path();
     let path = draft.to_path_buf();
-    let edited = fs::write(&path, &text).and_then(|()| open_editor(&path));
-    let edited = edited.and_then(|()| fs::read_to_string(&path));
-    let edited = edited.map_err(|error| CommandError::Editor(path, error))?;
-    if edited == text {
-        return Ok("nothing has changed\n".into());
-    }
-    let new = Draft {
-        text: Some(edited),
-        attributes: Attributes::default(),
-        md5: now.md5.as_deref().or(Some(NO_MD5)),
-        how,
-        is_dry_run: false,
+    fs::write(&path, &text).map_err(CommandError::NoDraft)?;
+    let published = async {
+        let saved = open_editor(&path).and_then(|()| fs::read(&path));
+        let saved = saved.map_err(|error| CommandError::Editor(path.clone(), error))?;
+        let edited =
+            saved_content_of(saved).map_err(|error| CommandError::Read("the draft".into(), error))?;
+        if edited == text {
+            return Ok("nothing has changed\n".to_owned());
+        }
+        let new = Draft {
+            text: Some(edited),
+            attributes: Attributes::default(),
+            md5: now.md5.as_deref().or(Some(NO_MD5)),
+            how,
+            is_dry_run: false,
+        };
+        publish(call, server, name, new).await
     };
-    match publish(call, server, name, new).await {
+    let published: Result<String, CommandError> = published.await;
+    let has_edits = || fs::read(&path).map_or_else(|_| path.exists(), |saved| saved != text.as_bytes());
+    match published {
         Ok(done) => Ok(done),
+        Err(reason) if !has_edits() => Err(reason),
         Err(reason) => {
             // Nobody wants to write the text again.
             let kept = draft
