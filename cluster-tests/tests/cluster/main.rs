@@ -4,6 +4,8 @@
 #![cfg_attr(not(feature = "all"), allow(dead_code, unused_imports))]
 
 mod abandoned_requests;
+#[cfg(feature = "extended")]
+mod acks_without_id;
 mod agreement;
 mod backup;
 mod bad_input;

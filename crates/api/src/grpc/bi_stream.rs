@@ -9,6 +9,7 @@ use rollcall_net::client_connection::{Established, Transport};
 use rollcall_net::listen::bytes_in_flight::{Hold, RequestBody};
 use rollcall_net::listen::unread_answers::Lasting;
 use rollcall_net::proxy_faults::GrpcFault;
+use rollcall_node::clients::PushKind;
 use rollcall_runtime::client_streams::Handle;
 use rollcall_runtime::executor::Executor;
 use rollcall_runtime::outgoing::Outgoing;
@@ -248,16 +249,37 @@ impl Up {
             return;
         };
         let is_ok = ack.result_code.0 == 200 && type_name != "ErrorResponse";
-        match ack.request_id.as_str().parse() {
-            Ok(request_id) => {
+        let request_id = match ack.request_id.as_str() {
+            // The Node SDK acknowledges pushes in their order, without their ids.
+            "" => acknowledged_kind(type_name)
+                .and_then(|kind| self.exec.node().clients.oldest_unanswered(established.id, kind)),
+            text => text.parse().ok(),
+        };
+        match request_id {
+            Some(request_id) => {
                 self.exec.with_node(|node, turn| {
                     node.answered(established.id, request_id, is_ok, turn);
                 });
             }
             // The acknowledgement of a set-up has no id, but shows that the client lives.
-            Err(_) => {
+            None => {
                 let _ = self.exec.node().clients.touch(established.id, self.exec.now());
             }
         }
+    }
+}
+
+/// The kind of push that a message of this type acknowledges.
+fn acknowledged_kind(type_name: &str) -> Option<PushKind> {
+    match type_name {
+        "NotifySubscriberResponse" => Some(PushKind::List),
+        "ConfigChangeNotifyResponse" => Some(PushKind::Configuration),
+        "NamingFuzzyWatchSyncResponse" | "NamingFuzzyWatchChangeNotifyResponse" => {
+            Some(PushKind::ServicePattern)
+        }
+        "ConfigFuzzyWatchSyncResponse" | "ConfigFuzzyWatchChangeNotifyResponse" => {
+            Some(PushKind::ConfigurationPattern)
+        }
+        _ => None,
     }
 }

@@ -37,6 +37,31 @@ pub(crate) enum Awaited {
     Configuration(ConfigurationKey),
 }
 
+/// What a push is about. Each kind has its own types of acknowledgements.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum PushKind {
+    /// The list of a service.
+    List,
+    /// A changed configuration.
+    Configuration,
+    /// Services that match a pattern.
+    ServicePattern,
+    /// Configurations that match a pattern.
+    ConfigurationPattern,
+}
+
+impl Awaited {
+    fn push_kind(&self) -> Option<PushKind> {
+        match self {
+            Awaited::Push(..) => Some(PushKind::List),
+            Awaited::Configuration(_) => Some(PushKind::Configuration),
+            Awaited::Watch(Kind::Services, _) => Some(PushKind::ServicePattern),
+            Awaited::Watch(Kind::Configurations, _) => Some(PushKind::ConfigurationPattern),
+            Awaited::Confirmation | Awaited::Move => None,
+        }
+    }
+}
+
 /// A connection of a client.
 #[derive(Debug)]
 pub(crate) struct Connection {
@@ -249,6 +274,16 @@ impl Connection {
     /// Removes and returns the message that an answer belongs to. `None` when nobody waits for the answer.
     pub(crate) fn answered(&self, request_id: u64) -> Option<Awaited> {
         self.state.lock().awaited.remove(&request_id)
+    }
+
+    /// The id of the oldest unanswered push of this kind. Ids rise with each message.
+    pub(super) fn oldest_unanswered(&self, kind: PushKind) -> Option<u64> {
+        let state = self.state.lock();
+        let pushes = state
+            .awaited
+            .iter()
+            .filter(|(_, awaited)| awaited.push_kind() == Some(kind));
+        pushes.map(|(request_id, _)| *request_id).min()
     }
 
     pub(super) fn is_closed(&self) -> bool {

@@ -17,6 +17,7 @@ use rollcall_core::{Instance, Limit, Metrics, Millis, Now, RowKey, ServiceKey};
 use smol_str::SmolStr;
 
 pub use close_reason::CloseReason;
+pub use connection::PushKind;
 pub use deregistrations::PendingRemoval;
 
 use crate::action::CorrelationId;
@@ -83,6 +84,11 @@ impl Clients {
         let connection = self.connections.get(id).ok_or(NodeError::UnknownConnection)?;
         connection.touch(now.mono);
         Ok(())
+    }
+
+    /// The id of the push for which an acknowledgement without an id counts: the oldest unanswered one of its kind.
+    pub fn oldest_unanswered(&self, id: ConnectionId, kind: PushKind) -> Option<u64> {
+        self.connections.get(id)?.oldest_unanswered(kind)
     }
 
     /// The version text of the client of a connection, such as `Nacos-Java-Client:v2.5.1`.

@@ -274,6 +274,11 @@ impl Listener {
         self.not_before.insert(key.clone(), now + MIN_INTERVAL);
     }
 
+    /// The id of the unacknowledged message about a configuration.
+    pub(super) fn unacknowledged(&self, key: &ConfigurationKey) -> Option<u64> {
+        self.told.get(key).map(|told| told.request_id)
+    }
+
     /// Takes the acknowledgement of a message. A refused message is sent again when its time is over.
     pub(super) fn acknowledged(&mut self, key: &ConfigurationKey, request_id: u64, is_ok: bool, now: Millis) {
         let Some(told) = self.told.get(key).copied() else {

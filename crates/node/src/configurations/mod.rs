@@ -382,6 +382,10 @@ impl Configurations {
         };
         if let Some(connection) = self.connections.get(id) {
             connection.may_have_unread.store(true, Ordering::Relaxed);
+            // Only the repetition counts. The former message would take each acknowledgement without an id from it.
+            if let Some(former) = listener.unacknowledged(&message.key) {
+                connection.answered(former);
+            }
         }
         listener.sent(&message, request_id, turn.now.mono);
         self.sent.add();
