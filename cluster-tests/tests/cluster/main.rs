@@ -16,6 +16,7 @@ mod configurations;
 mod connection_limits;
 mod console_port;
 mod disk_faults;
+mod distinct_addresses;
 mod drained_instances;
 mod ephemeral_or_persistent;
 mod failover;

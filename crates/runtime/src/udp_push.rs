@@ -203,7 +203,14 @@ async fn receive(socket: Arc<UdpSocket>, exec: impl NodeDriver, counts: Arc<Coun
 #[derive(Default)]
 struct Datagrams {
     stamp: u64,
-    made: Vec<(ClusterFilter, Bytes)>,
+    made: Vec<SharedDatagram>,
+}
+
+struct SharedDatagram {
+    clusters: ClusterFilter,
+    /// Tells the whole list from the one without repeated addresses.
+    n_rows: usize,
+    bytes: Bytes,
 }
 
 impl Datagrams {
@@ -215,12 +222,21 @@ impl Datagrams {
             self.stamp = push.stamp;
             self.made.clear();
         }
-        if let Some((_, datagram)) = self.made.iter().find(|(clusters, _)| *clusters == push.clusters) {
-            return datagram.clone();
+        let n_rows = push.view.len();
+        if let Some(shared) = self
+            .made
+            .iter()
+            .find(|shared| shared.clusters == push.clusters && shared.n_rows == n_rows)
+        {
+            return shared.bytes.clone();
         }
         let datagram = Bytes::from(compressed(document(push)));
         if self.made.len() < Self::KEPT {
-            self.made.push((push.clusters.clone(), datagram.clone()));
+            self.made.push(SharedDatagram {
+                clusters: push.clusters.clone(),
+                n_rows,
+                bytes: datagram.clone(),
+            });
         }
         datagram
     }

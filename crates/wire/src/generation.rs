@@ -1,6 +1,8 @@
-//! Which field names a client reads.
+//! Which form of lists a client reads.
 
-/// The field names that a client reads.
+use rollcall_core::registry::needs_distinct_addresses;
+
+/// The form of lists that a client reads.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum Generation {
     /// Field names of 2.x, such as `allIPs`.
@@ -8,10 +10,12 @@ pub enum Generation {
     Two,
     /// Field names of 3.x, such as `allIps`.
     Three,
+    /// Field names of 2.x, and no `ip:port` twice.
+    TwoDistinct,
 }
 
 impl Generation {
-    /// The field names for a client by its version text, such as `Nacos-Java-Client:v3.0.3`.
+    /// The form for a gRPC client by its version text, such as `Nacos-Java-Client:v3.0.3`.
     pub fn of_client(version: &str) -> Self {
         let number = version
             .rsplit(':')
@@ -25,6 +29,15 @@ impl Generation {
         // Only the Java client of 3.x reads the new names. Clients in Python and other languages read the old ones.
         if version.starts_with("Nacos-Java-Client") && major.is_some_and(|major| major >= 3) {
             Generation::Three
+        } else {
+            Self::of_http_client(version)
+        }
+    }
+
+    /// The form for a caller of the HTTP APIs v1 and v2, whose field names are the same for all.
+    pub fn of_http_client(agent: &str) -> Self {
+        if needs_distinct_addresses(agent) {
+            Generation::TwoDistinct
         } else {
             Generation::Two
         }

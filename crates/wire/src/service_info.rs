@@ -87,7 +87,7 @@ pub struct Header<'a> {
     pub last_ref_time: Millis,
     /// Time for which clients may use the list before they ask again.
     pub cache: Millis,
-    /// Field names for the client.
+    /// The form that the client reads.
     pub generation: Generation,
 }
 
@@ -107,7 +107,11 @@ pub fn write_view(out: &mut Document, header: Header<'_>, view: &Arc<ServiceView
         healthy_only,
     };
     write_fields_before(out, header);
-    let reach_protection = write_hosts(out, view, &selection);
+    let distinct = match header.generation {
+        Generation::TwoDistinct => view.with_distinct_addresses(&selection),
+        Generation::Two | Generation::Three => None,
+    };
+    let reach_protection = write_hosts(out, distinct.as_ref().unwrap_or(view), &selection);
     write_fields_after(out, header, reach_protection);
 }
 
@@ -166,7 +170,9 @@ fn write_fields_after(out: &mut Vec<u8>, header: Header<'_>, reach_protection: b
     out.extend_from_slice(b"],\"lastRefTime\":");
     json::unsigned(out, header.last_ref_time.0);
     out.extend_from_slice(match header.generation {
-        Generation::Two => b",\"checksum\":\"\",\"allIPs\":false,\"reachProtectionThreshold\":",
+        Generation::Two | Generation::TwoDistinct => {
+            b",\"checksum\":\"\",\"allIPs\":false,\"reachProtectionThreshold\":"
+        }
         Generation::Three => b",\"checksum\":\"\",\"allIps\":false,\"reachProtectionThreshold\":",
     });
     json::boolean(out, reach_protection);

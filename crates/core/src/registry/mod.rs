@@ -3,7 +3,7 @@
 //! | files | contents |
 //! |---|---|
 //! | `client_id`, `row`, `listing`, `overrides`, `record`, `operation`, `sizes`, `turn`, `selection`, `write_rules`, `tombstone_expiry` | plain types |
-//! | `tombstones`, `masks`, `address_filter`, `service`, `view`, `host_texts`, `clients`, `catalog`, `change_counts`, `row_counts`, `listing_observer`, `digest`, `tombstone_index`, `record_table`, `beat_schedule`, `flagged_queue`, `held_lists`, `metadata_pool`, `supersessions` | the parts of the state |
+//! | `tombstones`, `masks`, `address_filter`, `service`, `view`, `distinct_addresses`, `host_texts`, `clients`, `catalog`, `change_counts`, `row_counts`, `listing_observer`, `digest`, `tombstone_index`, `record_table`, `beat_schedule`, `flagged_queue`, `held_lists`, `metadata_pool`, `supersessions` | the parts of the state |
 //! | `state` | [`Registry`]: all parts together |
 //! | `operator_tombstones` | when expired tombstones of operator data may go |
 //! | `event_recording` | makes events of changes |
@@ -32,6 +32,7 @@ mod clients;
 mod connection_rows;
 mod deregistration;
 mod digest;
+mod distinct_addresses;
 mod edit;
 mod empty_list_guard;
 mod event_recording;
@@ -85,6 +86,7 @@ pub use client_id::ClientId;
 pub use connection_rows::connection_rows;
 pub use deregistration::RowHolder;
 pub use digest::{Digests, root_of};
+pub use distinct_addresses::needs_distinct_addresses;
 #[doc(hidden)]
 pub use former_names::*;
 pub use held_lists::GUARD_MAX;

@@ -6,6 +6,7 @@
 
 use std::ops::Bound;
 
+use rollcall_core::registry::needs_distinct_addresses;
 use rollcall_core::{Limit, Millis, Now, ServiceKey, ServiceView};
 use smol_str::SmolStr;
 
@@ -53,6 +54,7 @@ impl Pushes {
             service,
             clusters,
             identity,
+            agent,
             ..
         } = poll;
         let mut topic = self.topics.get_or_new(service);
@@ -77,6 +79,7 @@ impl Pushes {
             identity,
             progress,
             unacked: None,
+            needs_distinct_addresses: needs_distinct_addresses(&agent),
         };
         topic.udp.insert(target.clone(), subscriber);
         let at = turn.now.mono + FIRST_PUSH_DELAY;
@@ -139,7 +142,7 @@ impl Pushes {
                 stamp,
                 service: list.service.clone(),
                 clusters: subscriber.clusters.clone(),
-                view: list.view.clone(),
+                view: subscriber.readable(&list.view),
                 last_ref_time: list.last_ref_time,
                 changed,
                 cache: list.cache,

@@ -1,11 +1,12 @@
 //! The addresses of 1.x clients that subscribe over UDP, and their unacknowledged pushes.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use foldhash::fast::FixedState;
 use hashbrown::HashMap;
 use rollcall_core::sync::Mutex;
-use rollcall_core::{ClusterFilter, Count, Metrics, Micros, Millis, ServiceKey};
+use rollcall_core::{ClusterFilter, Count, Metrics, Micros, Millis, Selection, ServiceKey, ServiceView};
 use smol_str::SmolStr;
 
 use crate::action::UdpPush;
@@ -28,6 +29,21 @@ pub(super) struct UdpSubscriber {
     pub(super) identity: Identity,
     pub(super) progress: Progress,
     pub(super) unacked: Option<Unacked>,
+    pub(super) needs_distinct_addresses: bool,
+}
+
+impl UdpSubscriber {
+    /// The list as this client can read it.
+    pub(super) fn readable(&self, view: &Arc<ServiceView>) -> Arc<ServiceView> {
+        let selection = Selection {
+            clusters: Some(&self.clusters),
+            healthy_only: false,
+        };
+        let distinct = self
+            .needs_distinct_addresses
+            .then(|| view.with_distinct_addresses(&selection));
+        distinct.flatten().unwrap_or_else(|| view.clone())
+    }
 }
 
 /// A push that is not acknowledged.

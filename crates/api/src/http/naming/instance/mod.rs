@@ -285,7 +285,10 @@ pub(crate) fn list(
         clusters: Some(clusters),
         last_ref_time: answer.last_ref_time,
         cache: answer.cache,
-        generation: Generation::Two,
+        // SDKs always name a UDP port, if only 0, so their requests have a caller.
+        generation: params.caller().map_or(Generation::Two, |caller| {
+            Generation::of_http_client(&caller.agent)
+        }),
     };
     Ok(Reply::data(params.api(), |out| {
         out.reserve(service_info::capacity_for(&answer.view));

@@ -1,0 +1,35 @@
+//! Lists with one row for each `ip:port`, for clients that fail on an address in two clusters.
+
+use std::sync::Arc;
+
+use crate::model::instance::Instance;
+use crate::registry::selection::Selection;
+use crate::registry::view::ServiceView;
+
+/// Whether the client with this name and version needs such lists. The C# SDK throws at a repeated address, and then stops
+/// reading its stream.
+pub fn needs_distinct_addresses(client_version: &str) -> bool {
+    client_version.starts_with("Nacos-CSharp-Client")
+}
+
+impl ServiceView {
+    /// The list in which `selection` takes no address twice; `None` if this is such a list. Of each address it keeps the
+    /// first usable row, or else the first healthy one, or else the first.
+    pub fn with_distinct_addresses(&self, selection: &Selection<'_>) -> Option<Arc<Self>> {
+        let rank = |row: &Instance| (row.is_usable(), row.healthy);
+        let mut rows = self.instances().filter(|row| selection.takes(row));
+        let mut kept = rows.next()?;
+        let mut removals = Vec::new();
+        for row in rows {
+            if row.port != kept.port || row.ip != kept.ip {
+                kept = row;
+            } else if rank(row) > rank(kept) {
+                removals.push((kept.row_key(), None));
+                kept = row;
+            } else {
+                removals.push((row.row_key(), None));
+            }
+        }
+        (!removals.is_empty()).then(|| Arc::new(self.changed(self.version(), &removals, self.protection())))
+    }
+}
