@@ -7,6 +7,8 @@ mod abandoned_requests;
 #[cfg(feature = "extended")]
 mod acks_without_id;
 mod agreement;
+#[cfg(feature = "extended")]
+mod audit_rotation;
 mod backup;
 mod bad_input;
 mod beats;

@@ -27,9 +27,7 @@ impl RotatingLog {
         let (mut file, mut length) = self.unsynced.take().map_or_else(|| open(dir, name), Ok)?;
         if length > 0 && length + lines.len() as u64 > size / N_FILES {
             file.sync_data()?;
-            for age in (1..N_FILES).rev() {
-                unless_missing(fs::rename(path(dir, name, age - 1), path(dir, name, age)))?;
-            }
+            rotate(dir, name, &|from, to| fs::rename(from, to))?;
             (file, length) = open(dir, name)?;
         }
         file.write_all(lines)?;
@@ -40,6 +38,19 @@ impl RotatingLog {
     pub(crate) fn sync(&mut self) -> io::Result<()> {
         self.unsynced.take().map_or(Ok(()), |(file, _)| file.sync_data())
     }
+}
+
+/// Shifts the files below the first free number; without one, the oldest file is replaced. A failed rename leaves a free
+/// number behind, so the next attempt goes on from there and deletes nothing.
+fn rotate(dir: &Path, name: &str, rename: &dyn Fn(&Path, &Path) -> io::Result<()>) -> io::Result<()> {
+    let mut last = 1;
+    while last < N_FILES - 1 && path(dir, name, last).try_exists()? {
+        last += 1;
+    }
+    for age in (1..=last).rev() {
+        unless_missing(rename(&path(dir, name, age - 1), &path(dir, name, age)))?;
+    }
+    Ok(())
 }
 
 /// The files of a log. All are opened at once, because a rotation renames them.
@@ -75,5 +86,38 @@ fn unless_missing<T>(result: io::Result<T>) -> io::Result<Option<T>> {
     match result {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
         result => result.map(Some),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn whichever_rename_fails_repeated_rotations_delete_no_more_than_one_does() {
+        for n_files in 1..=N_FILES {
+            let n_kept = n_files.min(N_FILES - 1);
+            for locked in 0..n_kept {
+                let folder = tempfile::tempdir().unwrap();
+                let file = |age| path(folder.path(), "log", age);
+                for age in 0..n_files {
+                    fs::write(file(age), age.to_string()).unwrap();
+                }
+                let failing = |from: &Path, to: &Path| -> io::Result<()> {
+                    if from == file(locked) {
+                        return Err(io::ErrorKind::PermissionDenied.into());
+                    }
+                    fs::rename(from, to)
+                };
+                for _ in 0..N_FILES {
+                    rotate(folder.path(), "log", &failing).unwrap_err();
+                }
+                rotate(folder.path(), "log", &|from, to| fs::rename(from, to)).unwrap();
+                for age in 0..n_kept {
+                    let found = fs::read_to_string(file(age + 1)).ok();
+                    assert_eq!(found, Some(age.to_string()), "{locked} of {n_files} is locked");
+                }
+            }
+        }
     }
 }
