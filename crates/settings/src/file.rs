@@ -4,7 +4,8 @@ use std::path::Path;
 
 use rollcall_platform::files::saved_file;
 use rollcall_platform::files::toml_error::{line_of, syntax_error};
-use toml::{Table, Value};
+use toml::de::{DeTable, DeValue};
+use toml::{Spanned, Table, Value};
 
 use crate::error::{ConfigError, ValueError};
 use crate::keys::{Key, Setting, is_secret};
@@ -33,11 +34,10 @@ fn parse(text: &str, path: &str) -> Result<Vec<Setting>, ConfigError> {
         }
         ConfigError::new("config", &source_name, rule)
     })?;
-    let has_escapes = text.contains('\\');
+    if let Some(key) = path_with_stray_escape(text) {
+        return Err(ConfigError::new(key, &source_name, BACKSLASH_RULE));
+    }
     let setting = |(key, value): (String, Value)| match text_of(&value) {
-        Ok(text) if has_escapes && is_path_with_escape(&key, &text) => {
-            Err(ConfigError::new(key, &source_name, BACKSLASH_RULE))
-        }
         Ok(text) => Ok(Setting {
             key,
             text,
@@ -46,8 +46,6 @@ fn parse(text: &str, path: &str) -> Result<Vec<Setting>, ConfigError> {
         Err(_) if is_secret(&key) => Err(ConfigError::new(key, &source_name, "want a text")),
         Err(rule) => Err(ConfigError::new(key, &source_name, rule)),
     };
-    // A key may be spelled as its flag.
-    let spelled = |key: &str| key.replace('-', "_");
     let is_twice = |key: &&String| {
         key.contains('-')
             && table
@@ -64,10 +62,37 @@ fn parse(text: &str, path: &str) -> Result<Vec<Setting>, ConfigError> {
         .collect()
 }
 
-/// True for what TOML makes of `"D:\rollcall"`, where `\r` is a carriage return.
-fn is_path_with_escape(key: &str, text: &str) -> bool {
-    // A text in triple quotes may end with a line break.
-    Key::named(key).is_some_and(|key| key.unit == "path") && text.trim_end().contains(char::is_control)
+/// A key may be spelled as its flag.
+fn spelled(key: &str) -> String {
+    key.replace('-', "_")
+}
+
+/// The key of a path in which TOML takes a separator of Windows for an escape, as in `"D:\rollcall"` and `"D:\x64"`.
+fn path_with_stray_escape(text: &str) -> Option<String> {
+    let table = DeTable::parse(text).ok()?;
+    table.get_ref().iter().find_map(|(key, value)| {
+        let key = spelled(key.get_ref());
+        let is_path = Key::named(&key).is_some_and(|key| key.unit == "path");
+        (is_path && has_stray_escape(text, value)).then_some(key)
+    })
+}
+
+/// Judges a value by its span in `text`. Escapes that programs write on purpose pass: those of a backslash, a quote and a
+/// Unicode letter, and a line break at the end.
+fn has_stray_escape(text: &str, value: &Spanned<DeValue<'_>>) -> bool {
+    if let DeValue::Array(items) = value.get_ref() {
+        return items.iter().any(|item| has_stray_escape(text, item));
+    }
+    let Some(source) = text.get(value.span()).filter(|source| source.starts_with('"')) else {
+        return false;
+    };
+    let path = value.get_ref().as_str().unwrap_or_default().trim();
+    let source = source.trim_end_matches('"').trim_end().replace(r"\\", "/");
+    let source = source.trim_end_matches(r"\r\n").trim_end_matches(r"\n");
+    source.split('\\').skip(1).any(|escape| {
+        escape.starts_with(['b', 'e', 'f', 'n', 'r', 't', 'x'])
+            || (escape.starts_with(['u', 'U']) && path.contains(char::is_control))
+    })
 }
 
 /// The text of a value. Accepts fractions, because the rule of the key refuses them with a better message.

@@ -227,3 +227,31 @@ async fn a_self_signed_ca_certificate_is_trusted_under_its_name_until_it_ends() 
     node.kill();
     Ok(())
 }
+
+#[tokio::test]
+async fn a_path_with_an_escape_is_refused_also_if_that_gives_no_control_character() -> Result<()> {
+    for path in [r#""D:\x64""#, r#""D:\t""#, r#""""D:\\a\x86""""#, r#"["D:\x64"]"#] {
+        let dir = Dir::new()?.with("a.toml", format!("data-dir = {path}\n"))?;
+        refused(
+            &dir.settings("--config a.toml").await?,
+            "put a path in single quotes",
+        )?;
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_path_is_judged_by_its_own_backslashes() -> Result<()> {
+    for (source, path) in [
+        ("\"\"\"\n\tstore\n\"\"\"", "store"),
+        ("\"\"\"\n\tst\\\n\tore\"\"\"", "store"),
+        (r#""D:\\x64""#, r"D:\x64"),
+        (r"'D:\x64'", r"D:\x64"),
+        (r#""\u751f\u4ea7""#, "生产"),
+    ] {
+        let dir = Dir::new()?.with("a.toml", format!("data_dir = {source} # not \"D:\\temp\"\n"))?;
+        let read = value(&dir.settings("--config a.toml").await?, "data_dir")?;
+        assert_eq!(read.trim(), path);
+    }
+    Ok(())
+}
