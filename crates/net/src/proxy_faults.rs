@@ -72,7 +72,7 @@ impl ProxyFaults {
         self.grpc
             .note(remote.ip(), transport.is_from_proxy(), reason.to_string(), now);
         if self.grpc_pause.is_over(now) {
-            warn!(%remote, %reason, "a proxy seems to balance gRPC calls; it must pass this port on as TCP");
+            warn!(%remote, %reason, "a proxy seems to balance gRPC calls; it must pass this port on as TCP. Without a proxy, upgrade the SDK");
         }
     }
 }

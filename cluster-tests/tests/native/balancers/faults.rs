@@ -71,6 +71,7 @@ async fn shared_and_split_connections_are_named_but_not_early_calls_or_a_repeate
 
     set_up(&connection, "config").await?;
     status_is(node, false, "several clients share one connection").await?;
+    status_is(node, false, "a proxy or an SDK").await?;
     for _ in 0..2 {
         set_up(&Connection::open(node.grpc_address()).await?, "naming").await?;
     }

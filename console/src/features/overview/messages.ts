@@ -38,9 +38,9 @@ export const overviewMessages = defineMessages({
       proxyHeaderRefused: () => 'has refused a connection. Let exactly the trusted_proxies send PROXY headers',
       proxyProtocolFailing: () => 'keeps refusing connections. Let exactly the trusted_proxies send PROXY headers',
       grpcProxySuspected: () =>
-        'seems to be behind a proxy that balances single gRPC calls. Pass the port on as TCP, then restart the clients',
+        'seems to be behind a proxy that balances single gRPC calls. Pass the port on as TCP, then restart the clients. Without a proxy, upgrade the SDK: Python needs 2.0.3',
       grpcProxyFailing: () =>
-        'is behind a proxy that balances single gRPC calls. Pass the port on as TCP, then restart the clients',
+        'is behind a proxy that balances single gRPC calls. Pass the port on as TCP, then restart the clients. Without a proxy, upgrade the SDK: Python needs 2.0.3',
       tokenExpires: () => 'A machine token in use expires within 14 days. Replace it, then remove it',
       secretsUndecryptable: (count: number) => `lacks the encryption key for ${plural(count, 'version')} of secrets`,
       clockAhead: (count: number) =>
@@ -153,8 +153,10 @@ export const overviewMessages = defineMessages({
       productionLinked: () => '兜底规则连接了生产命名空间和未标记的命名空间。请同时标记两者，或删除该规则',
       proxyHeaderRefused: () => '拒绝了一个连接。trusted_proxies 中的地址必须发送 PROXY 头，其他地址不得发送',
       proxyProtocolFailing: () => '持续拒绝连接。trusted_proxies 中的地址必须发送 PROXY 头，其他地址不得发送',
-      grpcProxySuspected: () => '前的代理疑似按单个 gRPC 请求做负载均衡。请以 TCP 方式转发该端口，然后重启客户端',
-      grpcProxyFailing: () => '前的代理按单个 gRPC 请求做负载均衡。请以 TCP 方式转发该端口，然后重启客户端',
+      grpcProxySuspected: () =>
+        '前的代理疑似按单个 gRPC 请求做负载均衡。请以 TCP 方式转发该端口，然后重启客户端。如果没有代理，请升级 SDK：Python 需要 2.0.3',
+      grpcProxyFailing: () =>
+        '前的代理按单个 gRPC 请求做负载均衡。请以 TCP 方式转发该端口，然后重启客户端。如果没有代理，请升级 SDK：Python 需要 2.0.3',
       tokenExpires: () => '使用中的机器令牌将在 14 天内过期。请更换后将其删除',
       secretsUndecryptable: (count) => `缺少 ${formatNumber(count)} 个机密版本的加密密钥`,
       clockAhead: (count) => `的时钟快了 ${formatNumber(count)} 秒，已被其他节点拒绝。请校准时钟`,

@@ -61,7 +61,7 @@ pub(crate) fn finding(problem: &Problem) -> String {
         Kind::RefusesClients => format!("{node} keeps refusing clients for lack of CPU or memory"),
         Kind::ProxyHeaderRefused => format!("{node} has refused a connection from {message}"),
         Kind::ProxyProtocolFailing => format!("{node} keeps refusing connections from {message}"),
-        Kind::GrpcProxySuspected => format!("a proxy seems to balance single gRPC calls to {node}{aside}"),
+        Kind::GrpcProxySuspected => format!("a proxy or an SDK seems to mix up gRPC calls to {node}{aside}"),
         Kind::GrpcProxyFailing => format!("a proxy balances single gRPC calls to {node}{aside}"),
         Kind::ProductionBorrows => {
             format!("{name} in the production namespace {namespace} borrows instances from {message}")
@@ -156,7 +156,7 @@ fn advice(problem: &Problem) -> String {
             "Let exactly the trusted_proxies send PROXY headers. A balancer that keeps the addresses of clients must send none".into()
         }
         Kind::GrpcProxySuspected | Kind::GrpcProxyFailing => {
-            "Clients may lack their configurations and registrations. Let the proxy or mesh pass the gRPC port on as TCP, then restart them".into()
+            "Clients may lack their configurations and registrations. Let the proxy or mesh pass the gRPC port on as TCP, then restart them. Without a proxy, upgrade the SDK: Python needs 2.0.3".into()
         }
         Kind::ProductionBorrows => format!("Its calls depend on that source. See `rollcall why {subject}`"),
         Kind::ProductionLinked => "Mark both namespaces, or remove the rule. See `rollcall fallbacks list -A`".into(),
