@@ -17,6 +17,7 @@ mod configuration_cache;
 mod configurations;
 mod connection_limits;
 mod console_port;
+mod data_directory;
 mod disk_faults;
 mod distinct_addresses;
 mod drained_instances;

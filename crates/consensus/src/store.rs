@@ -11,6 +11,7 @@ use bytes::Bytes;
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
+use rollcall_os::files::absolute;
 use tokio::sync::{SetOnce, watch};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
@@ -137,7 +138,7 @@ impl Store {
             let raft = Raft::new(identity.id(), config, replication.clone(), log.clone(), state).await;
             let raft = raft.map_err(|error| OpenError::Raft(error.to_string()))?;
             replication.state.note_started();
-            info!(id = format!("{:016x}", identity.id()), dir = %settings.dir.display(), "store");
+            info!(id = format!("{:016x}", identity.id()), dir = %absolute(&settings.dir).display(), "store");
             self.set_first_listed(settings.listed.clone());
             let node = Arc::new(RaftNode::new(
                 (

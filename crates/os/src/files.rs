@@ -8,7 +8,7 @@ use std::io;
 pub use std::os::unix::fs::FileExt as PositionalIo;
 #[cfg(unix)]
 use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt, PermissionsExt};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// Options with which a new file is for this user alone.
 pub fn private_options() -> OpenOptions {
@@ -71,6 +71,11 @@ impl FileId {
 pub fn directory_of(path: &Path) -> &Path {
     let dir = path.parent().filter(|dir| !dir.as_os_str().is_empty());
     dir.unwrap_or(Path::new("."))
+}
+
+/// A path for the log, whose reader does not know the working directory. It stays relative if that directory is gone.
+pub fn absolute(path: &Path) -> PathBuf {
+    std::path::absolute(path).unwrap_or_else(|_| path.to_owned())
 }
 
 /// Waits until the disk has the name of a new or renamed file. Does nothing on Windows, which has no fsync of a directory.

@@ -14,7 +14,7 @@ use parking_lot::{Condvar, Mutex};
 use redb::Database;
 use rollcall_core::registry::{IndexedTombstone, RowOp, TombstoneExpiry};
 use rollcall_core::{Count, Millis, Now};
-use rollcall_os::files::make_private_directory;
+use rollcall_os::files::{absolute, make_private_directory};
 use rollcall_platform::metrics::Sources;
 use rollcall_platform::supervision::SUPERVISOR;
 use tracing::{error, info};
@@ -139,7 +139,7 @@ impl OperatorDataFile {
         let is_new = !path.exists();
         let (database, contents) = load(&path, now)?;
         let (rows, expired) = (contents.rows, contents.expired);
-        info!(file = %path.display(), n_kept = rows.len(), n_expired = expired.len(), "operator data");
+        info!(file = %absolute(&path).display(), n_kept = rows.len(), n_expired = expired.len(), "operator data");
         let mut store = OperatorDataFile::start(database, path, open_existing)?;
         store.is_new = is_new;
         let tenure = contents.tenure.or(contents.estimated_tenure);
