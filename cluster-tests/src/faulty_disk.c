@@ -5,7 +5,8 @@
    DISK_FULL_WHILE     every sync fails because the disk is full
    DISK_SLOW_WHILE     every sync takes as many milliseconds longer as the file has bytes
    DISK_NO_ROOM_WHILE  every write fails because the disk is full, unless it replaces the begin of a file
-   DISK_COPIES_WHILE   that exception does not hold */
+   DISK_COPIES_WHILE   that exception does not hold
+   DISK_SHARED_WHILE   the sync of a directory is not supported */
 #define _GNU_SOURCE
 #include <errno.h>
 #include <stdio.h>
@@ -39,8 +40,12 @@ static int is_full_for(const char *name, int file)
 
 static int sync_by(long call, int file)
 {
-    struct stat slow;
+    struct stat slow, synced;
 
+    if (exists("DISK_SHARED_WHILE") && fstat(file, &synced) == 0 && S_ISDIR(synced.st_mode)) {
+        errno = EINVAL;
+        return -1;
+    }
     while (exists("DISK_HANGS_WHILE"))
         usleep(5000);
     if (is_full_for("DISK_FULL_WHILE", file)) {

@@ -25,6 +25,8 @@ pub struct FaultyDisk {
     no_room_while: PathBuf,
     /// While this file exists the disk needs room to overwrite data.
     copies_while: PathBuf,
+    /// While this file exists directories cannot be synced.
+    shared_while: PathBuf,
 }
 
 impl FaultyDisk {
@@ -40,6 +42,7 @@ impl FaultyDisk {
             slow_while: dir.join(unique("disk-slow")),
             no_room_while: dir.join(unique("disk-no-room")),
             copies_while: dir.join(unique("disk-copies")),
+            shared_while: dir.join(unique("disk-shared")),
         })
     }
 
@@ -102,6 +105,14 @@ impl FaultyDisk {
         Ok(std::fs::write(&self.copies_while, "")?)
     }
 
+    /// Lets the sync of a directory fail with `EINVAL`, as some shared folders of Windows hosts do.
+    ///
+    /// # Errors
+    /// The directory cannot be written.
+    pub fn refuse_directory_syncs(&self) -> Result<()> {
+        Ok(std::fs::write(&self.shared_while, "")?)
+    }
+
     /// Lets writes succeed again.
     ///
     /// # Errors
@@ -135,6 +146,7 @@ impl FaultyDisk {
             .env("DISK_FULL_WHILE", &self.full_while)
             .env("DISK_SLOW_WHILE", &self.slow_while)
             .env("DISK_NO_ROOM_WHILE", &self.no_room_while)
+            .env("DISK_SHARED_WHILE", &self.shared_while)
             .env("DISK_COPIES_WHILE", &self.copies_while);
     }
 }

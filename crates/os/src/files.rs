@@ -79,11 +79,22 @@ pub fn absolute(path: &Path) -> PathBuf {
 }
 
 /// Waits until the disk has the name of a new or renamed file. Does nothing on Windows, which has no fsync of a directory.
+///
+/// # Errors
+/// [`io::ErrorKind::Unsupported`] if the file system cannot do that.
 pub fn sync_directory_of(path: &Path) -> io::Result<()> {
-    match cfg!(unix) {
-        true => File::open(directory_of(path))?.sync_all(),
-        false => Ok(()),
+    if cfg!(windows) {
+        return Ok(());
     }
+    File::open(directory_of(path))?
+        .sync_all()
+        .map_err(|error| match error.kind() {
+            io::ErrorKind::InvalidInput | io::ErrorKind::Unsupported => io::Error::new(
+                io::ErrorKind::Unsupported,
+                format!("the file system does not support the fsync of a directory: {error}"),
+            ),
+            _ => error,
+        })
 }
 
 /// Bytes that an unprivileged user can still write to the file system of `path`. `None`: the system does not say, as on Windows.

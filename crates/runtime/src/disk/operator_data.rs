@@ -14,7 +14,7 @@ use parking_lot::{Condvar, Mutex};
 use redb::Database;
 use rollcall_core::registry::{IndexedTombstone, RowOp, TombstoneExpiry};
 use rollcall_core::{Count, Millis, Now};
-use rollcall_os::files::{absolute, make_private_directory};
+use rollcall_os::files::{absolute, make_private_directory, sync_directory_of};
 use rollcall_platform::metrics::Sources;
 use rollcall_platform::supervision::SUPERVISOR;
 use tracing::{error, info};
@@ -136,6 +136,15 @@ impl OperatorDataFile {
             path: dir.to_owned(),
             error,
         })?;
+        // Only new files need this, so a later start would not notice. Other errors may pass, as that of a full disk does.
+        if let Err(error) = sync_directory_of(&path)
+            && error.kind() == std::io::ErrorKind::Unsupported
+        {
+            return Err(OperatorDataError::FileSystem {
+                path: absolute(dir),
+                error,
+            });
+        }
         let is_new = !path.exists();
         let (database, contents) = load(&path, now)?;
         let (rows, expired) = (contents.rows, contents.expired);

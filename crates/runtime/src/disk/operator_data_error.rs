@@ -20,6 +20,16 @@ pub enum OperatorDataError {
         /// The cause.
         error: io::Error,
     },
+    /// The file system cannot make the names of new files durable.
+    #[error(
+        "{path} cannot be used (data_dir): {error}. Use a local disk, or a volume in place of a shared folder"
+    )]
+    FileSystem {
+        /// The directory.
+        path: PathBuf,
+        /// The cause.
+        error: io::Error,
+    },
     /// Another process has the file open.
     #[error("{path} is in use by another process (data_dir)")]
     Locked {
